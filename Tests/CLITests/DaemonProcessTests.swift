@@ -43,10 +43,10 @@ struct DaemonProcessTests {
       folder = try TemporaryFolder()
       cluster = try ProcessCluster(["a"])
       clone = folder.path + "/clone"
-      let cloned = try execute(
+      let cloned = try await executeOnThread(
         "git", ["clone", "-q", "--bare", "-b", "main", DaemonProcessTests.bundle, clone])
       try #require(cloned.status == 0, "\(cloned.output)")
-      let listed = try execute(
+      let listed = try await executeOnThread(
         "git", ["-C", clone, "rev-list", "--first-parent", "--max-count=\(count)", "HEAD"])
       commits = listed.output.split(separator: "\n").map(String.init).reversed()
       try #require(commits.count == count)
@@ -119,8 +119,8 @@ struct DaemonProcessTests {
 
     /// Applies the remaining commits, and compares the store with the history.
     func verify() async throws {
-      let (status, output) = try execute(
-        configsyncProgram, ["apply"] + arguments, environment: ["NO_COLOR": "1"])
+      let (status, output) = try await executeOnThread(
+        configsyncProgram, ["apply"] + arguments)
       #expect(status != 2, "\(output)")
       try await withConfigClient(endpoints: [endpoint], timeout: .patience) {
         client in
@@ -137,7 +137,7 @@ struct DaemonProcessTests {
         #expect(applied.allSatisfy { $0.createRevision == $0.modRevision })
         let held = try await client.range(.prefix(Array("/".utf8))).items
           .filter { !$0.key.starts(with: Array("/.configsync/".utf8)) }
-        let json = try execute(
+        let json = try await executeOnThread(
           configsyncProgram,
           ["build", "--repo", clone, "--rev", name(applied[applied.count - 1]), "-o", "json"])
         let decoded = try JSONDecoder().decode(Built.self, from: Data(json.output.utf8))

@@ -141,6 +141,11 @@ extension EtcdDifferentialTests {
 extension ServerUnderTest {
   /// Returns when the server answers a linearizable read, or after 200 tries.
   func untilItLeads() async {
+    // Until the server listens, each try would fail at once. If it never does, the test's requests say so.
+    var patient = CallOptions.defaults
+    (patient.waitForReady, patient.timeout) = (true, .seconds(120))
+    _ = try? await Etcdserverpb_Maintenance.Client(wrapping: client).status(
+      .init(), options: patient)
     for _ in 0..<200 {
       let found = await answer(.range(.with { $0.key = Data([1]) }))
       if found.revision != nil { return }
