@@ -22,6 +22,8 @@ final class Checks: @unchecked Sendable {
   private var promises = RaftPromises()
   private var seen: [MemberID: Seen] = [:]
   private var applied: [MemberID: LogIndex] = [:]
+  /// The former end of each log that lacked it at its member's last turn. A crash does not remove it.
+  private var lostEnds: [MemberID: SnapshotMark] = [:]
   private(set) var nodes: [MemberID: RaftNode] = [:]
   /// Log indices of membership changes that were reported to the world before they were committed.
   private var pending: Set<LogIndex> = []
@@ -65,6 +67,10 @@ final class Checks: @unchecked Sendable {
           node.last.isUpToDate(with: before.last), "leader \(id) has cut its own log")
       }
     }
+    if before == nil, node.lost == nil, let end = lostEnds[id] {
+      require(node.last.isUpToDate(with: end), "\(id) has forgotten that its log lost its end")
+    }
+    lostEnds[id] = node.lost
     checkLog(of: node, knownThrough: before?.stable)
     if node.leadsDurably { lead(node) }
     if node.isLeader, node.membership.index > node.commitIndex,
