@@ -71,6 +71,7 @@ var targets: [Target] = [
   .systemLibrary(
     name: "CJsonnet", path: "Sources/C/CJsonnet", providers: [.apt(["libjsonnet-dev"])]),
   .systemLibrary(name: "CAllocator", path: "Sources/C/CAllocator"),
+  .systemLibrary(name: "CProcess", path: "Sources/C/CProcess"),
   .target(name: "CTOML", path: "Sources/C/CTOML"),
   .target(name: "CChecksum", path: "Sources/C/CChecksum"),
   .target(name: "CBuildID", path: "Sources/C/CBuildID"),
@@ -88,7 +89,8 @@ var targets: [Target] = [
 // Layer 0: pure.
 targets += module("BinaryCoding", ["CChecksum"])
 targets += module("Raft", [deque])
-targets += module("ConfigModel")
+targets += module("ConfigModel", ["BinaryCoding"])
+targets += module("Sealing", ["ConfigModel", crypto])
 targets += module("Metrics")
 targets += module("JSONSchema", ["ConfigModel"], testing: ["Compiler"])
 targets += module("Jsonnet", ["CJsonnet"])
@@ -107,12 +109,17 @@ targets += module("Cluster", ["BinaryCoding", "Raft", "RaftLog", "Store", heap, 
 targets += module("Reconciler", ["Compiler", "ConfigModel"], testing: [ordered])
 
 // Layer 3: edge.
+targets += module("KeyServices", [asyncHTTPClient, crypto, nioCore, nioHTTP1, nioSSL])
+targets += module("Encryption", ["BinaryCoding", "KeyServices", "Store", crypto])
 targets += module("Identity", [asn1, crypto, nioCore, nioSSL, nioTLS, x509], testing: [nioPosix])
 targets += module(
   "GRPCServer", ["CNGHTTP2", "CZlib", "Identity", nioCore, nioHTTP1, nioPosix, nioWebSocket])
 targets += module(
   "EtcdAPI",
-  ["CCrypt", "Cluster", "Store", "EtcdProtos", "GRPCServer", "Identity", crypto, jwt, protobuf])
+  [
+    "CCrypt", "Cluster", "Encryption", "KeyServices", "Store", "EtcdProtos", "GRPCServer",
+    "Identity", crypto, jwt, protobuf,
+  ])
 targets += module(
   "Gateway", ["EtcdAPI", "EtcdProtos", "GRPCServer", "Metrics", nioHTTP1, protobuf])
 targets += module(
@@ -133,18 +140,18 @@ targets += module(
   "Daemon",
   [
     "Compiler", "ConfigModel", "ConfigSyncClient", "GRPCServer", "GitSource", "Identity", "Metrics",
-    "Reconciler", lifecycle, logging, nioHTTP1,
+    "KeyServices", "Reconciler", "Sealing", lifecycle, logging, nioHTTP1,
   ])
 targets += module(
   "Server",
   [
     "Cluster", "EtcdAPI", "GRPCServer", "Gateway", "Identity", "Metrics", "PeerTransport", "Raft",
-    "RaftLog",
+    "RaftLog", "Encryption",
     "Store", "CAllocator", crypto, lifecycle, logging,
   ],
   testing: [
     "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "EtcdProtos", "GitSource",
-    "Reconciler", protobuf, grpcCore, grpcProtobuf, grpcTransport, grdb,
+    "KeyServices", "Reconciler", protobuf, grpcCore, grpcProtobuf, grpcTransport, grdb,
   ])
 
 targets += module(
@@ -161,8 +168,8 @@ targets += [
     name: "configsync",
     dependencies: [
       "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "GitSource",
-      "Identity",
-      "Jsonnet", "Reconciler", "Server",
+      "CProcess", "Encryption", "Identity", "Jsonnet", "KeyServices", "Reconciler", "Sealing",
+      "Server",
       argumentParser, lifecycle, logging, signals,
     ],
     swiftSettings: strict),
@@ -172,6 +179,7 @@ targets += [
     path: "Benchmarks/CompileBench", swiftSettings: strict),
   .testTarget(
     name: "CLITests", dependencies: ["configsync", "ConfigSyncClient", "Identity", "TestSupport"],
+    exclude: ["Secrets"],
     swiftSettings: strict),
   .testTarget(name: "TidyTests", dependencies: ["TestSupport"], swiftSettings: strict),
 ]

@@ -10,6 +10,8 @@ public struct Compilation: Sendable {
   public var diagnostics: [Diagnostic]
   /// The number of files to publish, including those with errors.
   public var fileCount: Int
+  /// The checks that the reconciler has to complete, once it has opened the secrets.
+  public var deferredChecks: [DeferredCheck] = []
   public var extent = Extent.whole
 
   /// The part of the tree that was compiled.

@@ -68,7 +68,8 @@ struct TreeCompiler {
     let isValid = !diagnostics.hasErrors
     let compilation = Compilation(
       settings: settings, keySpace: isValid ? KeySpace(items: resolved.items) : nil,
-      diagnostics: diagnostics.sortedByPlace(), fileCount: fileCount)
+      diagnostics: diagnostics.sortedByPlace(), fileCount: fileCount,
+      deferredChecks: units.flatMap { $0.unit.checks.flatMap(\.deferred) })
     if isValid, isPlain {
       state = CompiledState(
         tree, compilation,

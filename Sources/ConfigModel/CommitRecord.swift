@@ -147,6 +147,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   public static let creditedBytes = 256 << 10
   /// The first `AccessDifference.recorded` changes of what users may do; nil if there are none.
   public var access: [AccessDifference]?
+  /// The keys with secrets that the commit publishes; nil if there are none.
+  public var secrets: SecretsRecord?
 
   public init(
     facts: CommitFacts, appliedAt: String? = nil, prefix: String, signer: String? = nil,
@@ -176,7 +178,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   }
 
   private enum CodingKeys: String, CodingKey {
-    case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access
+    case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
+      secrets
   }
 
   public init(from decoder: any Decoder) throws {
@@ -191,6 +194,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     earlier = try container.decodeIfPresent([Int64].self, forKey: .earlier)
     credits = try container.decodeIfPresent([Credit].self, forKey: .credits)
     access = try container.decodeIfPresent([AccessDifference].self, forKey: .access)
+    secrets = try container.decodeIfPresent(SecretsRecord.self, forKey: .secrets)
   }
 
   public func encode(to encoder: any Encoder) throws {
@@ -205,6 +209,19 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(earlier, forKey: .earlier)
     try container.encodeIfPresent(credits, forKey: .credits)
     try container.encodeIfPresent(access, forKey: .access)
+    try container.encodeIfPresent(secrets, forKey: .secrets)
+  }
+}
+
+/// The part of a record that is about secrets. It has neither values nor digests of them.
+public struct SecretsRecord: Hashable, Sendable, Codable {
+  /// The number of keys that have secrets.
+  public var keys: Int
+  /// The version of each secret of another store that was written, by its reference.
+  public var versions: [String: String]
+
+  public init(keys: Int, versions: [String: String]) {
+    (self.keys, self.versions) = (keys, versions)
   }
 }
 

@@ -6,6 +6,7 @@ public struct ConfigValue: Hashable, Sendable {
     /// A number in JSON syntax, with all of its digits.
     case number(String)
     case string(String)
+    case secret(SecretScalar)
     case sequence([ConfigValue])
     /// The members in the order of the file. No key occurs twice.
     case map([Member])
@@ -44,7 +45,7 @@ extension ConfigValue {
 
   /// Returns compact JSON with map keys sorted by code point and minimal escaping.
   ///
-  /// Nulls inside a sequence are always kept, including those in its maps.
+  /// Nulls inside a sequence are always kept, including those in its maps. A secret is `"(sealed)"`.
   public func canonicalJSON(nulls: Nulls) -> [UInt8] {
     var bytes: [UInt8] = []
     writeJSON(to: &bytes, nulls: nulls)
@@ -57,6 +58,7 @@ extension ConfigValue {
     case .boolean(let value): bytes += Array((value ? "true" : "false").utf8)
     case .number(let digits): bytes += Array(digits.utf8)
     case .string(let text): ConfigValue.writeJSON(text, to: &bytes)
+    case .secret: ConfigValue.writeJSON(Plaintext.redacted, to: &bytes)
     case .sequence(let items):
       bytes.append(UInt8(ascii: "["))
       for (index, item) in items.enumerated() {

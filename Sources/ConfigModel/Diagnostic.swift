@@ -70,6 +70,10 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
   case fileUnreadable = "file.unreadable"
   case fileConverted = "file.converted"
   case fileEncrypted = "file.encrypted"
+  case secretMalformed = "secret.malformed"
+  case secretMoved = "secret.moved"
+  case secretUnopened = "secret.unopened"
+  case secretUnchecked = "secret.unchecked"
   case pathInvalid = "path.invalid"
   case referenceUnknown = "reference.unknown"
   case referenceCycle = "reference.cycle"
@@ -122,7 +126,6 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
   case configMisnamed = "config.misnamed"
   case configUnused = "config.unused"
   case configInvalid = "config.invalid"
-  case featureUnsupported = "feature.unsupported"
 }
 
 extension Sequence<Diagnostic> {

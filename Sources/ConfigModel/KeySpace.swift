@@ -1,7 +1,10 @@
 /// The keys that a commit publishes, each with its value and the place that defines it.
 public struct KeySpace: Sendable {
   public struct Item: Hashable, Sendable {
+    /// The bytes to publish, with `(sealed)` in the place of each secret.
     public var value: [UInt8]
+    /// The value with its secrets; nil if it has none.
+    public var secret: SecretTemplate?
     public var origin: SourceSpan
     /// The format of `value`.
     public var form: Form
@@ -13,7 +16,10 @@ public struct KeySpace: Sendable {
       case json
     }
 
-    public init(value: [UInt8], origin: SourceSpan, form: Form = .text) {
+    public init(
+      value: [UInt8], origin: SourceSpan, form: Form = .text, secret: SecretTemplate? = nil
+    ) {
+      self.secret = secret
       self.value = value
       self.origin = origin
       self.form = form
@@ -33,4 +39,12 @@ public struct KeySpace: Sendable {
   public static let empty = KeySpace([])
   public var count: Int { items.count }
   public subscript(_ key: ConfigPath) -> Item? { items[key] }
+}
+
+extension KeySpace.Item? {
+  /// Returns true if both items are missing, or have the same value. A secret that was sealed again counts as
+  /// another value.
+  public func hasValue(of other: KeySpace.Item?) -> Bool {
+    self?.value == other?.value && self?.secret == other?.secret
+  }
 }

@@ -81,6 +81,11 @@ public struct CorrectionRecord: Hashable, Sendable, Codable {
   public var keys: [Key]
   /// The first `AccessDifference.recorded` changes of what users may do; nil if there are none.
   public var access: [AccessDifference]?
+  /// The secrets of the commit; nil if it has none.
+  public var secrets: SecretsRecord?
+  /// True if no other client had changed the keys: their secrets have changed in another store, or the store
+  /// could not decrypt them any more. Otherwise nil.
+  public var isRefresh: Bool?
 
   public init(
     commit: CommitID, time: String, keys: [Key], access: [AccessDifference]? = nil

@@ -34,6 +34,15 @@ public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
     case .unavailable where error.message.contains("data differs from the others'"):
       // A fenced member refuses a request before it does anything, so another endpoint may take it.
       self.init(.unreachable, "\(endpoint): \(error.message)")
+    case .failedPrecondition where error.message.contains("the master key is unavailable"):
+      // The member has done nothing, and another one may have its master key.
+      self.init(.unreachable, "\(endpoint): \(error.message)")
+    case .unimplemented where error.message.contains("configsync.v1.Secrets"):
+      self.init(
+        .refused,
+        "\(endpoint) has no master key and holds no keys: it is etcd, or an older configsync")
+    case .unknown where error.message.contains("the request was carried out"):
+      self.init(.unknownOutcome, "\(endpoint): \(error.message)")
     case .unavailable where error.message.contains("not supported for learner"):
       self.init(.refused, "\(endpoint): \(error.message)")
     case .unavailable, .deadlineExceeded, .cancelled:

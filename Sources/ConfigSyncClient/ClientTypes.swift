@@ -7,6 +7,18 @@ public struct ClientItem: Hashable, Sendable {
   public var version: Int64
   /// Id of the lease that the key is attached to; 0 for none.
   public var lease: Int64
+  /// The way in which the store keeps the value; always `plain` unless the read was `ClientSecrets.marked`.
+  public var secrecy = Secrecy.plain
+
+  public enum Secrecy: Int, Hashable, Sendable {
+    case plain
+    /// The store keeps the value encrypted, and has decrypted it.
+    case encrypted
+    /// The value is empty, because the master key is unavailable.
+    case locked
+    /// The value is empty, because it is damaged or its master key was given up.
+    case lost
+  }
 }
 
 /// Keys that a request is about.

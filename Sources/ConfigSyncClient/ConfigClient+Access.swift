@@ -17,12 +17,12 @@ public enum ClientAccessChange: Hashable, Sendable {
   case revoke(ClientPermission, from: String)
 }
 
-/// The answer of a cluster to a transaction that also changes users and roles.
+/// The answer of a cluster to a transaction that also changes users and roles, or has secrets.
 public enum ClientPublication: Hashable, Sendable {
   case applied(revision: Int64)
   /// A fence did not hold, or users and roles have changed since. Nothing was done.
   case fenced
-  /// The cluster can't change keys and roles at once, like a real etcd. Nothing was done.
+  /// The cluster can't carry out such a transaction, like a real etcd. Nothing was done.
   case unsupported
 }
 
@@ -64,7 +64,7 @@ extension ConfigClient {
 }
 
 extension Configsync_V1_AccessChange {
-  fileprivate init(_ change: ClientAccessChange) {
+  init(_ change: ClientAccessChange) {
     self.init()
     switch change {
     case .addUser(let user): addUser = user

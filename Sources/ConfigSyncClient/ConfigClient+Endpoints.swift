@@ -15,7 +15,7 @@ public struct ClientHash: Hashable, Sendable {
 /// Requests that each endpoint answers for itself.
 extension ConfigClient {
   /// Calls `body` for each endpoint, one after the other, in their order.
-  private func each<Value: Sendable>(
+  func each<Value: Sendable>(
     _ body: (Connection) async throws -> Value
   ) async -> [(endpoint: String, result: Result<Value, ClientError>)] {
     var results: [(endpoint: String, result: Result<Value, ClientError>)] = []

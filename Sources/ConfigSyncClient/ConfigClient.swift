@@ -87,21 +87,21 @@ public final class ConfigClient: Sendable {
 
   public func range(
     _ range: ClientRange, at revision: Int64 = 0, limit: Int64 = 0,
-    _ consistency: ClientConsistency = .linearizable
+    _ consistency: ClientConsistency = .linearizable, secrets: ClientSecrets = .opened
   ) async throws -> ClientRangeResult {
-    try await self.range(range, at: revision, limit: limit, consistency, changedAt: 0)
+    try await self.range(range, at: revision, limit: limit, consistency, secrets, changedAt: 0)
   }
 
   /// Reads the keys of a range that one revision has put, as they were then.
   public func range(
     _ range: ClientRange, changedAt revision: Int64
   ) async throws -> ClientRangeResult {
-    try await self.range(range, at: revision, limit: 0, .linearizable, changedAt: revision)
+    try await self.range(range, at: revision, limit: 0, .linearizable, .opened, changedAt: revision)
   }
 
   private func range(
     _ range: ClientRange, at revision: Int64, limit: Int64, _ consistency: ClientConsistency,
-    changedAt change: Int64
+    _ secrets: ClientSecrets, changedAt change: Int64
   ) async throws -> ClientRangeResult {
     var request = Etcdserverpb_RangeRequest()
     let (key, end) = range.wire
@@ -114,7 +114,7 @@ public final class ConfigClient: Sendable {
     let message = request
     let response: Etcdserverpb_RangeResponse = try await repeatable { connection in
       let client = Etcdserverpb_KV.Client(wrapping: connection.client)
-      return try await client.range(message, options: options)
+      return try await client.range(message, metadata: secrets.metadata, options: options)
     }
     return ClientRangeResult(
       items: response.kvs.map(ClientItem.init), count: response.count,
@@ -182,6 +182,7 @@ public final class ConfigClient: Sendable {
   ///   restored from a backup counts its revisions anew.
   public func watch(
     _ range: ClientRange, from start: Int64 = 0, through last: Int64 = .max,
+    secrets: ClientSecrets = .opened,
     created: @escaping @Sendable () -> Void = {},
     _ body: @escaping @Sendable (ClientBatch) async throws -> Bool
   ) async throws {
@@ -190,7 +191,8 @@ public final class ConfigClient: Sendable {
     var failures = 0
     while !Task.isCancelled {
       let connection = currentConnection
-      let call = WatchCall(range: range, connection: connection, cursor: cursor, last: last)
+      let call = WatchCall(
+        range: range, connection: connection, cursor: cursor, last: last, secrets: secrets)
       do {
         try await login.ensure(on: connection)
         let goesOn = try await call.run(
@@ -324,10 +326,11 @@ extension ConfigClient {
   /// is missing.
   public func history(
     of range: ClientRange, from first: Int64 = 2, through last: Int64,
+    secrets: ClientSecrets = .opened,
     _ body: @escaping @Sendable (ClientBatch) -> Void
   ) async throws {
     guard first <= last else { return }
-    try await watch(range, from: first, through: last) { batch in
+    try await watch(range, from: first, through: last, secrets: secrets) { batch in
       if batch.revision <= last { body(batch) }
       return batch.revision < last
     }

@@ -40,6 +40,7 @@ struct WatchCall: Sendable {
   let connection: Connection
   let cursor: WatchCursor
   let last: Int64
+  let secrets: ClientSecrets
 
   /// Runs the watch until its stream ends.
   ///
@@ -58,7 +59,8 @@ struct WatchCall: Sendable {
     let client = Etcdserverpb_Watch.Client(wrapping: connection.client)
     // A member without a leader never gets new changes, so it must refuse a watch for them. Past
     // changes can be read from any member.
-    let metadata: Metadata = last == .max ? ["hasleader": "true"] : [:]
+    var metadata = secrets.metadata
+    if last == .max { metadata.addString("true", forKey: "hasleader") }
     return try await client.watch(metadata: metadata, options: options) { writer in
       try await writer.write(request)
       if last < .max {
@@ -165,7 +167,8 @@ extension ClientItem {
   init(_ item: Mvccpb_KeyValue) {
     self.init(
       key: [UInt8](item.key), value: [UInt8](item.value), createRevision: item.createRevision,
-      modRevision: item.modRevision, version: item.version, lease: item.lease)
+      modRevision: item.modRevision, version: item.version, lease: item.lease,
+      secrecy: Secrecy(rawValue: item.secrecy.rawValue) ?? .locked)
   }
 }
 

@@ -13,6 +13,7 @@ public struct FollowedSource: Sendable {
   private let open: @Sendable () throws -> GitConfigSource
   private var cache: CompileCache
   private var options: ReconcileOptions
+  private var secrets: SecretSettings
   private var interval: Duration
   private var logger: Logger
   let doorbell = Doorbell()
@@ -20,11 +21,13 @@ public struct FollowedSource: Sendable {
 
   /// - Parameter open: opens the repository. It is called again while it fails.
   public init(
-    name: String, cache: CompileCache, options: ReconcileOptions, interval: Duration,
+    name: String, cache: CompileCache, options: ReconcileOptions,
+    secrets: SecretSettings = SecretSettings(), interval: Duration,
     logger: Logger, open: @escaping @Sendable () throws -> GitConfigSource
   ) {
     (self.name, self.open, self.cache) = (name, open, cache)
     (self.options, self.interval, self.logger) = (options, interval, logger)
+    self.secrets = secrets
     figures = SourceFigures(name, now: ReconcilerClock.system.now)
   }
 
@@ -34,8 +37,7 @@ public struct FollowedSource: Sendable {
   ) async {
     await cancelWhenGracefulShutdown {
       guard let source = await opened() else { return }
-      let reconciler = SourceReconciler(
-        source: source, target: EtcdConfigTarget(client), clock: .system, cache: cache)
+      let reconciler = SourceReconciler(source, into: client, cache: cache, secrets: secrets)
       await ReconcileLoop(
         reconciler, options: options, interval: interval, doorbell: doorbell, lease: lease
       ).run(logger: logger, announcer: announcer, figures: figures)

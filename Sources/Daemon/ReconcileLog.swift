@@ -114,6 +114,9 @@ extension Logger {
       facts["keys"] = ReconcileLog.list(event.keys)
       facts["count"] = "\(event.keys.count)"
       notice("put back keys that somebody else had changed", metadata: facts)
+    case .refreshed:
+      facts["keys"] = ReconcileLog.list(event.keys)
+      notice("refreshed secrets", metadata: facts)
     case .running: info("in step", metadata: facts)
     case .suspended: notice("suspended", metadata: facts.merging(event))
     case .frozen: notice("changes are frozen", metadata: facts.merging(event))

@@ -53,7 +53,7 @@ public struct ReconcilerDaemon: Sendable {
         options: ReconcileOptions(
           name: entry.name, history: entry.history, requiresSignatures: entry.requiresSignatures,
           drift: entry.drift),
-        interval: entry.interval, logger: logger
+        secrets: entry.secrets, interval: entry.interval, logger: logger
       ) {
         try opener.open(
           entry.url, branch: entry.branch, history: entry.history, with: entry.credentials,

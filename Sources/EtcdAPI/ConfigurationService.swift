@@ -34,6 +34,11 @@ struct ConfigurationService: Sendable {
   private func publish(
     _ request: Configsync_V1_PublishRequest, _ session: Session
   ) async throws -> [UInt8] {
+    let (transaction, edit) = try checked(request)
+    return try await response(to: session.propose(.publish(transaction, edit)))
+  }
+
+  func checked(_ request: Configsync_V1_PublishRequest) throws -> (Transaction, AccessEdit) {
     try base.checkVoter()
     let transaction = try Transaction(request.transaction)
     guard transaction.failure.isEmpty else {
@@ -47,7 +52,10 @@ struct ConfigurationService: Sendable {
     try transaction.validate()
     let edit = AccessEdit(
       revision: request.authRevision, changes: try request.changes.map(AuthChange.init))
-    let outcome = try await session.propose(.publish(transaction, edit))
+    return (transaction, edit)
+  }
+
+  func response(to outcome: Outcome) throws -> [UInt8] {
     guard case .transaction(let result) = try outcome.result.get() else {
       throw GRPCStatus(.internalError, "etcdserver: a transaction gave another result")
     }

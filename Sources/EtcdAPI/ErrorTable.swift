@@ -1,4 +1,5 @@
 import Cluster
+import Encryption
 package import GRPCServer
 import Store
 
@@ -26,7 +27,21 @@ extension GRPCStatus {
       self.init(.invalidArgument, "etcdserver: too many operations in txn request")
     case .duplicateKey:
       self.init(.invalidArgument, "etcdserver: duplicate key given in txn request")
+    case .staleEncryption:
+      self.init(
+        .aborted,
+        "configsync: others change the encrypted key at the same time: nothing was done, try again")
     case .auth(let error): self.init(error)
+    }
+  }
+
+  /// etcd has none of these. With the code UNAVAILABLE its clients would try again until their deadline, and
+  /// report that instead of the text.
+  init(_ error: EncryptionError) {
+    switch error {
+    case .notConfigured, .locked: self.init(.failedPrecondition, "configsync: \(error)")
+    case .lost: self.init(.dataLoss, "configsync: \(error)")
+    case .refused: self.init(.invalidArgument, "configsync: \(error)")
     }
   }
 
@@ -111,6 +126,7 @@ extension GRPCStatus {
     case let status as GRPCStatus: self = status
     case let error as StoreError: self.init(error)
     case let error as ClusterError: self.init(error)
+    case let error as EncryptionError: self.init(error)
     case is CancellationError: self.init(.cancelled, "context canceled")
     default: self.init(.internalError, "etcdserver: the store can't be read")
     }

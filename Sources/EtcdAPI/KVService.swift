@@ -26,8 +26,18 @@ struct KVService: Sendable {
       try await base.member.readBarrier()
     }
     let session = try await session.resolved()
-    if let answer = try await session.smallAnswer(call.query) { return encode(answer) }
-    return try await offEventLoop { encode(try await session.answer(call.query)) }
+    let stored =
+      if let answer = try await session.smallAnswer(call.query) { encode(answer) } else {
+        try await offEventLoop { encode(try await session.answer(call.query)) }
+      }
+    guard session.mayHaveSecrets,
+      call.query.sort?.target == .value || EncryptedValue.mayOccur(in: stored)
+    else { return stored }
+    return try await offEventLoop {
+      var (response, revision) = try await session.revealedRange(call.query)
+      response.header = base.header(revision: revision.rawValue)
+      return try response.serializedBytes()
+    }
   }
 
   private func encode(_ answer: RangeAnswer) -> [UInt8] {

@@ -1,5 +1,6 @@
 import Cluster
 import Crypto
+import Encryption
 import EtcdProtos
 import Foundation
 import GRPCServer
@@ -48,6 +49,11 @@ struct MaintenanceService: Sendable {
     for alarm in try base.member.store.alarms() {
       let name = alarm.kind == .noSpace ? "NOSPACE" : "CORRUPT"
       response.errors.append("memberID:\(alarm.member) alarm:\(name) ")
+    }
+    // Anybody may ask for the status, so it does not give the reason, which names files and keys.
+    if base.encryption.keeper.alarm != nil {
+      response.errors.append(
+        "memberID:\(base.member.id) alarm:MASTERKEY (see 'configsync secret master status')")
     }
     return response
   }

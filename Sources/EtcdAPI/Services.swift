@@ -1,4 +1,5 @@
 package import Cluster
+package import Encryption
 import EtcdProtos
 package import GRPCServer
 import Store
@@ -23,6 +24,8 @@ package struct ServiceOptions: Sendable {
   package var userLimits = UserLimits()
   /// The issuer whose tokens count besides; nil for none.
   package var issuer: IssuerSetting?
+  /// The keeper of the member's keyring; nil for one without a master key.
+  package var keeper: KeyringKeeper?
 
   package init() {}
 }
@@ -43,8 +46,10 @@ package func etcdServices(
   if let issuer = options.issuer {
     tokens = try await IssuerTokens(issuer, or: tokens, of: member)
   }
+  let keeper =
+    try options.keeper ?? KeyringKeeper(readSettings: { .init() }, stored: { member.store.keyring })
   let base = ServiceBase(
-    member: member, options: options, tokens: tokens,
+    member: member, options: options, tokens: tokens, encryption: MemberEncryption(member, keeper),
     shares: options.userLimits.isUnlimited ? nil : UserShares(options.userLimits),
     passwords: Passwords(cost: options.bcryptCost))
   KVService(base: base).register(in: &services)
@@ -56,6 +61,7 @@ package func etcdServices(
   ClusterService(base: base).register(in: &services)
   AuthService(base: base).register(in: &services)
   ConfigurationService(base: base).register(in: &services)
+  SecretsService(base: base).register(in: &services)
   HealthService(member: member).register(in: &services)
   try ReflectionService().register(in: &services)
   return services
@@ -67,6 +73,7 @@ struct ServiceBase: Sendable {
   let member: ClusterMember
   let options: ServiceOptions
   let tokens: any TokenScheme
+  let encryption: MemberEncryption
   /// The shares of users; nil without limits.
   let shares: UserShares?
   let passwords: Passwords
@@ -214,7 +221,8 @@ struct ServiceBase: Sendable {
       log: options.audit, member: member, path: call.path,
       address: call.connection?.address)
     return Session(
-      member: member, tokens: tokens, call: call, audit: audit, shares: shares,
+      member: member, tokens: tokens, encryption: encryption, call: call, audit: audit,
+      shares: shares,
       usesCommonNames: options.usesCommonNames)
   }
 

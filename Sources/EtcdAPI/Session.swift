@@ -1,15 +1,18 @@
 import Cluster
 import Crypto
+import Encryption
 import GRPCServer
 import Identity
 import Store
 
 /// A call's access to the member, with the rights of its caller. Services read and change the store
-/// only through a session, so that none can forget to check the rights.
+/// only through a session, so that none can forget to check the rights, to encrypt or to decrypt.
 struct Session: Sendable {
   let member: ClusterMember
   private let tokens: any TokenScheme
   private let token: String?
+  let encryption: MemberEncryption
+  let secrets: SecretsView
   /// The user that the client's certificate names.
   let certified: String?
   let answer: UndeliveredAnswer
@@ -21,7 +24,8 @@ struct Session: Sendable {
 
   /// - Parameter usesCommonNames: see `ServiceOptions`.
   init(
-    member: ClusterMember, tokens: any TokenScheme, call: GRPCCall, audit: CallAudit,
+    member: ClusterMember, tokens: any TokenScheme, encryption: MemberEncryption, call: GRPCCall,
+    audit: CallAudit,
     shares: UserShares?,
     usesCommonNames: Bool = false
   ) {
@@ -30,6 +34,8 @@ struct Session: Sendable {
     certified = call.peer?.user(byCommonName: usesCommonNames)
     self.member = member
     self.tokens = tokens
+    self.encryption = encryption
+    secrets = call.metadata["configsync-secrets"].flatMap(SecretsView.init) ?? .opened
     answer = call.answer
     token = call.metadata["token"] ?? call.metadata["authorization"]
   }
@@ -86,10 +92,29 @@ struct Session: Sendable {
 
   /// Proposes a change for the caller. A caller without a valid token is refused here, so that the
   /// change is not written to the log.
-  func propose(_ action: Command.Action) async throws -> Outcome {
+  ///
+  /// - Parameter secretKeys: keys to encrypt, besides those that are encrypted anyway.
+  func propose(_ action: Command.Action, encrypting secretKeys: Set<Key> = []) async throws
+    -> Outcome
+  {
     let caller = try await caller()
     _ = try member.store.auth.rights(of: caller)
-    return try await member.propose(action, for: caller)
+    guard let operation = action.operation else {
+      return try await member.propose(action, for: caller)
+    }
+    var outcome = try await encrypting(operation, secretKeys) { encrypted in
+      let outcome = try await member.propose(action.replacing(encrypted), for: caller)
+      if case .failure(.staleEncryption) = outcome.result { throw StoreError.staleEncryption }
+      return outcome
+    }
+    guard mayHaveSecrets, case .success(let result) = outcome.result else { return outcome }
+    do {
+      outcome.result = .success(try await result.mappingItems(reveal))
+    } catch {
+      throw GRPCStatus(
+        .unknown, "configsync: the request was carried out, and its answer is withheld: \(error)")
+    }
+    return outcome
   }
 
   /// Grants a lease, unless the caller has reached the limit of its user.
@@ -126,18 +151,21 @@ struct Session: Sendable {
           version = member.store.auth.version
           try await rights().checkRead(request.range)
         }
-        for event in history.batches.flatMap(\.events) where try await body(event) { return }
+        for event in try await reveal(history).batches.flatMap(\.events) where try await body(event)
+        { return }
       }
     }
     throw member.status.isFenced ? .fenced : GRPCStatus(.cancelled, "context canceled")
   }
 
-  /// Returns the answer to a range request if that is small and never blocks; otherwise nil.
+  /// Returns the answer to a range request if that is small and never blocks; otherwise nil. Its values are
+  /// as they are stored.
   func smallAnswer(_ query: RangeQuery) async throws -> RangeAnswer? {
     try await member.store.smallAnswer(query, for: caller())
   }
 
-  /// Returns the answer to a range request, as of the entries that this member has applied.
+  /// Returns the answer to a range request, as of the entries that this member has applied. Its values
+  /// are as they are stored.
   func answer(_ query: RangeQuery) async throws -> RangeAnswer {
     try await member.store.answer(query, for: caller())
   }
@@ -145,7 +173,9 @@ struct Session: Sendable {
   /// Reads the state that this member has applied. After a read barrier, that is the state of the
   /// cluster.
   func range(_ query: RangeQuery) async throws -> (result: RangeResult, state: StorePosition) {
-    try await member.store.range(query, for: caller())
+    var found = try await member.store.range(query, for: caller())
+    found.result.items = try await found.result.items.mappingItems(reveal)
+    return found
   }
 
   func authors(of versions: [(key: Key, revision: Revision)]) async throws -> [AuthName?] {
@@ -155,6 +185,12 @@ struct Session: Sendable {
   func evaluate(
     _ transaction: Transaction
   ) async throws -> (result: TransactionResult, state: StorePosition)? {
-    try await member.store.evaluate(transaction, for: caller())
+    let found = try await encrypting(.transaction(transaction)) {
+      encrypted -> (TransactionResult, StorePosition)? in
+      guard case .transaction(let transaction) = encrypted else { return nil }
+      return try await member.store.evaluate(transaction, for: caller())
+    }
+    guard mayHaveSecrets, let (result, state) = found else { return found }
+    return (try await result.mappingItems(reveal), state)
   }
 }

@@ -10,12 +10,39 @@ struct WatchPermits {
   /// are no more entries than watches.
   private var allowed: [WatchID: (number: UInt64, version: AuthVersion)] = [:]
   private var reasons: [WatchID: String] = [:]
+  /// The watches that have missed an event which could not be decrypted, until their cancellation is sent.
+  private var broken: Set<WatchID> = []
 
   init(session: Session) { self.session = session }
 
+  /// Returns a delivery with its values decrypted; nil if it must not be sent. If a value can't be decrypted,
+  /// cancels its watch, which then hears of no later revision.
+  mutating func released(_ delivery: WatchDelivery, of stream: WatchStream) async -> WatchDelivery?
+  {
+    guard await allow(delivery, of: stream) else { return nil }
+    switch delivery {
+    case .events(let id, let history, let origin):
+      guard !broken.contains(id) else { return nil }
+      do {
+        return .events(id, try await session.reveal(history), origin)
+      } catch {
+        broken.insert(id)
+        reasons[id] = GRPCStatus(error).goText
+        stream.cancel(id, number: origin.number)
+        return nil
+      }
+    case .upToDate(let id, _): return broken.contains(id) ? nil : delivery
+    case .progress: return broken.isEmpty ? delivery : nil
+    case .cancelled(let id), .compacted(let id, _):
+      broken.remove(id)
+      return delivery
+    case .created, .refused: return delivery
+    }
+  }
+
   /// Returns true if a delivery may be sent. If the caller may no longer read the range of its
   /// watch, cancels the watch.
-  mutating func allow(_ delivery: WatchDelivery, of stream: WatchStream) async -> Bool {
+  private mutating func allow(_ delivery: WatchDelivery, of stream: WatchStream) async -> Bool {
     switch delivery {
     case .created, .refused, .progress, .upToDate, .cancelled: return true
     case .compacted(let id, _):

@@ -74,7 +74,8 @@ struct WatchService: Sendable {
       var events = EventResponses(encoder: encoder, header: base.encodedHeader)
       var answers: [[UInt8]] = []
       var bytes = 0
-      for delivery in deliveries where await permits.allow(delivery, of: stream) {
+      for stored in deliveries {
+        guard let delivery = await permits.released(stored, of: stream) else { continue }
         for answer in try encode(delivery, &events, &permits) {
           answers.append(answer)
           bytes += answer.count

@@ -529,3 +529,725 @@ extension Configsync_V1_Configuration.ClientProtocol {
         )
     }
 }
+
+// MARK: - configsync.v1.Secrets
+
+/// Namespace containing generated types for the "configsync.v1.Secrets" service.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+public enum Configsync_V1_Secrets: Sendable {
+    /// Service descriptor for the "configsync.v1.Secrets" service.
+    public static let descriptor = GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Secrets")
+    /// Namespace for method metadata.
+    public enum Method: Sendable {
+        /// Namespace for "Commit" metadata.
+        public enum Commit: Sendable {
+            /// Request type for "Commit".
+            public typealias Input = Configsync_V1_SecretCommitRequest
+            /// Response type for "Commit".
+            public typealias Output = Etcdserverpb_TxnResponse
+            /// Descriptor for "Commit".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Secrets"),
+                method: "Commit",
+                type: .unary
+            )
+        }
+        /// Namespace for "Status" metadata.
+        public enum Status: Sendable {
+            /// Request type for "Status".
+            public typealias Input = Configsync_V1_KeyringStatusRequest
+            /// Response type for "Status".
+            public typealias Output = Configsync_V1_KeyringStatus
+            /// Descriptor for "Status".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Secrets"),
+                method: "Status",
+                type: .unary
+            )
+        }
+        /// Namespace for "Rotate" metadata.
+        public enum Rotate: Sendable {
+            /// Request type for "Rotate".
+            public typealias Input = Configsync_V1_RotateRequest
+            /// Response type for "Rotate".
+            public typealias Output = Configsync_V1_KeyringStatus
+            /// Descriptor for "Rotate".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Secrets"),
+                method: "Rotate",
+                type: .unary
+            )
+        }
+        /// Namespace for "Hold" metadata.
+        public enum Hold: Sendable {
+            /// Request type for "Hold".
+            public typealias Input = Configsync_V1_HoldRequest
+            /// Response type for "Hold".
+            public typealias Output = Configsync_V1_KeyringStatus
+            /// Descriptor for "Hold".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Secrets"),
+                method: "Hold",
+                type: .unary
+            )
+        }
+        /// Namespace for "Held" metadata.
+        public enum Held: Sendable {
+            /// Request type for "Held".
+            public typealias Input = Configsync_V1_HeldRequest
+            /// Response type for "Held".
+            public typealias Output = Configsync_V1_HeldResponse
+            /// Descriptor for "Held".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Secrets"),
+                method: "Held",
+                type: .unary
+            )
+        }
+        /// Descriptors for all methods in the "configsync.v1.Secrets" service.
+        public static let descriptors: [GRPCCore.MethodDescriptor] = [
+            Commit.descriptor,
+            Status.descriptor,
+            Rotate.descriptor,
+            Hold.descriptor,
+            Held.descriptor
+        ]
+    }
+}
+
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension GRPCCore.ServiceDescriptor {
+    /// Service descriptor for the "configsync.v1.Secrets" service.
+    public static let configsync_v1_Secrets = GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Secrets")
+}
+
+// MARK: configsync.v1.Secrets (client)
+
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Configsync_V1_Secrets {
+    /// Generated client protocol for the "configsync.v1.Secrets" service.
+    ///
+    /// You don't need to implement this protocol directly, use the generated
+    /// implementation, ``Client``.
+    public protocol ClientProtocol: Sendable {
+        /// Call the "Commit" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Carries out a transaction, and encrypts the values of the named keys.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_SecretCommitRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_SecretCommitRequest` messages.
+        ///   - deserializer: A deserializer for `Etcdserverpb_TxnResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func commit<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_SecretCommitRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_SecretCommitRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Etcdserverpb_TxnResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Etcdserverpb_TxnResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "Status" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the master key of this member, and describes the keyring. It needs the role root.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_KeyringStatusRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_KeyringStatusRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_KeyringStatus` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func status<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_KeyringStatusRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_KeyringStatusRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_KeyringStatus>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "Rotate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Draws a new data key, and wraps it with the master keys of this member. It needs the role root.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_RotateRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_RotateRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_KeyringStatus` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func rotate<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_RotateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_RotateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_KeyringStatus>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "Hold" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stores the private keys that open the sealed values of a source. It needs the role root.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_HoldRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_HoldRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_KeyringStatus` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func hold<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_HoldRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_HoldRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_KeyringStatus>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "Held" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns those keys. It needs the rights to read and write the source's head, as a reconciler has them.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_HeldRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_HeldRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_HeldResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func held<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_HeldRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_HeldRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_HeldResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_HeldResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+    }
+
+    /// Generated client for the "configsync.v1.Secrets" service.
+    ///
+    /// The ``Client`` provides an implementation of ``ClientProtocol`` which wraps
+    /// a `GRPCCore.GRPCCClient`. The underlying `GRPCClient` provides the long-lived
+    /// means of communication with the remote peer.
+    public struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
+        private let client: GRPCCore.GRPCClient<Transport>
+
+        /// Creates a new client wrapping the provided `GRPCCore.GRPCClient`.
+        ///
+        /// - Parameters:
+        ///   - client: A `GRPCCore.GRPCClient` providing a communication channel to the service.
+        public init(wrapping client: GRPCCore.GRPCClient<Transport>) {
+            self.client = client
+        }
+
+        /// Call the "Commit" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Carries out a transaction, and encrypts the values of the named keys.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_SecretCommitRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_SecretCommitRequest` messages.
+        ///   - deserializer: A deserializer for `Etcdserverpb_TxnResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func commit<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_SecretCommitRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_SecretCommitRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Etcdserverpb_TxnResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Etcdserverpb_TxnResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Configsync_V1_Secrets.Method.Commit.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "Status" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the master key of this member, and describes the keyring. It needs the role root.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_KeyringStatusRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_KeyringStatusRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_KeyringStatus` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func status<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_KeyringStatusRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_KeyringStatusRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_KeyringStatus>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Configsync_V1_Secrets.Method.Status.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "Rotate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Draws a new data key, and wraps it with the master keys of this member. It needs the role root.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_RotateRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_RotateRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_KeyringStatus` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func rotate<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_RotateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_RotateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_KeyringStatus>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Configsync_V1_Secrets.Method.Rotate.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "Hold" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stores the private keys that open the sealed values of a source. It needs the role root.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_HoldRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_HoldRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_KeyringStatus` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func hold<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_HoldRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_HoldRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_KeyringStatus>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Configsync_V1_Secrets.Method.Hold.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "Held" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns those keys. It needs the rights to read and write the source's head, as a reconciler has them.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_HeldRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_HeldRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_HeldResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func held<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_HeldRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_HeldRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_HeldResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_HeldResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Configsync_V1_Secrets.Method.Held.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+    }
+}
+
+// Helpers providing default arguments to 'ClientProtocol' methods.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Configsync_V1_Secrets.ClientProtocol {
+    /// Call the "Commit" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Carries out a transaction, and encrypts the values of the named keys.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Configsync_V1_SecretCommitRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func commit<Result>(
+        request: GRPCCore.ClientRequest<Configsync_V1_SecretCommitRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Etcdserverpb_TxnResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.commit(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_SecretCommitRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Etcdserverpb_TxnResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Status" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Asks the master key of this member, and describes the keyring. It needs the role root.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Configsync_V1_KeyringStatusRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func status<Result>(
+        request: GRPCCore.ClientRequest<Configsync_V1_KeyringStatusRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.status(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_KeyringStatusRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_KeyringStatus>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Rotate" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Draws a new data key, and wraps it with the master keys of this member. It needs the role root.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Configsync_V1_RotateRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func rotate<Result>(
+        request: GRPCCore.ClientRequest<Configsync_V1_RotateRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.rotate(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_RotateRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_KeyringStatus>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Hold" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Stores the private keys that open the sealed values of a source. It needs the role root.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Configsync_V1_HoldRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func hold<Result>(
+        request: GRPCCore.ClientRequest<Configsync_V1_HoldRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.hold(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_HoldRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_KeyringStatus>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Held" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns those keys. It needs the rights to read and write the source's head, as a reconciler has them.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Configsync_V1_HeldRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func held<Result>(
+        request: GRPCCore.ClientRequest<Configsync_V1_HeldRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_HeldResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.held(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_HeldRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_HeldResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+}
+
+// Helpers providing sugared APIs for 'ClientProtocol' methods.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Configsync_V1_Secrets.ClientProtocol {
+    /// Call the "Commit" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Carries out a transaction, and encrypts the values of the named keys.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func commit<Result>(
+        _ message: Configsync_V1_SecretCommitRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Etcdserverpb_TxnResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Configsync_V1_SecretCommitRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.commit(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Status" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Asks the master key of this member, and describes the keyring. It needs the role root.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func status<Result>(
+        _ message: Configsync_V1_KeyringStatusRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Configsync_V1_KeyringStatusRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.status(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Rotate" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Draws a new data key, and wraps it with the master keys of this member. It needs the role root.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func rotate<Result>(
+        _ message: Configsync_V1_RotateRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Configsync_V1_RotateRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.rotate(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Hold" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Stores the private keys that open the sealed values of a source. It needs the role root.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func hold<Result>(
+        _ message: Configsync_V1_HoldRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_KeyringStatus>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Configsync_V1_HoldRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.hold(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Held" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns those keys. It needs the rights to read and write the source's head, as a reconciler has them.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func held<Result>(
+        _ message: Configsync_V1_HeldRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_HeldResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Configsync_V1_HeldRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.held(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+}

@@ -45,7 +45,58 @@ public nonisolated struct Mvccpb_KeyValue: Sendable {
 
   public var lease: Int64 = 0
 
+  /// etcd lacks this field. A member sets it only for a Range with the header `configsync-secrets: marked`.
+  public var secrecy: Mvccpb_KeyValue.Secrecy = .plain
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public nonisolated enum Secrecy: SwiftProtobuf.Enum, Swift.CaseIterable {
+    public typealias RawValue = Int
+    case plain // = 0
+
+    /// The store keeps the value encrypted, and has decrypted it for this response.
+    case encrypted // = 1
+
+    /// The value is missing, because the master key is unavailable.
+    case locked // = 2
+
+    /// The value is missing, because it is damaged or its master key was given up.
+    case lost // = 3
+    case UNRECOGNIZED(Int)
+
+    public init() {
+      self = .plain
+    }
+
+    public init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .plain
+      case 1: self = .encrypted
+      case 2: self = .locked
+      case 3: self = .lost
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    public var rawValue: Int {
+      switch self {
+      case .plain: return 0
+      case .encrypted: return 1
+      case .locked: return 2
+      case .lost: return 3
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    public static let allCases: [Mvccpb_KeyValue.Secrecy] = [
+      .plain,
+      .encrypted,
+      .locked,
+      .lost,
+    ]
+
+  }
 
   public init() {}
 }
@@ -123,7 +174,7 @@ fileprivate nonisolated let _protobuf_package = "mvccpb"
 
 nonisolated extension Mvccpb_KeyValue: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".KeyValue"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}create_revision\0\u{3}mod_revision\0\u{1}version\0\u{1}value\0\u{1}lease\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}create_revision\0\u{3}mod_revision\0\u{1}version\0\u{1}value\0\u{1}lease\0\u{2}c\u{f}secrecy\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -137,6 +188,7 @@ nonisolated extension Mvccpb_KeyValue: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.version) }()
       case 5: try { try decoder.decodeSingularBytesField(value: &self.value) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.lease) }()
+      case 1001: try { try decoder.decodeSingularEnumField(value: &self.secrecy) }()
       default: break
       }
     }
@@ -161,6 +213,9 @@ nonisolated extension Mvccpb_KeyValue: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.lease != 0 {
       try visitor.visitSingularInt64Field(value: self.lease, fieldNumber: 6)
     }
+    if self.secrecy != .plain {
+      try visitor.visitSingularEnumField(value: self.secrecy, fieldNumber: 1001)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -171,9 +226,14 @@ nonisolated extension Mvccpb_KeyValue: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.version != rhs.version {return false}
     if lhs.value != rhs.value {return false}
     if lhs.lease != rhs.lease {return false}
+    if lhs.secrecy != rhs.secrecy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
+}
+
+nonisolated extension Mvccpb_KeyValue.Secrecy: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PLAIN\0\u{1}ENCRYPTED\0\u{1}LOCKED\0\u{1}LOST\0")
 }
 
 nonisolated extension Mvccpb_Event: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {

@@ -10,7 +10,7 @@ struct HeaderField: Sendable {
   static let contentType = HeaderField("content-type")
   /// The fields that a call's metadata has.
   private static let metadata = [
-    "grpc-encoding", "grpc-timeout", "token", "authorization", "hasleader",
+    "grpc-encoding", "grpc-timeout", "token", "authorization", "hasleader", "configsync-secrets",
   ].map(HeaderField.init)
 
   /// Returns the field of the metadata with a name; nil if the server does not use it.

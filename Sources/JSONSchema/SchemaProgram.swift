@@ -66,6 +66,8 @@ public struct SchemaProgram: Sendable {
     public var findings: [SchemaFinding]
     /// Number of steps that the check took.
     public var steps: Int
+    /// The places of the first keyword that needs the value of a secret; nil if the verdict is certain.
+    public var undecided: (value: SourceSpan, keyword: SourceSpan)?
   }
 
   public func check(_ value: ConfigValue) -> Verdict {
@@ -76,7 +78,8 @@ public struct SchemaProgram: Sendable {
     var evaluator = SchemaEvaluator(self, .first, steps: steps)
     var evaluated = Evaluated()
     if evaluator.check(0, value, &evaluated), !evaluator.isExhausted {
-      return Verdict(findings: [], steps: steps - evaluator.stepsLeft)
+      return Verdict(
+        findings: [], steps: steps - evaluator.stepsLeft, undecided: evaluator.firstUndecided)
     }
     guard !evaluator.isExhausted else {
       return Verdict(findings: evaluator.result(for: value), steps: steps)

@@ -30,16 +30,44 @@ public protocol ConfigSource: Sendable {
 
 /// A key in the target, with its value and revisions.
 public struct StoredItem: Hashable, Sendable {
+  public enum Secrecy: Hashable, Sendable {
+    case plain
+    case encrypted(Plaintext)
+    /// The store can't decrypt the value at present.
+    case locked
+    /// The store will never be able to decrypt the value.
+    case lost
+  }
+
   public var key: [UInt8]
+  /// The value; `(sealed)` unless `secrecy` is `plain`.
   public var value: [UInt8]
+  public internal(set) var secrecy = Secrecy.plain
   public var createRevision: Int64
   public var modRevision: Int64
 
-  public init(key: [UInt8], value: [UInt8], createRevision: Int64, modRevision: Int64) {
+  public init(
+    key: [UInt8], value: [UInt8], createRevision: Int64, modRevision: Int64,
+    _ secrecy: Secrecy = .plain
+  ) {
     self.key = key
-    self.value = value
+    self.value = secrecy == .plain ? value : Array(Plaintext.redacted.utf8)
+    self.secrecy = secrecy
     self.createRevision = createRevision
     self.modRevision = modRevision
+  }
+
+  /// The true value; nil if the store can't decrypt it.
+  var plaintext: Plaintext? {
+    switch secrecy {
+    case .plain: Plaintext(value)
+    case .encrypted(let value): value
+    case .locked, .lost: nil
+    }
+  }
+
+  func holds(_ bytes: [UInt8]) -> Bool {
+    secrecy == .plain ? value == bytes : plaintext?.exposed == bytes
   }
 }
 
@@ -56,9 +84,12 @@ public struct TargetTransaction: Hashable, Sendable {
   public var deletes: [[UInt8]]
   /// Changes of users and roles; nil if there are none.
   public var access: AccessEdit?
+  /// Further puts, whose values the target is to encrypt.
+  public var secrets: [(key: [UInt8], value: Plaintext)] = []
 
   public static func == (left: TargetTransaction, right: TargetTransaction) -> Bool {
     left.fences == right.fences && left.deletes == right.deletes && left.access == right.access
+      && left.secrets.elementsEqual(right.secrets, by: ==)
       && left.puts.elementsEqual(right.puts) { $0.key == $1.key && $0.value == $1.value }
   }
 

@@ -1,4 +1,5 @@
 import Cluster
+import Encryption
 import EtcdAPI
 import GRPCServer
 import Gateway
@@ -45,16 +46,13 @@ package struct ConfigSyncServer: Sendable {
     let identities = try MemberIdentities(options, logger: logger)
     let configuration = try await options.clusterConfiguration(as: identities.peers)
     var serviceOptions = try options.serviceOptions
-    let (clientAddresses, metricsAddresses) = try (
-      options.clientAddresses, options.metricsAddresses
-    )
+    let clientAddresses = try options.clientAddresses
+    let metricsAddresses = try options.metricsAddresses
     let peerAddresses = try options.peerAddresses
     let (removal, signal) = AsyncStream.makeStream(of: Void.self)
-    var environment = ClusterEnvironment.eventLoops()
-    environment.releaseMemory = AllocatorSettings.releaseFree
-    let member = try ClusterMember(
-      configuration, environment: environment, logger: logger, failStop: failStop,
-      removed: { signal.finish() })
+    let member = try openMember(configuration) { signal.finish() }
+    let keeper = try KeyringKeeper(of: member, options, logger: logger)
+    serviceOptions.keeper = keeper
     serviceOptions.audit = try openAuditLog()
     let audit = serviceOptions.audit
     defer { audit?.flush() }
@@ -69,7 +67,7 @@ package struct ConfigSyncServer: Sendable {
       services: services, probe: MemberProbe(member),
       moreMetrics: { [moreMetrics] in
         PeerMetrics.text(transport.figures, own: configuration.id) + identities.metricsText
-          + moreMetrics()
+          + keeper.metricsText + moreMetrics()
       })
     var watched: GRPCListener?
     let listener: GRPCListener
@@ -89,7 +87,10 @@ package struct ConfigSyncServer: Sendable {
     }
     tellStart(configuration, listener.ports)
     let pause = configuration.electionTimeout
-    let sideTasks = [announce(member), Task { await identities.keepFresh(logger: logger) }]
+    let sideTasks = [
+      announce(member), Task { await identities.keepFresh(logger: logger) },
+      Task { await keeper.run() },
+    ]
     defer { for task in sideTasks { task.cancel() } }
     let wasRemoved = await ConfigSyncServer.runUntilStopped(member, behind: listener) {
       await ConfigSyncServer.run(member, over: transport, until: removal, andFor: pause)
@@ -98,6 +99,15 @@ package struct ConfigSyncServer: Sendable {
     try await watched?.shutDown()
     try await transport.shutDown()
     if wasRemoved { throw RemovedError(directory: configuration.dataDirectory) }
+  }
+
+  private func openMember(
+    _ configuration: ClusterConfiguration, removed: @escaping @Sendable () -> Void
+  ) throws -> ClusterMember {
+    var environment = ClusterEnvironment.eventLoops()
+    environment.releaseMemory = AllocatorSettings.releaseFree
+    return try ClusterMember(
+      configuration, environment: environment, logger: logger, failStop: failStop, removed: removed)
   }
 
   private func openAuditLog() throws -> AuditLog? {

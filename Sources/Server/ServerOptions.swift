@@ -1,5 +1,6 @@
 import Cluster
 import Crypto
+package import Encryption
 import EtcdAPI
 package import Identity
 import PeerTransport
@@ -78,6 +79,8 @@ package struct ServerOptions: Sendable {
   package var maxUserLeases = 0
   /// Bytes of requests in a second.
   package var maxUserRequestBytes = 0
+  /// Reads `--encryption-config`. The member calls it at its start, and at each check of the master key.
+  package var encryption: @Sendable () throws -> EncryptionSettings = { EncryptionSettings() }
 
   package init() {}
 }

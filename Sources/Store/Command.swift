@@ -73,6 +73,8 @@ public struct Command: Hashable, Sendable {
     case alarm(AlarmChange)
     case auth(AuthChange)
     case integrity(IntegrityChange)
+    /// Replaces the keyring by that of the next generation.
+    case keyring(StoredKeyring)
   }
 
   public var request: RequestID

@@ -52,6 +52,10 @@ extension Command {
     case .integrity(let change):
       writer.write(UInt8(11))
       writer.write(change)
+    case .keyring(let keyring):
+      writer.write(UInt8(13))
+      writer.write(keyring.generation)
+      writer.write(keyring.bytes)
     case .publish(let transaction, let edit):
       writer.write(UInt8(12))
       writer.write(edit)
@@ -113,6 +117,9 @@ extension Command {
           tag: try reader.readByte(), depth: 0)
       else { throw DecodingFailure("changes of permissions without a transaction") }
       action = .publish(transaction, edit)
+    case 13:
+      action = .keyring(
+        StoredKeyring(generation: try reader.read(Int64.self), bytes: try reader.readBytes()))
     default:
       switch try reader.readOperation(tag: tag, depth: 0) {
       case .put(let put): action = .put(put)
@@ -208,6 +215,10 @@ extension ByteWriter {
     case .lease(let lease):
       write(UInt8(4))
       write(lease)
+    case .digest(let digest):
+      write(UInt8(5))
+      write(digest.dataKey)
+      write(digest.bytes)
     }
   }
 }
@@ -298,6 +309,7 @@ extension ByteReader {
     case 2: target = .mod(Revision(try read(Int64.self)))
     case 3: target = .value(try readBytes())
     case 4: target = .lease(try read(Int64.self))
+    case 5: target = .digest(ValueDigest(dataKey: try read(UInt64.self), bytes: try readBytes()))
     default: throw DecodingFailure("an unknown target")
     }
     return Compare(range, target, is: relation)

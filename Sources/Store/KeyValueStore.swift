@@ -203,6 +203,9 @@ package final class KeyValueStore: Sendable {
   /// The permissions after the last applied batch.
   package var auth: AuthState { newestState.ground.auth }
 
+  /// The keyring after the last applied batch; nil if no value was ever encrypted.
+  package var keyring: StoredKeyring? { newestState.ground.keyring }
+
   /// Returns the alarms, ascending by member and kind.
   package func alarms() throws -> [Alarm] { try read { db, _ in try AlarmTable(db: db).all() } }
 

@@ -1,7 +1,10 @@
 import ArgumentParser
 import CacheStorage
+import Compiler
+import ConfigModel
 import Foundation
 import Jsonnet
+import KeyServices
 import Server
 
 /// The `configsync` program. Each subcommand has its own file.
@@ -16,7 +19,7 @@ struct ConfigSync: AsyncParsableCommand {
         name: "Write configuration",
         subcommands: [
           InitCommand.self, ValidateCommand.self, TestCommand.self, BuildCommand.self,
-          DiffCommand.self, SchemaCommand.self,
+          DiffCommand.self, SchemaCommand.self, SecretCommand.self,
         ]),
       CommandGroup(
         name: "Bring it live",
@@ -62,6 +65,7 @@ struct ConfigSync: AsyncParsableCommand {
     // With this argument the process is a Jsonnet evaluator. The evaluator may crash or be killed
     // at its limits, so it starts before the process has any other state.
     if CommandLine.arguments.dropFirst() == [JsonnetWorker.argument] { return JsonnetWorker.run() }
+    CrashDumps.forbid()
     var arguments = Array(CommandLine.arguments.dropFirst())
     do {
       try CommandNames.check(arguments)
@@ -88,6 +92,12 @@ struct ConfigSync: AsyncParsableCommand {
       }
       if !failure.description.isEmpty { printError("configsync: \(failure.description)") }
       Foundation.exit(failure.kind.rawValue)
+    } catch let problem as EditableFile.Problem {
+      printError("configsync: \(printableLine(problem.description))")
+      Foundation.exit(CommandFailure.Kind.no.rawValue)
+    } catch  where error is KeyServiceError || error is SecretFailure {
+      printError("configsync: \(printableLine("\(error)"))")
+      Foundation.exit(CommandFailure.Kind.unknown.rawValue)
     } catch {
       let isRequest = exitCode(for: error) == .success
       let text = fullMessage(for: error)

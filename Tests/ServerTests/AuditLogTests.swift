@@ -84,7 +84,7 @@ struct AuditLogTests {
   /// A method that only root may call is either written to the log, or it changes nothing.
   @Test func everyAdministrativeMethodIsWritten() {
     let reads: Set = [
-      "AuthStatus", "UserGet", "UserList", "RoleGet", "RoleList", "Hash", "HashKV",
+      "AuthStatus", "UserGet", "UserList", "RoleGet", "RoleList", "Hash", "HashKV", "Status",
     ]
     let administrative = AccessRow.all.filter { $0.value.isAudited }.keys
     let expected = AccessRow.all.filter { path, row in

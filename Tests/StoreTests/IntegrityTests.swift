@@ -168,7 +168,7 @@ struct IntegrityTests {
     let store = try AppliedStore()
     // `authors` is missing from members that a former version has filled.
     let own: Set = ["history", "compaction", "authors", "versions", "indexing"]
-    let hashed = Set(StateSnapshot.tables.map(\.name))
+    let hashed = Set(StateSnapshot.tables.map(\.name) + ["keyring"])
     let database = try DatabaseQueue(path: store.databasePath)
     let tables = try database.read {
       try String.fetchSet($0, sql: "SELECT name FROM sqlite_schema WHERE type = 'table'")
@@ -178,6 +178,7 @@ struct IntegrityTests {
 
   @Test(arguments: [
     "UPDATE history SET value = x'39' WHERE key = x'61'",
+    "INSERT INTO keyring VALUES (1, 1, x'00')",
     "DELETE FROM versions WHERE key = x'61' AND id = 3 << 24",
     "UPDATE leases SET remaining = remaining - 1", "DELETE FROM leaseKeys",
     "UPDATE users SET password = 'other'", "INSERT INTO removedMembers(id) VALUES (8)",

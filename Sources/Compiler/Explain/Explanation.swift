@@ -141,7 +141,7 @@ struct Explainer {
     case .sequence(let items): return items.flatMap { links(in: $0, of: key, references) }
     case .map(let members):
       return members.flatMap { links(in: $0.value, of: key.appending($0.key), references) }
-    case .null, .boolean, .number: return []
+    case .null, .boolean, .number, .secret: return []
     }
   }
 

@@ -95,6 +95,8 @@ struct CompiledItem: Sendable {
   var value: [UInt8]
   var form: Form
   var origin: SourceSpan
+  /// The value with its secrets; nil if it has none, or until references are resolved.
+  var secret: SecretTemplate?
   var open: OpenValue?
   /// The value of a document without references, for references of other keys that lead into it.
   var document: OpenValue?
@@ -206,7 +208,7 @@ struct Flattener {
           publishLeaves(member.value, inner, place: member.keySpan)
         }
       }
-    case .string: publish(value, as: .text, path, place)
+    case .string, .secret: publish(value, as: .text, path, place)
     case .sequence(let items) where document.lists == .indexed && !items.isEmpty:
       for (index, item) in items.enumerated() {
         let inner = path.appending(String(index))
@@ -248,9 +250,9 @@ struct Flattener {
       let count = result.items.count
       let plain = value.unescaped
       publish(path, plain.published(as: form), form, place)
-      if form == .document, result.items.count > count {
-        result.items[count].document = OpenValue(plain, [:])
-      }
+      guard result.items.count > count else { return }
+      result.items[count].secret = SecretTemplate(plain)
+      if form == .document { result.items[count].document = OpenValue(plain, [:]) }
     }
   }
 
@@ -276,7 +278,7 @@ extension ConfigValue {
     case .string(let text): ReferenceText.hasReference(text)
     case .sequence(let items): items.contains(where: \.hasReference)
     case .map(let members): members.contains { $0.value.hasReference }
-    case .null, .boolean, .number: false
+    case .null, .boolean, .number, .secret: false
     }
   }
 
@@ -293,7 +295,7 @@ extension ConfigValue {
           member.value = member.value.unescaped
           return member
         })
-    case .null, .boolean, .number: break
+    case .null, .boolean, .number, .secret: break
     }
     return value
   }
@@ -301,6 +303,7 @@ extension ConfigValue {
   /// Returns the bytes that are stored for the value.
   func published(as form: CompiledItem.Form) -> [UInt8] {
     if form == .text, case .string(let text) = content { return Array(text.utf8) }
+    if form == .text, case .secret = content { return Array(Plaintext.redacted.utf8) }
     return canonicalJSON(nulls: .dropped)
   }
 }

@@ -17,6 +17,8 @@ public final class CompileCache: Sendable {
     /// The schema that configsync.yaml names for the file.
     var schema: NamedSchema?
     var reading: FileReading
+    /// The repository's name, to which sealed values are bound.
+    var repository: String
   }
 
   /// The name of a check in the cache: a document and the schema that checked it.

@@ -25,9 +25,13 @@ struct CompiledState: Sendable {
   var bytes: Int
 
   var compilation: Compilation {
-    Compilation(
-      settings: settings, keySpace: KeySpace(items: keys.items),
-      diagnostics: schemas.diagnostics.sortedByPlace(), fileCount: fileCount)
+    let diagnostics = schemas.diagnostics.sortedByPlace()
+    // Each deferred check has a note. Without one, the units need no look.
+    let hasDeferred = diagnostics.contains { $0.code == .secretUnchecked }
+    return Compilation(
+      settings: settings, keySpace: KeySpace(items: keys.items), diagnostics: diagnostics,
+      fileCount: fileCount,
+      deferredChecks: hasDeferred ? units.flatMap { $0.value.checks.flatMap(\.deferred) } : [])
   }
 }
 

@@ -198,7 +198,8 @@ struct IncrementalCompiler {
 
   /// Returns whether a reference to a key still gives the same value.
   private func isSame(_ item: CompiledItem?, at path: ConfigPath) -> Bool {
-    guard let item, !item.isSpecial, state.keys.special[path] == nil,
+    // A secret of SOPS has its whole file with it, which may have changed elsewhere.
+    guard let item, !item.isSpecial, item.secret == nil, state.keys.special[path] == nil,
       let old = state.keys.items[path]
     else { return false }
     return old == item.published

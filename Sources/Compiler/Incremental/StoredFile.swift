@@ -32,7 +32,8 @@ enum StoredFile {
 
   /// Returns the bytes of a parsed file, or nil if it is not to be stored.
   static func encode(_ file: ParsedFile) -> [UInt8]? {
-    guard file.diagnostics.isEmpty else { return nil }
+    // The binding of a secret depends on the settings, which the key of a stored file lacks.
+    guard file.diagnostics.isEmpty, !file.hasSecrets else { return nil }
     var writer = ValueWriter()
     switch file.content {
     case .raw, .documents: return nil
@@ -133,6 +134,7 @@ private struct ValueWriter {
   mutating func write(_ value: ConfigValue) {
     write(value.span)
     switch value.content {
+    case .secret: preconditionFailure("a file with secrets is not stored")
     case .null: bytesWritten.write(0 as UInt8)
     case .boolean(let flag):
       bytesWritten.write(1 as UInt8)

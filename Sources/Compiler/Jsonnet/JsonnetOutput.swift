@@ -35,7 +35,7 @@ enum JsonnetOutput {
           members.map { member in
             .init(key: member.key, keySpan: place, value: placed(member.value, at: place))
           }), at: place)
-    case .null, .boolean, .string: return ConfigValue(value.content, at: place)
+    case .null, .boolean, .string, .secret: return ConfigValue(value.content, at: place)
     }
   }
 

@@ -24,7 +24,8 @@ struct CompiledUnit: Sendable {
     // An assignment shares the memory of the items with the cache; an append would copy them.
     if self.items.isEmpty { self.items = items } else { self.items += items }
     bytes += items.reduce(0) { sum, item in
-      sum + item.path.text.utf8.count + item.value.count + CompilerLimits.keyOverheadBytes
+      sum + item.path.text.utf8.count + item.value.count + (item.secret?.byteCount ?? 0)
+        + CompilerLimits.keyOverheadBytes
     }
     if let document { documents.append(document) }
   }
@@ -75,4 +76,5 @@ struct DocumentCheck: Sendable {
   /// Findings about the document, without those about the schemas themselves.
   var diagnostics: [Diagnostic] = []
   var steps = 0
+  var deferred: [DeferredCheck] = []
 }

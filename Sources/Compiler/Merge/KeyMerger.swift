@@ -65,11 +65,12 @@ struct MergedKeys: Sendable {
 extension CompiledItem {
   init(path: ConfigPath, published item: KeySpace.Item) {
     self.init(
-      path: path, value: item.value, form: item.form == .text ? .text : .json, origin: item.origin)
+      path: path, value: item.value, form: item.form == .text ? .text : .json, origin: item.origin,
+      secret: item.secret)
   }
 
   var published: KeySpace.Item {
-    KeySpace.Item(value: value, origin: origin, form: form == .text ? .text : .json)
+    KeySpace.Item(value: value, origin: origin, form: form == .text ? .text : .json, secret: secret)
   }
 
   /// True if a reference to the item needs more than its bytes.

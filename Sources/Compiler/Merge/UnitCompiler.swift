@@ -136,7 +136,7 @@ struct UnitCompiler {
         path: ConfigPath(escaped: file.file.path), objectID: id, encoding: file.encoding,
         prefix: settings.prefix, root: ConfigPath(escaped: settings.root),
         maximumValueBytes: settings.maximumValueBytes, schema: file.schema,
-        reading: file.reading)
+        reading: file.reading, repository: settings.name)
     }
   }
 

@@ -109,6 +109,12 @@ struct OwnerStage {
       for author in people(behind: Settings.accessFileName) { checkAccess(granted, owners, author) }
     }
     let diff = KeySpaceDiff(from: last?.keySpace ?? .empty, to: keySpace)
+    let uses = diff.changes.compactMap { change in
+      change.new.flatMap {
+        $0.secret == nil ? nil : (change.key, $0, people(behind: $0.origin.file))
+      }
+    }
+    if let last, !uses.isEmpty { checkSecrets(uses, after: last.keySpace, owners) }
     for change in diff.changes {
       guard let entry = owners.owners(of: change.key) else { continue }
       let author = people(behind: (change.new ?? change.old)?.origin.file ?? "").first {
@@ -121,6 +127,42 @@ struct OwnerStage {
       report(
         entry, at: place, key: change.key,
         "'\(change.key)' is \(change.kind.rawValue) by \(author.name), who does not own it")
+    }
+  }
+
+  /// Reports each secret that an author brings to another key without owning any key that has it. Otherwise a
+  /// reference or a layer would copy it to where the author can read it.
+  private mutating func checkSecrets(
+    _ changes: [(key: ConfigPath, item: KeySpace.Item, authors: [Author])], after before: KeySpace,
+    _ owners: OwnerTable
+  ) {
+    var holders: [String: [String: (secret: Secret, keys: [ConfigPath])]] = [:]
+    for (key, item) in before.items {
+      for (secret, _) in item.secret?.value.secrets ?? [] {
+        holders[secret.family, default: [:]][secret.written, default: (secret, [])].keys.append(key)
+      }
+    }
+    for change in changes {
+      let item = change.item
+      let originals = (item.secret?.value.secrets ?? []).flatMap { secret, _ -> [[ConfigPath]] in
+        let family = holders[secret.family] ?? [:]
+        return family[secret.written].map { [$0.keys] }
+          ?? family.values.filter { secret.mayBe($0.secret) }.map(\.keys)
+      }
+      for keys in originals.sorted(by: { $0.lexicographicallyPrecedes($1) })
+      where !keys.contains(change.key) {
+        guard let entry = owners.owners(of: keys[0]),
+          let author = change.authors.first(where: { author in
+            keys.allSatisfy {
+              owners.owners(of: $0)?.people.isDisjoint(with: author.people) == true
+            }
+          })
+        else { continue }
+        report(
+          entry, at: item.origin, key: change.key,
+          "the secret of '\(keys[0])' is copied to '\(change.key)' by \(author.name), who does not own it"
+        )
+      }
     }
   }
 

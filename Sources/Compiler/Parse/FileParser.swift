@@ -7,6 +7,9 @@ enum FileParser {
     /// JSON with comments and trailing commas.
     case jsonc
     case yaml, toml, properties, env, ini
+
+    /// True if each value is a text, so that a secret has no other way to be marked than by its first word.
+    var hasOnlyTexts: Bool { [.properties, .env, .ini].contains(self) }
   }
 
   static func format(of path: String) -> Format? {

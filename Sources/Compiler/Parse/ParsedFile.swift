@@ -23,13 +23,15 @@ struct ParsedFile: Sendable {
   var schemaMember: ConfigValue.Member?
   /// The value for schemas to check if the file is empty, or has nothing but a `$schema`.
   var unwritten: ConfigValue?
+  var hasSecrets = false
 }
 
 typealias ReferencePlaces = [SourceSpan: [SourceSpan]]
 
-/// A reader of one file, which also reports content that must not be published, such as secrets.
+/// A reader of one file, which also reports content that must not be published.
 struct FileReader {
   private let published: PublishedFile
+  private let settings: Settings
   private let jsonnet: JsonnetStage
   private var result = ParsedFile()
 
@@ -39,9 +41,9 @@ struct FileReader {
   static func read(
     _ file: PublishedFile, _ settings: Settings, _ jsonnet: JsonnetStage
   ) -> ParsedFile {
-    var reader = FileReader(published: file, jsonnet: jsonnet)
+    var reader = FileReader(published: file, settings: settings, jsonnet: jsonnet)
     if file.encoding == .raw {
-      reader.readRaw(settings)
+      reader.readRaw()
     } else if file.reading.documents == .one {
       reader.readOne()
     } else {
@@ -50,7 +52,8 @@ struct FileReader {
     return reader.result
   }
 
-  private init(published: PublishedFile, jsonnet: JsonnetStage) {
+  private init(published: PublishedFile, settings: Settings, jsonnet: JsonnetStage) {
+    self.settings = settings
     self.published = published
     self.jsonnet = jsonnet
   }
@@ -63,7 +66,7 @@ struct FileReader {
     result.diagnostics.append(Diagnostic(code, severity, at: span, key: key, message, hint: hint))
   }
 
-  private mutating func readRaw(_ settings: Settings) {
+  private mutating func readRaw() {
     guard file.byteCount <= settings.maximumValueBytes else {
       return report(
         .limitValueBytes, SourceSpan(file: file.path),
@@ -72,7 +75,13 @@ struct FileReader {
         hint: Flattener.tooLargeHint)
     }
     guard let bytes = FileParser.load(file, &result.diagnostics), !isStandIn(bytes) else { return }
-    result.content = .raw(bytes)
+    if let finding = StandIn.ofSOPS(in: bytes, file: file.path) {
+      result.diagnostics.append(finding)
+    } else if SecretReader.hasCiphertext(bytes) {
+      result.diagnostics.append(SecretReader.unmarked(at: SourceSpan(file: file.path)))
+    } else {
+      result.content = .raw(bytes)
+    }
   }
 
   private mutating func readOne() {
@@ -99,9 +108,7 @@ struct FileReader {
         .configInvalid, SourceSpan(file: file.path),
         "the file is no YAML, so that it has no documents to be told apart")
     }
-    guard let bytes = FileParser.load(file, &result.diagnostics), !isStandIn(bytes),
-      let (values, text) = FileParser.documents(of: bytes, in: file.path, &result.diagnostics)
-    else { return }
+    guard let (values, text) = parse(.yaml) else { return }
     readSchemaComment(text)
     var members: [ConfigValue.Member] = []
     var places: [[UInt8]: SourceSpan] = [:]
@@ -115,7 +122,7 @@ struct FileReader {
         result.diagnostics.append(finding)
         continue
       }
-      var value = value
+      var value = withSecrets(value, .yaml, at: [name])
       if case .map(let all) = value.content {
         value.content = .map(all.filter { $0.key != "$schema" })
       }
@@ -146,8 +153,7 @@ struct FileReader {
     if published.isJsonnet {
       let found = jsonnet.value(of: file, named: published.name)
       result.diagnostics += found.diagnostics
-      if let value = found.value { look(at: value, nil) }
-      return found.value
+      return found.value.map { withSecrets($0, .json) }
     }
     guard let format = published.reading.syntax ?? FileParser.format(of: published.name) else {
       report(
@@ -156,18 +162,55 @@ struct FileReader {
           + published.encoding.rawValue, hint: "encode it as raw, or name its 'syntax'")
       return nil
     }
-    guard let bytes = FileParser.load(file, &result.diagnostics), !isStandIn(bytes),
-      let (value, text) = FileParser.parse(bytes, of: file.path, format, &result.diagnostics)
-    else { return nil }
+    guard let (values, text) = parse(format), let value = values.first else { return nil }
     if format == .yaml {
       readSchemaComment(text)
       warnOfText(value, text)
     }
     look(at: value, text)
-    return value
+    return withSecrets(value, format)
   }
 
-  /// Returns whether Git LFS, git-crypt or SOPS have replaced the file's content, and reports that.
+  /// Returns the documents of the file; those of SOPS without its fields. If that fails, reports why and returns
+  /// nil.
+  private mutating func parse(_ format: FileParser.Format) -> (
+    values: [ConfigValue], text: SourceText
+  )? {
+    guard let bytes = FileParser.load(file, &result.diagnostics), !isStandIn(bytes) else {
+      return nil
+    }
+    let encrypted = StandIn.ofSOPS(in: bytes, file: file.path)
+    let parsed: (values: [ConfigValue], text: SourceText)? =
+      if published.reading.documents != .one {
+        FileParser.documents(of: bytes, in: file.path, &result.diagnostics)
+      } else if encrypted != nil, format == .env {
+        SourceText.decode(bytes, file: file.path, &result.diagnostics)
+          .map { ([SOPSReader.variables(in: $0, &result.diagnostics)], $0) }
+      } else {
+        FileParser.parse(bytes, of: file.path, format, &result.diagnostics).map { ([$0], $1) }
+      }
+    guard var finding = encrypted, let parsed else { return parsed }
+    do {
+      if let values = try SOPSReader.read(parsed.values, format) { return (values, parsed.text) }
+    } catch {
+      (finding.message, finding.hint) = (error.message, error.hint)
+    }
+    result.diagnostics.append(finding)
+    return nil
+  }
+
+  /// Returns a document with its marked values as secrets.
+  private mutating func withSecrets(
+    _ value: ConfigValue, _ format: FileParser.Format, at path: [String] = []
+  ) -> ConfigValue {
+    var reader = SecretReader(file.path, format, settings)
+    guard reader.isNeeded(for: value) else { return value }
+    result.hasSecrets = true
+    defer { result.diagnostics += reader.diagnostics }
+    return reader.read(value, at: path)
+  }
+
+  /// Returns whether Git LFS or git-crypt have replaced the file's content, and reports that.
   private mutating func isStandIn(_ bytes: [UInt8]) -> Bool {
     guard let found = StandIn.find(in: bytes, file: file.path) else { return false }
     result.diagnostics.append(found)
@@ -185,25 +228,17 @@ struct FileReader {
       hint: cause?.hint ?? "quote it if that is meant", severity: .warning)
   }
 
-  /// Reports sealed values. If the source text is given, also notes the places of references.
-  private mutating func look(at value: ConfigValue, _ text: SourceText?) {
+  /// Notes the places of references.
+  private mutating func look(at value: ConfigValue, _ text: SourceText) {
     switch value.content {
     case .string(let string):
-      guard let text, ReferenceText.isCandidate(string) else { return }
+      guard ReferenceText.isCandidate(string) else { return }
       let count = ReferenceText.parts(of: string).count(where: \.isReference)
       guard count > 0 else { return }
       result.references[value.span] = ReferenceText.places(of: count, in: value.span, text)
     case .sequence(let items): for item in items { look(at: item, text) }
-    case .map(let members):
-      // `$sealed` beside other members is malformed, but may still hold a secret.
-      if let sealed = members.first(where: { $0.key == "$sealed" }) {
-        report(
-          .featureUnsupported, sealed.keySpan,
-          "sealed values are not supported by this version",
-          hint: "nothing is published, so that no secret leaks")
-      }
-      for member in members { look(at: member.value, text) }
-    case .null, .boolean, .number: break
+    case .map(let members): for member in members { look(at: member.value, text) }
+    case .null, .boolean, .number, .secret: break
     }
   }
 
@@ -222,7 +257,10 @@ struct FileReader {
     if case .string(let target) = schema.value.content {
       result.schema = NamedSchema(target, from: file.path, at: schema.value.span)
     } else {
-      report(.schemaUnknown, schema.value.span, "'$schema' is a text that names a schema")
+      report(
+        .schemaUnknown, schema.value.span, "'$schema' is a text that names a schema",
+        hint: schema.value.hasSecret
+          ? "it is encrypted: remove it, and name the schema under 'files'" : nil)
     }
     result.schemaMember = schema
     let rest = members.filter { $0.key != "$schema" }

@@ -6,7 +6,7 @@ enum StandIn {
   private static let pointer = Array("version https://git-lfs.github.com/spec/".utf8)
   private static let ciphertext = [0] + Array("GITCRYPT".utf8) + [0]
   /// The start of each value that SOPS has encrypted.
-  private static let sealed = Array("ENC[AES256_GCM,data:".utf8)
+  private static let sealed = Array(SOPSCiphertext.mark.utf8)
   /// The names under which SOPS adds its own fields to a file: a map, or single keys in .env and
   /// .ini files.
   private static let marks = ["sops", "sops_mac", "sops_version"].map { Array($0.utf8) }
@@ -14,6 +14,11 @@ enum StandIn {
   static func find(in bytes: [UInt8], file: String) -> Diagnostic? {
     if bytes.starts(with: pointer) { return .converted(file, by: "lfs") }
     if bytes.starts(with: ciphertext) { return .converted(file, by: "git-crypt") }
+    return nil
+  }
+
+  /// Returns the finding for a file with values of SOPS that is not read as one of SOPS; nil for other files.
+  static func ofSOPS(in bytes: [UInt8], file: String) -> Diagnostic? {
     guard SourceText.contains(sealed, in: bytes),
       marks.contains(where: { SourceText.contains($0, in: bytes) }),
       let offset = bytes.firstRange(of: sealed)?.lowerBound
@@ -21,8 +26,9 @@ enum StandIn {
     let text = SourceText(file: file, bytes: bytes)
     return Diagnostic(
       .fileEncrypted, at: text.span(offset, offset + sealed.count),
-      "the file is encrypted by SOPS, which this version can't open",
-      hint: "its ciphertext would be the live value: leave it out with 'ignore: true' under 'files'"
+      "the file has values of SOPS, and is no whole YAML, JSON, .env or .ini file of SOPS",
+      hint:
+        "its ciphertext would be the live value: name its 'syntax' under 'files', or leave it out"
     )
   }
 }

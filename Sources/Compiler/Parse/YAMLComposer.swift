@@ -300,14 +300,12 @@ struct YAMLComposer {
       ? text.slice(place)
       : tag.hasPrefix(YAMLComposer.coreTags)
         ? "!!" + tag.dropFirst(YAMLComposer.coreTags.count) : tag
-    if written == "!sealed" {
-      report(
-        .featureUnsupported, place, "sealed values are not supported by this version",
-        hint: "nothing is published, so that no secret leaks")
+    if let mark = SecretMark(tag: written == "!secret" ? "!sealed" : written) {
+      report(mark.malformed(at: place))
     } else {
       report(
         .yamlTag, place, "the tag '\(written)' does not fit here",
-        hint: "only the tags of the YAML core schema are known")
+        hint: "only !sealed, !from and the tags of the YAML core schema are known")
     }
   }
 
@@ -347,6 +345,9 @@ struct YAMLComposer {
         return node
       }
       guard tag != "!" else { return node }
+      if let mark = SecretMark(tag: tag), mark.claims(value) {
+        return Node(value: mark.map(of: value, at: span(event)), size: node.size)
+      }
       guard tag.hasPrefix(YAMLComposer.coreTags) else {
         reportTag(tag, event)
         return node

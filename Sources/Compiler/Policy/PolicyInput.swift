@@ -17,7 +17,7 @@ enum PolicyInput {
   /// Returns a Jsonnet object with a field for each key, such as `/production/database/pool/size`.
   ///
   /// Hidden fields give the same values as nested objects: `config.production.database.pool.size`.
-  /// Values keep their types; a raw file that is not UTF-8 is null.
+  /// Values keep their types; a raw file that is not UTF-8 is null, and a secret is `{"$sealed": TYPE}`.
   static func source(of keySpace: KeySpace) -> [UInt8] {
     var bytes = Array("{\n".utf8)
     var root = Folder()
@@ -54,6 +54,11 @@ enum PolicyInput {
   }
 
   private static func value(of item: KeySpace.Item) -> [UInt8] {
+    if let template = item.secret {
+      return template.value.replacingSecrets { scalar, span in
+        SecretMark.sealed.map(of: scalar.type.rawValue, at: span).content
+      }.canonicalJSON(nulls: .dropped)
+    }
     guard item.form == .text else { return item.value }
     guard let text = String(validating: item.value, as: UTF8.self) else {
       return Array("null".utf8)

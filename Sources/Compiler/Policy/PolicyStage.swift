@@ -109,7 +109,7 @@ struct PolicyStage {
   private func found(_ value: ConfigValue?) -> String {
     switch value?.content {
     case .map: "a map"
-    case .string: "a text"
+    case .string, .secret: "a text"
     case .number: "a number"
     case .boolean: "a boolean"
     case .null: "null"

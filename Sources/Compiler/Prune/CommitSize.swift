@@ -60,7 +60,7 @@ enum CommitSize {
       case .unknown: return
       }
       keySpace.items.differences(from: before.items) { path, old, new in
-        if old?.value != new?.value { add(path, new?.value.count ?? 0) }
+        if !old.hasValue(of: new) { add(path, new?.value.count ?? 0) }
       }
     }
 

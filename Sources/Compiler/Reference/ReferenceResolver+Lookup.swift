@@ -29,6 +29,7 @@ extension ReferenceResolver {
   }
 
   private mutating func closed(_ item: CompiledItem) -> Outcome {
+    if let template = item.secret { return .value(template.value) }
     if item.form == .text {
       guard let text = String(validating: item.value, as: UTF8.self) else {
         return .bytes
@@ -106,5 +107,11 @@ extension ConfigValue {
     }
   }
 
-  var isText: Bool { if case .string = content { true } else { false } }
+  /// True if the value is published without quotes: a text, or a secret.
+  var isText: Bool {
+    switch content {
+    case .string, .secret: true
+    default: false
+    }
+  }
 }

@@ -67,6 +67,7 @@ struct ReferenceResolver {
       var item = item
       item.open = nil
       item.value = value.published(as: item.form)
+      item.secret = SecretTemplate(value)
       // A text that is a single reference takes the type of its target.
       if item.form == .text, !value.isText { item.form = .json }
       guard check(item.value.count, item.path, item.origin) else { continue }
@@ -180,6 +181,7 @@ struct ReferenceResolver {
     case .null, .boolean: bytes -= 4
     case .number(let digits): bytes -= digits.utf8.count
     case .string(let text): bytes -= text.utf8.count
+    case .secret(let scalar): bytes -= scalar.byteCount
     case .sequence(let items):
       bytes -= 2
       for item in items where bytes >= 0 {
@@ -227,7 +229,7 @@ struct ReferenceResolver {
       }
       guard !found.contains(nil) else { return nil }
       expanded.content = .map(found.compactMap(\.self))
-    case .null, .boolean, .number: break
+    case .null, .boolean, .number, .secret: break
     }
     return expanded
   }
@@ -237,11 +239,11 @@ struct ReferenceResolver {
   ) -> ConfigValue? {
     let parts = ReferenceText.parts(of: text)
     var places = (open.references[value.span] ?? [])[...]
-    var joined = ""
+    var joined = JoinedText()
     var isWhole = true
     for part in parts {
       switch part {
-      case .text(let text): joined += text
+      case .text(let text): joined.append(text)
       case .reference(let reference):
         let span = places.popFirst() ?? value.span
         guard let (found, place) = target(of: reference, at: span) else {
@@ -249,35 +251,21 @@ struct ReferenceResolver {
           continue
         }
         if parts.count == 1 { return found.moved(to: value.span) }
-        guard let inserted = inserted(found, from: place, of: reference, at: span) else {
+        guard joined.append(found) else {
+          report(
+            .referenceType, span, "'\(reference.text)' is a list, which has no place in a text",
+            hint: "a reference that is the whole text keeps the type",
+            related: .init(place, "the list is here"))
           isWhole = false
           continue
         }
-        joined += inserted
-        guard joined.utf8.count <= settings.maximumValueBytes else {
-          _ = check(joined.utf8.count, trail.key, value.span)
+        guard joined.byteCount <= settings.maximumValueBytes else {
+          _ = check(joined.byteCount, trail.key, value.span)
           return nil
         }
       }
     }
-    return isWhole ? ConfigValue(.string(joined), at: value.span) : nil
-  }
-
-  /// Returns the text that replaces a reference inside a longer text.
-  private mutating func inserted(
-    _ value: ConfigValue, from place: SourceSpan, of reference: Reference, at span: SourceSpan
-  ) -> String? {
-    switch value.content {
-    case .string(let text): return text
-    case .number(let digits): return digits
-    case .boolean(let flag): return flag ? "true" : "false"
-    case .null, .sequence, .map:
-      report(
-        .referenceType, span, "'\(reference.text)' is a list, which has no place in a text",
-        hint: "a reference that is the whole text keeps the type",
-        related: .init(place, "the list is here"))
-      return nil
-    }
+    return isWhole ? ConfigValue(joined.content, at: value.span) : nil
   }
 
   private mutating func report(

@@ -128,8 +128,31 @@ public struct FindingGuide: Sendable {
     Take the file out of the filter (`limits.yaml -filter`) and commit it anew, or leave it out \
     with `ignore: true` under `files`.
     file.encrypted
-    SOPS has encrypted values of the file, and this version can't open them.
-    Keep the secret elsewhere, and leave the file out with `ignore: true` under `files`.
+    SOPS has encrypted values of the file, and it can't be read: its fields are damaged, it has \
+    no recipient of age or AWS KMS, or it is published raw.
+    Restore the file; or add a recipient of age and run `sops updatekeys`; or leave the file out \
+    with `ignore: true` under `files`.
+    secret.malformed
+    The text after `!sealed` or `!from` is no sealed value or reference, or was cut or changed. \
+    Or a sealed text stands without its mark, and would be published as it is.
+    Let `configsync secret seal FILE PATH` write the value. If a secret was committed in clear \
+    text, replace it.
+    secret.moved
+    A sealed value stands at another place than it was sealed for: its key, its file or the \
+    repository has another name, or it was copied. It would not open there.
+    Seal the value anew, or run `configsync secret rebind FILE` with the private key. A value \
+    with `--scope namespace` or `--scope source` may move.
+    secret.unopened
+    The reconciler can't open a secret: it lacks the key or the setting, the other store lacks \
+    the secret, or the secret or its file of SOPS was changed. `validate` opens nothing, and \
+    never reports this.
+    Give the reconciler what the message names, and it applies the commit at its next run. Or \
+    commit a secret that it can open.
+    secret.unchecked
+    A note: a rule of a schema needs the value of a secret, and only its type is visible. The \
+    reconciler checks the rule, and refuses the commit if it is broken.
+    None is needed. `configsync plan --secret-key FILE` checks the rule before the commit is \
+    merged.
     path.invalid
     The path of a file can't become a key: a name is empty, `.`, `..`, longer than 255 bytes, \
     not UTF-8, or has control characters or `\\`; or the path is longer than 4096 bytes or 64 \
@@ -361,10 +384,5 @@ public struct FindingGuide: Sendable {
     is missing, or a rule asks for an encoding that does not fit a file.
     Write what the message asks for; here `leaf`, `document` or `raw`. A file that is not YAML, \
     JSON or TOML can only be `raw`.
-    feature.unsupported
-    The repository uses a part of the format that this version does not have: sealed values.
-    Remove it, or use a version that has it. It is an error, since ignoring it would publish \
-    what nobody has checked. Only a schema named by a URL is a note: it is never fetched, and \
-    the file is published.
     """
 }

@@ -43,7 +43,10 @@ public struct HumanRenderer {
     var text = bold("\(HumanRenderer.visible(span.file)):\(span.start.line):\(span.start.column): ")
     text += color(severity + ":", diagnostic.severity) + " "
     text += "\(HumanRenderer.visible(diagnostic.message)) [\(diagnostic.code.rawValue)]\n"
-    text += excerpt(span, note: diagnostic.hint, diagnostic.severity)
+    // The line of a malformed secret may hold it in clear text.
+    text +=
+      diagnostic.code == .secretMalformed
+      ? alone(diagnostic.hint) : excerpt(span, note: diagnostic.hint, diagnostic.severity)
     for related in diagnostic.related {
       let place = related.span
       text += "  \(HumanRenderer.visible(place.file)):\(place.start.line):\(place.start.column): "
@@ -53,13 +56,17 @@ public struct HumanRenderer {
     return text
   }
 
+  private func alone(_ note: String?) -> String {
+    note.map { "  \(HumanRenderer.visible($0))\n" } ?? ""
+  }
+
   /// Returns the line of a place with a caret under it, and a note beside the caret.
   private func excerpt(
     _ span: SourceSpan, note: String?, _ severity: Diagnostic.Severity
   ) -> String {
     guard let lines = lines(span.file), span.start.line <= lines.count,
       !lines[span.start.line - 1].isEmpty
-    else { return note.map { "  \(HumanRenderer.visible($0))\n" } ?? "" }
+    else { return alone(note) }
     let scalars = Array(lines[span.start.line - 1].unicodeScalars)
     let column = min(span.start.column, scalars.count + 1)
     let first = max(0, column - 1 - HumanRenderer.window / 2)

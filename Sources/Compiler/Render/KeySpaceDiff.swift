@@ -20,7 +20,7 @@ public struct KeySpaceDiff: Sendable {
   ///   parts that differ are compared.
   public init(from old: KeySpace, to new: KeySpace) {
     new.items.differences(from: old.items) { key, before, after in
-      guard before?.value != after?.value else { return }
+      guard !before.hasValue(of: after) else { return }
       let kind: Change.Kind =
         if before == nil { .added } else if after == nil { .removed } else { .changed }
       changes.append(Change(key: key, kind: kind, old: before, new: after))

@@ -35,6 +35,11 @@ struct SchemaStage {
         SchemaStage.check(program, value, document)
       }
       check.diagnostics += result.diagnostics
+      if result.diagnostics.contains(where: { $0.code == .secretUnchecked }) {
+        check.deferred.append(
+          DeferredCheck(
+            program: program, value: value, document: document, schemaFiles: schema.dependencies))
+      }
       // Steps from the cache count as well, so that the cache never changes the result.
       check.steps += result.steps
       steps += result.steps
@@ -109,15 +114,22 @@ struct SchemaStage {
   ///
   /// The root `$schema` is left out at first. If the check fails, it is repeated with `$schema`,
   /// since some schemas require it and others forbid unknown keys.
-  private static func check(
+  static func check(
     _ program: SchemaProgram, _ value: ConfigValue, _ document: Document
   ) -> CompileCache.CheckResult {
-    let verdict = program.check(value)
+    var verdict = program.check(value)
     var (found, steps) = (verdict.findings, verdict.steps)
     if !found.isEmpty, let member = document.schemaMember, case .map(let members) = value.content {
       let written = program.check(ConfigValue(.map([member] + members), at: value.span))
-      if written.findings.isEmpty { found = [] }
+      if written.findings.isEmpty { (found, verdict) = ([], written) }
       steps += written.steps
+    }
+    if let (value, keyword) = verdict.undecided {
+      let note = Diagnostic(
+        .secretUnchecked, .note, at: value, "only the type of the secret is checked here",
+        hint: "the reconciler checks its value, and refuses the commit if that does not fit",
+        related: [.init(keyword, "this rule needs the value")])
+      return CompileCache.CheckResult(diagnostics: [note], steps: steps)
     }
     var seen: Set<SchemaFinding> = []
     return CompileCache.CheckResult(

@@ -60,7 +60,7 @@ public struct Settings: Sendable {
   public internal(set) var access: AccessPolicy?
   /// The places of the roles and prefixes in access.yaml.
   var accessPlaces = AccessPlaces()
-  var maximumValueBytes = 1 << 20
+  public internal(set) var maximumValueBytes = 1 << 20
   var maximumKeys = 1_000_000
 
   public init() {}

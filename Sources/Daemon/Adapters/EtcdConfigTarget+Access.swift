@@ -10,12 +10,9 @@ extension EtcdConfigTarget {
   func publish(
     _ transaction: TargetTransaction, _ access: AccessEdit
   ) async throws -> TargetOutcome {
-    var whole = transaction
-    whole.puts += access.puts
-    whole.deletes += access.deletes
     let changes = access.changes.map(ClientAccessChange.init)
     switch try await client.publish(
-      ClientTransaction(whole), with: changes, at: access.revision)
+      ClientTransaction(transaction.withAccessRecord), with: changes, at: access.revision)
     {
     case .applied(let revision): return .applied(revision: revision)
     case .fenced: return .fenced
@@ -68,6 +65,16 @@ extension EtcdConfigTarget {
   }
 }
 
+extension TargetTransaction {
+  /// The transaction with the record of its changes of users and roles.
+  var withAccessRecord: TargetTransaction {
+    var whole = self
+    whole.puts += access?.puts ?? []
+    whole.deletes += access?.deletes ?? []
+    return whole
+  }
+}
+
 extension AccessPolicy.Right {
   fileprivate init(_ kind: ClientPermission.Kind) {
     switch kind {
@@ -91,7 +98,7 @@ extension ClientPermission {
 }
 
 extension ClientAccessChange {
-  fileprivate init(_ change: AccessChange) {
+  init(_ change: AccessChange) {
     switch change {
     case .addUser(let user): self = .addUser(user.description)
     case .giveRole(let role, let user): self = .giveRole(role, to: user.description)

@@ -6,6 +6,8 @@ public import Reconciler
 public struct EtcdConfigTarget: ConfigTarget {
   let client: ConfigClient
   private let consistency: ClientConsistency
+  /// Lets a store that can't encrypt have secrets in clear text.
+  var allowsUnencrypted = false
 
   /// - Parameter consistency: `serializable` reads from one member, which may lag behind.
   public init(_ client: ConfigClient, reading consistency: ClientConsistency = .linearizable) {
@@ -15,20 +17,22 @@ public struct EtcdConfigTarget: ConfigTarget {
 
   public func items(under prefix: [UInt8]) async throws -> [StoredItem] {
     try await EtcdConfigTarget.translating {
-      let result = try await client.range(.prefix(prefix), consistency)
+      let result = try await client.range(.prefix(prefix), consistency, secrets: .marked)
       return result.items.map(StoredItem.init)
     }
   }
 
   public func item(_ key: [UInt8]) async throws -> StoredItem? {
     try await EtcdConfigTarget.translating {
-      try await client.range(.key(key), consistency).items.first.map(StoredItem.init)
+      try await client.range(.key(key), consistency, secrets: .marked).items.first.map(
+        StoredItem.init)
     }
   }
 
   public func commit(_ transaction: TargetTransaction) async throws -> TargetOutcome {
     do {
       return try await EtcdConfigTarget.translating {
+        if let outcome = try await commitEncrypted(transaction) { return outcome }
         if let access = transaction.access { return try await publish(transaction, access) }
         guard let revision = try await client.commit(ClientTransaction(transaction)) else {
           return .fenced
@@ -40,17 +44,39 @@ public struct EtcdConfigTarget: ConfigTarget {
     }
   }
 
+  /// Commits a transaction whose secrets the store encrypts.
+  ///
+  /// - Returns: nil if it has no secrets, or if they are to be written in clear text.
+  private func commitEncrypted(_ transaction: TargetTransaction) async throws -> TargetOutcome? {
+    guard !transaction.secrets.isEmpty else { return nil }
+    switch try await client.commit(
+      ClientTransaction(transaction.withAccessRecord), encrypting: transaction.secrets.map(\.key),
+      access: transaction.access.map { ($0.changes.map(ClientAccessChange.init), $0.revision) })
+    {
+    case .applied(let revision): return .applied(revision: revision)
+    case .fenced: return .fenced
+    case .unsupported where allowsUnencrypted: return nil
+    case .unsupported:
+      throw TargetError.refused(
+        "it has secrets, and the store can't encrypt them. Nothing was changed. Start its members with "
+          + "--encryption-config; or accept clear text in the store, as etcd needs it, by --allow-unencrypted-secrets"
+      )
+    }
+  }
+
   /// Adds to a refusal the size of the commit and the flag that raises the limit. A commit that is
   /// too large is never split.
   static func explain(_ reason: String, _ transaction: TargetTransaction) -> String {
     if reason.contains("too many operations in txn request") {
-      let count = transaction.puts.count + transaction.deletes.count
+      let count = transaction.puts.count + transaction.secrets.count + transaction.deletes.count
       return
         "the commit changes \(count) keys with its records, and the store takes fewer in one transaction: raise "
         + "--max-txn-ops of its members (\(reason))"
     }
     if reason.contains("request is too large") || reason.contains("larger than max") {
-      let bytes = transaction.puts.reduce(0) { $0 + $1.key.count + $1.value.count }
+      let bytes = ClientTransaction(transaction).puts.reduce(0) {
+        $0 + $1.key.count + $1.value.count
+      }
       return
         "the commit's keys and values have \(bytes) bytes, and the store takes fewer in one request: raise "
         + "--max-request-bytes of its members (\(reason))"
@@ -65,7 +91,9 @@ public struct EtcdConfigTarget: ConfigTarget {
     try await EtcdConfigTarget.translating {
       // Changes from before the watch are not reported. Revision 0 without keys says that some may
       // have been missed.
-      try await client.watch(.prefix(Array(prefix.utf8)), created: { changed(0, []) }) { batch in
+      try await client.watch(
+        .prefix(Array(prefix.utf8)), secrets: .hidden, created: { changed(0, []) }
+      ) { batch in
         // A source with the prefix `/` also watches the program's records. They are not keys of the
         // source.
         let reserved = Array(ReservedKeys.prefix.utf8)
@@ -93,15 +121,23 @@ public struct EtcdConfigTarget: ConfigTarget {
 extension ClientTransaction {
   init(_ transaction: TargetTransaction) {
     self.init(
-      fences: transaction.fences.map { ($0.key, $0.modRevision) }, puts: transaction.puts,
+      fences: transaction.fences.map { ($0.key, $0.modRevision) },
+      puts: transaction.puts + transaction.secrets.map { ($0, $1.exposed) },
       deletes: transaction.deletes)
   }
 }
 
 extension StoredItem {
   public init(_ item: ClientItem) {
+    let secrecy: Secrecy =
+      switch item.secrecy {
+      case .plain: .plain
+      case .encrypted: .encrypted(Plaintext(item.value))
+      case .locked: .locked
+      case .lost: .lost
+      }
     self.init(
       key: item.key, value: item.value, createRevision: item.createRevision,
-      modRevision: item.modRevision)
+      modRevision: item.modRevision, secrecy)
   }
 }

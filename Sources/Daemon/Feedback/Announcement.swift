@@ -81,7 +81,7 @@ extension SourceEvent {
       case .refused: .failure
       case .suspended, .frozen: .pending
       case .stopped, .superseded: .error
-      case .corrected, .stale, .drifted, .failing: nil
+      case .corrected, .refreshed, .stale, .drifted, .failing: nil
       }
     guard let state, let commit else { return nil }
     let description =

@@ -16,6 +16,7 @@ public struct DaemonFile: Sendable {
     public var history = HistoryMode.head
     public var requiresSignatures = false
     public var drift = DriftMode.correct
+    public var secrets = SecretSettings()
 
     public init(name: String, url: String) {
       self.name = name

@@ -5,12 +5,12 @@ import Identity
 import Reconciler
 
 /// A reader of the reconciler's configuration file that reports all errors, not only the first.
-public struct DaemonFileReader {
+public struct DaemonFileReader: SettingsFileReader {
   private static let maximumSources = 1000
 
   private let name: String
   var file = DaemonFile()
-  private var diagnostics: [Diagnostic] = []
+  package var diagnostics: [Diagnostic] = []
 
   private init(name: String) { self.name = name }
 
@@ -25,37 +25,6 @@ public struct DaemonFileReader {
     reader.diagnostics = parsed.diagnostics
     if let value = parsed.value { reader.read(value) }
     return (reader.diagnostics.hasErrors ? nil : reader.file, reader.diagnostics.sortedByPlace())
-  }
-
-  mutating func invalid(_ span: SourceSpan, _ message: String, hint: String? = nil) {
-    diagnostics.append(Diagnostic(.configInvalid, at: span, message, hint: hint))
-  }
-
-  mutating func unknown(_ member: ConfigValue.Member, among known: [String]) {
-    let near = Spelling.nearest(to: member.key, among: known)
-    diagnostics.append(
-      Diagnostic(
-        .configUnknownKey, at: member.keySpan, "unknown key '\(member.key)'",
-        hint: near.map { "did you mean '\($0)'?" } ?? "known: \(known.joined(separator: ", "))"))
-  }
-
-  /// Returns the members of a map, and reports an error for any other value.
-  mutating func members(_ value: ConfigValue, _ what: String) -> [ConfigValue.Member] {
-    if case .map(let members) = value.content { return members }
-    invalid(value.span, "\(what) is a map")
-    return []
-  }
-
-  mutating func items(_ value: ConfigValue, _ what: String) -> [ConfigValue] {
-    if case .sequence(let items) = value.content { return items }
-    invalid(value.span, "\(what) is a list")
-    return []
-  }
-
-  mutating func text(_ value: ConfigValue, _ what: String) -> String? {
-    if case .string(let text) = value.content, !text.isEmpty { return text }
-    invalid(value.span, "\(what) is a text")
-    return nil
   }
 
   // MARK: - The whole file
@@ -153,13 +122,14 @@ public struct DaemonFileReader {
       case "history": source.history = history(member.value)
       case "signatures": source.requiresSignatures = signatures(member.value)
       case "credentials": readCredentials(member.value, &source.credentials)
+      case "secrets": source.secrets = secrets(member.value)
       case "proxy": source.credentials.proxy = proxy(member.value)
       default:
         unknown(
           member,
           among: [
             "branch", "credentials", "drift", "history", "interval", "name", "proxy",
-            "signatures", "url",
+            "secrets", "signatures", "url",
           ])
       }
     }

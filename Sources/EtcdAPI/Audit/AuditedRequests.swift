@@ -170,3 +170,20 @@ extension Etcdserverpb_SnapshotRequest: AdministrativeRequest {
 extension Etcdserverpb_DowngradeRequest: AdministrativeRequest {
   var auditNames: [String: String] { ["version": version] }
 }
+
+// MARK: - Secrets
+
+extension Configsync_V1_SecretCommitRequest: AdministrativeRequest {
+  var changes: Bool { publication.authRevision > 0 || !publication.changes.isEmpty }
+  var auditNames: [String: String] { publication.auditNames }
+}
+extension Configsync_V1_RotateRequest: AdministrativeRequest {
+  var auditNames: [String: String] { ["givesUpLost": "\(givesUpLost)"] }
+}
+extension Configsync_V1_HoldRequest: AdministrativeRequest {
+  var auditNames: [String: String] { ["source": source] }
+}
+/// The request changes nothing, but hands out private keys.
+extension Configsync_V1_HeldRequest: AdministrativeRequest {
+  var auditNames: [String: String] { ["source": source] }
+}

@@ -20,6 +20,7 @@ extension ConfigValue {
     case .boolean(let flag): bytes += (flag ? "t" : "f").utf8
     case .number(let text): append(ExactNumber(json: text)?.canonical ?? text, as: "n")
     case .string(let text): append(text, as: "s")
+    case .secret(let scalar): append(scalar.parts.map(\.written).joined(), as: "x")
     case .sequence(let items):
       bytes += "[".utf8
       for item in items { item.appendCanonical(to: &bytes) }
@@ -38,7 +39,7 @@ extension ConfigValue {
   /// numbers.
   var weight: Int {
     switch content {
-    case .null, .boolean: 1
+    case .null, .boolean, .secret: 1
     case .number(let text), .string(let text): 1 + text.utf8.count
     case .sequence(let items): items.reduce(1) { $0 + $1.weight }
     case .map(let members): members.reduce(1) { $0 + $1.key.utf8.count + $1.value.weight }
@@ -52,6 +53,7 @@ extension ConfigValue {
     case .number(let text):
       ExactNumber(json: text)?.isInteger == true ? [.number, .integer] : .number
     case .string: .string
+    case .secret(let scalar): scalar.type.types
     case .sequence: .array
     case .map: .object
     }
@@ -64,6 +66,7 @@ extension ConfigValue {
     case .boolean: "a boolean"
     case .number: types.contains(.integer) ? "an integer" : "a number"
     case .string: "a string"
+    case .secret(let scalar): "a secret \(scalar.type.rawValue)"
     case .sequence: "an array"
     case .map: "an object"
     }
@@ -78,6 +81,7 @@ extension ConfigValue {
       // Cutting by bytes first avoids counting the characters of a huge string.
       let start = String(decoding: string.utf8.prefix(4 * longest), as: UTF8.self)
       text = string.utf8.count > start.utf8.count ? "'\(start)…" : "'\(string)'"
+    case .secret: return Plaintext.redacted
     case .map(let members) where members.count > 3: return "an object of \(members.count) keys"
     case .sequence(let items) where items.count > 10: return "an array of \(items.count) items"
     case .map, .sequence, .null, .boolean, .number:

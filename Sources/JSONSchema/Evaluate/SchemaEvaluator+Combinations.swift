@@ -16,14 +16,19 @@ extension SchemaEvaluator {
     case .one(let nodes): return checkOne(check, nodes, value, &evaluated)
     case .not(let node):
       var inner = Evaluated()
-      guard isValid(node, value, &inner), !isExhausted else { return !isExhausted }
+      guard match(node, value, &inner) == .yes, !isExhausted else { return !isExhausted }
       return fail(
         .mismatch, at: value.span, check, "\(value.shown()) is what the schema excludes",
         hint: "see 'not' in the schema")
     case .condition(let test, let then, let otherwise):
       var inner = Evaluated()
-      let holds = isValid(test, value, &inner)
+      let match = match(test, value, &inner)
+      let holds = match != .no
       if holds { evaluated.merge(inner) }
+      if match == .perhaps {
+        let branches = [then, otherwise].map { $0.map { isValid($0, value, &evaluated) } ?? true }
+        if branches.contains(true) { return true }
+      }
       guard !isExhausted, let next = holds ? then : otherwise else { return !isExhausted }
       return self.check(next, value, &evaluated)
     default: return true
@@ -47,11 +52,13 @@ extension SchemaEvaluator {
     _ check: SchemaCheck, _ nodes: [Int], _ value: ConfigValue, _ evaluated: inout Evaluated
   ) -> Bool {
     var matching: [Int] = []
-    for (index, node) in nodes.enumerated() where isValid(node, value, &evaluated) {
-      matching.append(index)
-      if matching.count > 1 { break }
+    var isAny = false
+    for (index, node) in nodes.enumerated() where matching.count < 2 {
+      let match = match(node, value, &evaluated)
+      if match == .yes { matching.append(index) }
+      if match != .no { isAny = true }
     }
-    if matching.count == 1 { return true }
+    if isAny, matching.count < 2 { return true }
     guard let first = matching.first, let second = matching.last else {
       return explain(check, nodes, value)
     }

@@ -61,10 +61,12 @@ extension SchemaEvaluator {
     _ rule: ContainsRule, _ check: SchemaCheck, _ value: ConfigValue, _ items: [ConfigValue],
     _ evaluated: inout Evaluated
   ) -> Bool {
-    var count = 0
+    var (count, certain) = (0, 0)
     for (index, item) in items.enumerated() {
       var inner = Evaluated()
-      guard isValid(rule.node, item, &inner) else { continue }
+      let match = match(rule.node, item, &inner)
+      guard match != .no else { continue }
+      if match == .yes { certain += 1 }
       count += 1
       if rule.marksItems { evaluated.items.insert(index) }
     }
@@ -74,10 +76,10 @@ extension SchemaEvaluator {
         "\(count == 0 ? "no item is" : "\(count) items are") as the schema wants at least "
           + "\(rule.least) to be")
     }
-    if let most = rule.most, count > most {
+    if let most = rule.most, certain > most {
       return fail(
         .items, at: value.span, keyword: rule.mostKeyword ?? check.keyword,
-        "\(count) items are as the schema wants at most \(most) to be")
+        "\(certain) items are as the schema wants at most \(most) to be")
     }
     return true
   }

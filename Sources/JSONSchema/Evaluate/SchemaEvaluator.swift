@@ -10,6 +10,9 @@ struct SchemaEvaluator {
   private(set) var wanted: Wanted
   var findings: [SchemaFinding] = []
   var stepsLeft: Int
+  /// The number of keywords so far that need the value of a secret, and the places of the first one.
+  var undecided = 0
+  var firstUndecided: (value: SourceSpan, keyword: SourceSpan)?
   private var depth = 0
   private(set) var isTooDeep = false
   private var hintsLeft = SchemaEvaluator.hints
@@ -95,13 +98,15 @@ struct SchemaEvaluator {
     case .all, .any, .one, .not, .condition: return combine(check, value, &evaluated)
     case .items, .contains, .uniqueItems, .unevaluatedItems:
       guard case .sequence(let items) = value.content else { return true }
+      // Equal items in clear text are an error whatever the secrets are.
+      _ = defers(check, value)
       return checkItems(check, value, items, &evaluated)
     case .properties, .propertyNames, .required, .dependentRequired, .dependentSchemas,
       .unevaluatedProperties:
       guard case .map(let members) = value.content else { return true }
       return checkMembers(check, value, members, &evaluated)
     case .type, .values, .bound, .multiple, .size, .pattern, .format, .content:
-      return checkScalar(check, value)
+      return defers(check, value) || checkScalar(check, value)
     }
   }
 

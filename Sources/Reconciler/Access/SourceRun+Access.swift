@@ -82,7 +82,7 @@ extension SourceRun {
     if self.report.applied == 0 { try options.checkAccess(stored) }
     // Rights are put back each time, however often somebody changes them: else a few changes would keep
     // a later one in force.
-    report.revisions.append(try await putBack(drift, .empty, plan, of: head))
+    report.revisions.append(try await putBack(drift, Correction(access: plan), of: head))
     report.corrected += drift
     actual.access = try await reader.accessRecord()
   }

@@ -115,6 +115,8 @@ public struct ReconcileReport: Sendable {
   /// Keys that other clients had changed; empty unless `lookedForDrift`.
   public var drift = DriftReport()
   public var lookedForDrift = false
+  /// The reason why secrets of the store's commit could not be compared with the store; nil if all were.
+  public var secretProblem: String?
   public var timings = ReconcileTimings()
 }
 

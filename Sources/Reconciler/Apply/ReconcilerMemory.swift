@@ -6,6 +6,7 @@ import Synchronization
 final class ReconcilerMemory: Sendable {
   private struct State {
     var actual: ActualState?
+    var secrets: SecretStage?
     var name: String?
   }
 
@@ -24,6 +25,12 @@ final class ReconcilerMemory: Sendable {
 
   /// The published keys; nil if unknown, as during a run.
   var published: KeySpace? { state.withLock { $0.actual?.published } }
+
+  /// The opened secrets of the last run that succeeded.
+  var secrets: SecretStage? {
+    get { state.withLock { $0.secrets } }
+    set { state.withLock { $0.secrets = newValue } }
+  }
 
   /// The name of the source in the last run that succeeded.
   var name: String? {

@@ -8,6 +8,7 @@ public struct SourceReconciler: Sendable {
   let target: any ConfigTarget
   let cache: CompileCache
   let clock: ReconcilerClock
+  let secrets: SecretAccess
   let memory = ReconcilerMemory()
 
   /// - Parameters:
@@ -15,8 +16,9 @@ public struct SourceReconciler: Sendable {
   ///   - cache: keeps compiled files from one commit to the next.
   public init(
     source: some ConfigSource, target: some ConfigTarget, clock: ReconcilerClock,
-    cache: CompileCache = CompileCache()
+    cache: CompileCache = CompileCache(), secrets: SecretAccess = .none
   ) {
+    self.secrets = secrets
     self.cache = cache
     self.clock = clock
     self.source = source
@@ -47,6 +49,8 @@ public struct SourceReconciler: Sendable {
       var run = SourceRun(self, options, reader, to: opening, from: actual)
       try await run.complete(began: began, finished: finished)
       memory.keep(run.actual)
+      run.secrets.endRun()
+      memory.secrets = run.secrets
       memory.name = opening.name
       let report = run.report
       try await note(report.state, of: opening.name, lookedForDrift: report.lookedForDrift)
@@ -84,6 +88,7 @@ extension ReconcileReport {
     if let freeze { return (.frozen, "until \(freeze.endText), by '\(freeze.window)'") }
     if let staleness { return (.stale, staleness) }
     if let message = drift.openMessage { return (.drifted, message) }
+    if let secretProblem { return (.stale, secretProblem) }
     return (.running, "")
   }
 }

@@ -9,9 +9,10 @@ extension SourceRun {
   ///   - freeze: the operator's override, if changes are frozen.
   mutating func apply(
     _ desired: KeySpace, _ facts: CommitFacts, _ verdict: CommitJudge.Verdict,
-    _ access: AccessPlan?, over freeze: CommitRecord.Override?
+    _ secrets: SecretWrites, _ access: AccessPlan?, over freeze: CommitRecord.Override?
   ) async throws -> (revision: Int64, plan: Plan) {
     var plan = Reconciler.plan(desired, for: facts.commit, on: actual)
+    plan.add(secrets, on: actual)
     plan.access = access?.differences ?? []
     let transaction = try plan.transaction(
       facts, at: now, signedBy: verdict.signer, over: freeze,
@@ -93,14 +94,19 @@ extension SourceRun {
 }
 
 extension ActualState {
-  /// Updates the state to the store's content after the plan was applied.
-  mutating func take(_ plan: Plan, revision: Int64) {
-    for put in plan.puts {
+  mutating func take(_ puts: [Plan.Put], revision: Int64) {
+    for put in puts {
       let key = Array(put.path.text.utf8)
       items[put.path] = StoredItem(
         key: key, value: put.value,
-        createRevision: items[put.path]?.createRevision ?? revision, modRevision: revision)
+        createRevision: items[put.path]?.createRevision ?? revision, modRevision: revision,
+        put.secret.map { .encrypted($0) } ?? .plain)
     }
+  }
+
+  /// Updates the state to the store's content after the plan was applied.
+  mutating func take(_ plan: Plan, revision: Int64) {
+    take(plan.puts, revision: revision)
     for path in plan.deletes { items[path] = nil }
     // Earlier revisions of the same commit stay in the table: their keys still belong to the
     // source.

@@ -17,7 +17,8 @@ struct SourceRun {
   let tip: CommitID
   /// The store's content, updated by each transaction.
   var actual: ActualState
-  private(set) var report: ReconcileReport
+  var secrets: SecretStage
+  var report: ReconcileReport
 
   init(
     _ reconciler: SourceReconciler, _ options: ReconcileOptions, _ reader: StateReader,
@@ -27,6 +28,7 @@ struct SourceRun {
     (cache, clock) = (reconciler.cache, reconciler.clock)
     (self.options, self.reader, tip) = (options, reader, opening.tip)
     self.actual = actual
+    secrets = reconciler.memory.secrets ?? SecretStage(reconciler.secrets)
     report = ReconcileReport(
       source: opening.name, head: actual.head, tip: opening.tip, staleness: options.staleness,
       prefix: opening.prefix)
@@ -57,7 +59,8 @@ struct SourceRun {
     if actual.head != nil, !actual.prefixes.contains(report.prefix) {
       try await reader.checkOverlap(report.prefix)
     }
-    var looksForDrift = options.looksForDrift
+    var looksForDrift =
+      options.looksForDrift || secrets.nextLook.map { $0 <= clock.uptime() } == true
     if !looksForDrift { looksForDrift = try await hasAccessMoved() }
     if looksForDrift { actual.forgetItems() }
     let commits = try await commits()
@@ -116,7 +119,9 @@ struct SourceRun {
       return try await refuse(facts, [finding])
     }
     if report.applied == 0 { try options.checkItems(actual) }
-    let applied = try await apply(keySpace, facts, verdict, access, over: freeze)
+    let writes = try await secretWrites(of: verdict.compilation)
+    guard writes.findings.isEmpty else { return try await refuse(facts, writes.findings) }
+    let applied = try await apply(keySpace, facts, verdict, writes, access, over: freeze)
     report.prefix = prefix
     return .applied(revision: applied.revision, applied.plan)
   }
@@ -143,7 +148,7 @@ struct SourceRun {
     guard report.freeze == nil, report.suspension == nil else { return }
     report.lookedForDrift = true
     report.drift = try await correctDrift()
-    report.revisions += report.drift.revisions
+    report.revisions += report.drift.revisions + report.drift.refreshes
   }
 
   /// Returns the freeze by the settings of the store's commit. Changed keys are not restored during a

@@ -144,7 +144,9 @@ struct StateReader {
       // A key that is not UTF-8 can't belong to a source.
       guard let text = String(validating: item.key, as: UTF8.self) else { continue }
       let path = ConfigPath(key: text)
-      if path.isInside(prefix) { actual.items[path] = item }
+      guard path.isInside(prefix) else { continue }
+      actual.items[path] = item
+      if item.secrecy == .locked { actual.locked.insert(path) }
     }
     if !prefix.text.isEmpty, let item = try await target.item(Array(prefix.text.utf8)) {
       actual.items[prefix] = item

@@ -7,13 +7,14 @@ enum DriftCorrection {
   static let mostAnHour = 5
 
   /// Returns the keys that are missing, have a wrong value, or were created anew by another client,
-  /// in order.
+  /// in order. Keys with secrets are left to `SourceRun.secretDrift`.
   ///
   /// - Complexity: O(*n* log *n*) in keys.
   static func drift(of actual: ActualState, from desired: KeySpace) -> [DriftedKey] {
     desired.items.compactMap { path, item in
+      guard item.secret == nil else { return nil }
       let current = actual.items[path]
-      let isRight = current.map { $0.value == item.value && actual.isOwned($0) } ?? false
+      let isRight = current.map { $0.holds(item.value) && actual.isOwned($0) } ?? false
       return isRight ? nil : DriftedKey(path: path, revision: current?.modRevision)
     }
   }
@@ -25,7 +26,9 @@ enum DriftCorrection {
     var counts: [ConfigPath: Int] = [:]
     // All times have one format and are in UTC, so their texts sort like the times.
     for record in corrections
-    where record.time.utf8.lexicographicallyPrecedes(hourAgo.utf8) == false {
+    where record.isRefresh != true
+      && record.time.utf8.lexicographicallyPrecedes(hourAgo.utf8) == false
+    {
       for key in record.keys { counts[ConfigPath(key: key.key), default: 0] += 1 }
     }
     return Set(drift.map(\.path).filter { counts[$0, default: 0] >= mostAnHour })
@@ -48,60 +51,89 @@ extension SourceRun {
         "\(head.short), which the store holds, can't be compiled any more")
     }
     try await reader.include(compilation.settings.prefix, in: &actual)
-    var report = try await correctKeys(desired, of: head)
+    actual.assumeLocked(hold: desired)
+    let opened = await secrets.open(compilation, of: actual.source)
+    var report = try await correctKeys(desired, opened, of: head)
     try await correctAccess(compilation.settings.access, of: head, &report)
     return report
   }
 
   private mutating func correctKeys(
-    _ desired: KeySpace, of head: CommitID
+    _ desired: KeySpace, _ opened: OpenedKeys, of head: CommitID
   ) async throws -> DriftReport {
     var report = DriftReport()
-    let drift = DriftCorrection.drift(of: actual, from: desired)
-    guard !drift.isEmpty else {
-      actual.noteWhole(desired)
-      return report
+    let secrets = secretDrift(of: opened)
+    let drift = (DriftCorrection.drift(of: actual, from: desired) + secrets.changed).sorted {
+      $0.path < $1.path
     }
-    guard options.drift == .correct else {
-      report.reported = drift
-      return report
+    report.reported = (secrets.stuck + (options.drift == .report ? drift : [])).sorted {
+      $0.path < $1.path
     }
-    let hourAgo = timestamp(secondsSince1970: clock.now() - 3600)
-    let contested = DriftCorrection.contested(drift, actual.corrections, since: hourAgo)
-    report.contested = drift.filter { contested.contains($0.path) }
-    report.corrected = drift.filter { !contested.contains($0.path) }
-    guard !report.corrected.isEmpty else { return report }
-    for start in stride(from: 0, to: report.corrected.count, by: CorrectionRecord.limit) {
-      let some = Array(report.corrected[start...].prefix(CorrectionRecord.limit))
-      report.revisions.append(try await putBack(some, desired, of: head))
+    report.refreshed = secrets.outdated.map(\.path)
+    report.refreshes = try await putBack(
+      all: secrets.outdated, Correction(keys: desired, secrets: opened, isRefresh: true), of: head)
+    if options.drift == .correct, !drift.isEmpty {
+      let hourAgo = timestamp(secondsSince1970: clock.now() - 3600)
+      let contested = DriftCorrection.contested(drift, actual.corrections, since: hourAgo)
+      report.contested = drift.filter { contested.contains($0.path) }
+      report.corrected = drift.filter { !contested.contains($0.path) }
+      report.revisions = try await putBack(
+        all: report.corrected, Correction(keys: desired, secrets: opened), of: head)
     }
-    if contested.isEmpty { actual.noteWhole(desired) }
+    if report.openMessage == nil { actual.noteWhole(desired) }
     return report
   }
 
+  /// The values from which keys are restored.
+  struct Correction {
+    var keys = KeySpace.empty
+    var secrets = OpenedKeys()
+    /// The changes that restore users and roles; nil if there are none.
+    var access: AccessPlan?
+    /// See `CorrectionRecord.isRefresh`.
+    var isRefresh = false
+  }
+
+  /// Restores keys in as many transactions as their records need, and returns the revisions.
+  private mutating func putBack(
+    all keys: [DriftedKey], _ correction: Correction, of head: CommitID
+  ) async throws -> [Int64] {
+    var revisions: [Int64] = []
+    for start in stride(from: 0, to: keys.count, by: CorrectionRecord.limit) {
+      revisions.append(
+        try await putBack(
+          Array(keys[start...].prefix(CorrectionRecord.limit)), correction, of: head))
+    }
+    return revisions
+  }
+
   /// Writes keys with the values of the store's commit, and a record of that.
-  ///
-  /// - Parameter access: the changes that restore users and roles; nil if there are none.
-  mutating func putBack(
-    _ keys: [DriftedKey], _ desired: KeySpace, _ access: AccessPlan? = nil, of head: CommitID
-  ) async throws -> Int64 {
-    let record = CorrectionRecord(
+  mutating func putBack(_ keys: [DriftedKey], _ correction: Correction, of head: CommitID)
+    async throws -> Int64
+  {
+    let secrets = correction.secrets.values
+    let puts = keys.compactMap { key in
+      correction.keys[key.path].map {
+        Plan.Put(
+          path: key.path, value: $0.value, isNew: key.revision == nil, secret: secrets[key.path])
+      }
+    }
+    var record = CorrectionRecord(
       commit: head, time: now,
       keys: keys.map { CorrectionRecord.Key(key: $0.path.text, revision: $0.revision) },
-      access: access?.recorded)
+      access: correction.access?.recorded)
+    record.secrets = correction.secrets.record(of: Set(keys.map(\.path)).contains)
+    record.isRefresh = correction.isRefresh ? true : nil
     // Reconcilers that restore the same state in the same second use the same record key, and its
     // fence admits only one. After a correction, `newest` is another.
     let newest = actual.revisions.keys.max() ?? 0
     let name =
       ReservedKeys.corrections(of: actual.source) + "\(record.time)-\(newest)-\(head.short)"
     let recordKey = Array(name.utf8)
-    var puts = keys.compactMap { key in
-      desired[key.path].map { (key: Array(key.path.text.utf8), value: $0.value) }
-    }
-    puts.append((recordKey, try ReservedKeys.encode(record)))
     let transaction = TargetTransaction(
-      fences: actual.fences + [.init(key: recordKey, modRevision: 0)], puts: puts, deletes: [],
-      access: try access?.edit(of: actual.source))
+      fences: actual.fences + [.init(key: recordKey, modRevision: 0)],
+      puts: puts.plain + [(recordKey, try ReservedKeys.encode(record))], deletes: [],
+      access: try correction.access?.edit(of: actual.source), secrets: puts.secret)
     do {
       guard case .applied(let revision) = try await target.commit(transaction) else {
         throw ReconcileError.fenced(source: actual.source)
@@ -109,12 +141,7 @@ extension SourceRun {
       actual.revisions[revision] = head
       actual.corrected.insert(revision)
       actual.corrections.append(record)
-      for key in keys {
-        guard let item = desired[key.path] else { continue }
-        actual.items[key.path] = StoredItem(
-          key: Array(key.path.text.utf8), value: item.value,
-          createRevision: actual.items[key.path]?.createRevision ?? revision, modRevision: revision)
-      }
+      actual.take(puts, revision: revision)
       return revision
     } catch let error as TargetError {
       throw ReconcileError.target(error)

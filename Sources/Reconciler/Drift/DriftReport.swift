@@ -27,7 +27,11 @@ public struct DriftReport: Hashable, Sendable {
   /// Keys that were restored, and the revisions that did so.
   public var corrected: [DriftedKey] = []
   public var revisions: [Int64] = []
-  /// Keys that were left as they are because the mode is `report`.
+  /// Keys whose secrets were written again though no client had changed them (`CorrectionRecord.isRefresh`), and
+  /// the revisions that did so.
+  public var refreshed: [ConfigPath] = []
+  public var refreshes: [Int64] = []
+  /// Keys that were left as they are because the mode is `report`, or because their secrets do not open.
   public var reported: [DriftedKey] = []
   /// Keys that were left as they are because another client changed them again after each
   /// correction.

@@ -91,6 +91,13 @@ public final class EventJournal: Sendable {
       (event.revision, event.keys) = (revision, keys)
       tell(event)
     }
+    if let revision = report.drift.refreshes.last {
+      let keys = report.drift.refreshed
+      var event = SourceEvent(
+        .refreshed, "refreshed the secrets of \(keys.count == 1 ? "a key" : "\(keys.count) keys")")
+      (event.revision, event.keys) = (revision, keys)
+      tell(event)
+    }
     let now = report.state
     // A run that did not compare the keys can't tell that the drift is over.
     let drift = state.withLock { state in

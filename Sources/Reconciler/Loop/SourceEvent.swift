@@ -11,6 +11,8 @@ public struct SourceEvent: Sendable {
     case superseded
     /// The reconciler has restored keys that another client had changed.
     case corrected
+    /// The reconciler has written secrets again, since they have changed in another store or were lost.
+    case refreshed
     /// The store matches the source: for the first time, or again after another state.
     case running
     /// Commits wait for the end of a suspension or of a freeze.

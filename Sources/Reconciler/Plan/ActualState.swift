@@ -34,6 +34,8 @@ public struct ActualState: Sendable {
   var prefixes: Set<ConfigPath> = []
   /// All keys under the source's prefixes, those of other clients included.
   public var items: [ConfigPath: StoredItem] = [:]
+  /// The keys of `items` that the store could not decrypt when they were read.
+  var locked: Set<ConfigPath> = []
 
   /// A commit's keys, if the source's keys in the store are known to match them; nil otherwise.
   var published: KeySpace?
@@ -43,6 +45,7 @@ public struct ActualState: Sendable {
   /// Drops the keys, since other clients may have changed them.
   mutating func forgetItems() {
     items = [:]
+    locked = []
     prefixes = []
     published = nil
   }

@@ -5,8 +5,11 @@ public import ConfigModel
 public struct Plan: Hashable, Sendable {
   public struct Put: Hashable, Sendable {
     public var path: ConfigPath
+    /// The value, with `(sealed)` in the place of each secret.
     public var value: [UInt8]
     public var isNew: Bool
+    /// The value with its secrets; nil if it has none.
+    var secret: Plaintext?
   }
 
   public var commit: CommitID
@@ -15,9 +18,10 @@ public struct Plan: Hashable, Sendable {
   public var keyCount: Int
   /// The changes of what users may do.
   public var access: [AccessDifference] = []
+  var secrets: SecretsRecord?
 }
 
-/// Compares a commit's keys with those in the store.
+/// Compares a commit's keys with those in the store. `Plan.add` adds the puts of keys with secrets.
 ///
 /// A key that has the right value but was never written by this source is written again, so that a
 /// commit answers for each key.
@@ -31,9 +35,9 @@ public func plan(_ desired: KeySpace, for commit: CommitID, on actual: ActualSta
     return plan(desired, after: published, for: commit, on: actual)
   }
   var puts: [Plan.Put] = []
-  for (path, item) in desired.items {
+  for (path, item) in desired.items where item.secret == nil {
     let current = actual.items[path]
-    if let current, !isAppliedAgain, current.value == item.value, actual.isOwned(current) {
+    if let current, !isAppliedAgain, current.holds(item.value), actual.isOwned(current) {
       continue
     }
     puts.append(Plan.Put(path: path, value: item.value, isNew: current == nil))
@@ -51,7 +55,7 @@ private func plan(
 ) -> Plan {
   var (puts, deletes) = ([Plan.Put](), [ConfigPath]())
   desired.items.differences(from: published.items) { path, before, after in
-    guard before?.value != after?.value else { return }
+    guard !before.hasValue(of: after), after?.secret == nil else { return }
     if let after {
       puts.append(Plan.Put(path: path, value: after.value, isNew: actual.items[path] == nil))
     } else if let item = actual.items[path], actual.isOwned(item) {
@@ -62,6 +66,17 @@ private func plan(
 }
 
 extension Plan {
+  mutating func add(_ writes: SecretWrites, on actual: ActualState) {
+    secrets = writes.record
+    guard !writes.values.isEmpty else { return }
+    puts += writes.values.map { path, secret in
+      Put(
+        path: path, value: Array(Plaintext.redacted.utf8), isNew: actual.items[path] == nil,
+        secret: secret)
+    }
+    puts.sort { $0.path < $1.path }
+  }
+
   /// Returns the written keys that refused commits before this one have changed, by commit, in the
   /// order of the keys. Names at most `CommitRecord.creditedBytes` of keys.
   func credits(by authorship: Authorship, in desired: KeySpace) -> [CommitRecord.Credit] {
@@ -97,14 +112,15 @@ extension Plan {
     let source = actual.source
     let earlier = actual.revisions.filter { $1 == commit && !actual.corrected.contains($0) }.keys
       .sorted().suffix(CommitRecord.earlierLimit)
-    let record = CommitRecord(
+    var record = CommitRecord(
       facts: facts, appliedAt: time, prefix: CommitRecord.prefix(of: prefix), signer: signer?.name,
       freezeOverride: freeze, branch: branch,
       counts: .init(keys: keyCount, puts: puts.count, deletes: deletes.count),
       earlier: earlier.isEmpty ? nil : Array(earlier), credits: credits.isEmpty ? nil : credits,
       access: access?.recorded)
+    record.secrets = secrets
     let head = Array(ReservedKeys.head(of: source).utf8)
-    var allPuts = puts.map { (key: Array($0.path.text.utf8), value: $0.value) }
+    var allPuts = puts.plain
     allPuts.append((head, Array(commit.text.utf8)))
     allPuts.append(
       (
@@ -122,7 +138,17 @@ extension Plan {
           .init(
             key: Array(path.text.utf8), modRevision: actual.items[path]?.modRevision ?? 0)
         }, puts: allPuts, deletes: deletes.map { Array($0.text.utf8) },
-      access: try access?.edit(of: source))
+      access: try access?.edit(of: source), secrets: puts.secret)
+  }
+}
+
+extension [Plan.Put] {
+  var plain: [(key: [UInt8], value: [UInt8])] {
+    compactMap { $0.secret == nil ? ([UInt8]($0.path.text.utf8), $0.value) : nil }
+  }
+
+  var secret: [(key: [UInt8], value: Plaintext)] {
+    compactMap { put in put.secret.map { ([UInt8](put.path.text.utf8), $0) } }
   }
 }
 

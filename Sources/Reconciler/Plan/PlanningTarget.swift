@@ -48,13 +48,17 @@ final class PlanningTarget: ConfigTarget {
       for key in transaction.deletes + (edit?.deletes ?? []) {
         state.written.updateValue(nil, forKey: key)
       }
-      for put in transaction.puts + (edit?.puts ?? []) {
+      var puts = (transaction.puts + (edit?.puts ?? [])).map {
+        (key: $0, value: $1, secrecy: StoredItem.Secrecy.plain)
+      }
+      puts += transaction.secrets.map { ($0, [], $1 == .unknown ? .locked : .encrypted($1)) }
+      for put in puts {
         let before = state.written[put.key] ?? state.original[put.key]
         state.written.updateValue(
           StoredItem(
             key: put.key, value: put.value,
             createRevision: before?.createRevision ?? state.revision,
-            modRevision: state.revision), forKey: put.key)
+            modRevision: state.revision, put.secrecy), forKey: put.key)
       }
       return .applied(revision: state.revision)
     }
@@ -114,16 +118,15 @@ final class PlanningTarget: ConfigTarget {
     }
   }
 
-  /// Changes that the writes would make in the store, without the program's own records; sorted by
+  /// Returns the changes that the writes would make in the store, without the program's own records; sorted by
   /// the bytes of the key.
-  var changes: [ReconcilePlan.Change] {
+  func changes(_ redaction: PlanRedaction) -> [ReconcilePlan.Change] {
     state.withLock { state in
       let reserved = Array(ReservedKeys.prefix.utf8)
       return state.written.compactMap { key, item -> ReconcilePlan.Change? in
         let old = state.original[key]
-        guard !key.starts(with: reserved), old?.value != item?.value else { return nil }
-        return ReconcilePlan.Change(
-          key: String(decoding: key, as: UTF8.self), old: old?.value, new: item?.value)
+        guard !key.starts(with: reserved), old != item else { return nil }
+        return redaction.change(of: String(decoding: key, as: UTF8.self), from: old, to: item)
       }.sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }
     }
   }

@@ -9,6 +9,10 @@ public struct ReconcilePlan: Hashable, Sendable, Codable {
     public var old: [UInt8]?
     /// The value after the run; nil if the run deletes the key.
     public var new: [UInt8]?
+    /// The relation of the values that `(sealed)` stands for; nil if there is nothing to compare.
+    public var secret: Comparison?
+
+    public enum Comparison: String, Sendable, Codable { case same, other, unknown }
 
     public var kind: KeySpaceDiff.Change.Kind {
       old == nil ? .added : new == nil ? .removed : .changed
@@ -43,6 +47,10 @@ public struct ReconcilePlan: Hashable, Sendable, Codable {
   public var leftDrifted: [String]
   /// The suspension or freeze that holds changes back; nil if there is none.
   public var waiting: String?
+  /// Keys whose secrets were sealed again with the same value, and that are not written; nil if there are none.
+  public var resealed: [String]?
+  /// See `ReconcileReport.secretProblem`.
+  public var secretProblem: String?
 
   public func count(of kind: KeySpaceDiff.Change.Kind) -> Int { changes.count { $0.kind == kind } }
   public var isEmpty: Bool {
@@ -75,10 +83,16 @@ extension SourceReconciler {
     let policy = compilation.settings.access
     let access = AccessPlan(
       from: try await store.access(unlessAt: nil) ?? StoredAccess(), after: nil, to: policy)
-    let transaction = try Reconciler.plan(keySpace, for: base, on: actual)
-      .transaction(
-        facts, signedBy: nil, prefix: compilation.settings.prefix,
-        access: policy == nil ? nil : access, on: actual)
+    var stage = SecretStage(secrets)
+    let opened = await stage.open(compilation, of: actual.source)
+    let values = opened.keys.reduce(into: [:]) {
+      $0[$1.path] = (try? $1.value.get()) ?? Plaintext.unknown
+    }
+    var first = Reconciler.plan(keySpace, for: base, on: actual)
+    first.add(SecretWrites(values: values, record: opened.record { _ in true }), on: actual)
+    let transaction = try first.transaction(
+      facts, signedBy: nil, prefix: compilation.settings.prefix,
+      access: policy == nil ? nil : access, on: actual)
     _ = try await store.commit(transaction)
     store.settle()
     var options = options
@@ -96,11 +110,13 @@ extension SourceReconciler {
   ) async throws -> ReconcilePlan {
     var options = options
     options.plansAhead = true
-    let planner = SourceReconciler(source: source, target: store, clock: clock, cache: cache)
+    let planner = SourceReconciler(
+      source: source, target: store, clock: clock, cache: cache, secrets: secrets)
     var commits: [ReconcilePlan.Commit] = []
     let tip = try await source.tip()
     let name = try await planner.name(options)
-    let head = try await StateReader(target: store, source: name).head()
+    let reader = StateReader(target: store, source: name)
+    let head = try await reader.head()
     let report = try await planner.run(
       options,
       finished: { facts, result in
@@ -113,13 +129,19 @@ extension SourceReconciler {
         facts.trailers = []
         commits.append(ReconcilePlan.Commit(facts: facts, findings: findings))
       })
+    let redaction = try await PlanRedaction(
+      before: keysWithSecrets(of: head?.commit, reader),
+      after: keysWithSecrets(of: report.head, reader))
+    let changes = store.changes(redaction)
+    let resealed = redaction.resealed(besides: changes)
     return ReconcilePlan(
       version: ReconcilePlan.currentVersion, source: report.source, head: head?.commit,
-      headRevision: head?.revision ?? 0, tip: tip, commits: commits, changes: store.changes,
+      headRevision: head?.revision ?? 0, tip: tip, commits: commits, changes: changes,
       access: store.accessChanges.isEmpty ? nil : store.accessChanges,
       drifted: report.drift.corrected.map(\.path.text),
       leftDrifted: (report.drift.reported + report.drift.contested).map(\.path.text),
-      waiting: report.waiting)
+      waiting: report.waiting, resealed: resealed.isEmpty ? nil : resealed,
+      secretProblem: report.secretProblem)
   }
 
   /// Applies exactly the changes of a plan, or none.
@@ -140,6 +162,7 @@ extension SourceReconciler {
     // A suspension or freeze does not make a plan stale: the run respects and reports it.
     var (then, here) = (plan, now)
     (then.waiting, here.waiting) = (nil, nil)
+    (then.secretProblem, here.secretProblem) = (nil, nil)
     guard here == then else {
       throw ReconcileError.stale("it would change other keys or rights than it says")
     }

@@ -42,7 +42,7 @@ extension RecordedEvent {
       message = oneLine(record.reason)
     case .corrections:
       let record = try decode(CorrectionRecord.self)
-      set("corrected", record.commit, nil, record.time)
+      set(record.isRefresh == true ? "refreshed" : "corrected", record.commit, nil, record.time)
       let more = record.keys.count > 1 ? " and \(record.keys.count - 1) more" : ""
       message = oneLine((record.keys.first?.key ?? "") + more)
     case .suspension:

@@ -91,7 +91,7 @@ extension Command.Action {
     case .put, .lease(.grant): alarms.contains(.noSpace) ? .noSpace : nil
     case .transaction(let transaction), .publish(let transaction, _):
       alarms.contains(.noSpace) && transaction.mayPut ? .noSpace : nil
-    case .delete, .lease(.revoke), .compact: nil
+    case .delete, .lease(.revoke), .compact, .keyring: nil
     }
   }
 }

@@ -7,18 +7,19 @@ import GRDB
 /// The effects of a command depend only on its entry and on the state before it, so that they are
 /// the same on every member. No clock, random number or start option may influence them.
 struct Applying {
-  /// Position, permissions and alarms: besides the keys, they decide how a command is applied. They
+  /// Position, permissions, alarms and keyring: besides the keys, they decide how a command is applied. They
   /// are read from the database once and then kept in memory.
   struct Ground: Sendable {
     var position: StorePosition
     var auth: AuthState
     /// The kinds of raised alarms that make members refuse writes.
     var alarms: Set<Alarm.Kind>
+    var keyring: StoredKeyring?
 
     static func read(_ db: Database) throws -> Ground {
       Ground(
         position: try StorePosition.read(db), auth: try AuthTable(db: db).read(),
-        alarms: try AlarmTable(db: db).kinds())
+        alarms: try AlarmTable(db: db).kinds(), keyring: try KeyringTable(db: db).read())
     }
   }
 
@@ -27,7 +28,7 @@ struct Applying {
   var state: StorePosition
   private var alarms: Set<Alarm.Kind>
   private var auth: AuthState
-  private let target: Writing.Target
+  private var target: Writing.Target
   /// The changes that the database has yet to get.
   private(set) var changes: [StoredCommand] = []
 
@@ -37,7 +38,7 @@ struct Applying {
   init(db: Database?, on ground: Ground, keys: KeyTree, leases: LeaseBook) throws {
     openDatabase = db
     target = Writing.Target(
-      keys: keys, leases: leases, writer: try db.map(ChangeWriter.init))
+      keys: keys, leases: leases, writer: try db.map(ChangeWriter.init), keyring: ground.keyring)
     (state, auth, alarms) = (ground.position, ground.auth, ground.alarms)
   }
 
@@ -49,7 +50,9 @@ struct Applying {
     return openDatabase
   }
 
-  var ground: Ground { Ground(position: state, auth: auth, alarms: alarms) }
+  var ground: Ground {
+    Ground(position: state, auth: auth, alarms: alarms, keyring: target.keyring)
+  }
 
   /// Applies an entry; returns nil if it has no command.
   ///
@@ -78,24 +81,16 @@ struct Applying {
       return try attempt(command) { _ in throw refusal }
     }
     switch command.action {
-    case .alarm(let change):
-      let db = try database()
-      let table = AlarmTable(db: db)
-      let (members, voters) = (try StoredMember.ids(db), try StoredMember.voters(db))
-      let learners = members.filter { !voters.contains($0) }
-      var applied = try attempt(command) { _ in
-        try table.apply(change, voters: voters, learners: learners) ? .done : .unchanged
-      }
-      alarms = try table.kinds()
-      applied.changesAlarms = true
-      cover(payload)
-      return applied
+    case .alarm(let change): return try apply(change, of: command, payload: payload)
+    case .keyring(let keyring): return try apply(keyring, of: command, payload: payload)
     // A put is refused before its first write or not at all, so it needs no savepoint. In a
     // savepoint SQLite would copy every page before it changes.
     case .put(let put): return try attempt(command, undoes: false) { try $0.run(.put(put)) }
     case .delete(let delete): return try attempt(command) { try $0.run(.delete(delete)) }
     case .transaction(let transaction):
-      return try attempt(command, undoes: !transaction.isRefusedBeforeItWrites) { writing in
+      // The encryption of a put is checked only when its turn comes.
+      let undoes = target.keyring != nil || !transaction.isRefusedBeforeItWrites
+      return try attempt(command, undoes: undoes) { writing in
         try transaction.validate()
         return try writing.run(.transaction(transaction))
       }
@@ -159,6 +154,35 @@ struct Applying {
       try state.write(db)
       auth = try table.read()
     }
+    return applied
+  }
+
+  private mutating func apply(_ change: AlarmChange, of command: Command, payload: [UInt8]) throws
+    -> AppliedCommand
+  {
+    let db = try database()
+    let table = AlarmTable(db: db)
+    let (members, voters) = (try StoredMember.ids(db), try StoredMember.voters(db))
+    let learners = members.filter { !voters.contains($0) }
+    var applied = try attempt(command) { _ in
+      try table.apply(change, voters: voters, learners: learners) ? .done : .unchanged
+    }
+    alarms = try table.kinds()
+    applied.changesAlarms = true
+    cover(payload)
+    return applied
+  }
+
+  private mutating func apply(_ keyring: StoredKeyring, of command: Command, payload: [UInt8])
+    throws -> AppliedCommand
+  {
+    let table = KeyringTable(db: try database())
+    let applied = try attempt(command) { _ in
+      try table.replace(by: keyring)
+      return .done
+    }
+    target.keyring = try table.read()
+    cover(payload)
     return applied
   }
 

@@ -17,9 +17,17 @@ extension Command {
     case .lease(.grant): break
     case .lease(.revoke(let id)): try check.checkWrite(keysOf: id)
     case .lease(.expire), .lease(.checkpoint), .memberAttributes, .memberChange, .compact, .alarm,
-      .auth, .publish, .integrity:
+      .auth, .publish, .integrity, .keyring:
       try check.rights.checkRoot()
     }
+  }
+}
+
+extension Rights {
+  /// Checks the keys that an operation names. The keys of its leases are checked when it is applied.
+  package func check(_ operation: Operation) throws {
+    var check = AuthorizationCheck(rights: self, leases: nil)
+    try check.check(operation)
   }
 }
 
@@ -46,7 +54,7 @@ struct AuthorizationCheck {
     for operation in transaction.failure { try check(operation) }
   }
 
-  private mutating func check(_ operation: Operation) throws {
+  mutating func check(_ operation: Operation) throws {
     switch operation {
     case .range(let query): try rights.checkRead(query.range)
     case .put(let put): try check(put)

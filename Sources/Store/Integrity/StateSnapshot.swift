@@ -43,6 +43,10 @@ package struct StateSnapshot: Sendable {
         SELECT key, id FROM versions WHERE id >= \(Schema.rowID(position.compactRevision.next))
         ORDER BY key, id
         """)
+      // Members of the format 6 lack this table, so it counts only if it has its row.
+      if try KeyringTable(db: db).read() != nil {
+        try hash.add("keyring", db, "SELECT * FROM keyring")
+      }
       return hash.value
     }
   }

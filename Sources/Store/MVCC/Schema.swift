@@ -13,6 +13,7 @@
 // - `compaction` has a row while superfluous rows of `history` are being removed. It differs
 //   between members.
 // - `integrity` has the newest integrity report of each member.
+// - `keyring` has one row once the cluster encrypts values: the wrapped data keys.
 // - `membership` has one row: the membership in the log's own encoding, and the index of its log
 //   entry.
 // - `state` has one row: the position of the last applied entry, and the revision, which is never
@@ -100,11 +101,13 @@ package enum Schema {
         """)
   }
 
-  /// Adds the table `authors` to a database that lacks it.
+  /// Adds the tables `authors` and `keyring` to a database that lacks them.
   static func complete(_ db: Database) throws {
     try db.execute(
       sql: """
         CREATE TABLE IF NOT EXISTS authors(id INTEGER PRIMARY KEY, user BLOB NOT NULL);
+        CREATE TABLE IF NOT EXISTS keyring(
+          id INTEGER PRIMARY KEY CHECK(id = 1), generation INTEGER NOT NULL, content BLOB NOT NULL);
         CREATE TRIGGER IF NOT EXISTS authorsOfHistory AFTER DELETE ON history
           BEGIN DELETE FROM authors WHERE id = OLD.id; END;
         """)

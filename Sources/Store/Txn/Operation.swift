@@ -100,6 +100,8 @@ public struct Compare: Hashable, Sendable {
     case mod(Revision)
     case value([UInt8])
     case lease(Int64)
+    /// The value of an encrypted key.
+    case digest(ValueDigest)
   }
   public enum Relation: UInt8, Sendable { case equal, greater, less, notEqual }
   public var range: KeyRange
@@ -172,6 +174,8 @@ public enum StoreError: Error, Hashable, Sendable {
   case tooManyOperations(limit: Int)
   case duplicateKey
   case transactionTooDeep(limit: Int)
+  /// A key or the keyring has changed since the member encrypted the request.
+  case staleEncryption
   case auth(AuthError)
 }
 
@@ -218,6 +222,7 @@ extension StoreError {
     case .noSpace: 12
     case .corrupt: 13
     case .readsTooMuch: 14
+    case .staleEncryption: 15
     case .auth(let error): error.rawValue
     }
   }

@@ -9,6 +9,8 @@ struct Writing {
     let leases: LeaseBook
     /// The writer in the open transaction; nil if the database gets the changes later.
     let writer: ChangeWriter?
+    /// The cluster's keyring; nil if no value is encrypted.
+    var keyring: StoredKeyring?
   }
 
   /// The database as the command finds it; nil if the command runs in memory alone.
@@ -124,7 +126,9 @@ struct Writing {
     var previous: KeyValue?
     let item = try target.keys.update(put.key) { found in
       previous = try self.item(put.key, found: found)
-      return try version(of: put, after: previous)
+      let item = try version(of: put, after: previous)
+      if target.keyring != nil { try item.checkEncryption(after: previous) }
+      return item
     }
     try move(put.key, from: previous?.lease ?? 0, to: item.lease)
     try record(.put(item), of: put.key, previous: previous)
@@ -277,6 +281,7 @@ struct Writing {
     }
     // In a compare, a missing key or an empty range counts as zero. A compare of its value fails.
     if items.isEmpty { return compare.holdsWithoutKey }
+    try items.forEach(compare.checkEncryption)
     return items.allSatisfy(compare.holds)
   }
 
@@ -303,6 +308,7 @@ extension Compare {
     case .mod(let revision): relation.holds(item.modRevision, revision)
     case .lease(let lease): relation.holds(item.lease, lease)
     case .value(let value): relation.holds(Key(item.value), Key(value))
+    case .digest(let digest): (EncryptedValue(item.value)?.digest == digest) == (relation == .equal)
     }
   }
 
@@ -311,7 +317,7 @@ extension Compare {
     case .version(let version): relation.holds(0, version)
     case .create(let revision), .mod(let revision): relation.holds(Revision(0), revision)
     case .lease(let lease): relation.holds(0, lease)
-    case .value: false
+    case .value, .digest: false
     }
   }
 }

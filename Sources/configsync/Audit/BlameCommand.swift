@@ -24,7 +24,7 @@ struct BlameCommand: AsyncParsableCommand {
   func run() async throws {
     let bytes = Array(prefix.utf8)
     let (items, byRevision, users) = try await cluster.withReadingClient { client in
-      let items = try await client.range(.prefix(bytes)).items
+      let items = try await client.range(.prefix(bytes), secrets: .hidden).items
         .filter { !$0.key.starts(with: Array(ReservedKeys.prefix.utf8)) }
       let byRevision = try await client.records().commitsByRevision
       let users = try await client.users(behind: items.map { ($0.key, $0.modRevision) }, byRevision)

@@ -49,16 +49,16 @@ struct ShowCommand: AsyncParsableCommand {
         throw CommandFailure(.no, "there is no revision \(revision): the newest is \(now)")
       }
       let collected = Collector()
+      func collect(below prefix: String) async throws {
+        try await client.history(
+          of: .prefix(Array(prefix.utf8)), from: revision, through: revision, secrets: .hidden
+        ) { collected.add($0.events) }
+      }
       do {
-        try await client.history(of: .prefix([]), from: revision, through: revision) {
-          collected.add($0.events)
-        }
+        try await collect(below: "")
       } catch let error as ClientError where error.description.contains("permission denied") {
         // Few may read keys without a leading slash, and few have any.
-        let slash = Array("/".utf8)
-        try await client.history(of: .prefix(slash), from: revision, through: revision) {
-          collected.add($0.events)
-        }
+        try await collect(below: "/")
       }
       let changes = collected.events.filter {
         !$0.key.starts(with: Array(ReservedKeys.prefix.utf8))

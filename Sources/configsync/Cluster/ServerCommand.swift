@@ -99,6 +99,9 @@ struct ServerCommand: AsyncParsableCommand {
       """)
   var auditLog = environment("AUDIT_LOG", "")
 
+  @Option(help: "A file that names the master keys for secrets, and further prefixes to encrypt.")
+  var encryptionConfig = environment("ENCRYPTION_CONFIG", "")
+
   @Option(help: "The time between two heartbeats. A plain number counts milliseconds.")
   var heartbeatInterval = environment("HEARTBEAT_INTERVAL", ShortTimeSpan(milliseconds: 100))
 
@@ -147,6 +150,11 @@ struct ServerCommand: AsyncParsableCommand {
     options.clientTLS = try tls.clients()
     options.peerTLS = try tls.members()
     options.auditLog = auditLog
+    if !encryptionConfig.isEmpty {
+      options.encryption = { [encryptionConfig] in try EncryptionFileReader.read(encryptionConfig) }
+      // A wrong file ends the command before the data directory is touched.
+      _ = try options.encryption()
+    }
     (options.oidcIssuerURL, options.oidcClientID) = (issuer.oidcIssuerUrl, issuer.oidcClientId)
     options.oidcUsernameClaim = issuer.oidcUsernameClaim
     options.oidcUsernamePrefix = issuer.oidcUsernamePrefix

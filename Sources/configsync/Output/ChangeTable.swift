@@ -11,11 +11,15 @@ struct ChangeTable {
     var new: [UInt8]?
     /// File and line that the value comes from.
     var place: String?
+    /// The result of comparing secrets, such as "other value".
+    var remark: String?
   }
 
   var rows: [Row]
   /// Changes of what users may do.
   var access: [AccessDifference] = []
+  /// Keys whose secrets were sealed again with the same value.
+  var resealed: [String] = []
 
   func printText(_ style: HumanRenderer.Style) {
     func line(_ sign: String, _ tint: Int, _ text: String) {
@@ -23,7 +27,10 @@ struct ChangeTable {
     }
     for row in rows {
       let key = printableLine(row.key)
-      let place = row.place.map { "  (\(row.new == nil ? "was " : "")\(printableLine($0)))" } ?? ""
+      let place =
+        row.remark.map { ", \($0)" } ?? row.place.map {
+          "  (\(row.new == nil ? "was " : "")\(printableLine($0)))"
+        } ?? ""
       switch (row.old, row.new) {
       case (let old?, let new?):
         let shown = ValueExcerpt(old, new)
@@ -33,6 +40,7 @@ struct ChangeTable {
       case (nil, nil): break
       }
     }
+    for key in resealed { line("=", 2, "\(printableLine(key)): \(Plaintext.redacted), same value") }
     for change in access {
       let (sign, tint) = change.old == nil ? ("+", 32) : change.new == nil ? ("-", 31) : ("~", 33)
       line(sign, tint, printableLine(change.text))
@@ -52,7 +60,10 @@ struct ChangeTable {
 
   func printMarkdown() {
     print("**\(summary)**")
-    if !access.isEmpty { print() }
+    if !access.isEmpty || !resealed.isEmpty { print() }
+    for key in resealed {
+      print("- \(ChangeTable.code(printableLine(key))): \(Plaintext.redacted), same value")
+    }
     for change in access { print("- \(ChangeTable.code(printableLine(change.text)))") }
     guard !rows.isEmpty else { return }
     print("\n| | key | old | new | source |\n| --- | --- | --- | --- | --- |")
@@ -64,7 +75,8 @@ struct ChangeTable {
       }
       let cells = [
         row.old == nil ? "+" : row.new == nil ? "−" : "~", ChangeTable.code(printableLine(row.key)),
-        old.map(ChangeTable.code) ?? "", new.map(ChangeTable.code) ?? "",
+        old.map(ChangeTable.code) ?? "",
+        [new.map(ChangeTable.code), row.remark].compactMap(\.self).joined(separator: ", "),
         row.place.map { ChangeTable.code(printableLine($0)) } ?? "",
       ]
       print("| " + cells.joined(separator: " | ") + " |")

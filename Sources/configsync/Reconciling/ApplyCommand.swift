@@ -35,6 +35,7 @@ struct ApplyCommand: AsyncParsableCommand {
 
   @OptionGroup var arguments: ReconcileArguments
   @OptionGroup(title: "Signatures") var trust: TrustOptions
+  @OptionGroup(title: "Secrets") var secrets: SecretOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
   @OptionGroup var form: OutputOptions
   @OptionGroup var color: ColorOptions
@@ -54,7 +55,7 @@ struct ApplyCommand: AsyncParsableCommand {
     if let duringFreeze {
       options.freezeOverride = .init(by: cluster.operatorName, reason: duringFreeze)
     }
-    let chosen = options
+    let (chosen, secrets) = (options, try secrets.settings())
     let printer = CommitPrinter(
       repository: source.repository, style: color.style(of: STDERR_FILENO),
       isSilent: form.output == .json)
@@ -63,8 +64,7 @@ struct ApplyCommand: AsyncParsableCommand {
       try await source.refresh()
       let progress = ProgressLine("applying")
       defer { progress.clear() }
-      let reconciler = SourceReconciler(
-        source: source, target: EtcdConfigTarget(client), clock: .system, cache: cache)
+      let reconciler = SourceReconciler(source, into: client, cache: cache, secrets: secrets)
       let finished = { (facts: CommitFacts, result: CommitResult) in
         progress.clear()
         printer.note(facts, result)
@@ -76,6 +76,9 @@ struct ApplyCommand: AsyncParsableCommand {
       return try await reconciler.apply(plan, chosen, began: progress.begin, finished: finished)
     }
     try form.show(ApplyAnswer(report, printer.results)) { show(report) }
+    if let problem = report.secretProblem {
+      printError("configsync: warning: \(printableLine(problem))")
+    }
     try check(report)
   }
 
@@ -91,6 +94,7 @@ struct ApplyCommand: AsyncParsableCommand {
         print("\(what)  \(printableLine(key.path.text))  \(key.change)")
       }
     }
+    for key in report.drift.refreshed { print("refreshed  \(printableLine(key.text))") }
     for change in report.drift.access { print("  \(printableLine(change.text))") }
   }
 
@@ -136,6 +140,10 @@ struct ApplyAnswer: Encodable {
   var putBack: [String]
   /// Keys that other clients have changed and that were left.
   var drifted: [String]
+  /// Keys whose secrets were written again; nil if there are none.
+  var refreshed: [String]?
+  /// The reason why secrets were not compared with the store; nil if all were.
+  var secretProblem: String?
 
   init(_ report: ReconcileReport, _ results: [(CommitFacts, CommitResult)]) {
     source = report.source
@@ -150,6 +158,8 @@ struct ApplyAnswer: Encodable {
       }
       return commit
     }
+    refreshed = report.drift.refreshed.isEmpty ? nil : report.drift.refreshed.map(\.text)
+    secretProblem = report.secretProblem
     putBack = report.drift.corrected.map(\.path.text)
     drifted = (report.drift.reported + report.drift.contested).map(\.path.text)
   }

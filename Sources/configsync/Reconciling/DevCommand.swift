@@ -1,7 +1,10 @@
 import ArgumentParser
+import Compiler
 import ConfigSyncClient
 import Daemon
+import Encryption
 import Foundation
+import KeyServices
 import Logging
 import Reconciler
 import Server
@@ -30,6 +33,7 @@ struct DevCommand: AsyncParsableCommand {
 
   @OptionGroup var arguments: ReconcileArguments
   @OptionGroup var trust: TrustOptions
+  @OptionGroup(title: "Secrets") var secrets: SecretOptions
   @OptionGroup var logging: LoggingOptions
 
   func validate() throws {
@@ -44,12 +48,15 @@ struct DevCommand: AsyncParsableCommand {
     let settings = (0..<members).map(options)
     let endpoints = settings.flatMap(\.listenClientURLs)
     let (reconcile, interval) = (arguments.options(), interval.duration)
-    let logging = logging
+    let (logging, secrets) = (logging, try secrets.settings())
     do {
       try FileManager.default.createDirectory(
         atPath: dataDir, withIntermediateDirectories: true)
     } catch {
       throw CommandFailure(.unknown, "can't make '\(dataDir)': \(error.localizedDescription)")
+    }
+    if !FileManager.default.fileExists(atPath: masterKeyFile) {
+      try MasterKey.create(file: masterKeyFile)
     }
     let (readiness, signal) = AsyncStream.makeStream(of: Void.self)
     try await runService(logger) {
@@ -75,7 +82,7 @@ struct DevCommand: AsyncParsableCommand {
           logger.notice("ready", metadata: ["endpoints": "\(endpoints.joined(separator: ","))"])
           try await ClusterOptions.withClient(endpoints) { client in
             let reconciler = SourceReconciler(
-              source: source, target: EtcdConfigTarget(client), clock: .system)
+              source, into: client, cache: CompileCache(), secrets: secrets)
             let lease = EtcdSourceLease(client, takesOver: true)
             try await lease.whileKept {
               await ReconcileLoop(reconciler, options: reconcile, interval: interval, lease: lease)
@@ -89,6 +96,9 @@ struct DevCommand: AsyncParsableCommand {
     }
   }
 
+  /// The master key lies beside the data, so that secrets work at once. It protects nothing there.
+  private var masterKeyFile: String { dataDir + "/master.key" }
+
   private func options(_ index: Int) -> ServerOptions {
     var options = ServerOptions()
     let peerPort = { port + members + $0 }
@@ -101,6 +111,11 @@ struct DevCommand: AsyncParsableCommand {
     }.joined(separator: ",")
     options.initialClusterToken = "dev"
     options.clientThreads = 1
+    options.encryption = { [masterKeyFile] in
+      var settings = EncryptionSettings()
+      settings.masterKeys = [.local(file: masterKeyFile)]
+      return settings
+    }
     return options
   }
 }

@@ -47,6 +47,7 @@ struct PlanCommand: AsyncParsableCommand {
 
   @OptionGroup var arguments: ReconcileArguments
   @OptionGroup(title: "Signatures") var trust: TrustOptions
+  @OptionGroup(title: "Secrets") var secrets: SecretOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
   @OptionGroup var color: ColorOptions
 
@@ -58,6 +59,20 @@ struct PlanCommand: AsyncParsableCommand {
 
   func run() async throws {
     let plan = try await make()
+    if let problem = plan.secretProblem {
+      printError("configsync: note: \(printableLine(problem))")
+    }
+    if base == nil, plan.changes.contains(where: { $0.secret == .same }),
+      !secrets.allowUnencryptedSecrets
+    {
+      printError(
+        "configsync: note: a secret in clear text in the store is written again, encrypted. For a store that can't "
+          + "encrypt, give --allow-unencrypted-secrets")
+    }
+    if out != nil, plan.changes.contains(where: { $0.secret == .unknown }) {
+      throw CommandFailure(
+        .unknown, "a plan with secrets that were not compared can't be applied, and is not saved")
+    }
     if let out { try PlanFile.write(plan, to: out) }
     switch output {
     case .text: show(plan)
@@ -82,13 +97,13 @@ struct PlanCommand: AsyncParsableCommand {
     let source = try repository.open(
       branch: rev, history: arguments.history, trusting: trust.signers)
     let (options, cache) = (arguments.options(), try cache.makeCache())
+    let secrets = try secrets.settings()
     guard let base else {
       return try await cluster.withClient { client in
         try await source.refresh()
         return try await ProgressLine.counting(cache) {
-          try await SourceReconciler(
-            source: source, target: EtcdConfigTarget(client), clock: .system, cache: cache
-          ).plan(options)
+          try await SourceReconciler(source, into: client, cache: cache, secrets: secrets).plan(
+            options)
         }
       }
     }
@@ -96,7 +111,8 @@ struct PlanCommand: AsyncParsableCommand {
       try await source.refresh()
       return try await ProgressLine.counting(cache) {
         try await SourceReconciler(
-          source: source, target: NoTarget(), clock: .system, cache: cache
+          source: source, target: NoTarget(), clock: .system, cache: cache,
+          secrets: secrets.access(beside: nil)
         ).plan(options, after: try source.repository.resolve(base))
       }
     } catch let error as ReconcileError {
@@ -108,8 +124,10 @@ struct PlanCommand: AsyncParsableCommand {
 
   private func table(_ plan: ReconcilePlan) -> ChangeTable {
     ChangeTable(
-      rows: plan.changes.map { .init(key: $0.key, old: $0.old, new: $0.new) },
-      access: plan.access ?? [])
+      rows: plan.changes.map {
+        .init(key: $0.key, old: $0.old, new: $0.new, remark: $0.secret?.remark)
+      },
+      access: plan.access ?? [], resealed: plan.resealed ?? [])
   }
 
   private func show(_ plan: ReconcilePlan) {
@@ -146,6 +164,10 @@ struct PlanCommand: AsyncParsableCommand {
     }
     table(plan).printMarkdown()
   }
+}
+
+extension ReconcilePlan.Change.Comparison {
+  fileprivate var remark: String { self == .unknown ? "not compared" : "\(rawValue) value" }
 }
 
 /// An empty store, for plans that are made without a cluster.
@@ -212,6 +234,7 @@ private struct PrintedPlan: Encodable {
     var change: String
     var old: PrintedValue?
     var new: PrintedValue?
+    var secret: ReconcilePlan.Change.Comparison?
   }
   struct Commit: Encodable {
     var commit: String
@@ -235,6 +258,8 @@ private struct PrintedPlan: Encodable {
   var drifted: [String]
   var leftDrifted: [String]
   var waiting: String?
+  var resealed: [String]?
+  var secretProblem: String?
 
   init(_ plan: ReconcilePlan) {
     source = plan.source
@@ -252,11 +277,12 @@ private struct PrintedPlan: Encodable {
     changes = plan.changes.map { change in
       Change(
         key: change.key, change: change.kind.rawValue, old: change.old.map { PrintedValue($0) },
-        new: change.new.map { PrintedValue($0) })
+        new: change.new.map { PrintedValue($0) }, secret: change.secret)
     }
     access = plan.access ?? []
     drifted = plan.drifted
     leftDrifted = plan.leftDrifted
     waiting = plan.waiting
+    (resealed, secretProblem) = (plan.resealed, plan.secretProblem)
   }
 }

@@ -58,6 +58,7 @@ struct RunCommand: AsyncParsableCommand {
   @OptionGroup(title: "Reports") var feedback: FeedbackOptions
   @OptionGroup var arguments: ReconcileArguments
   @OptionGroup(title: "Signatures") var trust: TrustOptions
+  @OptionGroup(title: "Secrets") var secrets: SecretOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
   @OptionGroup(title: "Logging") var logging: LoggingOptions
 
@@ -69,6 +70,10 @@ struct RunCommand: AsyncParsableCommand {
       throw ValidationError("--lease-ttl is from 0s to 1h")
     }
     if config != nil {
+      guard secrets.isEmpty else {
+        throw ValidationError(
+          "with --config, each source of the file has its own 'secrets', and flags can't set them")
+      }
       guard !arguments.requireSignatures, trust.signers.isEmpty, webhooks.isEmpty,
         arguments.name == nil, feedback.isEmpty, listenCertFile.isEmpty, listenKeyFile.isEmpty
       else {
@@ -104,7 +109,7 @@ struct RunCommand: AsyncParsableCommand {
         branch: formerRev ?? rev, history: arguments.history, trusting: trust.signers)
       let followed = FollowedSource(
         name: file.sources[0].name, cache: try cache.makeCache(), options: arguments.options(),
-        interval: interval.duration, logger: logger
+        secrets: try secrets.settings(), interval: interval.duration, logger: logger
       ) { opened }
       return try ReconcilerDaemon(file, [followed], metricsAddress: metricsAddress, logger: logger)
     } catch let failure as CommandFailure {

@@ -39,7 +39,7 @@ struct GetCommand: AsyncParsableCommand {
 
   func run() async throws {
     let bytes = Array(key.utf8)
-    let (items, advice) = try await cluster.withReadingClient {
+    let (found, advice) = try await cluster.withReadingClient {
       [self] client -> ([ClientItem], String) in
       var revision: Int64 = 0
       if let at { revision = try await client.revision(named: at) }
@@ -47,15 +47,26 @@ struct GetCommand: AsyncParsableCommand {
       let mayHide = prefix && limit > 0 && !isAsked
       var items = try await client.range(
         prefix ? .prefix(bytes) : .key(bytes), at: revision, limit: mayHide ? 0 : limit,
-        serializable ? .serializable : .linearizable
+        serializable ? .serializable : .linearizable,
+        secrets: keysOnly ? .hidden : prefix ? .marked : .opened
       ).items
       if mayHide { items = Array(items.filter { !$0.isRecord }.prefix(Int(limit))) }
       return (items, items.isEmpty && !prefix ? try await suggestion(client) : "")
     }
+    let items = found.filter(\.isReadable)
     if keysOnly, form.output == .json {
       try printJSON(["keys": items.map { String(decoding: $0.key, as: UTF8.self) }])
     } else {
       try form.show(items) { show(items) }
+    }
+    if let first = found.first(where: { !$0.isReadable }) {
+      let reason =
+        first.secrecy == .locked
+        ? "the master key is unavailable" : "it is damaged, or its master key was given up"
+      throw CommandFailure(
+        .unknown,
+        "left out \(counted(found.count - items.count, "encrypted key")), first '\(printableLine(first.key))': \(reason)"
+      )
     }
     if items.isEmpty, !prefix {
       throw CommandFailure(.no, "there is no key '\(printableLine(key))'\(advice)")
@@ -86,10 +97,12 @@ struct GetCommand: AsyncParsableCommand {
   /// Returns the end of the message for a missing key: what the user may have meant.
   private func suggestion(_ client: ConfigClient) async throws -> String {
     let folder = key.hasSuffix("/") ? key : key + "/"
-    let below = try await client.range(.prefix(Array(folder.utf8)), limit: 1).count
+    let below = try await client.range(.prefix(Array(folder.utf8)), limit: 1, secrets: .hidden)
+      .count
     if below > 0 { return ", but \(below) below it: use --prefix" }
     if !key.hasPrefix("/"),
-      try await !client.range(.prefix(Array("/\(key)".utf8)), limit: 1).items.isEmpty
+      try await !client.range(.prefix(Array("/\(key)".utf8)), limit: 1, secrets: .hidden).items
+        .isEmpty
     {
       return ": did you mean '/\(printableLine(key))'?"
     }
@@ -98,6 +111,8 @@ struct GetCommand: AsyncParsableCommand {
 }
 
 extension ClientItem {
+  fileprivate var isReadable: Bool { secrecy == .plain || secrecy == .encrypted }
+
   /// True for the program's own records.
   fileprivate var isRecord: Bool { key.starts(with: Array(ReservedKeys.prefix.utf8)) }
 }

@@ -114,6 +114,17 @@ extension AccessRow {
       Configsync_V1_PublishRequest.with {
         $0.transaction.success = [.with { $0.requestPut = .with { $0.key = key } }]
       }),
+    "configsync.v1.Secrets/Commit": .init(
+      .write,
+      Configsync_V1_SecretCommitRequest.with {
+        $0.publication.transaction.success = [.with { $0.requestPut.key = key }]
+        $0.secretKeys = [key]
+      }),
+    "configsync.v1.Secrets/Status": .init(.root, Configsync_V1_KeyringStatusRequest()),
+    "configsync.v1.Secrets/Rotate": .init(.root, Configsync_V1_RotateRequest()),
+    "configsync.v1.Secrets/Hold": .init(.root, Configsync_V1_HoldRequest()),
+    // Of these users only root may write the head of a source.
+    "configsync.v1.Secrets/Held": .init(.root, Configsync_V1_HeldRequest.with { $0.source = "a" }),
     "etcdserverpb.Maintenance/Status": .init(.nothing, Etcdserverpb_StatusRequest()),
     "etcdserverpb.Maintenance/Alarm": .init(
       .root, Etcdserverpb_AlarmRequest.with { ($0.action, $0.alarm) = (.deactivate, .nospace) }),

@@ -23,11 +23,11 @@ def check_services(channel: grpc.Channel) -> list[str]:
     """Checks the descriptors of all methods, and calls two of them. Returns the services."""
     database = ProtoReflectionDescriptorDatabase(channel)
     names = list(database.get_services())
-    assert names == sorted(names) and len(names) == 12, names
+    assert names == sorted(names) and len(names) == 13, names
     pool = DescriptorPool(database)
     methods = [method for name in names for method in pool.FindServiceByName(name).methods]
     assert all(one.input_type.full_name and one.output_type.full_name for one in methods)
-    assert len(methods) == 54, methods
+    assert len(methods) == 59, methods
 
     def call(method: str, **fields: bytes) -> Message:
         found = pool.FindServiceByName("etcdserverpb.KV").methods_by_name[method]

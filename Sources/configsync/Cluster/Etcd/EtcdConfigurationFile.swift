@@ -77,7 +77,7 @@ enum EtcdConfigurationFile {
       return "\(nanoseconds / 1e9)s"
     case .sequence(let items):
       return try items.compactMap { try text(of: $0, name) }.joined(separator: ",")
-    case .map:
+    case .map, .secret:
       throw CommandFailure(.unknown, "etcd's setting '\(name)' is no map")
     }
   }

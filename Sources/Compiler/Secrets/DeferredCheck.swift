@@ -1,0 +1,40 @@
+public import ConfigModel
+import JSONSchema
+
+/// A check of a document by a schema that needs the values of its secrets.
+public struct DeferredCheck: Sendable {
+  let program: SchemaProgram
+  /// The document's value, with its secrets closed.
+  public let value: ConfigValue
+  let document: Document
+  /// The ids of the schema's files.
+  let schemaFiles: [ConfigPath: String?]
+
+  /// The inputs of a check, without their places.
+  public struct Identity: Hashable, Sendable {
+    fileprivate var schemaFiles: [ConfigPath: String?]
+    fileprivate var secrets: SecretTemplate?
+    fileprivate var json: [UInt8]
+  }
+
+  /// A value that two checks have in common if they give the same result for the same secrets.
+  public var identity: Identity {
+    Identity(
+      schemaFiles: schemaFiles, secrets: SecretTemplate(value),
+      json: value.canonicalJSON(nulls: .kept))
+  }
+
+  /// Returns the errors of the document. They name the rule, and say nothing of the value, not even its length.
+  ///
+  /// - Parameter opened: `value` with its secrets filled in.
+  public func errors(in opened: ConfigValue) -> [Diagnostic] {
+    SchemaStage.check(program, opened, document).diagnostics.filter { $0.severity == .error }.map {
+      found in
+      let rule = found.related.first.map { " at \($0.span.file):\($0.span.start.line)" } ?? ""
+      return Diagnostic(
+        found.code, at: found.span, key: found.key,
+        "with its secrets opened, the value breaks the rule\(rule)",
+        related: found.related)
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package import ConfigModel
+
+extension EditableFile {
+  /// Returns the file with a sealed value at a path, in the place of the value that is there.
+  ///
+  /// An empty line sets a new key apart: Git merges and reverts two changes only if a line lies between them.
+  package func setting(_ keys: [String], to value: SealedValue) throws(Problem) -> EditableFile {
+    guard !isOfSOPS else {
+      throw Problem("\(path) is a file of SOPS: 'configsync secret import' converts it")
+    }
+    if let leaf = leaves.first(where: { $0.path == keys }) {
+      if let anchor = leaves.first(where: { $0.range == leaf.range }), anchor.path != keys {
+        throw Problem("'\(leaf.name)' is an alias: seal '\(anchor.name)'")
+      }
+      let space = format == .yaml && leaf.range.isEmpty ? " " : ""
+      return try verified(
+        Self.applying([(leaf.range, space + written(value))], to: text.bytes), has: [(keys, value)])
+    }
+    if let inner = leaves.first(where: { $0.path.starts(with: keys) }) {
+      throw Problem(
+        "a map or a list can't be sealed: name one value in it, such as '\(inner.name)'")
+    }
+    for (offset, addition) in additions(of: value, at: keys) {
+      let content = Self.applying(
+        [(offset..<offset, addition.replacing("\n", with: lineBreak))], to: text.bytes)
+      // The parser decides which of the places is right.
+      if let changed = try? verified(content, has: [(keys, value)]) { return changed }
+    }
+    throw Problem(
+      "'\(keys.joined(separator: "/"))' has no obvious place in \(path): add the key with the value \"\" by hand, and seal again"
+    )
+  }
+
+  /// Returns texts that may add a key, each with its offset, the most natural one first.
+  private func additions(of value: SealedValue, at keys: [String]) -> [(offset: Int, text: String)]
+  {
+    var (parent, rest) = (root, keys[...])
+    while let inner = rest.first.flatMap({ parent[$0] }) {
+      (parent, rest) = (inner, rest.dropFirst())
+    }
+    guard case .map(let members) = parent.content, let name = rest.first else { return [] }
+    let first = members.first?.keySpan.start
+    let indent = String(
+      text.slice(
+        SourceSpan(
+          file: path, start: .init(line: first?.line ?? 1, column: 1), end: first ?? .start)
+      ).map { $0 == "\t" ? $0 : " " })
+    var additions: [(offset: Int, text: String)] = []
+    if let lines = lines(for: Array(rest), of: keys, indent: indent) {
+      let entry = lines + written(value) + "\n"
+      let last = leaves.filter { $0.path.starts(with: keys.dropLast(rest.count)) }.map(
+        \.range.upperBound
+      ).max()
+      let after = last.flatMap { text.bytes[$0...].firstIndex(of: 0x0a) }.map { $0 + 1 }
+      for offset in [
+        after, text.bytes.count, first.map { text.offset(.init(line: $0.line, column: 1)) },
+      ] {
+        guard let offset else { continue }
+        let before = offset == 0 ? "" : text.bytes[offset - 1] == 0x0a ? "\n" : "\n\n"
+        let isApart = text.bytes[offset...].first.map { $0 == 0x0a || $0 == 0x0d } ?? true
+        additions.append((offset, before + entry + (isApart ? "" : "\n")))
+      }
+    }
+    let inner = rest.dropFirst().reversed().reduce(written(value)) { "{\(Self.quoted($1)): \($0)}" }
+    let member = "\(Self.quoted(name)): \(inner)"
+    if let first { return additions + [(text.offset(first), "\(member),\n\n\(indent)")] }
+    guard !text.bytes.isEmpty else { return additions + [(0, "{\n  \(member)\n}\n")] }
+    return additions + [(min(text.offset(parent.span.start) + 1, text.bytes.count), member)]
+  }
+
+  /// Returns the lines that lead to a new value, up to the value itself; nil if the format has no such lines.
+  ///
+  /// - Parameter missing: the end of `keys` that the file lacks.
+  private func lines(for missing: [String], of keys: [String], indent: String) -> String? {
+    let names = missing.map {
+      $0.wholeMatch(of: /[A-Za-z0-9_][A-Za-z0-9_-]*/) == nil ? Self.quoted($0) : $0
+    }
+    switch format {
+    case .yaml:
+      return names.enumerated().map { indent + String(repeating: "  ", count: $0) + $1 + ":" }
+        .joined(separator: "\n") + " "
+    case .toml: return names.joined(separator: ".") + " = "
+    case .env, .properties: return keys.joined(separator: ".") + "="
+    case .ini: return missing.count == 2 ? "[\(missing[0])]\n\(missing[1]) = " : "\(missing[0]) = "
+    case .json, .jsonc: return nil
+    }
+  }
+
+  private static func quoted(_ name: String) -> String {
+    String(
+      decoding: ConfigValue(.string(name), at: SourceSpan(file: "")).canonicalJSON(nulls: .kept),
+      as: UTF8.self)
+  }
+}

@@ -1,0 +1,197 @@
+package import ConfigModel
+import Jsonnet
+
+/// A configuration file in which single values are replaced, while all other bytes stay. Each change is parsed
+/// again, and refused if it has changed another value.
+package struct EditableFile {
+  /// The reason why a file can't be read or changed. It never quotes a secret.
+  package struct Problem: Error, CustomStringConvertible {
+    package var description: String
+    init(_ description: String) { self.description = description }
+  }
+
+  /// A value that is no map and no list.
+  package struct Leaf {
+    package var path: [String]
+    package var value: ConfigValue
+    /// The bytes of the value, without an anchor of YAML. An alias has those of its anchor's value.
+    var range: Range<Int>
+
+    package var name: String { path.map(ConfigPath.escape).joined(separator: "/") }
+    package var secret: Secret? { value.secrets.first?.secret }
+    package var sealed: SealedValue? { if case .sealed(let value)? = secret { value } else { nil } }
+    package var type: SecretType? {
+      if case .secret(let scalar) = value.content { scalar.type } else { nil }
+    }
+  }
+
+  private static let byteOrderMark: [UInt8] = [0xef, 0xbb, 0xbf]
+
+  let settings: Settings
+  let format: FileParser.Format
+  let text: SourceText
+  private let start: [UInt8]
+  /// The file's value; a map by name if it has several documents.
+  let root: ConfigValue
+  package private(set) var leaves: [Leaf] = []
+
+  /// Parses a file. Secrets that are malformed or have moved are no errors here, since a change may mend them.
+  ///
+  /// - Parameter path: the path from the top of the repository.
+  package init(_ path: String, bytes: [UInt8], settings: Settings) throws(Problem) {
+    let rules = PublishingRules(settings: settings)
+    let name = rules.name(ofPath: path) ?? path
+    let reading = rules.rule(for: name)?.reading ?? FileReading()
+    guard let format = reading.syntax ?? FileParser.format(of: path),
+      rules.encoding(of: name) != .raw
+    else {
+      throw Problem(
+        JsonnetStage.isJsonnet(path)
+          ? "\(path) is a program: 'configsync secret seal --print' gives a value to paste into it"
+          : "\(path) is raw, or has no known format: name its 'syntax' under 'files' in configsync.yaml"
+      )
+    }
+    (self.settings, self.format) = (settings, format)
+    start = bytes.starts(with: Self.byteOrderMark) ? Self.byteOrderMark : []
+    let rest = Array(bytes.dropFirst(start.count))
+    text = SourceText(
+      file: path, bytes: format == .properties ? PropertiesParser.decoded(rest) : rest)
+    let file = SourceTree.File(path: path, byteCount: bytes.count) { bytes }
+    let parsed =
+      bytes.isEmpty
+      ? ParsedFile()
+      : FileReader.read(
+        PublishedFile(file: file, name: name, encoding: .leaf, reading: reading), settings,
+        JsonnetStage(SourceTree([]), settings, CompileCache(), by: JsonnetDeadline()))
+    for found in parsed.diagnostics
+    where found.severity == .error && ![.secretMoved, .secretMalformed].contains(found.code) {
+      throw Problem(
+        "\(path):\(found.span.start.line): \(found.message)\(found.hint.map { "; \($0)" } ?? "")")
+    }
+    switch parsed.content {
+    case .value(let value): root = value
+    case .documents(let members): root = ConfigValue(.map(members), at: SourceSpan(file: path))
+    case .raw, .nothing: root = ConfigValue(.map([]), at: SourceSpan(file: path))
+    }
+    collect(root, at: [])
+    // libyaml takes U+2028 and its like for line breaks, and then counts other lines than `SourceText`.
+    for leaf in leaves
+    where leaf.sealed.map({ !text.bytes[leaf.range].contains(Array($0.text.utf8)) }) == true {
+      throw Problem(
+        "\(path) has an unusual line break or escape at or before '\(leaf.name)': remove it")
+    }
+  }
+
+  /// Checks that a secret in the file would be published.
+  package func checkIsPublished() throws(Problem) {
+    let rules = PublishingRules(settings: settings)
+    guard rules.name(ofPath: path).flatMap(rules.encoding) == nil else { return }
+    let isOutside = !settings.root.isEmpty && !path.hasPrefix(settings.root + "/")
+    let reason =
+      isOutside
+      ? "the configuration lies in \(settings.root)/" : "it is ignored, hidden, or holds settings"
+    throw Problem("\(path) is not published: \(reason)")
+  }
+
+  package var path: String { text.file }
+  package var bytes: [UInt8] { start + text.bytes }
+  package var isOfSOPS: Bool {
+    leaves.contains { if case .sops? = $0.secret { true } else { false } }
+  }
+
+  /// The leaves with secrets, without those that an alias repeats.
+  package var secrets: [Leaf] {
+    var seen: Set<Range<Int>> = []
+    return leaves.filter { $0.secret != nil && seen.insert($0.range).inserted }
+  }
+
+  package func binding(_ scope: SecretBinding.Scope, at keys: [String]) -> SecretBinding {
+    settings.binding(scope, file: path, path: keys)
+  }
+
+  /// Returns true if a leaf was sealed for another place.
+  package func hasMoved(_ leaf: Leaf) -> Bool {
+    guard let own = leaf.sealed?.binding else { return false }
+    return !leaves.contains { $0.range == leaf.range && binding(own.scope, at: $0.path) == own }
+  }
+
+  /// Returns the keys that a person means by `a/b`. `a.b` means the same if the file has a map `a` and no key `a.b`.
+  package func keys(named name: String) -> [String] {
+    let keys = name.split(separator: "/").map { ConfigPath.unescape(String($0)) ?? String($0) }
+    let dotted = keys.flatMap { $0.split(separator: ".").map(String.init) }
+    guard let first = keys.first, let map = dotted.first else { return keys }
+    return format == .properties || root[first] == nil && root[map]?.isMap == true ? dotted : keys
+  }
+
+  private mutating func collect(_ value: ConfigValue, at path: [String]) {
+    switch value.content {
+    case .map(let members): for member in members { collect(member.value, at: path + [member.key]) }
+    case .sequence(let items):
+      for (index, item) in items.enumerated() { collect(item, at: path + [String(index)]) }
+    default:
+      var bytes = text.bytes[text.offset(value.span.start)..<text.offset(value.span.end)]
+      if format == .yaml, bytes.first == UInt8(ascii: "&") { bytes = bytes.drop { $0 > 0x20 } }
+      let range = Line(range: bytes.indices).trimmed(in: text)
+      // An empty value stands before the carriage return of its line.
+      let start = bytes.startIndex - (text.bytes[..<bytes.startIndex].last == 0x0d ? 1 : 0)
+      leaves.append(Leaf(path: path, value: value, range: range.isEmpty ? start..<start : range))
+    }
+  }
+
+  // MARK: - Changes
+
+  typealias Edit = (range: Range<Int>, text: String)
+
+  var lineBreak: String { text.bytes.contains(UInt8(ascii: "\r")) ? "\r\n" : "\n" }
+
+  /// Returns a sealed value in the file's syntax.
+  func written(_ value: SealedValue) -> String {
+    switch format {
+    case .json, .jsonc: "{\"$sealed\": \"\(value.text)\"}"
+    case .toml: "{ \"$sealed\" = \"\(value.text)\" }"
+    case .yaml, .env, .ini, .properties: "!sealed \(value.text)"
+    }
+  }
+
+  /// - Precondition: the ranges do not overlap.
+  static func applying(_ edits: [Edit], to bytes: [UInt8]) -> [UInt8] {
+    var bytes = bytes
+    for edit in edits.sorted(by: { $0.range.lowerBound > $1.range.lowerBound }) {
+      bytes.replaceSubrange(edit.range, with: edit.text.utf8)
+    }
+    return bytes
+  }
+
+  /// Parses other content for the same file.
+  func with(content: [UInt8]) throws(Problem) -> EditableFile {
+    try EditableFile(
+      path, bytes: start + content.trimmingPrefix(Self.byteOrderMark), settings: settings)
+  }
+
+  /// Returns the file with `content`, if that has the given sealed values and all other values of this one.
+  func verified(_ content: [UInt8], has changes: [(path: [String], value: SealedValue)])
+    throws(Problem) -> EditableFile
+  {
+    let changed = try with(content: content)
+    var expected = values
+    for (path, value) in changes {
+      let range = leaves.first { $0.path == path }?.range
+      for path in [path] + leaves.filter({ $0.range == range }).map(\.path) {
+        expected[path] = Array(value.text.utf8)
+      }
+    }
+    let found = changed.values
+    if let leaf = (changed.leaves + leaves).first(where: { found[$0.path] != expected[$0.path] }) {
+      throw Problem(
+        "the change would also alter '\(leaf.name)' in \(path): write that value in a simpler way")
+    }
+    guard found.count == expected.count else { throw Problem("the value has no place in \(path)") }
+    return changed
+  }
+
+  private var values: [[String]: [UInt8]] {
+    leaves.reduce(into: [:]) {
+      $0[$1.path] = $1.secret.map { Array($0.written.utf8) } ?? $1.value.canonicalJSON(nulls: .kept)
+    }
+  }
+}

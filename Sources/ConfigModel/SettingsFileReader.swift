@@ -1,0 +1,67 @@
+/// A reader of an operator's file that reports all errors, not only the first.
+package protocol SettingsFileReader {
+  var diagnostics: [Diagnostic] { get set }
+}
+
+extension SettingsFileReader {
+  package mutating func invalid(_ span: SourceSpan, _ message: String, hint: String? = nil) {
+    diagnostics.append(Diagnostic(.configInvalid, at: span, message, hint: hint))
+  }
+
+  package mutating func unknown(_ member: ConfigValue.Member, among known: [String]) {
+    let near = Spelling.nearest(to: member.key, among: known)
+    diagnostics.append(
+      Diagnostic(
+        .configUnknownKey, at: member.keySpan, "unknown key '\(member.key)'",
+        hint: near.map { "did you mean '\($0)'?" } ?? "known: \(known.joined(separator: ", "))"))
+  }
+
+  /// Returns the members of a map, and reports an error for any other value.
+  package mutating func members(_ value: ConfigValue, _ what: String) -> [ConfigValue.Member] {
+    if case .map(let members) = value.content { return members }
+    invalid(value.span, "\(what) is a map")
+    return []
+  }
+
+  package mutating func items(_ value: ConfigValue, _ what: String) -> [ConfigValue] {
+    if case .sequence(let items) = value.content { return items }
+    invalid(value.span, "\(what) is a list")
+    return []
+  }
+
+  package mutating func text(_ value: ConfigValue, _ what: String) -> String? {
+    if case .string(let text) = value.content, !text.isEmpty { return text }
+    invalid(value.span, "\(what) is a text")
+    return nil
+  }
+
+  /// Returns the fields of a map of texts, and reports missing and unknown ones.
+  package mutating func texts(_ map: ConfigValue.Member, required: [String], optional: [String])
+    -> [String: String]
+  {
+    var fields: [String: String] = [:]
+    for member in members(map.value, map.key) {
+      if !(required + optional).contains(member.key) { unknown(member, among: required + optional) }
+      fields[member.key] = text(member.value, member.key)
+    }
+    for key in required where map.value[key] == nil {
+      invalid(map.value.span, "\(map.key) has no '\(key)'")
+    }
+    return fields
+  }
+
+  /// Returns a duration from `least` to 24 hours.
+  package mutating func duration(_ member: ConfigValue.Member, from least: Duration) -> Duration? {
+    switch member.value.content {
+    case .string(let text), .number(let text):
+      if let duration = Duration(text: text), (least ... .seconds(86_400)).contains(duration) {
+        return duration
+      }
+    default: break
+    }
+    invalid(
+      member.value.span,
+      "\(member.key) is a time such as 30s, from \(Int(least / .milliseconds(1)))ms to 24h")
+    return nil
+  }
+}

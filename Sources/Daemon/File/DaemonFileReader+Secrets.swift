@@ -1,0 +1,42 @@
+import ConfigModel
+import KeyServices
+
+extension DaemonFileReader {
+  mutating func secrets(_ value: ConfigValue) -> SecretSettings {
+    var settings = SecretSettings()
+    for member in members(value, "secrets") {
+      switch member.key {
+      case "keyFiles":
+        settings.keyFiles = items(member.value, "keyFiles").compactMap {
+          text($0, "keyFiles: the name of a file")
+        }
+      case "folder": settings.folder = text(member.value, "folder")
+      case "repository": settings.repository = text(member.value, "repository")
+      case "refresh": settings.refresh = duration(member, from: .zero) ?? settings.refresh
+      case "vault":
+        let fields = texts(member, required: ["address", "tokenFile"], optional: ["caFile"])
+        settings.vault = Vault(fields)
+      case "allowUnencrypted":
+        if case .boolean(let flag) = member.value.content {
+          settings.allowsUnencrypted = flag
+        } else {
+          invalid(member.value.span, "allowUnencrypted is true or false")
+        }
+      default:
+        unknown(
+          member,
+          among: ["allowUnencrypted", "folder", "keyFiles", "refresh", "repository", "vault"])
+      }
+    }
+    return settings
+  }
+}
+
+extension Vault {
+  /// Creates a client from the fields `address`, `tokenFile` and `caFile` of a file.
+  package init(_ fields: [String: String]) {
+    self.init(
+      address: fields["address"] ?? "", tokenFile: fields["tokenFile"] ?? "",
+      authoritiesFile: fields["caFile"])
+  }
+}

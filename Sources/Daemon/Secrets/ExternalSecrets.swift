@@ -1,0 +1,78 @@
+import ConfigModel
+import Foundation
+import KeyServices
+import Reconciler
+
+/// A reader of the secrets that `!from` names.
+struct ExternalSecrets {
+  private typealias Answer = Result<(fields: [String: String], version: Int), SecretFailure>
+
+  private let folder: String?
+  private let vault: Vault?
+  /// Vault's answers by path, so that all fields of a secret are of one version.
+  private var answers: [String: Answer] = [:]
+  /// The failure of a Vault that does not answer. It is not asked again, since each request would wait as long.
+  private var outage: SecretFailure?
+
+  init(folder: String?, vault: Vault?) { (self.folder, self.vault) = (folder, vault) }
+
+  mutating func read(_ reference: ExternalSecret) async throws -> OpenedSecret {
+    switch reference {
+    case .file(let path): return try read(file: path)
+    case .vault(let path, let field):
+      let (fields, version) = try await answer(for: path).get()
+      guard let text = fields[field] else {
+        throw SecretFailure(
+          .inaccessible,
+          "'\(path)' in Vault has no field '\(field)' with a text, an integer or a boolean")
+      }
+      return OpenedSecret(Plaintext(text.utf8), version: String(version))
+    }
+  }
+
+  private mutating func answer(for path: String) async -> Answer {
+    if let known = answers[path] ?? outage.map(Answer.failure) { return known }
+    guard let vault else {
+      return .failure(
+        SecretFailure(.inaccessible, "'!from vault:' needs --vault-address and --vault-token-file"))
+    }
+    let answer = await Answer.of { try await vault.secret(at: path) }
+    answers[path] = answer
+    if case .failure(let failure) = answer, failure.kind == .unavailable { outage = failure }
+    return answer
+  }
+
+  /// Reads a file in the folder. Its version is the time of its last change: a digest would let a reader of the
+  /// records guess the secret.
+  private func read(file path: String) throws -> OpenedSecret {
+    guard let folder else {
+      throw SecretFailure(
+        .inaccessible,
+        "'!from file:' needs --secret-folder, the folder that the repository may read")
+    }
+    // The message is the same for a file outside of the folder, so that an author learns nothing of it.
+    guard let root = ExternalSecrets.resolved(folder),
+      let file = ExternalSecrets.resolved(path.hasPrefix("/") ? path : "\(root)/\(path)"),
+      file.utf8.starts(with: "\(root)/".utf8),
+      let facts = try? FileManager.default.attributesOfItem(atPath: file),
+      facts[.type] as? FileAttributeType == .typeRegular,
+      let changed = facts[.modificationDate] as? Date
+    else {
+      throw SecretFailure(.inaccessible, "there is no file '\(path)' in the folder '\(folder)'")
+    }
+    let value = Plaintext(entered: try PrivateFile.read(file))
+    // A program that rewrites the file empties it first.
+    guard !value.exposed.isEmpty else {
+      throw SecretFailure(.inaccessible, "the file '\(path)' is empty")
+    }
+    return OpenedSecret(
+      value, version: timestamp(secondsSince1970: Int64(changed.timeIntervalSince1970)))
+  }
+
+  /// Returns a path without symbolic links; nil if it leads nowhere.
+  private static func resolved(_ path: String) -> String? {
+    guard let resolved = realpath(path, nil) else { return nil }
+    defer { free(resolved) }
+    return String(cString: resolved)
+  }
+}

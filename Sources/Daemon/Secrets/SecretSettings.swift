@@ -1,0 +1,63 @@
+package import Compiler
+package import ConfigSyncClient
+import Foundation
+package import KeyServices
+package import Reconciler
+package import Sealing
+
+/// The keys and services with which the secrets of one source are opened. A repository can't change them.
+public struct SecretSettings: Sendable {
+  /// Private keys that were read at the start. Their files may be pipes, which can be read only once.
+  package var givenKeys: [PrivateSealingKey] = []
+  /// Files with private keys. They are read when a secret needs them, so a key can be added without a restart.
+  package var keyFiles: [String] = []
+  /// The folder in which the files of `!from file:` must lie; nil to refuse them.
+  package var folder: String?
+  /// The service of `!from vault:`; nil to refuse it.
+  package var vault: Vault?
+  /// See `SecretAccess` for these three.
+  package var repository: String?
+  package var refresh = SecretAccess.none.refresh
+  package var allowsUnencrypted = false
+  /// The variables that name `SOPS_AGE_KEY_FILE` and the credentials for AWS.
+  var environment = ProcessInfo.processInfo.environment
+
+  public init() {}
+
+  /// Returns `givenKeys`, and the keys of `keyFiles` and of `SOPS_AGE_KEY_FILE`.
+  package func privateKeys() throws -> [PrivateSealingKey] {
+    try givenKeys
+      + SecretSettings.keys(
+        in: keyFiles + [environment["SOPS_AGE_KEY_FILE"] ?? ""].filter { !$0.isEmpty })
+  }
+
+  package static func keys(in files: [String]) throws -> [PrivateSealingKey] {
+    try files.flatMap { try KeyFile.privateKeys(in: PrivateFile.read($0), named: $0) }
+  }
+
+  /// - Parameter client: the cluster that may hold further private keys.
+  package func access(beside client: ConfigClient?) -> SecretAccess {
+    var access = SecretAccess { secrets, source in
+      var opener = SecretOpener(self) { try await client?.heldKeys(of: source) ?? [] }
+      return await opener.open(secrets)
+    }
+    (access.repository, access.refresh, access.allowsUnencrypted) = (
+      repository, refresh, allowsUnencrypted
+    )
+    return access
+  }
+}
+
+extension SourceReconciler {
+  /// Creates a reconciler from a Git repository into a store behind the etcd API.
+  package init(
+    _ source: GitConfigSource, into client: ConfigClient, cache: CompileCache,
+    secrets: SecretSettings
+  ) {
+    var target = EtcdConfigTarget(client)
+    target.allowsUnencrypted = secrets.allowsUnencrypted
+    self.init(
+      source: source, target: target, clock: .system, cache: cache,
+      secrets: secrets.access(beside: client))
+  }
+}

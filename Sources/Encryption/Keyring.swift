@@ -1,0 +1,170 @@
+// A stored keyring is JSON: `wrappings` has the newest data key, wrapped by each master key, and `content` has
+// all data keys and the held private keys, encrypted by AES-256-GCM with a key derived from the newest data key.
+// So one call to any master key opens all of it.
+
+import Crypto
+import Foundation
+package import KeyServices
+package import Store
+
+/// The opened keys with which a cluster encrypts values.
+package struct Keyring: Sendable, CustomReflectable {
+  struct DataKey: Codable, Sendable {
+    var id = UInt64.random(in: 0...UInt64.max)
+    var seed = SymmetricKey(size: .bits256).withUnsafeBytes { Data($0) }
+
+    /// Derives a key by HKDF-Expand with SHA-256.
+    func derived(_ purpose: String, salt: some Sequence<UInt8> = []) -> SymmetricKey {
+      HKDF<SHA256>.expand(
+        pseudoRandomKey: seed, info: Array(purpose.utf8) + salt, outputByteCount: 32)
+    }
+  }
+
+  struct Content: Codable, Sendable {
+    /// The cluster that created the keyring. It stays the same in a cluster that is restored from a backup.
+    var cluster: UInt64
+    /// The key for new values.
+    var newest = DataKey()
+    var former: [DataKey] = []
+    /// The private keys that open sealed values, by source.
+    var heldKeys: [String: [String]] = [:]
+  }
+
+  private struct Wrapped: Codable {
+    var version = 1
+    /// The newest data key, by the name of the master key that has wrapped it.
+    var wrappings: [String: Data]
+    var content: Data
+
+    init(wrappings: [String: Data], content: Data) {
+      (self.wrappings, self.content) = (wrappings, content)
+    }
+
+    init(_ stored: StoredKeyring) throws(EncryptionError) {
+      guard let read = try? JSONDecoder().decode(Wrapped.self, from: Data(stored.bytes)),
+        read.version == 1
+      else {
+        throw .locked("the cluster's keyring is damaged, or of a later version of this program")
+      }
+      self = read
+    }
+  }
+
+  package let generation: Int64
+  let content: Content
+
+  package var customMirror: Mirror { Mirror(self, children: ["generation": generation]) }
+  package var dataKeyCount: Int { content.former.count + 1 }
+  package var sourcesWithHeldKeys: [String] { content.heldKeys.keys.sorted() }
+  package func heldKeys(of source: String) -> [String] { content.heldKeys[source] ?? [] }
+
+  func dataKey(_ id: UInt64) -> DataKey? {
+    id == content.newest.id ? content.newest : content.former.last { $0.id == id }
+  }
+}
+
+// MARK: - The next generation
+
+extension Keyring {
+  /// Creates a keyring with one new data key. It opens no value of `former`.
+  package init(cluster: UInt64, replacing former: StoredKeyring?) {
+    self.init(generation: (former?.generation ?? 0) + 1, content: Content(cluster: cluster))
+  }
+
+  /// Returns the keyring with a new data key for new values.
+  package func rotated() throws(EncryptionError) -> Keyring {
+    guard dataKeyCount < EncryptionLimits.dataKeys else {
+      throw .refused("the keyring has \(dataKeyCount) data keys, and takes no more")
+    }
+    var next = content
+    next.former.append(next.newest)
+    next.newest = DataKey()
+    return Keyring(generation: generation + 1, content: next)
+  }
+
+  /// Returns the keyring with other private keys for a source.
+  package func holding(_ keys: [String], of source: String) throws(EncryptionError) -> Keyring {
+    var next = content
+    next.heldKeys[source] = keys.isEmpty ? nil : Set(keys).sorted()
+    guard next.heldKeys.flatMap({ [$0] + $1 }).joined().utf8.count <= EncryptionLimits.heldBytes
+    else {
+      throw .refused(
+        "the cluster holds at most \(EncryptionLimits.heldBytes) bytes of private keys")
+    }
+    return Keyring(generation: generation + 1, content: next)
+  }
+}
+
+// MARK: - Master keys
+
+extension Keyring {
+  /// Returns the names of the master keys that open a keyring, sorted; none if it is damaged.
+  package static func masterKeys(of stored: StoredKeyring) -> [String] {
+    (try? Wrapped(stored))?.wrappings.keys.sorted() ?? []
+  }
+
+  /// Opens a keyring with the first of `masters` that answers.
+  init(opening stored: StoredKeyring, with masters: [MasterKey]) async throws(EncryptionError) {
+    let wrapped = try Wrapped(stored)
+    var problems: [String] = []
+    for master in masters {
+      do {
+        guard let wrapping = wrapped.wrappings[try master.name()] else { continue }
+        let key = DataKey(seed: Data(try await master.unwrap([UInt8](wrapping))))
+        let json = try AES.GCM.open(
+          .init(combined: wrapped.content), using: key.derived("keyring"),
+          authenticating: Array("\(stored.generation)".utf8))
+        self.init(
+          generation: stored.generation, content: try JSONDecoder().decode(Content.self, from: json)
+        )
+        return
+      } catch {
+        problems.append(
+          (error as? KeyServiceError)?.description ?? "the cluster's keyring is damaged")
+      }
+    }
+    guard problems.isEmpty else { throw .locked(problems.joined(separator: "; ")) }
+    let names = Keyring.masterKeys(of: stored).joined(separator: " or ")
+    throw .locked(
+      "the cluster needs \(names), which --encryption-config of this member does not name")
+  }
+
+  /// Wraps the keyring for each of `masters`.
+  ///
+  /// - Throws: `EncryptionError.locked` unless each of them also unwraps it. A key that may only encrypt would
+  ///   lock the cluster out.
+  package func wrapped(by masters: [MasterKey]) async throws(EncryptionError) -> StoredKeyring {
+    guard !masters.isEmpty else { throw .notConfigured }
+    do {
+      let seed = [UInt8](content.newest.seed)
+      var wrappings: [String: Data] = [:]
+      for master in masters {
+        let (name, wrapping) = (try master.name(), try await master.wrap(seed))
+        guard try await master.unwrap(wrapping) == seed else {
+          throw KeyServiceError("\(name) does not give back the key that it has wrapped")
+        }
+        wrappings[name] = Data(wrapping)
+      }
+      return try stored(with: wrappings)
+    } catch {
+      throw .locked("\(error)")
+    }
+  }
+
+  /// Wraps the keyring for the master keys of the one before it, which must have the same newest data key.
+  package func wrapped(like former: StoredKeyring) throws -> StoredKeyring {
+    guard former.generation == generation - 1 else { throw StoreError.staleEncryption }
+    return try stored(with: Wrapped(former).wrappings)
+  }
+
+  private func stored(with wrappings: [String: Data]) throws -> StoredKeyring {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = .sortedKeys
+    let box = try AES.GCM.seal(
+      try encoder.encode(content), using: content.newest.derived("keyring"),
+      authenticating: Array("\(generation)".utf8))
+    let wrapped = Wrapped(
+      wrappings: wrappings, content: Data(box.nonce) + box.ciphertext + box.tag)
+    return StoredKeyring(generation: generation, bytes: [UInt8](try encoder.encode(wrapped)))
+  }
+}

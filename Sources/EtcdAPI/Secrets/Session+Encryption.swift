@@ -1,0 +1,130 @@
+import Cluster
+import Encryption
+import EtcdProtos
+import Foundation
+import GRPCServer
+import Store
+
+/// The form in which a call gets encrypted values: its header `configsync-secrets`.
+enum SecretsView: String, Sendable {
+  /// Values are decrypted, and the call fails if one can't be. Clients of etcd get this.
+  case opened
+  /// A range says of each value whether it is encrypted, and leaves out those that can't be decrypted.
+  case marked
+  /// Values are `(sealed)`, which needs no master key.
+  case hidden
+}
+
+extension Session {
+  /// False if no value that was read before is encrypted.
+  var mayHaveSecrets: Bool { member.store.keyring != nil }
+
+  // MARK: - Requests
+
+  /// Runs `body` with the encrypted operation, and again if it throws `StoreError.staleEncryption`.
+  func encrypting<Value>(
+    _ operation: Store.Operation, _ secretKeys: Set<Key> = [],
+    _ body: (Store.Operation) async throws -> Value
+  ) async throws -> Value {
+    guard !operation.putsCiphertext else {
+      throw EncryptionError.refused("the value has the mark of the store's own encrypted values")
+    }
+    var turn: Key?
+    defer { if let turn { encryption.turns.end(turn) } }
+    for _ in 0..<EncryptionLimits.attempts {
+      do {
+        // Most requests touch no encrypted key, and must work without a master key.
+        let keyring = turn == nil ? nil : try await encryption.keyring()
+        return try await body(encrypt(operation, secretKeys, with: keyring))
+      } catch let need as RequestEncryption.NeedsKeyring {
+        guard await encryption.turns.begin(need.key) else { throw ClusterError.overloaded }
+        turn = need.key
+        try Task.checkCancellation()
+      } catch StoreError.staleEncryption {
+        // This member has applied the change that came in between, so the next attempt sees it.
+      }
+    }
+    throw StoreError.staleEncryption
+  }
+
+  private func encrypt(
+    _ operation: Store.Operation, _ secretKeys: Set<Key>, with keyring: Keyring?
+  ) async throws -> Store.Operation {
+    let (settings, store) = (encryption.keeper.settings, member.store)
+    guard mayHaveSecrets || !secretKeys.isEmpty || !settings.prefixes.isEmpty else {
+      return operation
+    }
+    do {
+      try await rights().check(operation)
+    } catch {
+      // This member may not have applied the change that gives the right.
+      try await member.readBarrier()
+      try await rights().check(operation)
+    }
+    let encrypt = { @Sendable in
+      try RequestEncryption(
+        keyring, isWanted: { secretKeys.contains($0) || settings.covers($0) },
+        read: { try store.range($0).result.items }
+      ).encrypt(operation)
+    }
+    if case .put = operation, keyring == nil, store.isOpen { return try encrypt() }
+    return try await offEventLoop { try encrypt() }
+  }
+
+  // MARK: - Responses
+
+  /// Returns an item as the caller is to see it. The store has checked the caller's rights before.
+  func reveal(_ item: KeyValue) async throws -> KeyValue {
+    guard secrets == .hidden, item.isEncrypted else {
+      return try await encryption.keeper.decrypt(item)
+    }
+    var hidden = item
+    hidden.value = Array("(sealed)".utf8)
+    return hidden
+  }
+
+  func reveal(_ history: EventHistory) async throws -> EventHistory {
+    mayHaveSecrets ? try await history.mappingItems(reveal) : history
+  }
+
+  /// Returns the response to a range request that may have encrypted values, without its header.
+  func revealedRange(_ query: RangeQuery) async throws -> (Etcdserverpb_RangeResponse, Revision) {
+    let (result, state) = try await encrypting(.range(query)) { _ in
+      try await member.store.range(query, for: caller())
+    }
+    var response = Etcdserverpb_RangeResponse(result)
+    for (index, item) in result.items.enumerated() where item.isEncrypted {
+      do {
+        response.kvs[index].value = Data(try await reveal(item).value)
+        if secrets == .marked { response.kvs[index].secrecy = .encrypted }
+      } catch let error as EncryptionError where secrets == .marked {
+        response.kvs[index].value = Data()
+        response.kvs[index].secrecy = error == .lost(item.key) ? .lost : .locked
+      }
+    }
+    return (response, state.revision)
+  }
+}
+
+extension Command.Action {
+  /// The operation on keys; nil for an action of another kind.
+  var operation: Store.Operation? {
+    switch self {
+    case .put(let put): .put(put)
+    case .delete(let delete): .delete(delete)
+    case .transaction(let transaction), .publish(let transaction, _): .transaction(transaction)
+    case .memberAttributes, .memberChange, .lease, .compact, .alarm, .auth, .integrity, .keyring:
+      nil
+    }
+  }
+
+  /// Returns the action with the encrypted form of its `operation`.
+  func replacing(_ operation: Store.Operation) -> Command.Action {
+    switch (self, operation) {
+    case (.publish(_, let edit), .transaction(let transaction)): .publish(transaction, edit)
+    case (_, .transaction(let transaction)): .transaction(transaction)
+    case (_, .put(let put)): .put(put)
+    case (_, .delete), (_, .range): self
+    }
+  }
+}

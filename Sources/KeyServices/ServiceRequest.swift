@@ -1,0 +1,116 @@
+import AsyncHTTPClient
+import Foundation
+import NIOCore
+import NIOHTTP1
+import NIOSSL
+
+/// A request to a service that keeps keys or secrets. Redirections are not followed, since the request
+/// carries credentials.
+struct ServiceRequest: Sendable {
+  /// The service's name, for errors.
+  let service: String
+  let url: URL
+  var headers: [String: String] = [:]
+  /// The body of a POST; nil for a GET.
+  var body: Data?
+  /// A PEM file with the authorities to trust; nil for those of the system.
+  var authoritiesFile: String?
+
+  /// - Throws: `KeyServiceError` if the request would cross a network without TLS.
+  init(to service: String, at address: String) throws(KeyServiceError) {
+    guard let url = URL(string: address), let host = url.host, url.user == nil,
+      url.scheme == "https"
+        || url.scheme == "http" && ["localhost", "127.0.0.1", "::1"].contains(host)
+    else {
+      throw KeyServiceError(
+        "the address of \(service) is https://HOST, or http:// on this machine alone")
+    }
+    (self.service, self.url) = (service, url)
+  }
+
+  /// The host with its port, as the header `Host` has it.
+  var authority: String { (url.host ?? "") + (url.port.map { ":\($0)" } ?? "") }
+
+  /// Sends the request once, and decodes its answer from JSON.
+  ///
+  /// - Parameter refusal: explains an answer with another status than 200. It must not quote the body,
+  ///   which may repeat the request.
+  func answer<Answer: Decodable>(
+    refusal: (_ status: UInt, _ body: Data) -> String
+  ) async throws(KeyServiceError) -> Answer {
+    let body = try await send(refusal: refusal)
+    // The decoder's own error may quote the answer.
+    guard let answer = try? JSONDecoder().decode(Answer.self, from: body) else {
+      throw KeyServiceError(
+        "\(service) at \(authority) gives an answer of another form than expected")
+    }
+    return answer
+  }
+
+  func send(refusal: (_ status: UInt, _ body: Data) -> String) async throws(KeyServiceError) -> Data
+  {
+    var configuration = HTTPClient.Configuration(redirectConfiguration: .disallow)
+    configuration.connectionPool.retryConnectionEstablishment = false
+    if let authoritiesFile {
+      guard let authorities = try? NIOSSLCertificate.fromPEMFile(authoritiesFile) else {
+        throw KeyServiceError("'\(authoritiesFile)' holds no certificate in PEM")
+      }
+      configuration.tlsConfiguration = .makeClientConfiguration()
+      configuration.tlsConfiguration?.trustRoots = .certificates(authorities)
+    }
+    let response: HTTPClient.Response
+    do {
+      response = try await HTTPClient.withHTTPClient(configuration: configuration) {
+        try await exchange(over: $0)
+      }
+    } catch {
+      // The error's own text may hold a header, and so the token.
+      let reason =
+        (error as? HTTPClientError)?.shortDescription
+        ?? (error is NIOSSLError || error is NIOSSLExtraError
+          ? "its certificate is not trusted" : "no connection")
+      throw KeyServiceError(
+        "\(service) at \(authority) can't be reached: \(reason)", isTransient: true)
+    }
+    let (status, body) = (
+      response.status.code, Data((response.body ?? ByteBuffer()).readableBytesView)
+    )
+    guard status == 200 else {
+      throw KeyServiceError(
+        "\(service) at \(authority) answers \(status): \(refusal(status, body))",
+        isTransient: status >= 500 || status == 429
+          || body.range(of: Data("Throttling".utf8)) != nil)
+    }
+    return body
+  }
+
+  private func exchange(over client: HTTPClient) async throws -> HTTPClient.Response {
+    let request = try HTTPClient.Request(
+      url: url, method: body == nil ? .GET : .POST,
+      headers: HTTPHeaders(headers.sorted(by: <).map { ($0, $1) }),
+      body: body.map { .bytes([UInt8]($0)) })
+    return try await client.execute(
+      request: request,
+      delegate: ResponseAccumulator(request: request, maxBodySize: KeyServiceLimits.bytes),
+      deadline: .now() + TimeAmount(KeyServiceLimits.deadline)
+    ).get()
+  }
+
+  /// Returns a text with `%` escapes for all but the unreserved characters of RFC 3986.
+  static func escaped(_ text: some StringProtocol) -> String {
+    text.utf8.map { byte in
+      switch Unicode.Scalar(byte) {
+      case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": String(Unicode.Scalar(byte))
+      default: String(format: "%%%02X", byte)
+      }
+    }.joined()
+  }
+
+  mutating func setBody(_ fields: [String: Any]) throws(KeyServiceError) {
+    do {
+      body = try JSONSerialization.data(withJSONObject: fields, options: .sortedKeys)
+    } catch {
+      throw KeyServiceError("the request to \(service) can't be written as JSON")
+    }
+  }
+}

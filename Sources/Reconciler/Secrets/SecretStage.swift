@@ -1,0 +1,187 @@
+import Compiler
+import ConfigModel
+
+/// The keys of a commit that have secrets, as far as they open.
+struct OpenedKeys: Sendable {
+  /// The reason why a key has no value.
+  struct Failure: Error {
+    var kind: SecretFailure.Kind
+    var findings: [Diagnostic]
+  }
+
+  struct Key: Sendable {
+    var path: ConfigPath
+    var template: SecretTemplate
+    var value: Result<Plaintext, Failure>
+  }
+
+  /// Sorted by path.
+  var keys: [Key] = []
+  /// The version of each secret that was read from another store.
+  var versions: [Secret: String] = [:]
+
+  /// Returns the record of a write of some of the keys; nil if the commit has no secrets.
+  func record(of isWritten: (ConfigPath) -> Bool) -> SecretsRecord? {
+    let read = keys.filter { isWritten($0.path) }.flatMap(\.template.value.secrets)
+      .compactMap { use in versions[use.secret].map { (use.secret.written, $0) } }
+    return keys.isEmpty
+      ? nil : SecretsRecord(keys: keys.count, versions: Dictionary(read) { first, _ in first })
+  }
+}
+
+/// The stage that opens the secrets of compiled commits. It keeps those of the last one, so that a commit costs
+/// cryptography only for its new secrets.
+struct SecretStage: Sendable {
+  /// Limit of all values with their secrets filled in. A commit with more is refused.
+  private static let openedBytes = 256 << 20
+
+  let access: SecretAccess
+  /// The last key space, and those of its keys that have secrets.
+  private var keySpace = KeySpace.empty
+  private var templates: [ConfigPath: SecretTemplate] = [:]
+  private var results: [Secret: Result<OpenedSecret, SecretFailure>] = [:]
+  /// The uptime from which the store's secrets are to be compared again; nil if nothing but a commit changes them.
+  var nextLook: Duration?
+
+  init(_ access: SecretAccess) { self.access = access }
+
+  /// Forgets the results that may be others in the next run: failures, and secrets of other stores.
+  mutating func endRun() {
+    results = results.filter {
+      if case .success(let opened) = $0.value { opened.version == nil } else { false }
+    }
+  }
+
+  /// Opens the secrets of a valid commit, and completes the checks of its schemas.
+  ///
+  /// - Complexity: O(*s* log *s*) in the keys with secrets, plus the changes since the last call.
+  mutating func open(_ compilation: Compilation, of source: String) async -> OpenedKeys {
+    let next = compilation.keySpace ?? .empty
+    next.items.differences(from: keySpace.items) { path, before, after in
+      if before?.secret != nil || after?.secret != nil { templates[path] = after?.secret }
+    }
+    keySpace = next
+    let sorted = templates.sorted { $0.key < $1.key }
+    await fetch(sorted.flatMap { $0.value.value.secrets.map(\.secret) }, of: source)
+    let broken = brokenRules(compilation.deferredChecks)
+    var opened = OpenedKeys(versions: results.compactMapValues { try? $0.get().version })
+    var bytesLeft = SecretStage.openedBytes
+    for (path, template) in sorted {
+      var value = fill(
+        template.value, within: min(bytesLeft, compilation.settings.maximumValueBytes))
+      if let findings = template.value.secrets.compactMap({ broken[$0.secret] }).first {
+        value = .failure(.init(kind: .invalid, findings: findings))
+      }
+      if case .success(let plaintext) = value { bytesLeft -= plaintext.exposed.count }
+      opened.keys.append(.init(path: path, template: template, value: value))
+    }
+    return opened
+  }
+
+  /// Makes `results` those of exactly these secrets.
+  private mutating func fetch(_ secrets: [Secret], of source: String) async {
+    let repository = access.repository ?? source
+    var wanted: Set<Secret> = []
+    var missing: [Secret] = []
+    for secret in secrets where wanted.insert(secret).inserted && results[secret] == nil {
+      guard case .sealed(let value) = secret, value.binding.repository != ExactText(repository)
+      else {
+        missing.append(secret)
+        continue
+      }
+      let name = value.binding.repository
+      results[secret] = .failure(
+        SecretFailure(
+          .invalid,
+          "the value was sealed for repository '\(name)', and this source is '\(repository)'. If they are the same, "
+            + "say so by --secret-repository \(name)"))
+    }
+    results = results.filter { wanted.contains($0.key) }
+    guard !missing.isEmpty else { return }
+    for (secret, result) in zip(missing, await access.open(missing, source)) {
+      results[secret] = result
+    }
+  }
+
+  /// Returns the errors of the documents that break their schemas, by each secret in them.
+  private func brokenRules(_ checks: [DeferredCheck]) -> [Secret: [Diagnostic]] {
+    var broken: [Secret: [Diagnostic]] = [:]
+    for check in checks {
+      var bytesLeft = SecretStage.openedBytes
+      // A secret that does not open stays closed here, and is reported for its key.
+      let errors = check.errors(
+        in: check.value.replacingSecrets {
+          (try? content(of: $0, at: $1, &bytesLeft)) ?? .secret($0)
+        })
+      for (secret, _) in check.value.secrets where !errors.isEmpty { broken[secret] = errors }
+    }
+    return broken
+  }
+
+  private func fill(_ template: ConfigValue, within limit: Int) -> Result<
+    Plaintext, OpenedKeys.Failure
+  > {
+    var bytesLeft = limit
+    var failure: OpenedKeys.Failure?
+    let value = template.replacingSecrets { scalar, span in
+      do throws(OpenedKeys.Failure) {
+        return try content(of: scalar, at: span, &bytesLeft)
+      } catch {
+        if failure == nil || error.kind == .invalid { failure = error }
+        return .null
+      }
+    }
+    if let failure { return .failure(failure) }
+    let bytes =
+      if case .string(let text) = value.content { Array(text.utf8) } else {
+        value.canonicalJSON(nulls: .dropped)
+      }
+    return bytes.count <= limit
+      ? .success(Plaintext(bytes)) : .failure(.tooLarge(at: template.span))
+  }
+
+  private func content(
+    of scalar: SecretScalar, at place: SourceSpan, _ bytesLeft: inout Int
+  ) throws(OpenedKeys.Failure) -> ConfigValue.Content {
+    var bytes: [UInt8] = []
+    for part in scalar.parts {
+      switch part {
+      case .text(let text): bytes += text.utf8
+      case .secret(let secret, let span):
+        switch results[secret]
+          ?? .failure(SecretFailure(.inaccessible, "no key publishes the secret"))
+        {
+        case .success(let opened): bytes += opened.value.exposed
+        case .failure(let failure): throw .init(failure, at: span)
+        }
+      }
+      guard bytes.count <= bytesLeft else { throw .tooLarge(at: place) }
+    }
+    bytesLeft -= bytes.count
+    guard let content = scalar.type.content(of: Plaintext(bytes)) else {
+      throw .init(
+        SecretFailure(.invalid, "the opened secret is no \(scalar.type.rawValue), or has a NUL"),
+        at: place)
+    }
+    return content
+  }
+}
+
+extension OpenedKeys.Failure {
+  fileprivate init(_ failure: SecretFailure, at span: SourceSpan) {
+    self.init(
+      kind: failure.kind,
+      findings: [Diagnostic(.secretUnopened, at: span, oneLine(failure.description))])
+  }
+
+  fileprivate static func tooLarge(at span: SourceSpan) -> OpenedKeys.Failure {
+    let finding = Diagnostic(
+      .limitValueBytes, at: span,
+      "with its secrets the value exceeds limits.maxValueBytes, or all of them 256 MiB")
+    return OpenedKeys.Failure(kind: .invalid, findings: [finding])
+  }
+
+  var message: String {
+    findings.prefix(1).map { "\($0.span.file):\($0.span.start.line): \($0.message)" }.joined()
+  }
+}

@@ -1,0 +1,137 @@
+import Compiler
+import ConfigModel
+
+/// The secrets that a transaction writes.
+struct SecretWrites {
+  var values: [ConfigPath: Plaintext] = [:]
+  var record: SecretsRecord?
+  /// Reasons to refuse the commit.
+  var findings: [Diagnostic] = []
+}
+
+extension Plaintext {
+  /// The value that a plan writes for a secret which it can't open. No secret has a NUL.
+  static let unknown = Plaintext([0])
+}
+
+extension SourceRun {
+  /// Opens the secrets of a commit, and returns those that the store lacks.
+  ///
+  /// A secret that does not open stays as it is if the commit changes neither it nor a check that needs it. So an
+  /// outage, or a bad value in another store, holds up no other commit.
+  ///
+  /// - Throws: `ReconcileError.uncompiled` if a service that has a new secret does not answer.
+  mutating func secretWrites(of compilation: Compilation) async throws -> SecretWrites {
+    let opened = await secrets.open(compilation, of: actual.source)
+    let needsHead = !actual.locked.isEmpty || opened.firstFailure != nil
+    let head = needsHead ? await compileHead() : nil
+    let before = head?.keySpace ?? .empty
+    let passed = Set(head?.deferredChecks.map(\.identity) ?? [])
+    let checks =
+      needsHead ? compilation.deferredChecks.filter { !passed.contains($0.identity) } : []
+    let needed = Set(checks.flatMap(\.value.secrets).map(\.secret))
+    actual.assumeLocked(hold: before)
+    var writes = SecretWrites()
+    for key in opened.keys {
+      let isUnchanged = before[key.path]?.secret.map(key.template.opensLike) ?? false
+      switch key.value {
+      case .success where isUnchanged && actual.items[key.path]?.secrecy == .locked: break
+      case .success(let value):
+        if !isStored(value, at: key.path) { writes.values[key.path] = value }
+      case .failure
+      where isUnchanged && needed.isDisjoint(with: key.template.value.secrets.map(\.secret)): break
+      case .failure(let failure) where failure.kind == .invalid: writes.findings += failure.findings
+      case .failure where options.plansAhead: writes.values[key.path] = .unknown
+      case .failure(let failure) where failure.kind == .unavailable:
+        throw ReconcileError.uncompiled(failure.message)
+      case .failure(let failure): writes.findings += failure.findings
+      }
+    }
+    writes.findings = Set(writes.findings).sortedByPlace()
+    writes.record = opened.record { writes.values[$0] != nil }
+    if writes.findings.isEmpty { noteLook(at: opened) }
+    return writes
+  }
+
+  /// The keys with secrets that differ from the store's commit.
+  struct SecretDrift {
+    /// Keys that another client has changed or deleted.
+    var changed: [DriftedKey] = []
+    /// The same, where the secret can't be opened or written now.
+    var stuck: [DriftedKey] = []
+    /// Keys that this source wrote last, and whose secrets have changed in another store or are lost in this one.
+    var outdated: [DriftedKey] = []
+  }
+
+  mutating func secretDrift(of opened: OpenedKeys) -> SecretDrift {
+    noteLook(at: opened)
+    var drift = SecretDrift()
+    for key in opened.keys {
+      let stored = actual.items[key.path]
+      let found = DriftedKey(path: key.path, revision: stored?.modRevision)
+      let isOurs = stored.map { actual.revisions[$0.modRevision] != nil } ?? false
+      guard case .success(let value) = key.value, actual.locked.isEmpty else {
+        if !isOurs { drift.stuck.append(found) }
+        continue
+      }
+      if isStored(value, at: key.path) { continue }
+      if isOurs { drift.outdated.append(found) } else { drift.changed.append(found) }
+    }
+    return drift
+  }
+
+  private func isStored(_ value: Plaintext, at path: ConfigPath) -> Bool {
+    guard let item = actual.items[path], actual.isOwned(item), item.holds(value.exposed) else {
+      return false
+    }
+    return item.secrecy != .plain || secrets.access.allowsUnencrypted
+  }
+
+  /// Notes what kept secrets from being compared, and when they are to be compared again.
+  private mutating func noteLook(at opened: OpenedKeys) {
+    let locked = actual.locked.isEmpty ? nil : "the store's master key is unavailable"
+    report.secretProblem = (opened.firstFailure?.message ?? locked).map {
+      "secrets are not compared: \($0)"
+    }
+    secrets.nextLook =
+      report.secretProblem != nil
+      ? .zero : opened.versions.isEmpty ? nil : clock.uptime() + secrets.access.refresh
+  }
+
+  /// Compiles the commit that the store holds; nil if the source lacks that commit.
+  private func compileHead() async -> Compilation? {
+    guard let head = actual.head, let tree = try? await source.tree(of: head) else { return nil }
+    return compileValues(tree, cache: cache)
+  }
+}
+
+extension OpenedKeys {
+  fileprivate var firstFailure: Failure? {
+    keys.lazy.compactMap { if case .failure(let failure) = $0.value { failure } else { nil } }.first
+  }
+
+  /// The keys that have opened.
+  var values: [ConfigPath: Plaintext] {
+    keys.reduce(into: [:]) { $0[$1.path] = try? $1.value.get() }
+  }
+}
+
+extension SecretTemplate {
+  /// Returns true if both have the same secrets, in unchanged files of SOPS: their checksum covers values in
+  /// clear text, too.
+  fileprivate func opensLike(_ other: SecretTemplate) -> Bool {
+    self == other && value.secrets.map(\.secret) == other.value.secrets.map(\.secret)
+  }
+}
+
+extension ActualState {
+  /// Takes the locked keys that this source wrote last, and that are no secrets, to have their values in `keys`.
+  mutating func assumeLocked(hold keys: KeySpace) {
+    for path in locked {
+      guard let item = items[path], item.secrecy == .locked, revisions[item.modRevision] != nil,
+        let known = keys[path], known.secret == nil
+      else { continue }
+      items[path]?.secrecy = .encrypted(Plaintext(known.value))
+    }
+  }
+}

@@ -1,0 +1,62 @@
+import ConfigModel
+import Foundation
+import KeyServices
+
+/// The user's editor, for a text that must not reach a disk.
+enum Editor {
+  /// Lets the user edit a text in a private folder in memory, which is removed with all that the editor leaves.
+  static func edit(_ text: Plaintext, named name: String) throws -> Plaintext {
+    let variables = ProcessInfo.processInfo.environment.filter { !$1.isEmpty }
+    let folders = [variables["XDG_RUNTIME_DIR"], "/dev/shm"].compactMap {
+      $0.map { "\($0)/configsync-\(UUID())" }
+    }
+    guard let folder = folders.first(where: { mkdir($0, 0o700) == 0 }) else {
+      throw CommandFailure(
+        .unknown, "there is no folder in memory for the editor's copy: set XDG_RUNTIME_DIR to one")
+    }
+    // These signals would end the process before it removes the folder. The editor gets them as usual.
+    let handlers = [SIGINT, SIGQUIT, SIGHUP, SIGTERM].map { ($0, signal($0) { _ in }) }
+    defer {
+      do { try FileManager.default.removeItem(atPath: folder) } catch {
+        printError("configsync: remove \(folder): it has secrets")
+      }
+      for (number, handler) in handlers { signal(number, handler) }
+    }
+    let path = folder + "/" + URL(fileURLWithPath: name).lastPathComponent
+    try PrivateFile.create(path, text.exposed)
+    let editor = variables["VISUAL"] ?? variables["EDITOR"] ?? "vi"
+    guard succeeds(["/bin/sh", "-c", editor + " \"$1\"", "editor", path]) else {
+      throw CommandFailure(.unknown, "the editor '\(editor)' has failed: nothing was changed")
+    }
+    return Plaintext(try PrivateFile.read(path).utf8)
+  }
+
+  /// Prints a problem, and asks a user at a terminal whether to edit again.
+  static func isWantedAgain(after problem: String) -> Bool {
+    printError("configsync: \(printableLine(problem))")
+    guard isatty(STDIN_FILENO) == 1 else { return false }
+    printError("Edit again? [Y/n]")
+    return readLine().map { !$0.lowercased().hasPrefix("n") } ?? false
+  }
+
+  /// Runs a program in this process group, which has the terminal. `Process` would give it a group of its own.
+  private static func succeeds(_ words: [String]) -> Bool {
+    let arguments = words.map { strdup($0) }
+    let variables = ProcessInfo.processInfo.environment.sorted(by: <).map { strdup("\($0)=\($1)") }
+    var (attributes, blocked) = (posix_spawnattr_t(), sigset_t())
+    posix_spawnattr_init(&attributes)
+    defer {
+      posix_spawnattr_destroy(&attributes)
+      for pointer in arguments + variables { free(pointer) }
+    }
+    // The threads of Swift's runtime block all signals, and a child would inherit that.
+    sigemptyset(&blocked)
+    posix_spawnattr_setsigmask(&attributes, &blocked)
+    posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK))
+    var (child, status) = (pid_t(), Int32(1))
+    guard posix_spawn(&child, words[0], nil, &attributes, arguments + [nil], variables + [nil]) == 0
+    else { return false }
+    while waitpid(child, &status, 0) < 0, errno == EINTR {}
+    return status == 0
+  }
+}

@@ -1,0 +1,174 @@
+import ArgumentParser
+import ConfigSyncClient
+import KeyServices
+
+struct MasterCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "master",
+    abstract: "Manage the master key, under which the cluster encrypts secrets.",
+    subcommands: [Keygen.self, Status.self, Rotate.self, Reset.self])
+
+  struct Keygen: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Write a local master key.",
+      discussion: """
+        Every member needs this file. Keep a copy apart from the backups.
+
+        Example:
+          configsync secret master keygen --out /etc/configsync/master.key
+        """)
+
+    @Option(help: "A new file for the key.")
+    var out: String
+
+    func run() throws {
+      try MasterKey.create(file: out)
+      print("wrote the master key \(try MasterKey.local(file: out).name()) to \(out)")
+    }
+  }
+
+  struct Status: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Let each member ask its master key now.",
+      discussion: """
+        Exit code 1: a member can't use it, or has none.
+
+        Example:
+          configsync secret master status
+        """)
+
+    private struct Member: Encodable {
+      var endpoint: String
+      var configuredKeys: [String] = []
+      var problem: String?
+    }
+
+    private struct Answer: Encodable {
+      var generation: Int64 = 0
+      var masterKeys: [String] = []
+      var heldSources: [String] = []
+      var members: [Member] = []
+    }
+
+    @OptionGroup var form: OutputOptions
+    @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+    func run() async throws {
+      let answer = try await cluster.withClientOfAllMembers {
+        try Status.answer(await $0.keyrings())
+      }
+      try form.show(answer) {
+        print(
+          answer.generation == 0
+            ? "nothing is encrypted yet" : MasterCommand.line(answer.generation, answer.masterKeys))
+        for source in answer.heldSources {
+          print("holds private keys of source \(printableLine(source))")
+        }
+        for member in answer.members {
+          print(
+            printableLine(
+              "\(member.endpoint): \(member.problem ?? "ok, with " + member.configuredKeys.joined(separator: ", "))"
+            ))
+        }
+      }
+      if answer.members.contains(where: { $0.problem != nil }) { throw CommandFailure(.no, "") }
+    }
+
+    private static func answer(
+      _ reports: [(endpoint: String, result: Result<ClientKeyring, ClientError>)]
+    ) throws -> Answer {
+      // If no member reports, the first error is the answer.
+      if reports.allSatisfy({ (try? $0.result.get()) == nil }) {
+        _ = try reports.first?.result.get()
+      }
+      var answer = Answer()
+      for (endpoint, result) in reports {
+        switch result {
+        case .failure(let error):
+          answer.members.append(Member(endpoint: endpoint, problem: "\(error)"))
+        case .success(let keyring):
+          (answer.generation, answer.masterKeys) = (keyring.generation, keyring.masterKeys)
+          if !keyring.sources.isEmpty { answer.heldSources = keyring.sources }
+          let lack = keyring.configuredKeys.isEmpty ? "the member has no --encryption-config" : nil
+          answer.members.append(
+            Member(
+              endpoint: endpoint, configuredKeys: keyring.configuredKeys,
+              problem: keyring.alarm ?? lack))
+        }
+      }
+      return answer
+    }
+  }
+
+  struct Rotate: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Draw a new data key, and wrap it with the master keys of --encryption-config.",
+      discussion: """
+        To replace a master key: add the new one to the file of every member and rotate; then remove the \
+        former one and rotate again. Reads and writes go on meanwhile.
+
+        Example:
+          configsync secret master rotate
+        """)
+
+    @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+    func run() async throws {
+      let keyring = try await cluster.withClientOfAllMembers { client in
+        // A member that does not answer raises its alarm later if it lacks the key.
+        let lists = await client.keyrings().compactMap {
+          try? $0.result.get().configuredKeys.sorted()
+        }
+        guard Set(lists).count <= 1 else {
+          throw CommandFailure(
+            .no,
+            "the members name different master keys. Nothing was changed; 'configsync secret master status' lists them"
+          )
+        }
+        return try await client.rotateKeyring()
+      }
+      print(MasterCommand.line(keyring.generation, keyring.masterKeys))
+    }
+  }
+
+  struct Reset: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Begin anew with another master key, after the former one is lost for good.",
+      discussion: """
+        All encrypted values and held keys stay unreadable. Reconcilers write their keys again from Git; \
+        values that other clients have written are lost.
+
+        Example:
+          configsync secret master reset --lose-encrypted-values
+        """)
+
+    @Flag(help: "Confirm that the encrypted values are given up.")
+    var loseEncryptedValues = false
+
+    @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+    func validate() throws {
+      guard loseEncryptedValues else {
+        throw ValidationError("this can't be undone: confirm by --lose-encrypted-values")
+      }
+    }
+
+    func run() async throws {
+      let keyring = try await cluster.withClientOfAllMembers { client in
+        for case (let endpoint, .success(let seen)) in await client.keyrings() where seen.isOpen {
+          throw CommandFailure(
+            .no,
+            "the member at \(endpoint) still has the data keys. Nothing was changed. Don't restart it: "
+              + "'configsync secret master rotate' saves all values under the new master key"
+          )
+        }
+        return try await client.giveUpKeyring()
+      }
+      print(MasterCommand.line(keyring.generation, keyring.masterKeys))
+    }
+  }
+
+  private static func line(_ generation: Int64, _ masterKeys: [String]) -> String {
+    printableLine("keyring \(generation) opens with \(masterKeys.joined(separator: " or "))")
+  }
+}

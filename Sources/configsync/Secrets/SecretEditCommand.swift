@@ -1,0 +1,62 @@
+import ArgumentParser
+import Compiler
+import ConfigModel
+import Daemon
+import Foundation
+import Sealing
+
+struct SecretEditCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "edit",
+    abstract: "Edit a file with its secrets readable, and seal those that change.",
+    discussion: """
+      The editor ($VISUAL, $EDITOR or vi) shows each secret as !secret "TEXT". Write new ones in the \
+      same way. Values for which you have no key stay sealed. The editor's copy lies in memory, \
+      but its own history may not: use EDITOR='vim -n -i NONE', for instance.
+
+      Example:
+        configsync secret edit production/database.yaml --secret-key ~/acme.key
+      """)
+
+  @Argument(help: "The configuration file. It is created if it is missing.")
+  var file: String
+
+  @OptionGroup var repository: RepositoryOptions
+  @OptionGroup var keys: SecretKeyOptions
+
+  func run() throws {
+    let folder = try SealingFolder(repository)
+    let (original, recipients) = (try folder.read(file, absence: .isEmpty), try folder.publicKeys())
+    try original.checkIsPublished()
+    guard !original.isOfSOPS else {
+      throw CommandFailure(
+        .no, "\(original.path) is a file of SOPS: use 'sops edit', or 'configsync secret import'")
+    }
+    let keys = try keys.settings().privateKeys()
+    var opened: [[String]: Plaintext] = [:]
+    for leaf in original.secrets where !original.hasMoved(leaf) {
+      opened[leaf.path] = try? leaf.sealed?.open(with: keys)
+    }
+    let copy = ReadableCopy(of: original, showing: opened)
+    var text = copy.text
+    while true {
+      text = try Editor.edit(text, named: original.path)
+      do {
+        let (edited, count) = try copy.closing(text) {
+          try SealedValue(sealing: $0, as: $1, for: $2, to: recipients)
+        }
+        guard edited.bytes != original.bytes else { return print("\(original.path) is unchanged") }
+        guard try folder.read(file, absence: .isEmpty).bytes == original.bytes else {
+          throw CommandFailure(
+            .no, "\(original.path) has changed while the editor was open, and is left as it is")
+        }
+        try folder.write(edited.bytes, to: edited.path)
+        return print("wrote \(edited.path): \(counted(count, "value")) sealed")
+      } catch let problem as EditableFile.Problem {
+        guard Editor.isWantedAgain(after: "\(problem)") else {
+          throw CommandFailure(.no, "nothing was changed")
+        }
+      }
+    }
+  }
+}

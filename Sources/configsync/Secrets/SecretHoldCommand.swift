@@ -1,0 +1,54 @@
+import ArgumentParser
+import ConfigModel
+import ConfigSyncClient
+import Daemon
+import Sealing
+
+struct SecretHoldCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "hold",
+    abstract: "Let the cluster hold the private keys of a source, under its master key.",
+    discussion: """
+      The source's reconcilers then need no --secret-key. Keep the recovery key elsewhere.
+
+      Example:
+        configsync secret hold ~/acme.key --source acme
+      """)
+
+  @Argument(help: "Files with private keys.")
+  var files: [String] = []
+
+  @Option(help: "The source's name in the store.")
+  var source: String
+
+  @Flag(help: "Drop the keys that the cluster has held for the source before.")
+  var replace = false
+
+  @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+  func validate() throws {
+    guard SourceName.isValid(source) else {
+      throw ValidationError("--source is \(SourceName.rule)")
+    }
+    guard replace || !files.isEmpty else { throw ValidationError("name a file with a private key") }
+  }
+
+  func run() async throws {
+    let keys = try SecretSettings.keys(in: files).map {
+      String(decoding: $0.text.exposed, as: UTF8.self)
+    }
+    let isKnown = try await cluster.withClient { [self] client in
+      try await client.hold(keys, of: source, former: replace ? .dropped : .kept)
+      return try await client.range(.prefix(Array(ReservedKeys.source(source).utf8)), limit: 1)
+        .count > 0
+    }
+    if !isKnown {
+      printError(
+        "configsync: note: the store has no source '\(source)' yet: check the name in configsync.yaml"
+      )
+    }
+    print(
+      "the cluster holds \(counted(keys.count, "key")) for source \(source)\(replace ? "" : ", besides any former ones")"
+    )
+  }
+}

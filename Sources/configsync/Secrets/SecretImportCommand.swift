@@ -1,0 +1,47 @@
+import ArgumentParser
+import Compiler
+import ConfigModel
+import Daemon
+import Sealing
+
+struct SecretImportCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "import", abstract: "Convert files of SOPS to sealed values, in their place.",
+    discussion: """
+      The files then publish the same keys. Encrypted comments are dropped.
+
+      Example:
+        configsync secret import production/secrets.yaml --secret-key ~/.config/sops/age/keys.txt
+      """)
+
+  @Argument(help: "The files of SOPS.")
+  var files: [String]
+
+  @OptionGroup var repository: RepositoryOptions
+  @OptionGroup var keys: SecretKeyOptions
+
+  func run() async throws {
+    let folder = try SealingFolder(repository)
+    let recipients = try folder.publicKeys()
+    var opener = SecretOpener(try keys.settings())
+    for name in files {
+      let file = try folder.read(name)
+      guard file.isOfSOPS else { throw CommandFailure(.no, "\(file.path) is no file of SOPS") }
+      var sealed: [(leaf: EditableFile.Leaf, value: SealedValue)] = []
+      for leaf in file.secrets {
+        guard case .sops? = leaf.secret, let type = leaf.type else { continue }
+        let value = try await opener.open(leaf, of: file)
+        sealed.append(
+          (
+            leaf,
+            try SealedValue(
+              sealing: value, as: type, for: file.binding(.value, at: leaf.path), to: recipients)
+          ))
+      }
+      let (converted, comments) = try file.convertedFromSOPS(sealed)
+      try folder.write(converted.bytes, to: file.path)
+      let dropped = comments == 0 ? "" : ", \(counted(comments, "encrypted comment")) dropped"
+      print("wrote \(file.path): \(counted(sealed.count, "value")) sealed\(dropped)")
+    }
+  }
+}

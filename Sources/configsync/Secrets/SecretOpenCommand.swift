@@ -1,0 +1,52 @@
+import ArgumentParser
+import Compiler
+import ConfigModel
+import Daemon
+import Foundation
+
+struct SecretOpenCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "open", abstract: "Print a secret, or a file with its secrets readable.",
+    discussion: """
+      Exit code 1: a value does not open.
+
+      Example:
+        configsync secret open production/database.yaml password --secret-key ~/acme.key
+      """)
+
+  @Argument(help: "A file with sealed values, or a file of SOPS.")
+  var file: String
+
+  @Argument(help: "The keys that lead to the value in the file. Default: the whole file.")
+  var path: String?
+
+  @OptionGroup var repository: RepositoryOptions
+  @OptionGroup var keys: SecretKeyOptions
+
+  func run() async throws {
+    let file = try SealingFolder(repository).read(file)
+    let wanted = path.map(file.keys)
+    var opener = SecretOpener(try keys.settings())
+    var opened: [[String]: Plaintext] = [:]
+    for leaf in file.leaves where leaf.type != nil && leaf.path == wanted ?? leaf.path {
+      if case .external? = leaf.secret { continue }
+      if file.hasMoved(leaf), let binding = leaf.sealed?.binding {
+        throw CommandFailure(
+          .no,
+          printableLine(
+            "'\(leaf.name)' was sealed for \(binding): 'configsync secret rebind' moves it"))
+      }
+      opened[leaf.path] = try await opener.open(leaf, of: file)
+    }
+    guard let value = wanted.map({ opened[$0] }) ?? ReadableCopy(of: file, showing: opened).text
+    else {
+      throw CommandFailure(
+        .no, "\(file.path) has no sealed value at '\(printableLine(path ?? ""))'")
+    }
+    let text =
+      isatty(STDOUT_FILENO) == 1
+      ? printable(value.exposed) : String(decoding: value.exposed, as: UTF8.self)
+    // `seal` takes this output for the same value.
+    print(text, terminator: value.exposed.contains(UInt8(ascii: "\n")) ? "" : "\n")
+  }
+}

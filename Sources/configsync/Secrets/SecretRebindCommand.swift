@@ -1,0 +1,42 @@
+import ArgumentParser
+import Compiler
+import ConfigModel
+import Daemon
+import Sealing
+
+struct SecretRebindCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "rebind", abstract: "Seal values that have moved again, for their new place.",
+    discussion: """
+      Read what it prints before you commit: the readers of the new place get these secrets.
+
+      Example:
+        configsync secret rebind production/postgres.yaml --secret-key ~/acme.key
+      """)
+
+  @Argument(help: "The files to which values have moved.")
+  var files: [String]
+
+  @OptionGroup var repository: RepositoryOptions
+  @OptionGroup var keys: SecretKeyOptions
+
+  func run() async throws {
+    let folder = try SealingFolder(repository)
+    let recipients = try folder.publicKeys()
+    var opener = SecretOpener(try keys.settings())
+    for name in files {
+      var file = try folder.read(name)
+      var moves: [String] = []
+      for leaf in file.secrets.filter(file.hasMoved) {
+        guard let former = leaf.sealed else { continue }
+        let binding = file.binding(former.binding.scope, at: leaf.path)
+        let value = try await opener.open(leaf, of: file)
+        file = try file.setting(
+          leaf.path, to: SealedValue(sealing: value, as: former.type, for: binding, to: recipients))
+        moves.append(printableLine("\(former.binding) → \(binding)"))
+      }
+      if !moves.isEmpty { try folder.write(file.bytes, to: file.path) }
+      print(moves.isEmpty ? "no value has moved to \(file.path)" : moves.joined(separator: "\n"))
+    }
+  }
+}

@@ -1,0 +1,73 @@
+import ArgumentParser
+import ConfigModel
+import Daemon
+import GitSource
+import Sealing
+
+struct SecretRotateCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "rotate",
+    abstract: "Seal all values again to the keys in .configsync.pub, in one commit.",
+    discussion: """
+      The values stay the same, so the reconciler writes none of them, and no watcher is notified. Give \
+      the reconciler the new key before you push, and keep the former one for reverts.
+
+      Example:
+        configsync secret keygen --replace --out ~/new.key --recovery-out ~/new-recovery.key
+        configsync secret rotate --secret-key ~/acme.key
+      """)
+
+  @OptionGroup var repository: RepositoryOptions
+  @OptionGroup var keys: SecretKeyOptions
+
+  @Flag(help: "Change the files, and leave the commit to you.")
+  var noCommit = false
+
+  func run() async throws {
+    let folder = try SealingFolder(repository)
+    let (recipients, keys) = (try folder.publicKeys(), try keys.settings().privateKeys())
+    let committed = noCommit ? nil : try await folder.repository.tree(at: "HEAD")
+    var files: [(path: String, bytes: [UInt8])] = []
+    var count = 0
+    for (path, bytes) in try folder.files(with: SealedValue.mark) {
+      let ranges = SealedValue.ranges(in: bytes)
+      guard !ranges.isEmpty else { continue }
+      // Git may check a file out with other line breaks.
+      if let committed,
+        try committed.file(at: path)?.bytes().filter({ $0 != 0x0d }) != bytes.filter({ $0 != 0x0d })
+      {
+        throw CommandFailure(
+          .no, "\(path) has uncommitted changes: commit them first, or use --no-commit")
+      }
+      var changed = bytes
+      for range in ranges.reversed() {
+        do {
+          guard let value = SealedValue(String(decoding: bytes[range], as: UTF8.self)) else {
+            throw SecretFailure(.invalid, "the sealed value is damaged")
+          }
+          let again = try SealedValue(
+            sealing: value.open(with: keys), as: value.type, for: value.binding, to: recipients)
+          changed.replaceSubrange(range, with: again.text.utf8)
+        } catch {
+          throw CommandFailure(
+            .no, "\(path):\(bytes.line(at: range.lowerBound)): \(error). Nothing was changed")
+        }
+      }
+      files.append((path, changed))
+      count += ranges.count
+    }
+    guard count > 0 else { return print("the repository has no sealed values") }
+    for (path, bytes) in files { try folder.write(bytes, to: path) }
+    let names = recipients.map { PublicSealingKey.name(of: $0.id) }.joined(separator: ", ")
+    print("sealed \(counted(count, "value")) in \(counted(files.count, "file")) again, to \(names)")
+    guard !noCommit else { return }
+    try await folder.repository.commit(
+      files.map(\.path) + [KeyFile.publicName], message: "Seal all secrets again\n\nKeys: \(names)")
+    print("committed \(try folder.repository.resolve().short)")
+  }
+}
+
+extension [UInt8] {
+  /// Returns the line of an offset, from 1.
+  func line(at offset: Int) -> Int { self[..<offset].count { $0 == UInt8(ascii: "\n") } + 1 }
+}

@@ -1,0 +1,95 @@
+public import ArgumentParser
+import Compiler
+public import ConfigModel
+import Foundation
+import KeyServices
+import Sealing
+
+extension SecretType: ExpressibleByArgument {}
+extension SecretBinding.Scope: ExpressibleByArgument {}
+
+struct SecretSealCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "seal", abstract: "Seal a value, and write it into a file.",
+    discussion: """
+      Reads the value from standard input, or asks for it. A single line loses its line break. No \
+      private key is needed.
+
+      Examples:
+        configsync secret seal production/database.yaml password
+        configsync secret seal production/api.yaml tls/key < server.key
+      """)
+
+  @Argument(help: "The configuration file. It is created if it is missing.")
+  var file: String
+
+  @Argument(help: "The keys that lead to the value in the file, such as database/password.")
+  var path: String
+
+  @OptionGroup var repository: RepositoryOptions
+
+  @Option(help: "The value's type. Default: that of the secret that it replaces, or string.")
+  var type: SecretType?
+
+  @Option(
+    help:
+      "The places where the value opens. Default: those of the secret that it replaces, or value.")
+  var scope: SecretBinding.Scope?
+
+  @Flag(name: .customLong("print"), help: "Print the sealed text, and leave the file as it is.")
+  var prints = false
+
+  func run() throws {
+    let folder = try SealingFolder(repository)
+    let recipients = try folder.publicKeys()
+    let target = prints ? nil : try folder.read(file, absence: .isEmpty)
+    let keys =
+      target?.keys(named: path)
+      ?? path.split(separator: "/").map { ConfigPath.unescape(String($0)) ?? String($0) }
+    try target?.checkIsPublished()
+    guard !path.contains("=") || target?.leaves.contains(where: { $0.path == keys }) != false else {
+      throw CommandFailure(
+        .unknown, "the path has a '=': name the key alone, and give the value on standard input")
+    }
+    let former = target?.leaves.first { $0.path == keys }?.sealed
+    let binding = folder.settings.binding(
+      scope ?? former?.binding.scope ?? .value, file: try folder.path(of: file), path: keys)
+    let type = type ?? former?.type ?? .string
+    let sealed = try SealedValue(
+      sealing: value(of: type, folder.settings), as: type, for: binding, to: recipients)
+    guard let target else { return print(sealed.text) }
+    try folder.write(target.setting(keys, to: sealed).bytes, to: target.path)
+    print(printableLine("sealed for \(binding), to \(counted(recipients.count, "key"))"))
+  }
+
+  private func value(of type: SecretType, _ settings: Settings) throws -> Plaintext {
+    let limit = settings.maximumValueBytes
+    var bytes: [UInt8] = []
+    if isatty(STDIN_FILENO) == 1 {
+      bytes = try HiddenPrompt.read("Value (one line, not shown): ")
+    } else {
+      while bytes.count <= limit, let more = try FileHandle.standardInput.read(upToCount: 64 << 10),
+        !more.isEmpty
+      {
+        bytes += more
+      }
+    }
+    guard bytes.count <= limit else {
+      throw CommandFailure(.no, "the value has more than \(limit) bytes (limits.maxValueBytes)")
+    }
+    guard let text = String(validating: bytes.trimmingPrefix([0xef, 0xbb, 0xbf]), as: UTF8.self),
+      !bytes.contains(0)
+    else {
+      throw CommandFailure(.no, "the value is no text in UTF-8: encode it by base64")
+    }
+    let value = Plaintext(entered: text)
+    guard !value.exposed.isEmpty else {
+      throw CommandFailure(.no, "the value is empty: give it on standard input")
+    }
+    guard type.content(of: value) != nil else {
+      throw CommandFailure(
+        .no, "the value is no \(type.rawValue) as JSON writes one: '--type string' seals any text")
+    }
+    return value
+  }
+}

@@ -1,0 +1,89 @@
+import ArgumentParser
+import Compiler
+import ConfigModel
+import Daemon
+import Sealing
+
+struct SecretStatusCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "status",
+    abstract: "List the secrets that a repository publishes, without their values.",
+    discussion: """
+      With --secret-key it also checks that each one opens, as for a drill with the recovery key.
+
+      Exit code 1: the configuration is invalid, a value is sealed to other keys than those in \
+      .configsync.pub, or it does not open.
+
+      Example:
+        configsync secret status
+      """)
+
+  private struct Row: Encodable {
+    var file: String
+    var line: Int
+    /// `sealed`, `sops`, or the reference of `!from`.
+    var kind: String
+    /// The keys of the store that have the secret.
+    var keys: [String] = []
+    var problem: String?
+  }
+
+  @OptionGroup var repository: RepositoryOptions
+  @OptionGroup var keys: SecretKeyOptions
+  @OptionGroup var form: OutputOptions
+
+  func run() async throws {
+    let folder = try SealingFolder(repository)
+    let compilation = compileValues(folder.tree)
+    guard let keySpace = compilation.keySpace else {
+      printError(render(compilation, of: folder.tree, .plain))
+      throw CommandFailure(.no, "the configuration is invalid")
+    }
+    var opener = keys.secretKey.isEmpty ? nil : SecretOpener(try keys.settings())
+    let recipients = Result { Set(try folder.publicKeys().map(\.id)) }
+    var found: [SecretScalar.Part: Row] = [:]
+    for (key, item) in keySpace.items {
+      for (secret, span) in item.secret?.value.secrets ?? [] {
+        let use = SecretScalar.Part.secret(secret, span)
+        if found[use] == nil {
+          found[use] = try await row(of: secret, at: span, recipients.get, &opener)
+        }
+        found[use]?.keys.append(key.text)
+      }
+    }
+    let rows = found.values.sorted {
+      ($0.file, $0.line, $0.keys.joined(), $0.kind) < ($1.file, $1.line, $1.keys.joined(), $1.kind)
+    }
+    let problems = rows.count { $0.problem != nil }
+    try form.show(["secrets": rows]) {
+      printTable(
+        rows.map {
+          ["\($0.file):\($0.line)", $0.kind, $0.keys.joined(separator: ", ")].map(printableLine)
+        })
+      for row in rows {
+        if let problem = row.problem { print(printableLine("\(row.file):\(row.line): \(problem)")) }
+      }
+      print("\(counted(rows.count, "secret")), \(counted(problems, "problem"))")
+    }
+    if problems > 0 { throw CommandFailure(.no, "") }
+  }
+
+  private func row(
+    of secret: Secret, at span: SourceSpan, _ recipients: () throws -> Set<UInt64>,
+    _ opener: inout SecretOpener?
+  ) async throws -> Row {
+    var row = Row(file: span.file, line: span.start.line, kind: secret.written)
+    switch secret {
+    case .external: return row
+    case .sops: row.kind = "sops"
+    case .sealed(let value):
+      row.kind = "sealed"
+      if try Set(value.recipients.map(\.keyID)) != recipients() {
+        row.problem =
+          "sealed to other keys than those in \(KeyFile.publicName): run 'configsync secret rotate'"
+      }
+    }
+    do { _ = try await opener?.open(secret) } catch { row.problem = "\(error)" }
+    return row
+  }
+}

@@ -1,0 +1,89 @@
+# shellcheck shell=bash
+# Prepares a scenario: an empty folder $work, a repository with keys in it as the current folder, and functions.
+#
+# usage of each scenario: SCENARIO.sh CONFIGSYNC PORT...   (eight free ports)
+set -Eeuo pipefail
+program=$1
+ports=("${@:2}")
+work=$(mktemp -d)
+declare -A pids=()
+finish() {
+  for name in "${!pids[@]}"; do stop "$name"; done
+  rm -rf "$work"
+}
+trap 'echo "${BASH_SOURCE[-1]##*/}: failed at line $LINENO ${BASH_LINENO[*]}" >&2; tail -n 8 "$work"/*.log >&2' ERR
+trap finish EXIT
+
+mkdir "$work"/{repository,tmp,home}
+cd "$work/repository" || exit
+unset "${!AWS_@}" "${!SOPS_@}" "${!VAULT_@}" VISUAL
+export HOME=$work/home TMPDIR=$work/tmp XDG_RUNTIME_DIR=$work/tmp NO_COLOR=1 ETCDCTL_API=3
+export CONFIGSYNC_ENDPOINTS=http://127.0.0.1:${ports[0]} ETCDCTL_ENDPOINTS=http://127.0.0.1:${ports[0]}
+export ETCDCTL_COMMAND_TIMEOUT=120s ETCDCTL_DIAL_TIMEOUT=120s
+key=$work/acme.key
+
+configsync() { "$program" "$@"; }
+commit() { git add -A && git commit -q --allow-empty -m Change; }
+seal() { configsync secret seal "$1" "$2" "${@:4}" <<<"$3" >/dev/null; }
+apply() { configsync apply --secret-key "$key" "$@"; }
+revision_of() { etcdctl get "$1" --keys-only -w json | jq '.kvs[0].mod_revision'; }
+
+same() { [ "$1" = "$2" ] || { echo "expected '$2', found '$1'" >&2 && false; }; }
+has() { same "$(configsync get "$1" "${@:3}")" "$2"; }
+
+# Checks that a command ends with a code, and prints a text. Its output is also kept in commands.log.
+says() { # CODE TEXT COMMAND...
+  local code=0 output
+  output=$(trap - ERR && "${@:3}" 2>&1) || code=$?
+  printf '%s\n' "$output" >>"$work/commands.log"
+  [[ $code = "$1" && $output = *"$2"* ]] || { echo "expected $1 and '$2', found $code: $output" >&2 && false; }
+}
+
+# Repeats a command until it succeeds. The limit only ends a scenario that would hang.
+eventually() {
+  local end=$((SECONDS + ${PATIENCE:-240}))
+  until "$@" >/dev/null 2>&1; do ((SECONDS < end)) || { "$@" && return; } || return; done
+}
+
+background() { # NAME PROGRAM...
+  "${@:2}" >>"$work/$1.log" 2>&1 &
+  pids[$1]=$!
+}
+
+stop() {
+  kill -KILL "${pids[$1]}" 2>/dev/null || true
+  wait "${pids[$1]}" 2>/dev/null || true
+  unset "pids[$1]"
+}
+
+# Writes the members' --encryption-config.
+master_keys() { # LIST
+  printf 'apiVersion: configsync/v1\nmasterKeys: [%s]\nprefixes: [/private/]\ngrace: 0s\n' "$1" >"$work/next.yaml"
+  mv "$work/next.yaml" "$work/encryption.yaml"
+}
+
+serve_plain() {
+  background server "$program" server --data-dir "$work/data" --listen-client-urls "$CONFIGSYNC_ENDPOINTS" \
+    --listen-peer-urls "http://127.0.0.1:${ports[1]}" "$@"
+  eventually configsync get --prefix /none
+}
+
+serve() { serve_plain --encryption-config "$work/encryption.yaml"; }
+
+serve_vault() {
+  export VAULT_ADDR=http://127.0.0.1:${ports[7]} VAULT_TOKEN=canary-token
+  echo "$VAULT_TOKEN" >"$work/token"
+  echo 'disable_clustering = true' >"$work/vault.hcl"
+  background vault vault server -dev -dev-no-store-token -dev-root-token-id "$VAULT_TOKEN" \
+    -dev-listen-address "127.0.0.1:${ports[7]}" -config "$work/vault.hcl"
+  eventually vault kv put secret/ready a=1
+  export CONFIGSYNC_VAULT_ADDRESS=$VAULT_ADDR CONFIGSYNC_VAULT_TOKEN_FILE=$work/token
+}
+
+git init -q -b main
+git config user.name Ada
+git config user.email ada@example.com
+printf 'apiVersion: configsync/v1\nname: acme\n' >configsync.yaml
+says 0 wrote configsync secret keygen --out "$key" --recovery-out "$work/recovery.key"
+says 0 wrote configsync secret master keygen --out "$work/master.key"
+master_keys 'local: {file: master.key}'
