@@ -42,6 +42,7 @@ bench: setup
 	$(RELEASE) --product compile-bench
 	@Benchmarks/configuration.py
 	@Benchmarks/security.py
+	@Benchmarks/encryption.py
 	@Benchmarks/scale.py
 	@Benchmarks/compile.py
 	@Benchmarks/latency.py
