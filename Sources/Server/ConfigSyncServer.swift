@@ -54,8 +54,7 @@ package struct ConfigSyncServer: Sendable {
     let keeper = try KeyringKeeper(of: member, options, logger: logger)
     serviceOptions.keeper = keeper
     serviceOptions.audit = try openAuditLog()
-    let audit = serviceOptions.audit
-    defer { audit?.flush() }
+    defer { serviceOptions.audit?.flush() }
     let services = try await etcdServices(for: member, options: serviceOptions)
     if try member.isRemoved() { throw RemovedError(directory: configuration.dataDirectory) }
     let transport = try await listening(on: ConfigSyncServer.text(of: peerAddresses)) {
@@ -91,14 +90,20 @@ package struct ConfigSyncServer: Sendable {
       announce(member), Task { await identities.keepFresh(logger: logger) },
       Task { await keeper.run() },
     ]
-    defer { for task in sideTasks { task.cancel() } }
     let wasRemoved = await ConfigSyncServer.runUntilStopped(member, behind: listener) {
       await ConfigSyncServer.run(member, over: transport, until: removal, andFor: pause)
     }
+    // These tasks hold the member, and so the lock of its directory.
+    await ConfigSyncServer.end(sideTasks)
     try await listener.shutDown()
     try await watched?.shutDown()
     try await transport.shutDown()
     if wasRemoved { throw RemovedError(directory: configuration.dataDirectory) }
+  }
+
+  private static func end(_ tasks: [Task<Void, Never>]) async {
+    for task in tasks { task.cancel() }
+    for task in tasks { await task.value }
   }
 
   private func openMember(

@@ -25,8 +25,11 @@ private let portRange = 10_000..<32_768
 private let nextPort = Mutex(portRange.lowerBound + Int(getpid()) * 97 % portRange.count)
 
 private func isFree(_ port: Int) -> Bool {
-  let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+  let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
   defer { close(descriptor) }
+  // A program that another test starts just now gets a copy of the socket. It must not keep the port from the server.
+  var isOn: Int32 = 1
+  setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &isOn, socklen_t(MemoryLayout<Int32>.size))
   return withLoopbackAddress(port: port) { bind(descriptor, $0, $1) } == 0
 }
 

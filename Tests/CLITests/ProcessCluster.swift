@@ -137,7 +137,8 @@ final class ProcessCluster: Sendable {
           if let done, !answers.isEmpty, output.contains(done) { return output }
           if answers.last != output { answers.append(output) }
         }
-        throw CommandError(arguments: arguments, output: answers.joined())
+        throw CommandError(
+          arguments: arguments, output: (answers + self.running.map(self.log)).joined())
       }
     }.get()
   }

@@ -78,8 +78,19 @@ actor RunningCluster {
     try await task.value
   }
 
-  /// Stops a member by cancelling its task, and waits until the member has ended.
+  /// Stops a member, and waits until its directory is free. A cancelled call may hold the member a moment longer
+  /// than its task does.
   func stop(_ index: Int) async {
+    await cancel(index)
+    let lock = open(fixture.members[index].dataDirectory + "/LOCK", O_RDONLY | O_CLOEXEC)
+    guard lock >= 0 else { return }
+    let deadline = ContinuousClock.now + .patience
+    while flock(lock, LOCK_EX | LOCK_NB) != 0, .now < deadline { await Task.yield() }
+    flock(lock, LOCK_UN)
+    close(lock)
+  }
+
+  private func cancel(_ index: Int) async {
     tasks[index]?.cancel()
     _ = await tasks[index]?.result
     tasks[index] = nil

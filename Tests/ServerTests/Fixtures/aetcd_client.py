@@ -32,7 +32,7 @@ async def main() -> None:
     await client.connect()
     await client.put(b"key", b"value")
     assert (await client.get(b"key")).value == b"value"
-    lease = await client.lease(30)
+    lease = await client.lease(3600)
     await client.put(b"leased", b"1", lease=lease)
     assert await lease.remaining_ttl() > 0
 
@@ -43,7 +43,7 @@ async def main() -> None:
         break
     await watch.cancel()
 
-    async with client.lock(b"lock", ttl=30) as lock:
+    async with client.lock(b"lock", ttl=3600) as lock:
         assert await lock.is_acquired()
     done, _ = await client.transaction(
         compare=[client.transactions.value(b"key") == b"value"],

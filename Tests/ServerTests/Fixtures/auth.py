@@ -75,7 +75,7 @@ def check_gateway() -> str:
     ]:
         assert code(path, token=token) == 7, path
         assert code(path) == 3, path
-    assert code("/lease/grant", TTL=30) == 3 and code("/lease/grant", token=token, TTL=30) == 0
+    assert code("/lease/grant", TTL=3600) == 3 and code("/lease/grant", token=token, TTL=3600) == 0
     assert call("/auth/user/get", token=token, name="ann")["roles"] == ["team"]
     return token
 
@@ -105,10 +105,10 @@ def check_etcd3(token: str) -> None:
         success=[client.transactions.put("team/k", "w")],
         failure=[],
     )[0]
-    lease = client.lease(30)
+    lease = client.lease(3600)
     client.put("team/l", "x", lease)
     lease.refresh()
-    with client.lock("lock", ttl=30):
+    with client.lock("lock", ttl=3600):
         pass
 
     def requests() -> Iterator[rpc_pb2.LeaseKeepAliveRequest]:

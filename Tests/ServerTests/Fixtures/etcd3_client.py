@@ -26,11 +26,11 @@ def check_keys(client: etcd3.Etcd3Client) -> None:
 
 def check_lease(client: etcd3.Etcd3Client) -> None:
     """Checks that a lease can be renewed, and that its key ends with it."""
-    lease = client.lease(30)
+    lease = client.lease(3600)
     client.put("leased", "x", lease)
-    assert client.get_lease_info(lease.id).grantedTTL == 30
+    assert client.get_lease_info(lease.id).grantedTTL == 3600
     assert list(client.get_lease_info(lease.id).keys) == [b"leased"]
-    assert lease.refresh()[0].TTL == 30
+    assert lease.refresh()[0].TTL == 3600
     lease.revoke()
     assert client.get("leased")[0] is None
 
@@ -44,7 +44,7 @@ def check_watches(client: etcd3.Etcd3Client) -> None:
     client.put("w/1", "1")
     client.put("w/2", "2")
     client.delete("w/1")
-    reader.join(20)
+    reader.join(PATIENCE)
     cancel()
     names = [(type(event).__name__, event.key) for event in found]
     assert names == [("PutEvent", b"w/1"), ("PutEvent", b"w/2"), ("DeleteEvent", b"w/1")], names
@@ -63,9 +63,9 @@ def check_watches(client: etcd3.Etcd3Client) -> None:
 
 def check_lock(client: etcd3.Etcd3Client) -> None:
     """Checks that only one owner at a time has a lock."""
-    lock = client.lock("lock", ttl=30)
+    lock = client.lock("lock", ttl=3600)
     assert lock.acquire(timeout=PATIENCE) and lock.is_acquired()
-    other = client.lock("lock", ttl=30)
+    other = client.lock("lock", ttl=3600)
     assert not other.acquire(timeout=1)
     assert lock.release() and other.acquire(timeout=PATIENCE) and other.release()
 

@@ -31,10 +31,10 @@ def main() -> None:
     assert client.create("new", "1") and not client.create("new", "2")
     assert client.replace("new", "1", "2")
 
-    lease = client.lease(ttl=30)
+    lease = client.lease(ttl=3600)
     client.put("leased", "1", lease=lease)
-    assert lease.keys() == [b"leased"] and lease.refresh() == 30 and lease.ttl() > 0
-    with client.lock("lock", ttl=30) as lock:
+    assert lease.keys() == [b"leased"] and lease.refresh() == 3600 and lease.ttl() > 0
+    with client.lock("lock", ttl=3600) as lock:
         assert lock.is_acquired()
 
     events, cancel = client.watch("watched")
@@ -42,7 +42,7 @@ def main() -> None:
     reader = threading.Thread(target=lambda: found.extend(itertools.islice(events, 1)))
     reader.start()
     client.put("watched", "1")
-    reader.join(20)
+    reader.join(PATIENCE)
     cancel()
     assert found[0]["kv"]["key"] == b"watched", found
 

@@ -147,9 +147,9 @@ def check_transactions() -> None:
 def check_leases() -> None:
     """Checks that a lease can be granted and renewed."""
     assert post("/v3/lease/revoke", ID=4711)[0] == 404
-    assert post("/v3/lease/grant", ID="77", TTL=60)[1]["TTL"] == "60"
+    assert post("/v3/lease/grant", ID="77", TTL=3600)[1]["TTL"] == "3600"
     answer = post("/v3/lease/keepalive", ID=77)[1]
-    assert answer["result"]["TTL"] == "60", answer
+    assert answer["result"]["TTL"] == "3600", answer
 
 
 def check_queue(enter: str, leave: str) -> None:
@@ -168,7 +168,7 @@ def check_queue(enter: str, leave: str) -> None:
         assert post("/v3/election/proclaim", leader=first["leader"], value=encoded("x"))[0] == 200
     assert not answers
     post(leave, **{key: first[key] for key in first if key != "header"})
-    waiting.join(20)
+    waiting.join(PATIENCE)
     status, second = answers[0]
     assert status == 200, second
     post(leave, **{key: second[key] for key in second if key != "header"})
@@ -177,7 +177,7 @@ def check_queue(enter: str, leave: str) -> None:
 def check_locks_and_elections() -> None:
     """Checks two clients that want the same lock, and then the same election."""
     for lease in [1001, 1002]:
-        post("/v3/lease/grant", ID=lease, TTL=60)
+        post("/v3/lease/grant", ID=lease, TTL=3600)
     check_queue("/v3/lock/lock", "/v3/lock/unlock")
     check_queue("/v3/election/campaign", "/v3/election/resign")
     text = "election: no leader"
