@@ -8,7 +8,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release test debian check demo bench simulate search mutants fuzz coverage format protos
+.PHONY: setup build release test debian check demo bench simulate search mutants fuzz coverage readers library format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -22,6 +22,8 @@ release: setup
 	$(RELEASE) --product configsync
 
 # ONLY=Raft tests one module and what it needs.
+# Swift Testing starts all tests at once by default, and their servers then wait for minutes for a processor.
+test: export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH ?= $(shell echo $$((3 * $$(nproc))))
 test: setup check
 	swift test
 
@@ -40,12 +42,23 @@ bench: setup
 	@Scripts/setup-bench.sh
 	$(RELEASE) --product configsync
 	$(RELEASE) --product compile-bench
+	$(RELEASE) --product reload-bench
 	@Benchmarks/configuration.py
 	@Benchmarks/security.py
 	@Benchmarks/encryption.py
 	@Benchmarks/scale.py
 	@Benchmarks/compile.py
 	@Benchmarks/latency.py
+	@Benchmarks/reload.py
+
+# 32 readers of the Swift library under the thread sanitizer, while the leader is killed every five seconds.
+readers: release
+	swift build --sanitize thread --scratch-path .build-threads --product reload-bench
+	@Benchmarks/reload.py --kill-leaders 60 --clients-program .build-threads/debug/reload-bench
+
+# The Swift library as another package gets it, and its documentation.
+library:
+	@Scripts/library.sh
 
 # SEEDS=2000 FIRST=1: simulated clusters under faults; a failing seed says how to replay it.
 SEEDS ?= 200

@@ -50,6 +50,14 @@ let lifecycle = Target.Dependency.product(
   name: "ServiceLifecycle", package: "swift-service-lifecycle")
 let signals = Target.Dependency.product(
   name: "UnixSignals", package: "swift-service-lifecycle")
+let atomics = Target.Dependency.product(name: "Atomics", package: "swift-atomics")
+let metrics = Target.Dependency.product(name: "CoreMetrics", package: "swift-metrics")
+let metricsTesting = Target.Dependency.product(name: "MetricsTestKit", package: "swift-metrics")
+let configuration = Target.Dependency.product(name: "Configuration", package: "swift-configuration")
+let configurationTesting = Target.Dependency.product(
+  name: "ConfigurationTesting", package: "swift-configuration")
+let mustache = Target.Dependency.product(name: "Mustache", package: "swift-mustache")
+let hummingbird = Target.Dependency.product(name: "Hummingbird", package: "hummingbird")
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let nioWebSocket = Target.Dependency.product(name: "NIOWebSocket", package: "swift-nio")
@@ -91,7 +99,7 @@ targets += module("BinaryCoding", ["CChecksum"])
 targets += module("Raft", [deque])
 targets += module("ConfigModel", ["BinaryCoding"])
 targets += module("Sealing", ["ConfigModel", crypto])
-targets += module("Metrics")
+targets += module("MetricsText")
 targets += module("JSONSchema", ["ConfigModel"], testing: ["Compiler"])
 targets += module("Jsonnet", ["CJsonnet"])
 targets += module(
@@ -121,13 +129,19 @@ targets += module(
     "Identity", crypto, jwt, protobuf,
   ])
 targets += module(
-  "Gateway", ["EtcdAPI", "EtcdProtos", "GRPCServer", "Metrics", nioHTTP1, protobuf])
+  "Gateway", ["EtcdAPI", "EtcdProtos", "GRPCServer", "MetricsText", nioHTTP1, protobuf])
 targets += module(
   "PeerTransport", ["BinaryCoding", "Cluster", "Identity", "Raft", logging, nioCore, nioPosix],
   testing: [nioEmbedded])
 targets += module(
   "ConfigSyncClient",
-  ["EtcdProtos", "Identity", protobuf, grpcCore, grpcProtobuf, grpcTransport, nioCore])
+  [
+    "ConfigModel", "EtcdProtos", "Identity", atomics, crypto, protobuf, grpcCore, grpcProtobuf,
+    grpcTransport, lifecycle, logging, metrics, nioCore,
+  ], testing: [metricsTesting])
+targets += module(
+  "ConfigSyncProvider", ["ConfigSyncClient", configuration, lifecycle],
+  testing: [configurationTesting])
 targets += module(
   "GitSource",
   [
@@ -137,21 +151,30 @@ targets += module(
 
 // Layer 4: assemble.
 targets += module(
+  "Sidecar",
+  [
+    "CProcess", "ConfigModel", "ConfigSyncClient", "EtcdProtos", "GRPCServer", "Identity",
+    "JSONSchema", logging, mustache, protobuf, signals,
+  ])
+targets += module(
   "Daemon",
   [
-    "Compiler", "ConfigModel", "ConfigSyncClient", "GRPCServer", "GitSource", "Identity", "Metrics",
+    "Compiler", "ConfigModel", "ConfigSyncClient", "GRPCServer", "GitSource", "Identity",
+    "MetricsText",
     "KeyServices", "Reconciler", "Sealing", lifecycle, logging, nioHTTP1,
   ])
 targets += module(
   "Server",
   [
-    "Cluster", "EtcdAPI", "GRPCServer", "Gateway", "Identity", "Metrics", "PeerTransport", "Raft",
+    "Cluster", "EtcdAPI", "GRPCServer", "Gateway", "Identity", "MetricsText", "PeerTransport",
+    "Raft",
     "RaftLog", "Encryption",
     "Store", "CAllocator", crypto, lifecycle, logging,
   ],
   testing: [
     "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "EtcdProtos", "GitSource",
-    "KeyServices", "Reconciler", protobuf, grpcCore, grpcProtobuf, grpcTransport, grdb,
+    "ConfigSyncProvider", "Sidecar", configuration, "KeyServices", "Reconciler", protobuf, grpcCore,
+    grpcProtobuf, grpcTransport, grdb,
   ])
 
 targets += module(
@@ -169,17 +192,22 @@ targets += [
     dependencies: [
       "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "GitSource",
       "CProcess", "Encryption", "Identity", "Jsonnet", "KeyServices", "Reconciler", "Sealing",
-      "Server",
-      argumentParser, lifecycle, logging, signals,
+      "Server", "Sidecar", argumentParser, lifecycle, logging, signals,
     ],
     swiftSettings: strict),
   .executableTarget(
     name: "compile-bench",
     dependencies: ["CacheStorage", "Compiler", "ConfigModel", "GitSource"],
     path: "Benchmarks/CompileBench", swiftSettings: strict),
+  .executableTarget(
+    name: "reload-bench", dependencies: ["ConfigSyncClient", logging],
+    path: "Benchmarks/ReloadBench", swiftSettings: strict),
+  .executableTarget(
+    name: "limits-example", dependencies: ["ConfigSyncClient", hummingbird],
+    path: "Examples/hummingbird", swiftSettings: strict),
   .testTarget(
     name: "CLITests", dependencies: ["configsync", "ConfigSyncClient", "Identity", "TestSupport"],
-    exclude: ["Secrets"],
+    exclude: ["Consumers", "Secrets", "scenario.sh"],
     swiftSettings: strict),
   .testTarget(name: "TidyTests", dependencies: ["TestSupport"], swiftSettings: strict),
 ]
@@ -217,13 +245,18 @@ if let only = Context.environment["ONLY"] {
 let package = Package(
   name: "configsync",
   platforms: [.macOS(.v15)],
+  products: targets.map(\.name).filter(["ConfigSyncClient", "ConfigSyncProvider"].contains)
+    .map { .library(name: $0, targets: [$0]) },
   dependencies: [
     .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
     .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
+    .package(url: "https://github.com/apple/swift-atomics", from: "1.3.0"),
     .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
     .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
+    .package(url: "https://github.com/apple/swift-configuration", from: "1.4.0", traits: []),
     .package(url: "https://github.com/apple/swift-crypto", from: "4.5.2"),
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
+    .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
     .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
     .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
     .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0"),
@@ -231,6 +264,8 @@ let package = Package(
     .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.3"),
     .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.2"),
     .package(url: "https://github.com/grpc/grpc-swift-protobuf", from: "2.4.1"),
+    .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1"),
+    .package(url: "https://github.com/hummingbird-project/swift-mustache", from: "2.1.1"),
     .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
     .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),

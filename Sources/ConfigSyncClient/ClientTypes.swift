@@ -10,6 +10,9 @@ public struct ClientItem: Hashable, Sendable {
   /// The way in which the store keeps the value; always `plain` unless the read was `ClientSecrets.marked`.
   public var secrecy = Secrecy.plain
 
+  /// False if the value is empty because the store can't decrypt it.
+  public var isReadable: Bool { secrecy == .plain || secrecy == .encrypted }
+
   public enum Secrecy: Int, Hashable, Sendable {
     case plain
     /// The store keeps the value encrypted, and has decrypted it.
@@ -49,6 +52,8 @@ public struct ClientRangeResult: Hashable, Sendable {
   public var count: Int64
   /// Revision of the store when it was read.
   public var revision: Int64
+  /// Id of the cluster that has answered.
+  var cluster: UInt64
 }
 
 /// A change of one key, as a watch reports it.

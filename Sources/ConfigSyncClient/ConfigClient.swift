@@ -118,7 +118,7 @@ public final class ConfigClient: Sendable {
     }
     return ClientRangeResult(
       items: response.kvs.map(ClientItem.init), count: response.count,
-      revision: response.header.revision)
+      revision: response.header.revision, cluster: response.header.clusterID)
   }
 
   /// Puts a key.
@@ -212,6 +212,24 @@ public final class ConfigClient: Sendable {
         try await Task.sleep(for: pause)
       }
     }
+  }
+
+  /// Watches on one stream, with secrets hidden and without previous values, until `body` returns false.
+  ///
+  /// - Throws: `ClientError` if the stream ends before.
+  func watchOnce(
+    _ range: ClientRange, at cursor: WatchCursor, created: @escaping @Sendable () -> Void,
+    _ body: @escaping @Sendable (ClientBatch) -> Bool
+  ) async throws {
+    try await attempt(
+      { connection in
+        let call = WatchCall(
+          range: range, connection: connection, cursor: cursor, last: .max, secrets: .hidden,
+          wantsPrevious: false)
+        if try await call.run(created: created, { body($0) }) {
+          throw ClientError(.unreachable, "\(connection.endpoint) has ended the watch")
+        }
+      }, pausing: [], mayMoveOn: { _ in false })
   }
 
   // MARK: - Endpoints

@@ -81,7 +81,8 @@ final class Login: Sendable {
   /// - Returns: true if the request may be repeated after a new login.
   func isStale(_ message: String) -> Bool {
     guard credentials != nil else { return false }
-    let isKnown = message.contains("invalid auth token") || message.contains("user name is empty")
+    let isKnown = ["invalid auth token", "user name is empty", "revision of auth store is old"]
+      .contains(where: message.contains)
     if isKnown { state.withLock { $0 = .unknown } }
     return isKnown
   }

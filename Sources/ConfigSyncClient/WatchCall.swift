@@ -14,7 +14,9 @@ final class WatchCursor: Sendable {
   }
 
   private let state: Mutex<State>
-  init(_ start: Int64) { state = Mutex(State(next: start)) }
+  init(_ start: Int64, of cluster: UInt64 = 0) {
+    state = Mutex(State(next: start, cluster: cluster))
+  }
   var next: Int64 { state.withLock { $0.next } }
   func delivered(_ revision: Int64) { state.withLock { $0.next = max($0.next, revision + 1) } }
   /// Records that a stream began at `revision`. If the watch asked for the next change, its
@@ -41,6 +43,7 @@ struct WatchCall: Sendable {
   let cursor: WatchCursor
   let last: Int64
   let secrets: ClientSecrets
+  var wantsPrevious = true
 
   /// Runs the watch until its stream ends.
   ///
@@ -106,7 +109,7 @@ struct WatchCall: Sendable {
     request.createRequest.key = Data(key)
     request.createRequest.rangeEnd = Data(end)
     request.createRequest.startRevision = cursor.next
-    request.createRequest.prevKv = true
+    request.createRequest.prevKv = wantsPrevious
     // Progress notifications move the cursor on while the watched keys do not change. Otherwise a
     // resumed watch might begin at a compacted revision.
     request.createRequest.progressNotify = true

@@ -1,7 +1,7 @@
 import Cluster
 import Encryption
 import Logging
-import Metrics
+import MetricsText
 import Store
 
 extension KeyringKeeper {

@@ -1,7 +1,7 @@
 import Foundation
 import Identity
 import Logging
-import Metrics
+import MetricsText
 import PeerTransport
 
 /// The certificates of a member: the one for its clients, and the one for other members.

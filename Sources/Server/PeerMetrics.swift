@@ -1,7 +1,7 @@
 import Cluster
 import EtcdAPI
 import Gateway
-import Metrics
+import MetricsText
 import PeerTransport
 import Raft
 

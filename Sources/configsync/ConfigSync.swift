@@ -2,10 +2,12 @@ import ArgumentParser
 import CacheStorage
 import Compiler
 import ConfigModel
+import ConfigSyncClient
 import Foundation
 import Jsonnet
 import KeyServices
 import Server
+import Sidecar
 
 /// The `configsync` program. Each subcommand has its own file.
 @main
@@ -24,6 +26,9 @@ struct ConfigSync: AsyncParsableCommand {
       CommandGroup(
         name: "Bring it live",
         subcommands: [PlanCommand.self, ApplyCommand.self, RunCommand.self, DevCommand.self]),
+      CommandGroup(
+        name: "Bring it to services",
+        subcommands: [ExecCommand.self, RenderCommand.self, FlagsCommand.self, WaitCommand.self]),
       CommandGroup(
         name: "In an incident",
         subcommands: [
@@ -92,10 +97,13 @@ struct ConfigSync: AsyncParsableCommand {
       }
       if !failure.description.isEmpty { printError("configsync: \(failure.description)") }
       Foundation.exit(failure.kind.rawValue)
-    } catch let problem as EditableFile.Problem {
-      printError("configsync: \(printableLine(problem.description))")
+    } catch let error as ProgramError {
+      printError("configsync: \(printableLine(error.description))")
+      Foundation.exit(error.status)
+    } catch  where error is EditableFile.Problem || error is ConfigRejection {
+      printError("configsync: \(printableLine("\(error)"))")
       Foundation.exit(CommandFailure.Kind.no.rawValue)
-    } catch  where error is KeyServiceError || error is SecretFailure {
+    } catch  where error is KeyServiceError || error is SecretFailure || error is FileProblem {
       printError("configsync: \(printableLine("\(error)"))")
       Foundation.exit(CommandFailure.Kind.unknown.rawValue)
     } catch {

@@ -1,5 +1,6 @@
 import ConfigModel
 import Foundation
+import GRPCServer
 import Identity
 import Logging
 import Reconciler

@@ -23,7 +23,8 @@ import Testing
       "CNGHTTP2", "CZlib", "Glibc", "Identity", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOWebSocket",
     ],
     "Gateway": [
-      "EtcdAPI", "EtcdProtos", "Foundation", "GRPCServer", "Metrics", "NIOHTTP1", "SwiftProtobuf",
+      "EtcdAPI", "EtcdProtos", "Foundation", "GRPCServer", "MetricsText", "NIOHTTP1",
+      "SwiftProtobuf",
     ],
     "EtcdAPI": [
       "CCrypt", "Cluster", "Crypto", "Dispatch", "EtcdProtos", "Foundation", "GRPCServer",
@@ -34,7 +35,7 @@ import Testing
     "Encryption": ["BinaryCoding", "Crypto", "Foundation", "KeyServices", "Store"],
     "ConfigModel": ["BinaryCoding", "Foundation"],
     "Sealing": ["ConfigModel", "Crypto", "Foundation"],
-    "Metrics": ["Foundation"],
+    "MetricsText": ["Foundation"],
     "JSONSchema": ["ConfigModel", "Foundation"],
     "Jsonnet": ["CJsonnet", "Glibc"],
     "Compiler": [
@@ -48,23 +49,30 @@ import Testing
     "Reconciler": ["Compiler", "ConfigModel"],
     "ConfigSyncClient": [
       "EtcdProtos", "Foundation", "GRPCCore", "GRPCNIOTransportHTTP2", "GRPCProtobuf", "Identity",
-      "NIOCore", "SwiftProtobuf",
+      "NIOCore", "SwiftProtobuf", "Atomics", "ConfigModel", "CoreFoundation", "CoreMetrics",
+      "Crypto", "Logging", "ServiceLifecycle",
+    ],
+    "ConfigSyncProvider": ["ConfigSyncClient", "Configuration", "Foundation", "ServiceLifecycle"],
+    "Sidecar": [
+      "CProcess", "ConfigModel", "ConfigSyncClient", "EtcdProtos", "Foundation", "GRPCServer",
+      "Identity", "JSONSchema", "Logging", "Mustache", "SwiftProtobuf", "UnixSignals",
     ],
     "Daemon": [
       "Compiler", "ConfigModel", "ConfigSyncClient", "Foundation", "GRPCServer", "GitSource",
-      "Identity", "KeyServices", "Logging", "Metrics", "NIOHTTP1", "Reconciler", "Sealing",
+      "Identity", "KeyServices", "Logging", "MetricsText", "NIOHTTP1", "Reconciler", "Sealing",
       "ServiceLifecycle",
     ],
     "Server": [
       "CAllocator", "Cluster", "Crypto", "Encryption", "EtcdAPI", "Foundation", "GRPCServer",
       "Gateway",
-      "Identity", "Logging", "Metrics", "PeerTransport", "Raft", "RaftLog", "ServiceLifecycle",
+      "Identity", "Logging", "MetricsText", "PeerTransport", "Raft", "RaftLog", "ServiceLifecycle",
       "Store",
     ],
     "configsync": [
       "ArgumentParser", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
       "Foundation", "GitSource", "Identity", "Jsonnet", "Logging", "Reconciler", "Server",
-      "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "UnixSignals",
+      "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar",
+      "UnixSignals",
     ],
     "Simulator": [
       "BinaryCoding", "Cluster", "ConfigModel", "Foundation", "Logging", "Raft", "RaftLog",

@@ -1,4 +1,22 @@
+// Calls about processes that Swift can't make: they are variadic, or extensions of glibc.
+#include <linux/memfd.h>
+#include <spawn.h>
 #include <sys/prctl.h>
 
-// Forbids core dumps of this process, and debuggers of the same user. Swift can't call the variadic prctl.
+// Forbids core dumps of this process, and debuggers of the same user.
 static inline void cprocess_forbid_dumps(void) { prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); }
+
+// Makes this process the parent of its descendants whose own parents end.
+static inline void cprocess_adopt_orphans(void) { prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); }
+
+// Returns the descriptor of a new file in memory, or -1.
+static inline int cprocess_memory_file(void) {
+  extern int memfd_create(const char *, unsigned int);
+  return memfd_create("configsync", MFD_CLOEXEC);
+}
+
+// Lets a child inherit no descriptor but the three standard ones.
+static inline void cprocess_close_others(posix_spawn_file_actions_t *actions) {
+  extern int posix_spawn_file_actions_addclosefrom_np(posix_spawn_file_actions_t *, int);
+  posix_spawn_file_actions_addclosefrom_np(actions, 3);
+}

@@ -188,9 +188,16 @@ struct AccessReader {
     }
     // `log`, `status` and `blame` read the records, so people need that right.
     if path.isReserved, right == .read { return true }
+    // The consumers of the source's keys write records of their own.
+    if text.utf8.starts(with: ReservedKeys.consumers(of: settings.prefix.inside).utf8) {
+      return true
+    }
     guard !path.isReserved else {
       invalid(
-        span, "the keys below '/.configsync/' are configsync's own: a role may only read them")
+        span, "the keys below '/.configsync/' are configsync's own: a role may only read them",
+        hint:
+          "consumers write their records below '\(ReservedKeys.consumers(of: settings.prefix.inside))'"
+      )
       return false
     }
     guard path == settings.prefix || path.isInside(settings.prefix) else {

@@ -1,5 +1,5 @@
 import ConfigModel
-import Metrics
+import MetricsText
 public import Reconciler
 import Synchronization
 

@@ -35,11 +35,6 @@ public final class SmallHTTPServer: Sendable {
     on address: String, as identity: TLSIdentity?, bodyLimit: Int,
     answer: @escaping @Sendable (HTTPRequest) -> Answer
   ) async throws {
-    guard let colon = address.lastIndex(of: ":"),
-      let port = UInt16(address[address.index(after: colon)...])
-    else { throw ListenAddressError(address: address) }
-    var host = String(address[..<colon])
-    if host.hasPrefix("["), host.hasSuffix("]") { host = String(host.dropFirst().dropLast()) }
     var limits = GRPCLimits()
     limits.messageBytes = bodyLimit
     limits.connections = SmallHTTPServer.connections
@@ -55,19 +50,13 @@ public final class SmallHTTPServer: Sendable {
           HTTPResponseStatus(statusCode: answer.status), ["content-type": answer.contentType],
           Array(answer.body.utf8))
       },
-      addresses: [
-        ListenAddress(host.isEmpty ? "0.0.0.0" : host, Int(port), isSecure: identity != nil)
-      ], identity: identity, threads: 1, limits: limits)
+      addresses: [ListenAddress(text: address, isSecure: identity != nil)], identity: identity,
+      threads: 1, limits: limits)
   }
 
   public var port: Int { listener.ports.first ?? 0 }
 
   public func shutDown() async throws { try await listener.shutDown() }
-}
-
-public struct ListenAddressError: Error, Hashable, CustomStringConvertible {
-  public var address: String
-  public var description: String { "'\(address)' is no address to listen at: HOST:PORT" }
 }
 
 extension SmallHTTPServer {

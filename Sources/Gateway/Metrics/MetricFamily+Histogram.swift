@@ -1,5 +1,5 @@
 package import EtcdAPI
-package import Metrics
+package import MetricsText
 
 extension MetricFamily {
   /// Returns a histogram with one distribution for each set of labels.

@@ -1,6 +1,6 @@
 import EtcdAPI
 import GRPCServer
-import Metrics
+import MetricsText
 
 /// The metrics of a member. They have etcd's names if they mean the same
 /// ([etcd metrics](https://etcd.io/docs/v3.5/metrics/)).

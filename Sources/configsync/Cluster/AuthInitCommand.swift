@@ -10,11 +10,12 @@ extension AuthCommand {
         The users have no password: a certificate names them. What is there already stays, so the command \
         can be repeated. 'auth enable' then switches permissions on.
 
-        Only reconcilers can write the program's records from then on, and operators two kinds of them.
+        Only reconcilers can write the source's records from then on, and operators two kinds of them.
 
         reconciler  writes the keys of the source and its records
         operator    reads every key, and may suspend the source and reject commits
         reader      reads the keys below one prefix
+        consumer    reads them too, and tells 'status' and 'wait' which revision it uses
 
         Example:
           configsync auth init --source acme --prefix /acme/ \\
@@ -29,6 +30,8 @@ extension AuthCommand {
     @Option(help: "The user of a person on call.") var `operator`: [String] = []
     @Option(help: "USER=PREFIX: the user of a service, and the keys that it reads.")
     var reader: [String] = []
+    @Option(help: "USER=PREFIX: a reader with the Swift library, 'exec', 'render' or 'flags'.")
+    var consumer: [String] = []
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -42,8 +45,10 @@ extension AuthCommand {
     func validate() throws {
       guard !admin.isEmpty else { throw ValidationError("--admin names who may do everything") }
       guard prefix.hasSuffix("/") else { throw ValidationError("--prefix ends with '/'") }
-      for text in reader where !text.contains("=/") || !text.hasSuffix("/") {
-        throw ValidationError("--reader is of the form USER=/PREFIX/, not '\(text)'")
+      for text in reader + consumer where !text.contains("=/") || !text.hasSuffix("/") {
+        throw ValidationError(
+          "--\(reader.contains(text) ? "reader" : "consumer") is of the form USER=/PREFIX/, not '\(text)'"
+        )
       }
     }
 
@@ -104,19 +109,27 @@ extension AuthCommand {
             all(.readWrite, ReservedKeys.rejections(of: source)),
           ], users: `operator`),
       ]
-      let readers = reader.compactMap { text -> (user: String, prefix: String)? in
+      for (prefix, users) in byPrefix(reader) {
+        grants.append(
+          Grant(role: "reader-\(prefix)", permissions: [all(.read, prefix)], users: users))
+      }
+      for (prefix, users) in byPrefix(consumer) {
+        let permissions = [all(.read, prefix), all(.write, ReservedKeys.consumers(of: prefix))]
+        grants.append(Grant(role: "consumer-\(prefix)", permissions: permissions, users: users))
+      }
+      return grants
+    }
+
+    /// Groups texts of the form USER=PREFIX.
+    private func byPrefix(_ texts: [String]) -> [(prefix: String, users: [String])] {
+      let readers = texts.compactMap { text -> (user: String, prefix: String)? in
         text.lastRange(of: "=/").map { sign in
           (String(text[..<sign.lowerBound]), "/" + text[sign.upperBound...])
         }
       }
-      for (prefix, those) in Dictionary(grouping: readers, by: \.prefix).sorted(by: {
-        $0.key < $1.key
-      }) {
-        grants.append(
-          Grant(
-            role: "reader-\(prefix)", permissions: [all(.read, prefix)], users: those.map(\.user)))
+      return Dictionary(grouping: readers, by: \.prefix).sorted { $0.key < $1.key }.map {
+        ($0, $1.map(\.user))
       }
-      return grants
     }
   }
 }

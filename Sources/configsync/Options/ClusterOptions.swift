@@ -35,7 +35,7 @@ struct ClusterOptions: ParsableArguments {
       "Do not check who answers at an https endpoint. Others can then read and change everything.")
   var insecureSkipTlsVerify = false
 
-  private var tls: TLSSettings {
+  var tls: TLSSettings {
     var settings = TLSSettings()
     (settings.certificateFile, settings.keyFile) = (cert, key)
     (settings.authorityFile, settings.skipsVerification) = (cacert, insecureSkipTlsVerify)
@@ -45,7 +45,7 @@ struct ClusterOptions: ParsableArguments {
   /// Returns the credentials from the flags, or asks for the password.
   ///
   /// - Throws: `CommandFailure` if a user is given without a password and there is no terminal.
-  private func credentials() throws -> ClientCredentials? {
+  func credentials() throws -> ClientCredentials? {
     guard !user.isEmpty else {
       return tokenFile.isEmpty ? nil : ClientCredentials(tokenFile: tokenFile)
     }
@@ -158,6 +158,7 @@ extension CommandFailure {
   init(_ error: any Error, user: String?, certified: String? = nil) {
     switch error {
     case let failure as CommandFailure: self = failure
+    case let reason as ConfigRejection: self.init(.no, printableLine(reason.description))
     case let error as ReconcileError:
       self.init(
         error.isRefusal ? .no : .unknown, CommandFailure.advised("\(error)", user, certified))

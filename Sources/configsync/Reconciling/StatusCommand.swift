@@ -4,14 +4,15 @@ import ConfigModel
 import ConfigSyncClient
 import Foundation
 import Reconciler
+import Sidecar
 
 struct StatusCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "status",
-    abstract: "Show the cluster, the sources, refused commits, and the last events.",
+    abstract: "Show the cluster, the sources, refused commits, the consumers, and the last events.",
     discussion: """
-      Exit code 1: the newest commit of a source was refused, or something stops a source; 2: the \
-      cluster can't be read, or has no leader.
+      Exit code 1: the newest commit of a source was refused, something stops a source, or a \
+      consumer has rejected its newest keys; 2: the cluster can't be read, or has no leader.
 
       Example:
         configsync status
@@ -39,7 +40,13 @@ struct StatusCommand: AsyncParsableCommand {
       let isLed = endpoints.contains { ((try? $0.status.get())?.leader ?? 0) != 0 }
       let records = try await client.records(isLed ? .linearizable : .serializable)
       let names = isLed ? try await client.members() : []
-      return ClusterStatus(endpoints, names, records, events: limit, isLed: isLed)
+      var status = ClusterStatus(endpoints, names, records, events: limit, isLed: isLed)
+      do {
+        status.consumers = try await client.consumers(isLed ? .linearizable : .serializable)
+      } catch let error as ClientError where error.description.contains("permission denied") {
+        status.consumers = nil
+      }
+      return status
     }
     try form.show(status) {
       StatusPrinter(style: color.style()).show(status, withMembers: members)
@@ -49,7 +56,8 @@ struct StatusCommand: AsyncParsableCommand {
         .unknown,
         "the cluster has no leader: start its other members. This is what one member knows")
     }
-    if status.sources.contains(where: { !$0.refused.isEmpty || $0.message != nil }) {
+    let isRejected = status.consumers?.contains { $0.rejected != nil } == true
+    if isRejected || status.sources.contains(where: { !$0.refused.isEmpty || $0.message != nil }) {
       throw CommandFailure(.no, "")
     }
   }
@@ -92,6 +100,8 @@ struct ClusterStatus: Encodable {
 
   var members: [Member]
   var sources: [Source]
+  /// The running consumers; nil if the user may not read their records.
+  var consumers: [ConsumerRecord]?
   /// Newest first.
   var events: [RecordedEvent]
   /// True if a member knows a leader.

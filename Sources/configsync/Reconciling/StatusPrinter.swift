@@ -1,4 +1,5 @@
 import Compiler
+import ConfigModel
 import Reconciler
 
 /// Prints the status of cluster and sources for people.
@@ -27,6 +28,11 @@ struct StatusPrinter {
           "no reconciler follows \(idle.joined(separator: ", ")): 'configsync run' does"))
     }
     for source in status.sources { printTrouble(of: source) }
+    if let consumers = status.consumers {
+      printConsumers(consumers, style)
+    } else {
+      print("consumers are not shown: this user may not read \(ReservedKeys.consumers())")
+    }
     guard !status.events.isEmpty else { return }
     print()
     printTable(

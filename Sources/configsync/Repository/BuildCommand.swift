@@ -2,6 +2,7 @@ import ArgumentParser
 import Compiler
 import ConfigModel
 import Foundation
+import Sidecar
 
 struct BuildCommand: AsyncParsableCommand {
   enum Format: String, ExpressibleByArgument, CaseIterable {
@@ -52,26 +53,16 @@ struct BuildCommand: AsyncParsableCommand {
       for (path, item) in items { print("\(printableLine(path.text)) = \(printable(item.value))") }
     case .json:
       printKeys(items.map { ($0.key.text, $0.value.value) })
-    case .env: try printVariables(items.map { ($0.key.text, $0.value.value) })
-    }
-  }
-
-  /// Prints the keys as assignments for a shell.
-  ///
-  /// - Throws: `CommandFailure` if two keys would have the same name.
-  private func printVariables(_ items: [(key: String, value: [UInt8])]) throws {
-    var keys: [String: String] = [:]
-    let lines = try items.map { key, value in
-      let name = variable(key.dropFirst(prefix.count))
-      if let other = keys.updateValue(key, forKey: name) {
-        throw CommandFailure(
-          .no,
-          "'\(printableLine(other))' and '\(printableLine(key))' would both be the variable \(name): choose fewer keys "
-            + "by --prefix")
+    case .env:
+      // Bytes that are no text have no place in a shell, and are replaced.
+      let texts = items.map {
+        (
+          $0.key.text,
+          Array(String(decoding: $0.value.value.filter { $0 != 0 }, as: UTF8.self).utf8)
+        )
       }
-      return "\(name)=\(quoted(value))"
+      print(try Variables(texts, below: prefix).script, terminator: "")
     }
-    for line in lines { print(line) }
   }
 
   private func show(
@@ -85,18 +76,5 @@ struct BuildCommand: AsyncParsableCommand {
       if index > 0 { print() }
       print(explanation.text)
     }
-  }
-
-  /// Returns a key as the name of a shell variable: letters, digits and `_`.
-  private func variable(_ key: Substring) -> String {
-    let name = key.drop { $0 == "/" }.uppercased().map { character in
-      character.isASCII && (character.isLetter || character.isNumber) ? character : "_"
-    }
-    return (name.first?.isNumber == true ? "_" : "") + String(name)
-  }
-
-  /// Returns a value in single quotes for a shell.
-  private func quoted(_ value: [UInt8]) -> String {
-    "'" + String(decoding: value, as: UTF8.self).replacing("'", with: "'\\''") + "'"
   }
 }

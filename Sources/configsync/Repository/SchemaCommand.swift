@@ -1,10 +1,11 @@
 import ArgumentParser
 import Compiler
+import Sidecar
 
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "schema",
-    abstract: "Print the JSON Schema of configsync.yaml or access.yaml, for editors.",
+    abstract: "Print the JSON Schema of configsync.yaml, access.yaml or feature flags.",
     discussion: """
       Example:
         configsync schema > configsync.schema.json
@@ -15,14 +16,16 @@ struct SchemaCommand: ParsableCommand {
   enum File: String, ExpressibleByArgument, CaseIterable {
     case configuration = "configsync.yaml"
     case access = "access.yaml"
+    case flags
   }
 
-  @Argument(help: "configsync.yaml or access.yaml.")
+  @Argument(help: "configsync.yaml, access.yaml or flags.")
   var file = File.configuration
 
   func run() {
     switch file {
     case .configuration: print(ConfigurationSchema.configuration, terminator: "")
+    case .flags: print(FlagSchema.text, terminator: "")
     case .access: print(ConfigurationSchema.access, terminator: "")
     }
   }

@@ -1,6 +1,7 @@
 import ConfigModel
 import Foundation
 import KeyServices
+import Sidecar
 
 /// The user's editor, for a text that must not reach a disk.
 enum Editor {
@@ -25,7 +26,8 @@ enum Editor {
     let path = folder + "/" + URL(fileURLWithPath: name).lastPathComponent
     try PrivateFile.create(path, text.exposed)
     let editor = variables["VISUAL"] ?? variables["EDITOR"] ?? "vi"
-    guard succeeds(["/bin/sh", "-c", editor + " \"$1\"", "editor", path]) else {
+    guard try ChildProcess(["/bin/sh", "-c", editor + " \"$1\"", "editor", path]).block() == 0
+    else {
       throw CommandFailure(.unknown, "the editor '\(editor)' has failed: nothing was changed")
     }
     return Plaintext(try PrivateFile.read(path).utf8)
@@ -37,26 +39,5 @@ enum Editor {
     guard isatty(STDIN_FILENO) == 1 else { return false }
     printError("Edit again? [Y/n]")
     return readLine().map { !$0.lowercased().hasPrefix("n") } ?? false
-  }
-
-  /// Runs a program in this process group, which has the terminal. `Process` would give it a group of its own.
-  private static func succeeds(_ words: [String]) -> Bool {
-    let arguments = words.map { strdup($0) }
-    let variables = ProcessInfo.processInfo.environment.sorted(by: <).map { strdup("\($0)=\($1)") }
-    var (attributes, blocked) = (posix_spawnattr_t(), sigset_t())
-    posix_spawnattr_init(&attributes)
-    defer {
-      posix_spawnattr_destroy(&attributes)
-      for pointer in arguments + variables { free(pointer) }
-    }
-    // The threads of Swift's runtime block all signals, and a child would inherit that.
-    sigemptyset(&blocked)
-    posix_spawnattr_setsigmask(&attributes, &blocked)
-    posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK))
-    var (child, status) = (pid_t(), Int32(1))
-    guard posix_spawn(&child, words[0], nil, &attributes, arguments + [nil], variables + [nil]) == 0
-    else { return false }
-    while waitpid(child, &status, 0) < 0, errno == EINTR {}
-    return status == 0
   }
 }

@@ -2,8 +2,17 @@ import ArgumentParser
 import ConfigModel
 import ConfigSyncClient
 import Foundation
+import Sidecar
 
 struct GetCommand: AsyncParsableCommand {
+  enum Format: String, ExpressibleByArgument, CaseIterable {
+    case text, json, env, yaml
+
+    init?(argument: String) {
+      self.init(rawValue: OutputFormat(argument: argument)?.rawValue ?? argument)
+    }
+  }
+
   static let configuration = CommandConfiguration(
     commandName: "get", abstract: "Print a key, or every key under a prefix.",
     discussion: """
@@ -34,8 +43,18 @@ struct GetCommand: AsyncParsableCommand {
   @Flag(help: "Read from one member without asking a majority. The answer may be old.")
   var serializable = false
 
-  @OptionGroup var form: OutputOptions
+  @Option(
+    name: .shortAndLong, help: "text; json with whole keys; env or nested yaml, without the prefix."
+  )
+  var output = Format.text
+
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+  func validate() throws {
+    guard !keysOnly || [.text, .json].contains(output) else {
+      throw ValidationError("--keys-only prints text or json")
+    }
+  }
 
   func run() async throws {
     let bytes = Array(key.utf8)
@@ -48,16 +67,19 @@ struct GetCommand: AsyncParsableCommand {
       var items = try await client.range(
         prefix ? .prefix(bytes) : .key(bytes), at: revision, limit: mayHide ? 0 : limit,
         serializable ? .serializable : .linearizable,
-        secrets: keysOnly ? .hidden : prefix ? .marked : .opened
+        secrets: keysOnly ? .hidden : prefix || output == .yaml ? .marked : .opened
       ).items
       if mayHide { items = Array(items.filter { !$0.isRecord }.prefix(Int(limit))) }
       return (items, items.isEmpty && !prefix ? try await suggestion(client) : "")
     }
     let items = found.filter(\.isReadable)
-    if keysOnly, form.output == .json {
+    switch output {
+    case .text: show(items)
+    case .json where keysOnly:
       try printJSON(["keys": items.map { String(decoding: $0.key, as: UTF8.self) }])
-    } else {
-      try form.show(items) { show(items) }
+    case .json: printKeys(items.map { (String(decoding: $0.key, as: UTF8.self), $0.value) })
+    case .env: print(try FileFormat.env.text(of: keys(items)), terminator: "")
+    case .yaml: print(try FileFormat.yaml.text(of: keys(items)), terminator: "")
     }
     if let first = found.first(where: { !$0.isReadable }) {
       let reason =
@@ -75,6 +97,17 @@ struct GetCommand: AsyncParsableCommand {
 
   /// True if the program's own records are to be printed.
   private var isAsked: Bool { all || key.hasPrefix(ReservedKeys.prefix) }
+
+  /// Returns the items with their names below the last whole folder of KEY.
+  private func keys(_ items: [ClientItem]) -> ConfigKeys {
+    let folder = key.lastIndex(of: "/").map { String(key[...$0]) } ?? ""
+    var keys = ConfigKeys(prefix: folder)
+    for item in items where isAsked || !item.isRecord {
+      let name = ExactText(String(decoding: item.key.dropFirst(folder.utf8.count), as: UTF8.self))
+      keys.entries[name] = .init(item.value, isSecret: item.secrecy == .encrypted)
+    }
+    return keys
+  }
 
   private func show(_ items: [ClientItem]) {
     if !prefix, let item = items.first, isatty(STDOUT_FILENO) == 0,
@@ -111,16 +144,6 @@ struct GetCommand: AsyncParsableCommand {
 }
 
 extension ClientItem {
-  fileprivate var isReadable: Bool { secrecy == .plain || secrecy == .encrypted }
-
   /// True for the program's own records.
   fileprivate var isRecord: Bool { key.starts(with: Array(ReservedKeys.prefix.utf8)) }
-}
-
-extension OutputOptions {
-  /// Prints keys with their values as JSON, or by `text`.
-  fileprivate func show(_ items: [ClientItem], text: () -> Void) throws {
-    guard output == .json else { return text() }
-    printKeys(items.map { (String(decoding: $0.key, as: UTF8.self), $0.value) })
-  }
 }

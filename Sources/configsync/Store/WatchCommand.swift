@@ -3,6 +3,7 @@ import ConfigModel
 import ConfigSyncClient
 import Foundation
 import Reconciler
+import Sidecar
 import Synchronization
 
 struct WatchCommand: AsyncParsableCommand {
@@ -11,10 +12,14 @@ struct WatchCommand: AsyncParsableCommand {
     discussion: """
       Runs until it is interrupted, or until --count revisions have come.
 
-      Exit code 2: no change came within --timeout.
+      A program after '--' runs once for each revision, in order. Its input is the line of -o json, and \
+      CONFIGSYNC_REVISION has the revision.
 
-      Example:
+      Exit code 1: the program has failed; 2: no change came within --timeout.
+
+      Examples:
         configsync watch --prefix /production/
+        configsync watch --prefix /production/ -- ./reload.sh
       """)
 
   /// Time without an answer after which a message says that the command waits.
@@ -22,6 +27,9 @@ struct WatchCommand: AsyncParsableCommand {
 
   @Argument(help: "The key, or the prefix with --prefix.")
   var key: String
+
+  @Argument(help: "After '--': a program that gets each revision, and its arguments.")
+  var program: [String] = []
 
   @Flag(name: [.long, .customShort("p")], help: "Every key that begins with KEY.")
   var prefix = false
@@ -42,6 +50,11 @@ struct WatchCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func validate() throws {
+    // A second key must not be run as a program. A key that begins with '-' may stand after '--', too.
+    guard program.isEmpty || CommandLine.arguments.drop(while: { $0 != "--" }).count > program.count
+    else {
+      throw ValidationError("watch takes one key; a program follows after '--'")
+    }
     guard fromRevision >= 0 else { throw ValidationError("--from-revision is 0 or a revision") }
     guard count ?? 1 > 0 else { throw ValidationError("--count is at least 1") }
   }
@@ -59,6 +72,8 @@ struct WatchCommand: AsyncParsableCommand {
             range, from: fromRevision, created: { progress.isOpen.store(true, ordering: .relaxed) }
           ) { batch in
             progress.revisions.add(1, ordering: .relaxed)
+            progress.isBusy.store(true, ordering: .relaxed)
+            defer { progress.isBusy.store(false, ordering: .relaxed) }
             return try await show(batch, client) ? remaining.decrement() > 0 : true
           }
         }
@@ -73,6 +88,8 @@ struct WatchCommand: AsyncParsableCommand {
   private final class Progress: Sendable {
     let isOpen = Atomic(false)
     let revisions = Atomic(0)
+    /// True while a revision is printed, or its program runs.
+    let isBusy = Atomic(false)
 
     /// Tells the user if no endpoint answers. Returns when the task is cancelled.
     ///
@@ -84,7 +101,7 @@ struct WatchCommand: AsyncParsableCommand {
       }
       guard let timeout else { return try await Task.sleep(for: .seconds(Int64(Int32.max))) }
       var seen = -1
-      while seen != revisions.load(ordering: .relaxed) {
+      while seen != revisions.load(ordering: .relaxed) || isBusy.load(ordering: .relaxed) {
         seen = revisions.load(ordering: .relaxed)
         try await Task.sleep(for: timeout.duration)
       }
@@ -113,7 +130,19 @@ struct WatchCommand: AsyncParsableCommand {
     return ", \(event.event) \(commit.prefix(9))\(by): \(printableLine(event.message))"
   }
 
-  /// Prints the changes of a revision.
+  private func runProgram(on shown: Shown) async throws {
+    let status = try await ChildProcess(
+      program, variables: ["CONFIGSYNC_REVISION": String(shown.revision)],
+      input: MemoryFile(ReservedKeys.encode(shown) + "\n".utf8)
+    ).wait()
+    guard status != 0 else { return }
+    throw CommandFailure(
+      .no,
+      "'\(printableLine(program[0]))' has failed with exit code \(status): go on with --from-revision \(shown.revision)"
+    )
+  }
+
+  /// Prints the changes of a revision, or gives them to the program.
   ///
   /// - Returns: false if there was nothing to print, since only records of the program changed.
   private func show(_ batch: ClientBatch, _ client: ConfigClient) async throws -> Bool {
@@ -122,17 +151,17 @@ struct WatchCommand: AsyncParsableCommand {
     let events = batch.events.filter { isAsked || !$0.key.starts(with: reserved) }
     guard !events.isEmpty else { return false }
     let event = await client.event(at: batch.revision)
+    let shown = Shown(
+      revision: batch.revision, commit: event?.commit, author: event?.by,
+      subject: event?.commit == nil ? nil : event?.message,
+      changes: events.map { event in
+        Shown.Change(
+          key: String(decoding: event.key, as: UTF8.self),
+          value: event.kind == .delete ? nil : PrintedValue(event.value))
+      })
     switch form.output {
-    case .json:
-      try printJSONLine(
-        Shown(
-          revision: batch.revision, commit: event?.commit, author: event?.by,
-          subject: event?.commit == nil ? nil : event?.message,
-          changes: events.map { event in
-            Shown.Change(
-              key: String(decoding: event.key, as: UTF8.self),
-              value: event.kind == .delete ? nil : PrintedValue(event.value))
-          }))
+    case _ where !program.isEmpty: try await runProgram(on: shown)
+    case .json: try printJSONLine(shown)
     case .text:
       let count = "\(events.count) change\(events.count == 1 ? "" : "s")"
       print("revision \(batch.revision): \(count)\(WatchCommand.cause(event))")

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A backup gives everything but the secrets without its master key, and Git gives those back.
-# shellcheck source=Tests/CLITests/Secrets/common.sh
-. "$(dirname "$0")/common.sh"
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
 
 echo 'host: db' >app.yaml; seal app.yaml password hunter2; commit
 serve

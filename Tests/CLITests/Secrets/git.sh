@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Sealed values merge, revert, move and rotate with the real Git.
-# shellcheck source=Tests/CLITests/Secrets/common.sh
-. "$(dirname "$0")/common.sh"
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
 opened() { configsync secret open "$@" --secret-key "$key"; }
 
 for n in {0..9}; do seal app.yaml "s$n" "old $n"; done

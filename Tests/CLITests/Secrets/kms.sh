@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # AWS KMS, played by moto, is the master key and opens a file of SOPS. Then it stops answering, and comes back.
-# shellcheck source=Tests/CLITests/Secrets/common.sh
-. "$(dirname "$0")/common.sh"
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
 
 export AWS_ENDPOINT_URL=http://127.0.0.1:${ports[7]} AWS_DEFAULT_REGION=eu-west-1 AWS_EC2_METADATA_DISABLED=true
 mkdir ~/.aws; printf '[default]\naws_access_key_id = a\naws_secret_access_key = b\n' >~/.aws/credentials

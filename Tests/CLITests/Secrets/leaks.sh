@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Secrets that begin with "canary" enter three members and a daemon through every input. Afterwards no file,
 # output, metric, webhook, backup or byte between the members has one, and a crash dumps no core.
-# shellcheck source=Tests/CLITests/Secrets/common.sh disable=SC2016  # `$` is configsync's, not the shell's.
-. "$(dirname "$0")/common.sh"
+# shellcheck source=Tests/CLITests/scenario.sh disable=SC2016  # `$` is configsync's, not the shell's.
+. "$(dirname "$0")/../scenario.sh"
 recorder=$(dirname "$0")/recorder.py
 ulimit -c "$(ulimit -Hc)"
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The reconciler opens secrets, writes only those that differ, and needs no key for other changes.
-# shellcheck source=Tests/CLITests/Secrets/common.sh disable=SC2016  # `$` is configsync's, not the shell's.
-. "$(dirname "$0")/common.sh"
+# shellcheck source=Tests/CLITests/scenario.sh disable=SC2016  # `$` is configsync's, not the shell's.
+. "$(dirname "$0")/../scenario.sh"
 
 cat >>configsync.yaml <<'END'
 layers: {production: [base]}

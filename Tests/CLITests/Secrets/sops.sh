@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Files of the real sops and age publish the same keys as their clear text, before and after `secret import`.
-# shellcheck source=Tests/CLITests/Secrets/common.sh
-. "$(dirname "$0")/common.sh"
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
 live() { configsync get --prefix /p/ -o json | jq -S .; }
 
 age-keygen -o "$work/age.key"

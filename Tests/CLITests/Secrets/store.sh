@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Clients of etcd use encrypted keys as others, within their rights.
-# shellcheck source=Tests/CLITests/Secrets/common.sh
-. "$(dirname "$0")/common.sh"
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
 compare() { printf '%s\n\n%s\n\n\n' "$1" "${2:-get /private/a}" | etcdctl txn; }
 
 serve

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A real Vault has secrets that a repository refers to, and takes the place of a local master key.
-# shellcheck source=Tests/CLITests/Secrets/common.sh
-. "$(dirname "$0")/common.sh"
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
 
 serve_vault
 serve

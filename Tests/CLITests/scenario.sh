@@ -5,10 +5,13 @@
 set -Eeuo pipefail
 program=$1
 ports=("${@:2}")
+project=$(realpath "${BASH_SOURCE[0]%/*}/../..")
 work=$(mktemp -d)
 declare -A pids=()
 finish() {
   for name in "${!pids[@]}"; do stop "$name"; done
+  # Programs that those have started leave their ids in files.
+  cat "$work"/*.pid 2>/dev/null | xargs -r kill 2>/dev/null || true
   rm -rf "$work"
 }
 trap 'echo "${BASH_SOURCE[-1]##*/}: failed at line $LINENO ${BASH_LINENO[*]}" >&2; tail -n 8 "$work"/*.log >&2' ERR
@@ -28,6 +31,14 @@ seal() { configsync secret seal "$1" "$2" "${@:4}" <<<"$3" >/dev/null; }
 apply() { configsync apply --secret-key "$key" "$@"; }
 revision_of() { etcdctl get "$1" --keys-only -w json | jq '.kvs[0].mod_revision'; }
 
+python_of() { echo "$project/.build-etcd/clients/$1/bin/python"; }
+take_example() { cp -r "$project/Examples/$1/." .; }
+publish() { commit && apply >/dev/null; }
+change() { sed -i "$2" "$1" && publish; } # FILE SCRIPT
+rollout() { configsync wait --revision "$(git rev-parse HEAD)" --timeout "${PATIENCE:-240}" --consumers "$@"; }
+logs() { eventually grep -qF -- "$2" "$work/$1.log"; } # NAME TEXT
+holds() { same "$(cat "$1")" "$2"; }
+
 same() { [ "$1" = "$2" ] || { echo "expected '$2', found '$1'" >&2 && false; }; }
 has() { same "$(configsync get "$1" "${@:3}")" "$2"; }
 
@@ -42,7 +53,7 @@ says() { # CODE TEXT COMMAND...
 # Repeats a command until it succeeds. The limit only ends a scenario that would hang.
 eventually() {
   local end=$((SECONDS + ${PATIENCE:-240}))
-  until "$@" >/dev/null 2>&1; do ((SECONDS < end)) || { "$@" && return; } || return; done
+  until "$@" >/dev/null 2>&1; do ((SECONDS < end)) || { "$@" && return; } || return; sleep 0.05; done
 }
 
 background() { # NAME PROGRAM...
@@ -54,6 +65,16 @@ stop() {
   kill -KILL "${pids[$1]}" 2>/dev/null || true
   wait "${pids[$1]}" 2>/dev/null || true
   unset "pids[$1]"
+}
+
+# Checks the exit code of a program in the background, after a signal if one is given.
+ends() { # NAME CODE [SIGNAL]
+  local code=0
+  [ $# = 2 ] || kill "-$3" "${pids[$1]}"
+  timeout "${PATIENCE:-240}" tail -s 0.05 --pid "${pids[$1]}" -f /dev/null
+  wait "${pids[$1]}" || code=$?
+  unset "pids[$1]"
+  same "$code" "$2"
 }
 
 # Writes the members' --encryption-config.

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Metrics
+@testable import MetricsText
 
 struct MetricFamilyTests {
   @Test func aFamilyIsWrittenAsPrometheusReadsIt() {

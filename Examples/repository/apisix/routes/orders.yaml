@@ -1,0 +1,3 @@
+id: orders
+uri: /orders/*
+upstream_id: api

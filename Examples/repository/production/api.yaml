@@ -1,0 +1,4 @@
+limits:
+  itemsPerOrder: 10
+  itemsForDiscount: 5
+  reservation: 15m

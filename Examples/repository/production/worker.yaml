@@ -1,0 +1,3 @@
+queue:
+  name: orders
+  batch-size: 20

@@ -1,0 +1,40 @@
+/// The record in which a running instance of a service tells which configuration it uses.
+public struct ConsumerRecord: Hashable, Sendable, Codable {
+  /// The keys of the instance's prefix at a revision.
+  public struct Position: Hashable, Sendable, Codable {
+    /// 0 if the keys are not known to be of this cluster's history.
+    public var revision: Int64
+    /// Number of keys. It shows later deletions, which leave no revision behind.
+    public var keys: Int
+    /// The time at which the instance got these values, by its own clock, in the format of RFC 3339.
+    public var since: String
+
+    public init(revision: Int64, keys: Int, since: String) {
+      (self.revision, self.keys, self.since) = (revision, keys, since)
+    }
+  }
+
+  public var instance: String
+  public var prefix: String
+  /// The keys in use; nil if the instance has accepted none.
+  public var accepted: Position?
+  /// The newest keys, if the instance has rejected them for `reason`.
+  public var rejected: Position?
+  public var reason: String?
+
+  public init(instance: String, prefix: String) {
+    (self.instance, self.prefix) = (instance, prefix)
+  }
+}
+
+extension ReservedKeys {
+  /// Returns the folder of the records of all consumers of a prefix, and of the prefixes below it.
+  public static func consumers(of followed: String = "/") -> String {
+    prefix + "consumers" + (followed.utf8.first == UInt8(ascii: "/") ? "" : "/") + followed
+  }
+
+  /// Returns the key of a consumer's record. The lease keeps instances apart that have the same name.
+  public static func consumer(of followed: String, lease: Int64) -> String {
+    consumers(of: followed) + "@" + String(UInt64(bitPattern: lease), radix: 16)
+  }
+}

@@ -1,0 +1,111 @@
+// The file is one line, and then its body:
+//
+//     configsync-cache 1 FORM DIGEST
+//
+// DIGEST is the SHA-256 of the body in base64. With the FORM `plain` the body is `Content` as JSON. With `encrypted`
+// it is nonce, ciphertext and tag of the same by AES-256-GCM, whose key comes from the key file by HKDF-SHA256.
+import ConfigModel
+import CoreFoundation
+import Crypto
+import Foundation
+
+/// The last keys that a service has accepted, on its disk.
+struct CacheFile: Sendable {
+  private struct Content: Codable {
+    struct Item: Codable {
+      var name: ExactText
+      /// nil for a secret in a plain file.
+      var value: Data?
+      var isSecret: Bool
+    }
+
+    var prefix: ExactText
+    var cluster: UInt64
+    var revision: Int64
+    var items: [Item]
+  }
+
+  private static let format = "configsync-cache 1"
+  private static let keyBytes = 32
+
+  let settings: ConsumerSettings.Cache
+
+  func write(_ keys: ConfigKeys) throws {
+    let key = try key()
+    let items = keys.sorted.map { name, entry in
+      Content.Item(
+        name: ExactText(name), value: entry.isSecret && key == nil ? nil : Data(entry.bytes),
+        isSecret: entry.isSecret)
+    }
+    var body = try ReservedKeys.encode(
+      Content(
+        prefix: ExactText(keys.prefix), cluster: keys.cluster, revision: keys.revision, items: items
+      ))
+    if let key {
+      let sealed = try AES.GCM.seal(body, using: key)
+      body = Array(sealed.nonce) + Array(sealed.ciphertext) + Array(sealed.tag)
+    }
+    let head = CacheFile.head(key == nil ? "plain" : "encrypted", Data(body))
+    let access = FileAccess(mode: 0o600, user: geteuid(), group: getegid())
+    try StagedFile(head + body, for: settings.file, access).commit()
+  }
+
+  /// - Throws: `FileProblem` unless the file has all keys of this prefix that the service needs.
+  func read(prefix: String) throws -> ConfigKeys {
+    let body = Array(try body())
+    guard let content: Content = try? ReservedKeys.decode(from: body) else {
+      throw problem("is damaged")
+    }
+    var keys = ConfigKeys(prefix: prefix, revision: content.revision)
+    guard content.prefix == ExactText(keys.prefix) else {
+      throw problem("has the keys of '\(content.prefix)', not of '\(keys.prefix)'")
+    }
+    keys.cluster = content.cluster
+    for item in content.items {
+      guard item.value != nil || settings.secrets == .dispensable else {
+        throw problem("lacks the secret '\(item.name)', since it was written without a key file")
+      }
+      keys.entries[item.name] = item.value.map { .init(Array($0), isSecret: item.isSecret) }
+    }
+    return keys
+  }
+
+  private func body() throws -> Data {
+    var status = stat()
+    guard stat(settings.file, &status) == 0,
+      let bytes = FileManager.default.contents(atPath: settings.file)
+    else { throw FileProblem(failedTo: "read", settings.file) }
+    guard status.st_uid == geteuid() || status.st_uid == 0, status.st_mode & 0o022 == 0 else {
+      throw problem("can be changed by other users")
+    }
+    let body = Data(bytes.drop { $0 != UInt8(ascii: "\n") }.dropFirst())
+    if bytes.starts(with: CacheFile.head("plain", body)) { return body }
+    guard bytes.starts(with: CacheFile.head("encrypted", body)) else {
+      throw problem("is damaged, or not of the format '\(CacheFile.format)'")
+    }
+    guard let key = try key() else { throw problem("is encrypted, and no key file is given") }
+    guard let opened = try? AES.GCM.open(.init(combined: body), using: key) else {
+      throw problem("is encrypted by another key")
+    }
+    return opened
+  }
+
+  private func key() throws -> SymmetricKey? {
+    guard case .encrypted(let file) = settings.secrets else { return nil }
+    guard let bytes = FileManager.default.contents(atPath: file) else {
+      throw FileProblem(failedTo: "read", file)
+    }
+    guard bytes.count >= CacheFile.keyBytes else {
+      throw FileProblem("the key file '\(file)' has fewer than \(CacheFile.keyBytes) bytes")
+    }
+    return HKDF<SHA256>.deriveKey(
+      inputKeyMaterial: SymmetricKey(data: bytes), info: Data(CacheFile.format.utf8),
+      outputByteCount: CacheFile.keyBytes)
+  }
+
+  private static func head(_ form: String, _ body: Data) -> [UInt8] {
+    Array("\(format) \(form) \(Data(SHA256.hash(data: body)).base64EncodedString())\n".utf8)
+  }
+
+  private func problem(_ text: String) -> FileProblem { FileProblem("'\(settings.file)' \(text)") }
+}

@@ -1,0 +1,162 @@
+import ConfigModel
+import Foundation
+import Logging
+import ServiceLifecycle
+import Synchronization
+
+/// Brings the revisions of a prefix to a function, one at a time, and tells the store what the function has said.
+///
+/// It owns a `ConsumerState`. `LiveConfiguration` and the commands `exec`, `render` and `flags` differ in the function.
+package final class Consumer: Sendable {
+  /// Puts keys to use, or rejects them by an error.
+  package typealias Use = @Sendable (ConfigKeys, ConfigOrigin) async throws -> Void
+
+  private let settings: ConsumerSettings
+  private let use: Use
+  private let monitor: ConsumerMonitor
+  private let publisher: RecordPublisher?
+  private let cache: CacheFile?
+  private let state: Mutex<ConsumerState>
+  private let waiting = Mutex<[ConfigKeys]>([])
+  private let isRetryDue = Atomic(false)
+  private let hasRun = Atomic(false)
+
+  package init(
+    _ settings: ConsumerSettings, alert: @escaping @Sendable (ConfigAlert) -> Void = { _ in },
+    use: @escaping Use
+  ) {
+    let prefix = ConfigKeys.folder(settings.prefix)
+    let instance = oneLine(settings.instance ?? "", bytes: ConsumerLimits.reasonBytes)
+    (self.settings, self.use) = (settings, use)
+    monitor = ConsumerMonitor(prefix: prefix, logger: settings.logger, alert: alert)
+    publisher = settings.instance == nil ? nil : RecordPublisher(settings)
+    cache = settings.cache.map(CacheFile.init)
+    state = Mutex(ConsumerState(instance: instance, prefix: prefix))
+  }
+
+  /// Puts a first configuration to use: that of the cluster, or else that of the cache.
+  ///
+  /// - Throws: `ConfigUnavailable`; the errors of `withConfigClient` for wrong settings.
+  package func start(_ shared: ConfigClient? = nil) async throws {
+    try await settings.withClient(shared) { client in
+      let cause: any Error
+      do {
+        let keys = try await PrefixFollower(client: client, settings: settings).load()
+        guard let rejection = await receive(keys) else { return }
+        await publisher?.sendOnce(client)
+        cause = rejection
+      } catch {
+        cause = error
+      }
+      try Task.checkCancellation()
+      try await startFromCache(because: cause)
+    }
+  }
+
+  /// Follows the prefix until the task is cancelled or shut down gracefully. It may be called once.
+  package func run(_ shared: ConfigClient? = nil) async throws {
+    precondition(!hasRun.exchange(true, ordering: .relaxed), "a configuration is run once")
+    try await settings.withClient(shared) { client in
+      await cancelWhenGracefulShutdown { await self.follow(client) }
+    }
+    await publisher?.withdraw(shared)
+  }
+
+  private func follow(_ client: ConfigClient) async {
+    let (wakes, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    await withDiscardingTaskGroup { group in
+      group.addTask { await self.publisher?.run(client) }
+      group.addTask {
+        await PrefixFollower(client: client, settings: self.settings).run { event in
+          self.note(event)
+          wake.yield()
+        }
+      }
+      if let pause = settings.retryPause {
+        group.addTask {
+          await every(pause) {
+            self.isRetryDue.store(true, ordering: .relaxed)
+            wake.yield()
+          }
+        }
+      }
+      for await _ in wakes {
+        while let keys = await next() { await receive(keys) }
+        if isRetryDue.exchange(false, ordering: .relaxed), !Task.isCancelled,
+          let keys = state.withLock({ $0.rejected })
+        {
+          let before = state.withLock { $0.record }
+          await offer(keys)
+          if before != state.withLock({ $0.record }) { publish() }
+        }
+      }
+    }
+  }
+
+  private func note(_ event: PrefixFollower.Event) {
+    switch event {
+    case .keys(let keys):
+      waiting.withLock { $0 = $0.suffix(ConsumerLimits.waitingRevisions - 1) + [keys] }
+    case .failing(let reason): monitor.raise(.disconnected(reason: reason))
+    case .recovered: monitor.recovered()
+    }
+  }
+
+  /// Returns the next keys that wait, or after a quiet period the newest; nil if there are none, or the task is cancelled.
+  private func next() async -> ConfigKeys? {
+    guard var keys = waiting.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) else { return nil }
+    let isInUse = state.withLock { $0.record.accepted != nil }
+    for _ in 0..<ConsumerLimits.quietPeriods where isInUse && settings.quietPeriod > .zero {
+      guard (try? await Task.sleep(for: settings.quietPeriod)) != nil,
+        let newer = waiting.withLock({ exchange(&$0, with: []).last })
+      else { break }
+      keys = newer
+    }
+    return Task.isCancelled ? nil : keys
+  }
+
+  /// - Returns: the reason if the keys are new and rejected.
+  @discardableResult private func receive(_ keys: ConfigKeys) async -> ConfigRejection? {
+    // An unchanged record is sent too, since a restored cluster has an older one.
+    defer { publish() }
+    return state.withLock { $0.receive(keys) } ? await offer(keys) : nil
+  }
+
+  @discardableResult private func offer(_ keys: ConfigKeys) async -> ConfigRejection? {
+    do {
+      try await use(keys, .cluster)
+    } catch {
+      let reason = ConfigRejection(error, about: keys)
+      if !Task.isCancelled, state.withLock({ $0.reject(keys, because: "\(reason)", at: now) }) {
+        monitor.raise(.rejected(revision: keys.revision, reason: reason, cause: error))
+      }
+      return reason
+    }
+    state.withLock { $0.accept(keys, at: now) }
+    monitor.applied(keys, from: .cluster)
+    guard let cache else { return nil }
+    do {
+      try await onFileThread { try cache.write(keys) }
+    } catch {
+      monitor.raise(.cacheFailed(reason: "\(error)"))
+    }
+    return nil
+  }
+
+  private func startFromCache(because cause: any Error) async throws {
+    guard let cache else { throw ConfigUnavailable(cause: cause) }
+    do {
+      let keys = try await onFileThread { try cache.read(prefix: self.settings.prefix) }
+      do { try await use(keys, .cache) } catch { throw ConfigRejection(error, about: keys) }
+      state.withLock { $0.fallBack(to: keys, at: now) }
+      if !(cause is ConfigRejection) { monitor.raise(.disconnected(reason: "\(cause)")) }
+      monitor.applied(keys, from: .cache)
+    } catch {
+      throw ConfigUnavailable(cause: cause, cacheProblem: "\(error)")
+    }
+  }
+
+  private func publish() { publisher?.publish(state.withLock { $0.record }) }
+
+  private var now: String { Date().formatted(.iso8601) }
+}

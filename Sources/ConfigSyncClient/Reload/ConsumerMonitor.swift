@@ -1,0 +1,42 @@
+import ConfigModel
+import CoreMetrics
+import Logging
+
+/// Tells the log, the metrics and the service's callback what happens to a consumer.
+struct ConsumerMonitor: Sendable {
+  let prefix: String
+  let logger: Logger
+  let alert: @Sendable (ConfigAlert) -> Void
+
+  func applied(_ keys: ConfigKeys, from origin: ConfigOrigin) {
+    log(.info, "configuration applied", ["revision": "\(keys.revision)", "from": "\(origin)"])
+    count("reloads")
+    Gauge(label: "configsync_client_revision", dimensions: [("prefix", prefix)]).record(
+      keys.revision)
+  }
+
+  func recovered() { log(.notice, "the configuration is followed again", [:]) }
+
+  func raise(_ trouble: ConfigAlert) {
+    switch trouble {
+    case .rejected(let revision, let reason, _):
+      log(.error, "configuration rejected", ["revision": "\(revision)", "reason": "\(reason)"])
+      count("rejections")
+    case .disconnected(let reason):
+      log(.warning, "the configuration can't be followed", ["reason": "\(reason)"])
+      count("disconnects")
+    case .cacheFailed(let reason):
+      log(.warning, "the cache is not up to date", ["reason": "\(reason)"])
+      count("cache_failures")
+    }
+    alert(trouble)
+  }
+
+  private func log(_ level: Logger.Level, _ message: Logger.Message, _ facts: Logger.Metadata) {
+    logger.log(level: level, message, metadata: facts.merging(["prefix": "\(prefix)"]) { $1 })
+  }
+
+  private func count(_ name: String) {
+    Counter(label: "configsync_client_\(name)_total", dimensions: [("prefix", prefix)]).increment()
+  }
+}

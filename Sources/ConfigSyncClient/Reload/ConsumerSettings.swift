@@ -1,0 +1,89 @@
+import Foundation
+public import Identity
+public import Logging
+
+/// The keys that a service follows, and its way to the cluster.
+public struct ConsumerSettings: Sendable {
+  /// The file with the last configuration that the service has accepted.
+  public struct Cache: Hashable, Sendable {
+    /// The treatment of secret values.
+    public enum Secrets: Hashable, Sendable {
+      /// Secrets are not written, and a file that lacks some serves no start.
+      case required
+      /// Secrets are not written, and the service starts without them.
+      case dispensable
+      /// The file is encrypted by the at least 32 random bytes of a key file, such as a credential of systemd.
+      case encrypted(keyFile: String)
+    }
+
+    public var file: String
+    public var secrets: Secrets
+
+    public init(file: String, secrets: Secrets = .required) {
+      (self.file, self.secrets) = (file, secrets)
+    }
+  }
+
+  /// URLs of the members, such as `https://10.0.0.1:2379`.
+  public var endpoints: [String]
+  /// The folder of the keys, such as `/production/api/`. A missing slash at its end is added.
+  public var prefix: String
+  public var credentials: ClientCredentials?
+  /// The files for endpoints with `https`. The client reads them again when they are renewed.
+  public var tls = TLSSettings()
+  /// Limit for one request to one endpoint.
+  public var timeout = Duration.seconds(10)
+  /// The name of this instance in `configsync status`; nil if it is to write no record into the store.
+  public var instance: String? = ConsumerSettings.hostAndProcess
+  /// Time after which the record of an instance that has crashed disappears.
+  public var recordLifetime = Duration.seconds(30)
+  public var cache: Cache?
+  /// Names of keys and folders below the prefix that are secret although the store does not encrypt them, as in etcd.
+  public var secrets: [String] = []
+  /// Time without a further change before a change is applied; zero to apply every revision at once.
+  public var quietPeriod = Duration.zero
+  /// Pause before a rejected configuration is tried again; nil to wait for the next change.
+  public var retryPause: Duration?
+  public var logger = Logger(label: "configsync")
+
+  public init(endpoints: [String], prefix: String) {
+    (self.endpoints, self.prefix) = (endpoints, prefix)
+  }
+
+  /// `ProcessInfo.hostName` would ask the name service, which may be down with the cluster.
+  private static var hostAndProcess: String {
+    var name = [CChar](repeating: 0, count: 256)
+    gethostname(&name, name.count - 1)
+    let host = name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }
+    return "\(String(decoding: host, as: UTF8.self)):\(getpid())"
+  }
+
+  /// Runs `body` with `client`, or with a client of these settings if it is nil.
+  func withClient<Value: Sendable>(
+    _ client: ConfigClient?, _ body: @Sendable (ConfigClient) async throws -> Value
+  ) async throws -> Value {
+    if let client { return try await body(client) }
+    return try await withConfigClient(
+      endpoints: endpoints, credentials: credentials, tls: tls, timeout: timeout, body)
+  }
+}
+
+/// The limits of a consumer.
+enum ConsumerLimits {
+  /// Segments of a key, and levels of JSON in a value. A deeper key is rejected, and a deeper value is a text.
+  static let depth = 200
+  /// Revisions that wait for a slow validation. The oldest is dropped: each has all keys.
+  static let waitingRevisions = 16
+  /// Quiet periods in a row with changes, after which the newest revision is applied anyway.
+  static let quietPeriods = 10
+  /// Size of a reason, key or name in a log or a record. A longer one is cut.
+  static let reasonBytes = 1024
+  /// Shortest and longest pause before the next attempt to reach the cluster.
+  static let pauses = Duration.milliseconds(100)...Duration.seconds(5)
+  /// Failed attempts in a row after which the service is alerted.
+  static let failuresUntilAlert = 3
+  /// Pause after the store has denied the permission to write the record.
+  static let deniedPause = Duration.seconds(60)
+  /// Time for each endpoint to remove the record at the end. After it, the record ends with its lease.
+  static let farewell = Duration.seconds(2)
+}

@@ -1,0 +1,65 @@
+import ConfigModel
+
+/// The decisions of a consumer: which keys the service must see, and what the store is told.
+struct ConsumerState {
+  private(set) var record: ConsumerRecord
+  /// The keys that the service has seen last, whether it has accepted them or not.
+  private var newest: ConfigKeys?
+
+  init(instance: String, prefix: String) {
+    record = ConsumerRecord(instance: instance, prefix: prefix)
+  }
+
+  /// The newest keys, if the service has rejected them.
+  var rejected: ConfigKeys? { record.rejected == nil ? nil : newest }
+
+  /// Notes keys that the store has given.
+  ///
+  /// - Returns: true if the service must see them; false if it has judged the same values last.
+  mutating func receive(_ keys: ConfigKeys) -> Bool {
+    defer { newest = keys }
+    guard let newest else { return true }
+    // A restored cluster counts other changes, so the accepted revision means nothing there.
+    if !newest.isInHistory(of: keys) { record.accepted?.revision = 0 }
+    guard newest.entries == keys.entries else { return true }
+    if record.rejected == nil {
+      record.accepted?.revision = keys.revision
+    } else {
+      record.rejected?.revision = keys.revision
+    }
+    return false
+  }
+
+  /// Notes that the service uses the newest keys.
+  mutating func accept(_ keys: ConfigKeys, at time: String) {
+    (record.accepted, record.rejected, record.reason) = (keys.position(since: time), nil, nil)
+  }
+
+  /// Notes that the service has rejected the newest keys.
+  ///
+  /// - Returns: false if it has rejected them for this reason before.
+  mutating func reject(_ keys: ConfigKeys, because reason: String, at time: String) -> Bool {
+    guard record.rejected?.revision != keys.revision || record.reason != reason else {
+      return false
+    }
+    (record.rejected, record.reason) = (keys.position(since: time), reason)
+    return true
+  }
+
+  /// Notes that the service has started with the keys of its cache. It sees the store's keys even if they are the same.
+  mutating func fallBack(to cached: ConfigKeys, at time: String) {
+    record.accepted = cached.position(since: time)
+    // Only keys of the store can tell whether the cache is of the same history.
+    if newest.map(cached.isInHistory) != true { record.accepted?.revision = 0 }
+  }
+}
+
+extension ConfigKeys {
+  fileprivate func isInHistory(of later: ConfigKeys) -> Bool {
+    cluster == later.cluster && revision <= later.revision
+  }
+
+  fileprivate func position(since time: String) -> ConsumerRecord.Position {
+    ConsumerRecord.Position(revision: revision, keys: entries.count, since: time)
+  }
+}

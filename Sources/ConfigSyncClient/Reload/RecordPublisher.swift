@@ -1,0 +1,112 @@
+import ConfigModel
+import Logging
+import Synchronization
+
+/// Keeps the record of a consumer in the store, under a lease. Its failures never hold up a reload.
+final class RecordPublisher: Sendable {
+  private struct State {
+    var record: ConsumerRecord?
+    var lease: Int64?
+    var isUnsent = false
+    var isRenewalDue = false
+    /// True if a put has failed. It may still arrive after a newer one, so the next renewal puts the record again.
+    var isInDoubt = false
+  }
+
+  private let settings: ConsumerSettings
+  private let state = Mutex(State())
+  private let wakes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+
+  init(_ settings: ConsumerSettings) { self.settings = settings }
+
+  private var leaseSeconds: Int64 { max(1, settings.recordLifetime.components.seconds) }
+
+  /// Replaces the record that is to be sent.
+  func publish(_ record: ConsumerRecord) {
+    state.withLock { ($0.record, $0.isUnsent) = (record, true) }
+    wakes.continuation.yield()
+  }
+
+  /// Sends records and renews the lease until the task is cancelled.
+  func run(_ client: ConfigClient) async {
+    async let _ = every(.seconds(leaseSeconds) / 3) {
+      self.state.withLock { state in
+        (state.isRenewalDue, state.isUnsent) = (true, state.isUnsent || state.isInDoubt)
+        state.isInDoubt = false
+      }
+      self.wakes.continuation.yield()
+    }
+    var (failures, hasWarned) = (0, false)
+    for await _ in wakes.stream {
+      do {
+        try await send(client)
+        (failures, hasWarned) = (0, false)
+      } catch {
+        guard !Task.isCancelled else { return }
+        failures += 1
+        let isDenied = "\(error)".contains("permission denied")
+        if !hasWarned, isDenied || failures >= ConsumerLimits.failuresUntilAlert {
+          warn(error)
+          hasWarned = true
+        }
+        // The next round notices a cancellation.
+        if isDenied { try? await Task.sleep(for: ConsumerLimits.deniedPause) }
+        await pause(afterFailures: failures)
+        wakes.continuation.yield()
+      }
+    }
+  }
+
+  /// Sends the record of a consumer that does not run. It stays until its lease ends.
+  func sendOnce(_ client: ConfigClient) async {
+    do { try await send(client) } catch { warn(error) }
+  }
+
+  /// Removes the record, even if the task is cancelled.
+  func withdraw(_ client: ConfigClient?) async {
+    guard let lease = state.withLock({ $0.lease }) else { return }
+    var settings = settings
+    settings.timeout = ConsumerLimits.farewell
+    // A task of its own does not inherit the cancellation. If it fails, the record ends with its lease.
+    _ = await Task { [settings] in
+      try await settings.withClient(client) { try await $0.revokeLease(lease) }
+    }
+    .result
+  }
+
+  private func send(_ client: ConfigClient) async throws {
+    var due = state.withLock { state in
+      defer { (state.isUnsent, state.isRenewalDue) = (false, false) }
+      return state
+    }
+    guard let record = due.record else { return }
+    do {
+      if let lease = due.lease, due.isRenewalDue, try await client.renewLease(lease) == nil {
+        due.lease = nil
+      }
+      let lease =
+        if let lease = due.lease { lease } else {
+          try await client.grantLease(seconds: leaseSeconds).id
+        }
+      state.withLock { $0.lease = lease }
+      guard due.isUnsent || due.lease == nil else { return }
+      let key = ReservedKeys.consumer(of: record.prefix, lease: lease)
+      _ = try await client.put(Array(key.utf8), ReservedKeys.encode(record), lease: lease)
+    } catch {
+      state.withLock { ($0.isUnsent, $0.isRenewalDue, $0.isInDoubt) = (true, true, true) }
+      throw error
+    }
+  }
+
+  private func warn(_ error: any Error) {
+    let folder = ReservedKeys.consumers(of: ConfigKeys.folder(settings.prefix))
+    settings.logger.warning(
+      "this instance can't write its record, so 'configsync status' and 'wait' do not see it",
+      metadata: ["folder": "\(folder)", "reason": "\(error)"])
+  }
+}
+
+/// Calls `body` after each interval until the task is cancelled.
+package func every(_ interval: Duration, _ body: @Sendable () -> Void) async {
+  while (try? await Task.sleep(for: interval)) != nil { body() }
+}

@@ -1,0 +1,80 @@
+package import ConfigModel
+
+/// All keys below a prefix at one revision.
+///
+/// A name is a key without the prefix, such as `pool/size`. Printing the keys shows no value.
+public struct ConfigKeys: Hashable, Sendable {
+  /// The value of a key.
+  package struct Entry: Hashable, Sendable {
+    package var bytes: [UInt8]
+    package var isSecret: Bool
+
+    package init(_ bytes: [UInt8], isSecret: Bool = false) {
+      (self.bytes, self.isSecret) = (bytes, isSecret)
+    }
+  }
+
+  /// The folder of the keys, with a slash at its end.
+  public let prefix: String
+  /// The revision of the store at which the keys had these values.
+  public internal(set) var revision: Int64
+  /// Id of the cluster that counts the revision.
+  var cluster: UInt64 = 0
+  package var entries: [ExactText: Entry] = [:]
+
+  /// Creates keys without a store, as for a test of a service.
+  ///
+  /// - Parameters:
+  ///   - prefix: the folder of the keys. A missing slash at its end is added.
+  ///   - revision: the revision that the keys claim.
+  ///   - values: the values by name, as the store would have them.
+  ///   - secrets: the names of the values that are secret.
+  public init(
+    prefix: String, revision: Int64 = 0, values: [String: String] = [:], secrets: Set<String> = []
+  ) {
+    (self.prefix, self.revision) = (ConfigKeys.folder(prefix), revision)
+    for (name, value) in values {
+      entries[ExactText(name)] = Entry(Array(value.utf8), isSecret: secrets.contains(name))
+    }
+  }
+
+  /// The names of the keys, in the order of their bytes.
+  public var names: [String] { entries.keys.sorted().map(\.description) }
+
+  /// The bytes of a value; nil if there is no key of this name.
+  public subscript(name: String) -> [UInt8]? { entries[ExactText(name)]?.bytes }
+
+  /// Decodes the keys. Each segment of a name is a level of `type`.
+  ///
+  /// - Throws: ``ConfigRejection`` with the key and the expected type; errors of the type's own initializer.
+  public func decode<Value: Decodable>(_ type: Value.Type = Value.self) throws -> Value {
+    try TreeDecoder(self).decode(type)
+  }
+
+  package var hasSecrets: Bool { entries.values.contains(where: \.isSecret) }
+
+  package var sorted: [(name: String, entry: Entry)] {
+    entries.sorted { $0.key < $1.key }.map { ($0.key.description, $0.value) }
+  }
+
+  /// Returns a prefix with a slash at its end, so that `/api` does not take in `/api2/`.
+  package static func folder(_ prefix: String) -> String {
+    prefix.isEmpty || ExactText(prefix).isFolder ? prefix : prefix + "/"
+  }
+
+  /// Returns true if `chosen` is the key of a name or a folder above it, written with the prefix or without.
+  package static func name(_ name: String, below prefix: String, isIn chosen: String) -> Bool {
+    [name, folder(prefix) + name].contains { ($0 + "/").utf8.starts(with: folder(chosen).utf8) }
+  }
+
+  /// Returns the name of a key below the prefix; nil for the program's own records, and for a key that is no text.
+  package func name(of key: [UInt8]) -> ExactText? {
+    guard !key.starts(with: ReservedKeys.prefix.utf8) else { return nil }
+    return String(validating: key.dropFirst(prefix.utf8.count), as: UTF8.self).map { ExactText($0) }
+  }
+}
+
+extension ConfigKeys: CustomStringConvertible, CustomReflectable {
+  public var description: String { "\(entries.count) keys below \(prefix) at revision \(revision)" }
+  public var customMirror: Mirror { Mirror(self, children: ["names": names]) }
+}

@@ -1,0 +1,90 @@
+import ConfigModel
+import Foundation
+
+/// Reads the JSON of a stored value (RFC 8259). Foundation's readers round numbers, and the compiler's would bring
+/// its C libraries into every service.
+struct JSONReader {
+  private var rest: ArraySlice<UInt8>
+
+  /// Returns nil if the bytes are no JSON, or nest deeper than `ConsumerLimits.depth`.
+  static func read(_ bytes: [UInt8]) -> ValueTree? {
+    var reader = JSONReader(rest: bytes[...])
+    let value = reader.value(depth: 0)
+    return reader.rest.isEmpty ? value : nil
+  }
+
+  private mutating func value(depth: Int) -> ValueTree? {
+    guard depth <= ConsumerLimits.depth else { return nil }
+    skipSpace()
+    defer { skipSpace() }
+    if take("{") { return map(depth: depth + 1) }
+    if take("[") { return list(depth: depth + 1) }
+    if take("null") { return .null }
+    if take("true") { return .boolean(true) }
+    if take("false") { return .boolean(false) }
+    return rest.first == UInt8(ascii: "\"") ? string() : number()
+  }
+
+  private mutating func map(depth: Int) -> ValueTree? {
+    var members: [ExactText: ValueTree] = [:]
+    skipSpace()
+    while !take("}") {
+      guard members.isEmpty || take(","), case .string(let name) = value(depth: depth), take(":"),
+        let member = value(depth: depth),
+        members.updateValue(member, forKey: ExactText(name)) == nil
+      else { return nil }
+    }
+    return .map(members)
+  }
+
+  private mutating func list(depth: Int) -> ValueTree? {
+    var items: [ValueTree] = []
+    skipSpace()
+    while !take("]") {
+      guard items.isEmpty || take(","), let item = value(depth: depth) else { return nil }
+      items.append(item)
+    }
+    return .list(items)
+  }
+
+  private mutating func string() -> ValueTree? {
+    let start = rest
+    var hasEscapes = false
+    rest.removeFirst()
+    while !take("\"") {
+      if take("\\") { hasEscapes = true }
+      guard let byte = rest.popFirst(), byte >= 0x20 else { return nil }
+    }
+    let quoted = start[..<rest.startIndex]
+    let text =
+      hasEscapes
+      ? try? JSONDecoder().decode(String.self, from: Data(quoted))
+      : String(validating: quoted.dropFirst().dropLast(), as: UTF8.self)
+    return text.map(ValueTree.string)
+  }
+
+  private mutating func number() -> ValueTree? {
+    let start = rest
+    _ = take("-")
+    guard take("0") || takeDigits(), !take(".") || takeDigits() else { return nil }
+    if take("e") || take("E") {
+      _ = take("+") || take("-")
+      guard takeDigits() else { return nil }
+    }
+    return .number(String(decoding: start[..<rest.startIndex], as: UTF8.self))
+  }
+
+  private mutating func take(_ text: String) -> Bool {
+    guard rest.starts(with: text.utf8) else { return false }
+    rest = rest.dropFirst(text.utf8.count)
+    return true
+  }
+
+  private mutating func takeDigits() -> Bool {
+    let count = rest.count
+    rest = rest.drop { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
+    return rest.count < count
+  }
+
+  private mutating func skipSpace() { rest = rest.drop { " \t\r\n".utf8.contains($0) } }
+}

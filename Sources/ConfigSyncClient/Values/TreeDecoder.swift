@@ -1,0 +1,88 @@
+import ConfigModel
+import Foundation
+
+/// Decodes a part of a `ValueTree`. The wanted type decides how a stored value is read. No error quotes a value.
+package struct TreeDecoder: Decoder, Sendable {
+  private let prefix: String
+  private var tree: ValueTree
+  package private(set) var codingPath: [any CodingKey] = []
+  /// True inside of the value of a secret key.
+  private var isInSecret = false
+
+  package init(_ keys: ConfigKeys) throws(ConfigRejection) {
+    (prefix, tree) = (keys.prefix, try ValueTree(keys))
+  }
+
+  package var userInfo: [CodingUserInfoKey: Any] { [:] }
+  package var hasSecret: Bool { isInSecret || tree.hasSecret }
+
+  /// Returns the decoder of a member; nil if it is missing or null.
+  package func member(_ name: String) -> TreeDecoder? {
+    guard case .map(let members) = tree.typed, let member = members[ExactText(name)],
+      member != .null
+    else { return nil }
+    return below(PathSegment(stringValue: name), member)
+  }
+
+  package func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<
+    Key
+  > {
+    guard case .map(let members) = tree.typed else { throw expected("a map") }
+    return KeyedDecodingContainer(MapContainer(decoder: self, members: members))
+  }
+
+  package func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
+    guard let items = tree.items else { throw expected("a list") }
+    return ListContainer(decoder: self, items: items)
+  }
+
+  package func singleValueContainer() -> any SingleValueDecodingContainer { self }
+
+  func below(_ segment: any CodingKey, _ part: ValueTree) -> TreeDecoder {
+    var decoder = self
+    if case .stored(let entry) = tree, entry.isSecret { decoder.isInSecret = true }
+    decoder.codingPath.append(segment)
+    decoder.tree = part
+    return decoder
+  }
+
+  private func rejection(_ problem: String) -> ConfigRejection {
+    let name = codingPath.map { ValueTree.escaped($0.stringValue) }.joined(separator: "/")
+    return ConfigRejection(problem, key: prefix + name)
+  }
+
+  private func expected(_ wanted: String) -> ConfigRejection {
+    let found =
+      switch tree.typed {
+      case .stored: "bytes that are no text"
+      case .null: "nothing"
+      case .boolean: "a boolean"
+      case .number: "a number"
+      case .string: "a text"
+      case .list: "a list"
+      case .map: "a map"
+      }
+    return rejection("expected \(wanted), found \(found)")
+  }
+}
+
+extension TreeDecoder: SingleValueDecodingContainer {
+  package func decodeNil() -> Bool { tree == .null }
+
+  package func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
+    if let scalar = type as? any StoredScalar.Type {
+      guard let value = scalar.read(tree), let value = value as? Value else {
+        throw expected(scalar.expectation)
+      }
+      return value
+    }
+    do {
+      return try Value(from: self)
+    } catch DecodingError.dataCorrupted(let cause) where !hasSecret {
+      throw rejection("expected \(type): \(cause.debugDescription)")
+    } catch is DecodingError {
+      // The texts of these errors may quote the value.
+      throw expected("\(type)")
+    }
+  }
+}

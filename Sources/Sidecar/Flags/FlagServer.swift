@@ -1,0 +1,71 @@
+package import ConfigSyncClient
+import EtcdProtos
+import GRPCServer
+package import Identity
+import SwiftProtobuf
+
+/// flagd's sync service, from which OpenFeature's providers get all flags and evaluate them in their own process.
+package struct FlagServer: Sendable {
+  private static let service = "/flagd.sync.v1.FlagSyncService/"
+
+  private let flags: LiveConfiguration<FlagSet>
+
+  package init(_ flags: LiveConfiguration<FlagSet>) { self.flags = flags }
+
+  /// Serves and follows the flags until the task is cancelled or shut down gracefully.
+  ///
+  /// - Parameters:
+  ///   - address: HOST:PORT.
+  ///   - tls: the server's certificate; empty for clear text.
+  ///   - listening: is called with the port.
+  package func run(on address: String, tls: TLSSettings, listening: (Int) -> Void) async throws {
+    let identity = tls.isEmpty ? nil : try TLSIdentity(tls)
+    var (services, limits) = (GRPCServices(), GRPCLimits())
+    limits.messageBytes = SidecarLimits.flagRequestBytes
+    services.add(FlagServer.service + "SyncFlags", .streaming { await sync($0, $1, $2) })
+    services.add(FlagServer.service + "FetchAllFlags", .unary { answer($0, $1, from: flags.value) })
+    let listener = try await GRPCListener(
+      services: services, addresses: [ListenAddress(text: address, isSecure: identity != nil)],
+      identity: identity, threads: 1, limits: limits)
+    listening(listener.ports[0])
+    async let _ = every(TLSIdentity.lookInterval) { _ = identity?.look() }
+    var failure: (any Error)?
+    do { try await flags.run() } catch { failure = error }
+    try await listener.shutDown()
+    if let failure { throw failure }
+  }
+
+  private func sync(
+    _ call: GRPCCall, _ requests: AsyncStream<[UInt8]>, _ writer: GRPCResponseWriter
+  ) async -> GRPCStatus {
+    let request = await requests.first { _ in true } ?? []
+    var sent: [UInt8] = []
+    do {
+      for await snapshot in flags.snapshots {
+        let response = try answer(call, request, from: snapshot.value).get()
+        if response != sent { try await writer.send(response) }
+        sent = response
+      }
+      return GRPCStatus(.unavailable, "the server stops")
+    } catch {
+      return error as? GRPCStatus ?? GRPCStatus(.cancelled)
+    }
+  }
+
+  /// The messages of both methods have the same fields.
+  private func answer(_ call: GRPCCall, _ bytes: [UInt8], from set: FlagSet) -> Result<
+    [UInt8], GRPCStatus
+  > {
+    do {
+      let request = try Flagd_Sync_V1_SyncFlagsRequest(serializedBytes: bytes)
+      guard let json = set.json(selector: call.metadata["flagd-selector"] ?? request.selector)
+      else {
+        return .failure(GRPCStatus(.notFound, "the selector names no file of flags"))
+      }
+      return .success(
+        try Flagd_Sync_V1_SyncFlagsResponse.with { $0.flagConfiguration = json }.serializedBytes())
+    } catch {
+      return .failure(GRPCStatus(.invalidArgument, "the request is malformed"))
+    }
+  }
+}

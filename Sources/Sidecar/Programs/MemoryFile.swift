@@ -1,0 +1,25 @@
+import CProcess
+import ConfigSyncClient
+import Foundation
+
+/// A file in memory for the input or output of a program. Unlike a pipe it blocks neither side, and needs no end.
+package final class MemoryFile: Sendable {
+  let descriptor: Int32
+
+  package init(_ bytes: [UInt8] = []) throws {
+    descriptor = cprocess_memory_file()
+    guard descriptor >= 0, pwrite(descriptor, bytes, bytes.count, 0) == bytes.count else {
+      throw FileProblem(failedTo: "write", "a file in memory")
+    }
+  }
+
+  deinit { close(descriptor) }
+
+  /// Returns the text of the last bytes, without white space at its ends.
+  func tail(bytes limit: Int) -> String {
+    var bytes = [UInt8](repeating: 0, count: limit)
+    let count = pread(descriptor, &bytes, limit, max(0, lseek(descriptor, 0, SEEK_END) - limit))
+    return String(decoding: bytes.prefix(max(0, count)), as: UTF8.self)
+      .trimmingCharacters(in: .whitespacesAndNewlines)
+  }
+}

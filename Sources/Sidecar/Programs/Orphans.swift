@@ -1,0 +1,36 @@
+import CProcess
+import Foundation
+
+/// The processes that a program leaves behind. They would keep its ports and its former configuration.
+struct Orphans: Sendable {
+  private static let lookPause = Duration.milliseconds(20)
+
+  /// Children that a shell has left to this process by `exec`. They are not the program's.
+  private let inherited = Orphans.children()
+
+  /// Lets this process adopt all orphans below it from now on.
+  init() { cprocess_adopt_orphans() }
+
+  /// Sends SIGTERM to each orphan, and SIGKILL after `patience`. Returns once all are reaped, or can't be signalled.
+  func end(within patience: Duration) async {
+    let deadline = ContinuousClock.now + patience
+    var told: Set<pid_t> = []
+    repeat {
+      while waitpid(-1, nil, WNOHANG) > 0 {}
+      // The children of an orphan that ends are orphans in the next round.
+      let left = Orphans.children().subtracting(inherited).count { id in
+        kill(id, told.insert(id).inserted ? SIGTERM : .now > deadline ? SIGKILL : 0) == 0
+      }
+      if left == 0 { return }
+    } while (try? await Task.sleep(for: Orphans.lookPause)) != nil
+  }
+
+  private static func children() -> Set<pid_t> {
+    // A process may end while it is listed, and without /proc none is known.
+    let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
+    return Set(names.compactMap { pid_t($0) }).filter { id in
+      var status = siginfo_t()
+      return waitid(P_PID, id_t(id), &status, WEXITED | WNOHANG | WNOWAIT) == 0
+    }
+  }
+}

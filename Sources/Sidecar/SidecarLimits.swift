@@ -1,0 +1,18 @@
+/// The limits of `exec`, `render`, `flags` and `wait`.
+package enum SidecarLimits {
+  /// Size of one variable with its name, which is Linux's limit, and of all together. More is rejected before the
+  /// running program is stopped.
+  static let variableBytes = (128 << 10) - 1
+  static let environmentBytes = 1 << 20
+  /// Size of the end of a program's output that is logged, and of the part that goes into a rejection.
+  static let outputBytes = 8 << 10
+  static let quotedBytes = 600
+  /// Pause before `render` tries a rejected revision again.
+  package static let retryPause = Duration.seconds(30)
+  /// Size of all flags as JSON. More is rejected, since libraries for gRPC refuse 4 MiB.
+  static let flagBytes = (4 << 20) - 1024
+  /// Size of a request for flags. A larger one is refused.
+  static let flagRequestBytes = 16 << 10
+  /// Pause between two looks of `wait` at the consumers.
+  package static let lookPause = Duration.milliseconds(250)
+}

@@ -1,0 +1,89 @@
+import ArgumentParser
+import ConfigModel
+import ConfigSyncClient
+import Logging
+
+/// Flags of the commands that follow a prefix for a service.
+struct ConsumerOptions: ParsableArguments {
+  @Option(
+    name: [.long, .customShort("p")], help: "The folder of the keys, such as /production/api/.")
+  var prefix: String
+
+  @Flag(help: "Accept a prefix without keys.")
+  var allowEmpty = false
+
+  @Option(help: "The name of this instance in 'status'. Default: HOST:PID.")
+  var instance = environment("INSTANCE", "")
+
+  @Flag(help: "Write no record into the store. 'status' and 'wait' then do not see this instance.")
+  var noRecord = false
+
+  @Option(
+    help:
+      "A key or folder that is secret although the store does not encrypt it. It can be repeated.")
+  var secret: [String] = []
+
+  func validate() throws {
+    // An unset variable in a script must not hand every key to a program.
+    guard !prefix.isEmpty else {
+      throw ValidationError("--prefix is empty: '/' stands for all keys")
+    }
+  }
+
+  func settings(_ cluster: ClusterOptions, _ logger: Logger) throws -> ConsumerSettings {
+    var settings = ConsumerSettings(endpoints: cluster.endpoints.commaSeparated, prefix: prefix)
+    (settings.credentials, settings.tls) = (try cluster.credentials(), cluster.tls)
+    (settings.secrets, settings.logger) = (secret, logger)
+    if noRecord || !instance.isEmpty { settings.instance = noRecord ? nil : instance }
+    return settings
+  }
+
+  /// Rejects a prefix without keys, which is mostly a misspelt one.
+  func checkPresence(of keys: ConfigKeys) throws {
+    guard keys.entries.isEmpty, !allowEmpty else { return }
+    throw ConfigRejection(
+      "there is no key below \(keys.prefix): correct --prefix, or give --allow-empty")
+  }
+}
+
+/// Flags for the file that serves a start without the cluster.
+struct LastKeysOptions: ParsableArguments {
+  @Option(
+    help: "A file for the last accepted keys, which serves a start while the cluster is away.")
+  var cacheFile: String?
+
+  @Option(
+    help:
+      "A file with 32 random bytes that encrypt --cache-file. Without it no secret is kept there.")
+  var cacheKeyFile: String?
+
+  func validate() throws {
+    guard cacheKeyFile == nil || cacheFile != nil else {
+      throw ValidationError("--cache-key-file needs --cache-file")
+    }
+  }
+
+  var cache: ConsumerSettings.Cache? {
+    cacheFile.map {
+      .init(file: $0, secrets: cacheKeyFile.map { .encrypted(keyFile: $0) } ?? .required)
+    }
+  }
+}
+
+extension ConsumerSettings {
+  /// Runs `body`, and turns its errors into the failure of a command.
+  func explaining<Value>(_ body: () async throws -> Value) async throws -> Value {
+    let user = credentials?.tokenFile == nil ? credentials?.user : nil
+    do {
+      return try await body()
+    } catch let error as ConfigUnavailable {
+      var failure = CommandFailure(error.cause, user: user)
+      if let problem = error.cacheProblem {
+        failure.description += ". The cache is of no use: \(printableLine(problem))"
+      }
+      throw failure
+    } catch {
+      throw CommandFailure(error, user: user)
+    }
+  }
+}

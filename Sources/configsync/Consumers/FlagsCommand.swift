@@ -1,0 +1,49 @@
+import ArgumentParser
+import ConfigSyncClient
+import Identity
+import Logging
+import Sidecar
+
+struct FlagsCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "flags", abstract: "Serve feature flags to OpenFeature's providers for flagd.",
+    discussion: """
+      Each key below the prefix is a file of flags, published by 'encode: document'. 'configsync schema flags' \
+      prints its schema. The providers use their resolver 'in-process'. Runs until it is interrupted.
+
+      Example:
+        configsync flags --prefix /production/flags/
+      """)
+
+  @OptionGroup var keys: ConsumerOptions
+
+  @Option(help: "HOST:PORT for the providers. Anyone who reaches it can read the flags.")
+  var listen = "127.0.0.1:8015"
+
+  @Option(help: "For TLS at --listen: a PEM file with this server's certificate.")
+  var listenCertFile = ""
+
+  @Option(help: "A PEM file with the key of --listen-cert-file.")
+  var listenKeyFile = ""
+
+  @OptionGroup var last: LastKeysOptions
+  @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+  @OptionGroup var logging: LoggingOptions
+
+  func run() async throws {
+    var (settings, tls) = (try keys.settings(cluster, logging.makeLogger("flags")), TLSSettings())
+    (settings.cache, tls.certificateFile, tls.keyFile) = (last.cache, listenCertFile, listenKeyFile)
+    let make = { @Sendable [keys] (found: ConfigKeys) in
+      try keys.checkPresence(of: found)
+      return try FlagSet(found)
+    }
+    let flags = try await settings.explaining {
+      try await LiveConfiguration(settings, making: make)
+    }
+    try await runService(settings.logger) { [listen, tls, logger = settings.logger] in
+      try await FlagServer(flags).run(on: listen, tls: tls) { port in
+        logger.info("serving flags", metadata: ["port": "\(port)"])
+      }
+    }
+  }
+}

@@ -1,0 +1,129 @@
+import ArgumentParser
+import Compiler
+import ConfigModel
+import ConfigSyncClient
+import Reconciler
+import Sidecar
+import Synchronization
+
+struct WaitCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "wait",
+    abstract: "Wait until the store, and the services, have a revision or a commit.",
+    discussion: """
+      Exit code 1: the commit was refused, or a consumer has rejected its keys; 2: the time is over.
+
+      Example:
+        configsync wait --revision "$(git rev-parse HEAD)" --consumers /production/ --at-least 3
+      """)
+
+  @Option(help: "A revision of the store, or the id of a commit.")
+  var revision: String
+
+  @Option(help: "Also wait for every running consumer of this prefix, and of those below it.")
+  var consumers: String?
+
+  @Option(help: "The number of consumers that must be running. Default: 1.")
+  var atLeast: Int?
+
+  @Option(help: "Time after which the command gives up.")
+  var timeout = TimeSpan(.seconds(300))
+
+  @OptionGroup var form: OutputOptions
+  @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+  /// The state after the last look, which is shown when the time is over.
+  private final class Progress: Sendable {
+    let rollout = Mutex<Rollout?>(nil)
+    let obstacle = Mutex("the cluster has not answered")
+  }
+
+  private var mayBeCommit: Bool { revision.count >= 7 && revision.allSatisfy(\.isHexDigit) }
+
+  func validate() throws {
+    guard Int64(revision) ?? 0 > 0 || mayBeCommit else {
+      throw ValidationError(
+        "--revision is a number, or at least 7 digits of a commit: 'git rev-parse HEAD' prints them"
+      )
+    }
+    guard atLeast.map({ $0 >= 0 && consumers != nil }) ?? true else {
+      throw ValidationError("--at-least is a number of consumers, and needs --consumers")
+    }
+  }
+
+  func run() async throws {
+    let progress = Progress()
+    let isDecided = try await cluster.withClient { [self] client in
+      try await withThrowingTaskGroup(of: Bool.self) { group in
+        group.addTask {
+          while try await !look(client, progress) {
+            try await Task.sleep(for: SidecarLimits.lookPause)
+          }
+          return true
+        }
+        group.addTask {
+          try await Task.sleep(for: timeout.duration)
+          return false
+        }
+        defer { group.cancelAll() }
+        return try await group.next() ?? false
+      }
+    }
+    let rollout = progress.rollout.withLock { $0 }
+    if let rollout { try form.show(rollout) { show(rollout) } }
+    guard isDecided else {
+      throw CommandFailure(
+        .unknown, "after \(timeout): \(printableLine(progress.obstacle.withLock { $0 }))")
+    }
+    if rollout?.rejecting.isEmpty == false { throw CommandFailure(.no, "") }
+  }
+
+  /// - Returns: true if the wait is over.
+  private func look(_ client: ConfigClient, _ progress: Progress) async throws -> Bool {
+    do {
+      var known = progress.rollout.withLock { $0 }
+      if known == nil { known = try await reached(client).map(Rollout.init) }
+      guard var rollout = known else {
+        progress.obstacle.withLock { $0 = "the store has not come to \(revision)" }
+        return false
+      }
+      if let consumers { try await rollout.look(at: consumers, client) }
+      progress.rollout.withLock { [rollout] in $0 = rollout }
+      let wanted = consumers == nil ? 0 : atLeast ?? 1
+      let obstacle =
+        rollout.behind.isEmpty
+        ? "expected \(counted(wanted, "consumer")) of \(consumers ?? ""), found \(rollout.ready.count)"
+        : "still waiting for \(counted(rollout.behind.count, "consumer"))"
+      progress.obstacle.withLock { $0 = obstacle }
+      return !rollout.rejecting.isEmpty || (rollout.behind.isEmpty && rollout.ready.count >= wanted)
+    } catch let error as ClientError where error.kind != .refused {
+      try Task.checkCancellation()
+      progress.obstacle.withLock { $0 = error.description }
+      return false
+    }
+  }
+
+  /// Returns the revision; nil if the store does not have it yet.
+  private func reached(_ client: ConfigClient) async throws -> Int64? {
+    let sources = ClientRange.prefix(Array(ReservedKeys.sources.utf8))
+    let found = try await client.range(sources, limit: mayBeCommit ? 0 : 1)
+    let records = found.items.compactMap { item in
+      RecordKey(item.key).map { (key: $0, at: item.modRevision) }
+    }
+    .filter { mayBeCommit && $0.key.item.hasPrefix(revision.lowercased()) }
+    if let applied = records.filter({ $0.key.kind == .commits }).map(\.at).max() { return applied }
+    if records.contains(where: { [.refused, .rejected].contains($0.key.kind) }) {
+      throw CommandFailure(
+        .no, "the commit \(revision.prefix(9)) was refused: 'configsync status' says why")
+    }
+    return Int64(revision).flatMap { $0 <= found.revision && String($0) == revision ? $0 : nil }
+  }
+
+  private func show(_ rollout: Rollout) {
+    guard consumers != nil else { return print("the store has revision \(rollout.revision)") }
+    let others = rollout.rejecting + rollout.behind
+    let all = counted(rollout.ready.count + others.count, "consumer")
+    print("revision \(rollout.revision) is in use at \(rollout.ready.count) of \(all)")
+    printConsumers(others, .plain)
+  }
+}

@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# A consumer works with a real etcd, also after a restore, where the id stays and the revisions go back.
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
+
+serve_etcd() {
+  background server "$("$project/Scripts/etcd35.sh" etcd)" --data-dir "$work/data" --log-level error \
+    --listen-client-urls "$CONFIGSYNC_ENDPOINTS" --advertise-client-urls "$CONFIGSYNC_ENDPOINTS" \
+    --listen-peer-urls "http://127.0.0.1:${ports[1]}"
+  eventually configsync get --prefix /none
+}
+serve_etcd
+printf 'size: 1\npin: canary\n' >app.yaml
+publish
+etcdctl snapshot save "$work/backup"
+background render "$program" render --prefix /app/ --out "$work/app.yaml" --secret pin \
+  --check "! grep -C1 13 \$CONFIGSYNC_FILE"
+change app.yaml 's/1/2/'
+rollout /app/
+grep 'size: 2' "$work/app.yaml"
+change app.yaml 's/2/13/'
+says 1 'may quote a secret' rollout /app/
+says 1 'rejected revision' configsync status
+
+stop server
+rm -r "$work/data"
+"$("$project/Scripts/etcd35.sh" etcdctl)" snapshot restore "$work/backup" --data-dir "$work/data"
+serve_etcd
+eventually grep 'size: 1' "$work/app.yaml"
+configsync wait --revision 2 --consumers /app/

@@ -1,0 +1,49 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// Folders with the programs that `make setup` has installed for scenarios.
+private let tools = ["clients/secrets/bin", "vault/bin", "traefik/bin"].map {
+  repository.path + "/.build-etcd/" + $0
+}
+
+private func isInstalled(_ program: String) -> Bool {
+  tools.contains { FileManager.default.fileExists(atPath: "\($0)/\(program)") }
+}
+
+/// Runs a script that uses the program as its users do. `scenario.sh` prepares each.
+private func run(_ scenario: String) async throws {
+  let path = (tools + [ProcessInfo.processInfo.environment["PATH"] ?? "", "/usr/sbin"]).joined(
+    separator: ":")
+  let script = repository.path + "/Tests/CLITests/\(scenario).sh"
+  let (status, output) = try await executeOnThread(
+    "env", ["PATH=\(path)", "bash", script, configsyncProgram] + freePorts(8).map(String.init))
+  #expect(status == 0, "\(output.suffix(4000))")
+}
+
+@Suite(.serialized) struct SecretScenarioTests {
+  @Test(arguments: ["git", "reconcile", "store", "backup"])
+  func alone(_ name: String) async throws { try await run("Secrets/" + name) }
+
+  @Test(.enabled(if: pythonOfClient("secrets") != nil), arguments: ["sops", "kms"])
+  func withSOPSAndMoto(_ name: String) async throws { try await run("Secrets/" + name) }
+
+  @Test(
+    .enabled(if: pythonOfClient("secrets") != nil && isInstalled("vault")),
+    arguments: ["vault", "leaks"])
+  func withVault(_ name: String) async throws { try await run("Secrets/" + name) }
+}
+
+@Suite(.serialized) struct ConsumerScenarioTests {
+  @Test(arguments: ["exec", "render", "scripts", "cache", "outages", "examples"])
+  func alone(_ name: String) async throws { try await run("Consumers/" + name) }
+
+  @Test(
+    .enabled(if: pythonOfClient("consumers") != nil),
+    arguments: ["formats", "flags", "python", "etcd"])
+  func withPackagesOfPyPI(_ name: String) async throws { try await run("Consumers/" + name) }
+
+  @Test(.enabled(if: isInstalled("traefik"))) func withTraefik() async throws {
+    try await run("Consumers/traefik")
+  }
+}
