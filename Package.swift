@@ -154,7 +154,7 @@ targets += module(
   "Sidecar",
   [
     "CProcess", "ConfigModel", "ConfigSyncClient", "EtcdProtos", "GRPCServer", "Identity",
-    "JSONSchema", logging, mustache, protobuf, signals,
+    "JSONSchema", mustache, protobuf, signals,
   ])
 targets += module(
   "Daemon",

@@ -20,7 +20,9 @@ let package = Package(
   name: "shop",
   dependencies: [.package(url: "file://$work/configsync", exact: "999.0.0")],
   targets: [
-    .executableTarget(name: "Server", dependencies: [.product(name: "ConfigSyncClient", package: "configsync")])
+    .executableTarget(
+      name: "Server",
+      dependencies: ["ConfigSyncClient", "ConfigSyncProvider"].map { .product(name: \$0, package: "configsync") })
   ])
 END
 # The program is the example on the first page of the documentation.
@@ -35,7 +37,7 @@ built=$(for folder in "$project"/Sources/*/; do
     || echo "$name"
 done | xargs)
 echo "library: of this project the package has built $built"
-[ "$built" = "BinaryCoding ConfigModel ConfigSyncClient EtcdProtos Identity" ]
+[ "$built" = "BinaryCoding ConfigModel ConfigSyncClient ConfigSyncProvider EtcdProtos Identity" ]
 
 cp graphs/ConfigSyncClient.symbols.json own
 mkdir -p "$project/.build-library"

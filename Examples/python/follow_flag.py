@@ -24,4 +24,6 @@ while changed.wait():
     for email in ("ada@acme.example", "bob@example.com"):
         user = EvaluationContext(attributes={"email": email})
         flag = api.get_client().get_boolean_details("new-checkout", False, user)
-        print(f"new checkout for {email}: {flag.value} ({flag.variant})", flush=True)
+        # The first change comes a moment before the provider is ready.
+        if flag.error_code is None:
+            print(f"new checkout for {email}: {flag.value} ({flag.variant})", flush=True)

@@ -21,6 +21,10 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   /// The newest keys, if the instance has rejected them for `reason`.
   public var rejected: Position?
   public var reason: String?
+  /// The revision that the instance is putting to use, if that takes long.
+  public var pending: Int64?
+  /// True if the instance has ended after its rejection; nil otherwise.
+  public var hasEnded: Bool?
 
   public init(instance: String, prefix: String) {
     (self.instance, self.prefix) = (instance, prefix)

@@ -7,7 +7,8 @@ public struct ListenAddressError: Error, Hashable, CustomStringConvertible {
 extension ListenAddress {
   /// Reads HOST:PORT. Without a host it stands for all addresses.
   package init(text: String, isSecure: Bool) throws(ListenAddressError) {
-    guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...])
+    guard !text.contains("/"), let colon = text.lastIndex(of: ":"),
+      let port = UInt16(text[text.index(after: colon)...])
     else { throw ListenAddressError(address: text) }
     var host = String(text[..<colon])
     if host.hasPrefix("["), host.hasSuffix("]") { host = String(host.dropFirst().dropLast()) }

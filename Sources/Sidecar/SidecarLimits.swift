@@ -4,8 +4,8 @@ package enum SidecarLimits {
   /// running program is stopped.
   static let variableBytes = (128 << 10) - 1
   static let environmentBytes = 1 << 20
-  /// Size of the end of a program's output that is logged, and of the part that goes into a rejection.
-  static let outputBytes = 8 << 10
+  /// Size of a check's output after which it is killed, and of the end of it that goes into a rejection.
+  static let outputBytes = 16 << 20
   static let quotedBytes = 600
   /// Pause before `render` tries a rejected revision again.
   package static let retryPause = Duration.seconds(30)
@@ -13,6 +13,6 @@ package enum SidecarLimits {
   static let flagBytes = (4 << 20) - 1024
   /// Size of a request for flags. A larger one is refused.
   static let flagRequestBytes = 16 << 10
-  /// Pause between two looks of `wait` at the consumers.
+  /// Pause between two looks of `wait` at the consumers, and of `render` at the size of a check's output.
   package static let lookPause = Duration.milliseconds(250)
 }

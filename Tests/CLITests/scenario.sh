@@ -33,7 +33,7 @@ revision_of() { etcdctl get "$1" --keys-only -w json | jq '.kvs[0].mod_revision'
 
 python_of() { echo "$project/.build-etcd/clients/$1/bin/python"; }
 take_example() { cp -r "$project/Examples/$1/." .; }
-publish() { commit && apply >/dev/null; }
+publish() { commit && apply --repo . >/dev/null; }
 change() { sed -i "$2" "$1" && publish; } # FILE SCRIPT
 rollout() { configsync wait --revision "$(git rev-parse HEAD)" --timeout "${PATIENCE:-240}" --consumers "$@"; }
 logs() { eventually grep -qF -- "$2" "$work/$1.log"; } # NAME TEXT

@@ -73,7 +73,7 @@ struct DecodingTests {
   @Test func noReasonQuotesASecret() throws {
     struct Own: Error { var value = "Y2FuYXJ5" }
     let keys = ConfigKeys(prefix: "/p/", values: ["a": #"["canary"]"#], secrets: ["a"])
-    #expect(throws: ConfigRejection("expected Level, found a text", key: "/p/a/0")) {
+    #expect(throws: ConfigRejection("expected Level, found a text", key: "/p/a")) {
       try keys.decode([String: [Level]].self)
     }
     #expect(

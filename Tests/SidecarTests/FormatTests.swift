@@ -36,6 +36,7 @@ struct FormatTests {
     ),
     (.env, ["a": "x\0"], "/p/a: a variable can't hold bytes"),
     (.properties, ["a.b": "1", "a/b": "2"], "two keys would both be the property a.b"),
+    (.env, ["path": "/api"], "/p/path: it would replace the system's variable"),
     (.toml, ["a": "[null]"], "/p/a: TOML has no null"),
     (.toml, ["a": "9223372036854775808"], "/p/a: TOML has no integer"),
     (.json, ["a": "1", "a/b": "2"], "/p/a/b: another key has a value"),
@@ -79,7 +80,7 @@ struct FormatTests {
     #expect(try Template(template, named: "t").text(of: Self.keys) == text)
   }
 
-  @Test(arguments: ["none", "db.on", "json(none)", "upper(on)"]) func aMissingValueIsRejected(
+  @Test(arguments: ["none", "db.on", "json(none)"]) func aMissingValueIsRejected(
     name: String
   ) throws {
     #expect(throws: ConfigRejection("the template prints '\(name)', which has no value below /p/"))
@@ -88,7 +89,10 @@ struct FormatTests {
     }
   }
 
-  @Test(arguments: ["{{#a}}", "{{#a}}{{/b}}", "{{> other}}", "{{a", "{{}}"])
+  @Test(arguments: [
+    "{{#a}}", "{{#a}}{{/b}}", "{{> other}}", "{{a", "{{}}", "{{#entires(a)}}{{/entires(a)}}",
+    "{{a/b}}",
+  ])
   func aMistakeHasItsLine(tag: String) {
     let error = #expect(throws: FileProblem.self) { try Template("{{a}}\n" + tag, named: "t") }
     #expect(error?.description.hasPrefix("t:2: ") == true)

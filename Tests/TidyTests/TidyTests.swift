@@ -55,7 +55,7 @@ import Testing
     "ConfigSyncProvider": ["ConfigSyncClient", "Configuration", "Foundation", "ServiceLifecycle"],
     "Sidecar": [
       "CProcess", "ConfigModel", "ConfigSyncClient", "EtcdProtos", "Foundation", "GRPCServer",
-      "Identity", "JSONSchema", "Logging", "Mustache", "SwiftProtobuf", "UnixSignals",
+      "Identity", "JSONSchema", "Mustache", "SwiftProtobuf", "UnixSignals",
     ],
     "Daemon": [
       "Compiler", "ConfigModel", "ConfigSyncClient", "Foundation", "GRPCServer", "GitSource",

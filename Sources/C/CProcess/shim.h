@@ -1,6 +1,8 @@
-// Calls about processes that Swift can't make: they are variadic, or extensions of glibc.
+// Calls about processes that Swift can't make: they are variadic, need macros, or are extensions of glibc.
 #include <linux/memfd.h>
+#include <signal.h>
 #include <spawn.h>
+#include <stdbool.h>
 #include <sys/prctl.h>
 
 // Forbids core dumps of this process, and debuggers of the same user.
@@ -19,4 +21,10 @@ static inline int cprocess_memory_file(void) {
 static inline void cprocess_close_others(posix_spawn_file_actions_t *actions) {
   extern int posix_spawn_file_actions_addclosefrom_np(posix_spawn_file_actions_t *, int);
   posix_spawn_file_actions_addclosefrom_np(actions, 3);
+}
+
+// Returns true if this process ignores a signal.
+static inline bool cprocess_ignores(int number) {
+  struct sigaction action;
+  return sigaction(number, 0, &action) == 0 && action.sa_handler == SIG_IGN;
 }

@@ -30,8 +30,12 @@ struct CacheFile: Sendable {
 
   let settings: ConsumerSettings.Cache
 
-  func write(_ keys: ConfigKeys) throws {
+  /// - Parameter secrets: the names that the user has called secret. If one is misspelt, no plain file is written.
+  func write(_ keys: ConfigKeys, secrets: [String] = []) throws {
     let key = try key()
+    if key == nil, let mistake = keys.mistake(in: secrets) {
+      throw problem("is not written: the secret \(mistake)")
+    }
     let items = keys.sorted.map { name, entry in
       Content.Item(
         name: ExactText(name), value: entry.isSecret && key == nil ? nil : Data(entry.bytes),
@@ -48,6 +52,9 @@ struct CacheFile: Sendable {
     let head = CacheFile.head(key == nil ? "plain" : "encrypted", Data(body))
     let access = FileAccess(mode: 0o600, user: geteuid(), group: getegid())
     try StagedFile(head + body, for: settings.file, access).commit()
+    if settings.secrets == .required, items.contains(where: \.isSecret) {
+      throw problem("has no secrets, so it can't serve a start: give it a key file")
+    }
   }
 
   /// - Throws: `FileProblem` unless the file has all keys of this prefix that the service needs.

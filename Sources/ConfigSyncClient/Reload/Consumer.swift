@@ -19,6 +19,7 @@ package final class Consumer: Sendable {
   private let state: Mutex<ConsumerState>
   private let waiting = Mutex<[ConfigKeys]>([])
   private let isRetryDue = Atomic(false)
+  private let hasHadSecrets = Atomic(false)
   private let hasRun = Atomic(false)
 
   package init(
@@ -43,13 +44,18 @@ package final class Consumer: Sendable {
       do {
         let keys = try await PrefixFollower(client: client, settings: settings).load()
         guard let rejection = await receive(keys) else { return }
-        await publisher?.sendOnce(client)
         cause = rejection
       } catch {
         cause = error
       }
       try Task.checkCancellation()
-      try await startFromCache(because: cause)
+      do {
+        try await startFromCache(because: cause)
+      } catch  where cause is ConfigRejection {
+        publish { $0.hasEnded = true }
+        await publisher?.sendOnce(client)
+        throw error
+      }
     }
   }
 
@@ -119,10 +125,20 @@ package final class Consumer: Sendable {
   @discardableResult private func receive(_ keys: ConfigKeys) async -> ConfigRejection? {
     // An unchanged record is sent too, since a restored cluster has an older one.
     defer { publish() }
-    return state.withLock { $0.receive(keys) } ? await offer(keys) : nil
+    guard state.withLock({ $0.receive(keys) }) else { return nil }
+    async let _ = tellIfSlow(keys.revision)
+    return await offer(keys)
+  }
+
+  /// Without this, a revert would find the former keys in the record while the service is about to get the reverted ones.
+  private func tellIfSlow(_ revision: Int64) async {
+    if (try? await Task.sleep(for: ConsumerLimits.slowUse)) != nil {
+      publish { $0.pending = revision }
+    }
   }
 
   @discardableResult private func offer(_ keys: ConfigKeys) async -> ConfigRejection? {
+    let keys = marked(keys)
     do {
       try await use(keys, .cluster)
     } catch {
@@ -136,7 +152,7 @@ package final class Consumer: Sendable {
     monitor.applied(keys, from: .cluster)
     guard let cache else { return nil }
     do {
-      try await onFileThread { try cache.write(keys) }
+      try await onFileThread { try cache.write(keys, secrets: self.settings.secrets) }
     } catch {
       monitor.raise(.cacheFailed(reason: "\(error)"))
     }
@@ -146,17 +162,30 @@ package final class Consumer: Sendable {
   private func startFromCache(because cause: any Error) async throws {
     guard let cache else { throw ConfigUnavailable(cause: cause) }
     do {
-      let keys = try await onFileThread { try cache.read(prefix: self.settings.prefix) }
+      let keys = marked(try await onFileThread { try cache.read(prefix: self.settings.prefix) })
       do { try await use(keys, .cache) } catch { throw ConfigRejection(error, about: keys) }
       state.withLock { $0.fallBack(to: keys, at: now) }
       if !(cause is ConfigRejection) { monitor.raise(.disconnected(reason: "\(cause)")) }
       monitor.applied(keys, from: .cache)
+      publish()
     } catch {
       throw ConfigUnavailable(cause: cause, cacheProblem: "\(error)")
     }
   }
 
-  private func publish() { publisher?.publish(state.withLock { $0.record }) }
+  private func marked(_ keys: ConfigKeys) -> ConfigKeys {
+    var keys = keys
+    keys.isBesideSecrets =
+      hasHadSecrets.logicalOr(keys.hasSecrets || !settings.secrets.isEmpty, ordering: .relaxed)
+      .newValue
+    return keys
+  }
+
+  private func publish(_ amend: (inout ConsumerRecord) -> Void = { _ in }) {
+    var record = state.withLock { $0.record }
+    amend(&record)
+    publisher?.publish(record)
+  }
 
   private var now: String { Date().formatted(.iso8601) }
 }

@@ -83,7 +83,9 @@ enum ConsumerLimits {
   /// Failed attempts in a row after which the service is alerted.
   static let failuresUntilAlert = 3
   /// Pause after the store has denied the permission to write the record.
-  static let deniedPause = Duration.seconds(60)
+  static let deniedPause = Duration.seconds(15)
+  /// Time after which the record shows a revision that is still being put to use.
+  static let slowUse = Duration.milliseconds(100)
   /// Time for each endpoint to remove the record at the end. After it, the record ends with its lease.
   static let farewell = Duration.seconds(2)
 }

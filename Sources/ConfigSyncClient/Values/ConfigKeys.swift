@@ -20,6 +20,8 @@ public struct ConfigKeys: Hashable, Sendable {
   public internal(set) var revision: Int64
   /// Id of the cluster that counts the revision.
   var cluster: UInt64 = 0
+  /// True if the consumer has had secrets, or expects some. Its errors may quote them even if these keys have none.
+  var isBesideSecrets = false
   package var entries: [ExactText: Entry] = [:]
 
   /// Creates keys without a store, as for a test of a service.
@@ -51,7 +53,15 @@ public struct ConfigKeys: Hashable, Sendable {
     try TreeDecoder(self).decode(type)
   }
 
-  package var hasSecrets: Bool { entries.values.contains(where: \.isSecret) }
+  package var hasSecrets: Bool { isBesideSecrets || entries.values.contains(where: \.isSecret) }
+
+  /// Returns a message about the first of the names that is neither a key nor a folder; nil if there is none.
+  package func mistake(in chosen: [String]) -> String? {
+    chosen.first { one in
+      !entries.keys.contains { ConfigKeys.name("\($0)", below: prefix, isIn: one) }
+    }
+    .map { "'\($0)' is no key or folder below \(prefix), such as pool/size" }
+  }
 
   package var sorted: [(name: String, entry: Entry)] {
     entries.sorted { $0.key < $1.key }.map { ($0.key.description, $0.value) }

@@ -1,13 +1,15 @@
 import ConfigModel
 import Foundation
 
-/// Decodes a part of a `ValueTree`. The wanted type decides how a stored value is read. No error quotes a value.
+/// Decodes a part of a `ValueTree`. The wanted type decides how a stored value is read. No error quotes a secret.
 package struct TreeDecoder: Decoder, Sendable {
   private let prefix: String
   private var tree: ValueTree
   package private(set) var codingPath: [any CodingKey] = []
   /// True inside of the value of a secret key.
   private var isInSecret = false
+  /// Number of steps of `codingPath` that an error may name. The names inside of a secret are secret, too.
+  private var openSteps = 0
 
   package init(_ keys: ConfigKeys) throws(ConfigRejection) {
     (prefix, tree) = (keys.prefix, try ValueTree(keys))
@@ -42,12 +44,14 @@ package struct TreeDecoder: Decoder, Sendable {
     var decoder = self
     if case .stored(let entry) = tree, entry.isSecret { decoder.isInSecret = true }
     decoder.codingPath.append(segment)
+    if !decoder.isInSecret { decoder.openSteps += 1 }
     decoder.tree = part
     return decoder
   }
 
   private func rejection(_ problem: String) -> ConfigRejection {
-    let name = codingPath.map { ValueTree.escaped($0.stringValue) }.joined(separator: "/")
+    let name = codingPath.prefix(openSteps).map { ValueTree.escaped($0.stringValue) }.joined(
+      separator: "/")
     return ConfigRejection(problem, key: prefix + name)
   }
 

@@ -6,6 +6,8 @@ import SwiftProtobuf
 
 /// flagd's sync service, from which OpenFeature's providers get all flags and evaluate them in their own process.
 package struct FlagServer: Sendable {
+  private struct ListenFailure: Error, CustomStringConvertible { var description: String }
+
   private static let service = "/flagd.sync.v1.FlagSyncService/"
 
   private let flags: LiveConfiguration<FlagSet>
@@ -22,11 +24,19 @@ package struct FlagServer: Sendable {
     let identity = tls.isEmpty ? nil : try TLSIdentity(tls)
     var (services, limits) = (GRPCServices(), GRPCLimits())
     limits.messageBytes = SidecarLimits.flagRequestBytes
+    // The provider for Python pings every millisecond unless it is told otherwise.
+    (limits.pingSeconds, limits.idlePingSeconds) = (0, 0)
     services.add(FlagServer.service + "SyncFlags", .streaming { await sync($0, $1, $2) })
     services.add(FlagServer.service + "FetchAllFlags", .unary { answer($0, $1, from: flags.value) })
-    let listener = try await GRPCListener(
-      services: services, addresses: [ListenAddress(text: address, isSecure: identity != nil)],
-      identity: identity, threads: 1, limits: limits)
+    let addresses = [try ListenAddress(text: address, isSecure: identity != nil)]
+    let listener: GRPCListener
+    do {
+      listener = try await GRPCListener(
+        services: services, addresses: addresses, identity: identity, threads: 1, limits: limits)
+    } catch {
+      throw ListenFailure(
+        description: "can't listen at \(address): \(ListenProblem.text(of: error))")
+    }
     listening(listener.ports[0])
     async let _ = every(TLSIdentity.lookInterval) { _ = identity?.look() }
     var failure: (any Error)?

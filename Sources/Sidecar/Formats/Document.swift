@@ -32,7 +32,10 @@ indirect enum Document: Sendable {
       }
       let typed = tree.typed
       let isChosen = strings.contains { ConfigKeys.name(name, below: keys.prefix, isIn: $0) }
-      return isChosen || (tree.hasSecret && typed.text != nil) ? .string(text) : Document(typed)
+      // The short id of a commit may spell a number, as 1234e56 does.
+      let isHash = text.count >= 7 && text.contains("e") && text.allSatisfy(\.isHexDigit)
+      return isChosen || isHash || (tree.hasSecret && typed.text != nil)
+        ? .string(text) : Document(typed)
     }
     self = try convert(ValueTree(keys), "")
   }

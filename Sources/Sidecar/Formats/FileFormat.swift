@@ -21,7 +21,10 @@ package enum FileFormat: String, Sendable, CaseIterable {
     let document = { try Document(keys, strings: strings) }
     let lines: [String]
     switch self {
-    case .env: return try Variables(keys, start: variablePrefix).script
+    case .env:
+      let variables = try Variables(keys, start: variablePrefix)
+      try variables.checkNames()
+      return variables.script
     case .json: lines = [try document().indentedJSON()]
     case .yaml: lines = try document().yamlLines
     case .toml: lines = try document().tomlLines(below: keys.prefix)

@@ -17,6 +17,7 @@ package struct Template: Sendable {
     guard !bytes.contains(0),
       let text = String(validating: bytes.trimmingPrefix([0xef, 0xbb, 0xbf]), as: UTF8.self)
     else { throw FileProblem("'\(file)' is no text in UTF-8") }
+    guard !text.allSatisfy(\.isWhitespace) else { throw FileProblem("'\(file)' is empty") }
     try self.init(text, named: file)
   }
 
@@ -24,15 +25,20 @@ package struct Template: Sendable {
     // The library renders a missing value as nothing. So each gets a section after it that tells when it is missing.
     let checked = try text.replacing(/(?s)\{\{(\{.*?\}|.*?)\}\}/) { [mark] match in
       let tag = match.1.trimmingCharacters(in: .whitespaces)
-      if let sign = tag.first, "#^/!".contains(sign) { return String(match.0) }
-      if tag.first.map("><$=%".contains) ?? true {
+      if tag.hasPrefix("!") { return String(match.0) }
+      let isSection = tag.first.map("#^/".contains) ?? false
+      let name = tag.dropFirst(isSection ? 1 : 0).trimmingCharacters(
+        in: CharacterSet(charactersIn: "{}& "))
+      guard
+        name.contains(/\A(?:(?:first|last|index)\(\)|(?:(?:json|shell|entries)\()*[\w.-]+\)*)\z/)
+      else {
         let line = text[..<match.range.lowerBound].count(where: \.isNewline) + 1
         throw FileProblem(
-          "\(file):\(line): empty tags, partials, blocks, pragmas and other delimiters are not supported"
+          "\(file):\(line): '\(match.0.prefix(60))' is not supported: a tag has a name such as pool.size, "
+            + "json(NAME), shell(NAME), entries(NAME), first(), last() or index()"
         )
       }
-      let name = tag.trimmingCharacters(in: CharacterSet(charactersIn: "{}& "))
-      if name.hasSuffix("()") { return String(match.0) }
+      if isSection || name.hasSuffix("()") { return String(match.0) }
       return "{{&\(name)}}{{^present(\(name))}}\(mark)\(name)\(mark){{/present(\(name))}}"
     }
     do {

@@ -40,16 +40,22 @@ package struct Variables: Sendable {
   /// Assignments for a shell, a line for each variable.
   package var script: String { all.map { "\($0.name)=\(Quoting.shell($0.value))\n" }.joined() }
 
+  /// - Throws: `ConfigRejection` if a variable would replace one of the system.
+  func checkNames() throws(ConfigRejection) {
+    for (name, key, _) in all where Variables.reserved.contains(name) || name.hasPrefix("LD_") {
+      throw ConfigRejection(
+        "it would replace the system's variable \(name): use --variable-prefix of exec or render",
+        key: key)
+    }
+  }
+
   /// Returns the variables for a program.
   ///
   /// - Throws: `ConfigRejection` for a reserved name, and for more than the system would pass on.
   package func environment() throws(ConfigRejection) -> [String: String] {
+    try checkNames()
     var total = 0
     for (name, key, value) in all {
-      guard !Variables.reserved.contains(name), !name.hasPrefix("LD_") else {
-        throw ConfigRejection(
-          "it would replace the system's variable \(name): use --variable-prefix", key: key)
-      }
       let size = name.utf8.count + 1 + value.utf8.count
       // The system counts the end of each text, and the pointer to it.
       total += size + 1 + MemoryLayout<Int>.size

@@ -7,6 +7,15 @@ package struct ProgramError: Error, CustomStringConvertible {
   package var description: String
   /// The exit code of a shell for it: 127 if the program is not found, and 126 if it can't be run.
   package var status: Int32
+
+  fileprivate init(_ code: Int32, program: String) {
+    let isThere = code == ENOENT && program.contains("/") && access(program, F_OK) == 0
+    let reason =
+      isThere
+      ? "its interpreter is missing, or its first line ends with CRLF"
+      : String(cString: strerror(code))
+    (description, status) = ("can't run '\(program)': \(reason)", code == ENOENT ? 127 : 126)
+  }
 }
 
 /// A running program.
@@ -23,6 +32,11 @@ package final class ChildProcess: Sendable {
 
   /// The children of this process that `wait` reaps.
   package enum Reaping: Sendable { case itself, everyChild }
+
+  /// The changes of an environment that keep the cluster's password from a program.
+  static let withoutLogin: [String: String?] = ["CONFIGSYNC_USER": nil, "CONFIGSYNC_PASSWORD": nil]
+  /// True if this process was started by `nohup`. Its children then ignore SIGHUP, too.
+  package static let ignoresHangUp = cprocess_ignores(SIGHUP)
 
   private let id: pid_t
   private let group: Group
@@ -54,6 +68,9 @@ package final class ChildProcess: Sendable {
     var (none, all) = (sigset_t(), sigset_t())
     sigemptyset(&none)
     sigfillset(&all)
+    if ChildProcess.ignoresHangUp { sigdelset(&all, SIGHUP) }
+    // While SIGCHLD is ignored, the system drops the exit codes of children.
+    if cprocess_ignores(SIGCHLD) { signal(SIGCHLD, SIG_DFL) }
     posix_spawnattr_setsigmask(&attributes, &none)
     posix_spawnattr_setsigdefault(&attributes, &all)
     let grouping = group == .own ? POSIX_SPAWN_SETPGROUP : 0
@@ -69,11 +86,7 @@ package final class ChildProcess: Sendable {
     let code = withExtendedLifetime((input, output)) {
       posix_spawnp(&id, words[0], &actions, &attributes, arguments + [nil], assignments + [nil])
     }
-    guard code == 0 else {
-      throw ProgramError(
-        description: "can't run '\(words[0])': \(String(cString: strerror(code)))",
-        status: code == ENOENT ? 127 : 126)
-    }
+    guard code == 0 else { throw ProgramError(code, program: words[0]) }
     (self.id, self.group) = (id, group)
   }
 
@@ -105,8 +118,7 @@ package final class ChildProcess: Sendable {
     var status: Int32 = 0
     defer { hasEnded.withLock { $0 = true } }
     while case let ended = waitpid(reaping == .itself ? id : -1, &status, 0), ended != id {
-      // If the parent of this process has left SIGCHLD ignored, the status is lost.
-      if ended < 0, errno != EINTR { return 255 }
+      precondition(ended >= 0 || errno == EINTR, "a child is reaped once")
     }
     return status & 0x7f == 0 ? (status >> 8) & 0xff : 128 + status & 0x7f
   }

@@ -15,10 +15,12 @@ package final class MemoryFile: Sendable {
 
   deinit { close(descriptor) }
 
+  var size: Int { lseek(descriptor, 0, SEEK_END) }
+
   /// Returns the text of the last bytes, without white space at its ends.
   func tail(bytes limit: Int) -> String {
     var bytes = [UInt8](repeating: 0, count: limit)
-    let count = pread(descriptor, &bytes, limit, max(0, lseek(descriptor, 0, SEEK_END) - limit))
+    let count = pread(descriptor, &bytes, limit, max(0, size - limit))
     return String(decoding: bytes.prefix(max(0, count)), as: UTF8.self)
       .trimmingCharacters(in: .whitespacesAndNewlines)
   }

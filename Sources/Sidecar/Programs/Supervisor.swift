@@ -1,3 +1,4 @@
+import ConfigSyncClient
 import Foundation
 import UnixSignals
 
@@ -13,11 +14,6 @@ package actor Supervisor {
 
   private static let forwarded: [UnixSignal] = [
     .sigterm, .sigint, .sigquit, .sighup, .sigusr1, .sigusr2, .sigwinch,
-  ]
-
-  /// The variables with the cluster's password, which the program does not inherit.
-  private static let login: [String: String?] = [
-    "CONFIGSYNC_USER": nil, "CONFIGSYNC_PASSWORD": nil,
   ]
 
   private let words: [String]
@@ -37,10 +33,14 @@ package actor Supervisor {
 
   /// Sets the variables, and returns once a running program has been restarted or signalled.
   ///
-  /// If the program ends instead, the call lasts until its task is cancelled.
+  /// - Throws: `ConfigRejection` if the program runs on although it was told to end.
   package func update(_ variables: [String: String]) async throws {
     let isSame =
       variables.mapValues { Array($0.utf8) } == self.variables.mapValues { Array($0.utf8) }
+    if isEnding, !isSame, case .restart = reload {
+      try await Task.sleep(for: patience)
+      throw ConfigRejection("the program was told to end, and is not started again")
+    }
     self.variables = variables
     guard !isSame, let child else { return }
     switch reload {
@@ -50,10 +50,8 @@ package actor Supervisor {
         of: Void.self, bufferingPolicy: .bufferingNewest(1))
       restart = start
       await withDiscardingTaskGroup { [patience] group in
-        if !isEnding {
-          child.send(number)
-          group.addTask { await child.kill(after: patience) }
-        }
+        child.send(number)
+        group.addTask { await child.kill(after: patience) }
         for await _ in starts {}
         group.cancelAll()
       }
@@ -65,16 +63,25 @@ package actor Supervisor {
   ///
   /// - Returns: its exit code, or 128 plus the number of the signal that ended it.
   package func run() async throws -> Int32 {
-    let (orphans, signals) = (Orphans(), await UnixSignalsSequence(trapping: Supervisor.forwarded))
+    let forwarded = Supervisor.forwarded.filter { $0 != .sighup || !ChildProcess.ignoresHangUp }
+    let (orphans, signals) = (Orphans(), await UnixSignalsSequence(trapping: forwarded))
+    var terminal = termios()
+    let hasTerminal =
+      tcgetpgrp(STDIN_FILENO) == getpgrp() && tcgetattr(STDIN_FILENO, &terminal) == 0
     async let _ = forward(signals)
     while true {
-      let child = try ChildProcess(words, variables: Supervisor.login.merging(variables) { $1 })
+      let child = try ChildProcess(
+        words, variables: ChildProcess.withoutLogin.merging(variables) { $1 })
       self.child = child
       restart.take()?.finish()
       let status = await child.wait(reaping: .everyChild)
       if restart == nil { isEnding = true }
       await orphans.end(within: patience)
       if isEnding || Task.isCancelled { return status }
+      // A program that is stopped may leave the terminal without its echo.
+      if hasTerminal, tcgetpgrp(STDIN_FILENO) == getpgrp() {
+        tcsetattr(STDIN_FILENO, TCSANOW, &terminal)
+      }
     }
   }
 
@@ -84,7 +91,9 @@ package actor Supervisor {
       let isTyped =
         [.sigint, .sigquit, .sigwinch].contains(signal)
         && (0...2).contains { tcgetpgrp($0) == getpgrp() }
-      if signal == .sigterm || (signal == .sigint && (!isTyped || restart != nil)) {
+      if signal == .sigterm || (signal == .sigint && !isTyped)
+        || ([.sigint, .sigquit].contains(signal) && restart != nil)
+      {
         isEnding = true
       }
       if !isTyped { child?.send(signal.rawValue) }

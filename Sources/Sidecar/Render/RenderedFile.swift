@@ -1,6 +1,5 @@
 package import ConfigSyncClient
 import Foundation
-package import Logging
 
 /// A file that follows keys: each new text is checked, replaces the file in one step, and is announced by a command.
 package actor RenderedFile {
@@ -18,12 +17,11 @@ package actor RenderedFile {
   }
 
   private let settings: Settings
-  private let logger: Logger
   /// The text after which the command has succeeded last; nil if it is unknown what the service has.
   private var announced: [UInt8]?
 
-  package init(_ settings: Settings, logger: Logger) {
-    (self.settings, self.logger) = (settings, logger)
+  package init(_ settings: Settings) {
+    self.settings = settings
   }
 
   /// Brings a text to the service, unless it has it. Calls must not overlap.
@@ -38,11 +36,13 @@ package actor RenderedFile {
       let staged = try await onFileThread {
         try StagedFile(bytes, for: settings.path, settings.access)
       }
-      if let check = settings.check { try await run(check, as: "check", on: staged.path, keys) }
+      if let command = settings.check { try await check(staged.path, by: command, keys) }
       announced = nil
       try await onFileThread { try staged.commit() }
-      if let command = settings.command {
-        try await run(command, as: "command", on: settings.path, keys)
+      if let command = settings.command,
+        let failure = try await run(command, on: settings.path, keys)
+      {
+        throw ConfigRejection("the command \(failure)")
       }
       announced = bytes
     } catch  where error is FileProblem || error is ProgramError {
@@ -50,32 +50,37 @@ package actor RenderedFile {
     }
   }
 
-  private func run(_ command: String, as role: String, on file: String, _ keys: ConfigKeys)
-    async throws
-  {
-    let (output, deadline) = (try MemoryFile(), ContinuousClock.now + settings.timeout)
-    let child = try ChildProcess(
-      ["/bin/sh", "-c", command],
-      variables: ["CONFIGSYNC_FILE": file, "CONFIGSYNC_REVISION": String(keys.revision)],
-      group: .own,
-      input: try MemoryFile(), output: output)
-    async let _ = child.kill(after: settings.timeout)
-    let status = await child.wait()
-    // A check that was told to end has judged nothing, whatever its exit code is.
-    try Task.checkCancellation()
-    guard status != 0 else { return }
-    let end =
-      .now < deadline
-      ? "has failed with exit code \(status)" : "took longer than \(settings.timeout)"
+  private func check(_ file: String, by command: String, _ keys: ConfigKeys) async throws {
+    let output = try MemoryFile()
+    guard let failure = try await run(command, on: file, keys, output) else { return }
     // A checker quotes the line that it does not like.
     guard !keys.hasSecrets else {
       throw ConfigRejection(
-        "the \(role) \(end); its output is left out because it may quote a secret")
+        "the check \(failure); its output is left out because it may quote a secret")
     }
-    logger.debug(
-      "a command has failed",
-      metadata: ["output": "\(output.tail(bytes: SidecarLimits.outputBytes))"])
     let quoted = output.tail(bytes: SidecarLimits.quotedBytes).replacing(file, with: settings.path)
-    throw ConfigRejection("the \(role) \(end)" + (quoted.isEmpty ? "" : ": \(quoted)"))
+    throw ConfigRejection("the check \(failure)" + (quoted.isEmpty ? "" : ": \(quoted)"))
+  }
+
+  /// - Returns: the way in which the command has failed; nil if it has succeeded.
+  private func run(
+    _ command: String, on file: String, _ keys: ConfigKeys, _ output: MemoryFile? = nil
+  ) async throws -> String? {
+    let deadline = ContinuousClock.now + settings.timeout
+    let variables = ["CONFIGSYNC_FILE": file, "CONFIGSYNC_REVISION": String(keys.revision)]
+    let child = try ChildProcess(
+      ["/bin/sh", "-c", command], variables: ChildProcess.withoutLogin.merging(variables) { $1 },
+      group: .own,
+      input: try MemoryFile(), output: output)
+    let isFlooding = { @Sendable in output?.size ?? 0 > SidecarLimits.outputBytes }
+    async let _ = child.kill(after: settings.timeout)
+    async let _ = every(SidecarLimits.lookPause) { if isFlooding() { child.send(SIGKILL) } }
+    let status = await child.wait()
+    // A check that was told to end has judged nothing, whatever its exit code is.
+    try Task.checkCancellation()
+    guard status != 0 else { return nil }
+    if isFlooding() { return "has printed more than \(SidecarLimits.outputBytes) bytes" }
+    return .now < deadline
+      ? "has failed with exit code \(status)" : "took longer than \(settings.timeout)"
   }
 }

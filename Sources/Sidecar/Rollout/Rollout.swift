@@ -30,6 +30,9 @@ package struct Rollout: Sendable, Encodable {
   /// - Precondition: the store has reached `revision`.
   package init(of revision: Int64) { self.revision = revision }
 
+  /// The number of ready instances. A restarted one may have two records for a while.
+  package var readyInstances: Int { Set(ready.map { [$0.prefix, $0.instance] }).count }
+
   /// Reads the records of the consumers of a prefix, and of the prefixes below it, and sorts them anew.
   package mutating func look(at prefix: String, _ client: ConfigClient) async throws {
     let records = try await client.consumers(of: prefix)
@@ -39,6 +42,8 @@ package struct Rollout: Sendable, Encodable {
     (ready, rejecting, behind) = ([], [], [])
     for record in records {
       switch goals[ExactText(record.prefix)] {
+      case _ where record.pending != nil && record.accepted?.revision ?? 0 < revision:
+        behind.append(record)
       case let goal? where goal.isReached(by: record.accepted): ready.append(record)
       case let goal? where goal.isReached(by: record.rejected): rejecting.append(record)
       default: behind.append(record)
@@ -66,13 +71,17 @@ extension ConfigClient {
     of prefix: String = "/", _ consistency: ClientConsistency = .linearizable
   ) async throws -> [ConsumerRecord] {
     let folder = ReservedKeys.consumers(of: ConfigKeys.folder(prefix))
-    return try await range(.prefix(Array(folder.utf8)), consistency).items.compactMap { item in
+    let items = try await range(.prefix(Array(folder.utf8)), consistency).items
+    var newer: Set<[String]> = []
+    return items.sorted { $0.createRevision > $1.createRevision }.compactMap { item in
       // A service may write into its own folder. Anything but a record of that folder's prefix is no consumer.
       guard let record: ConsumerRecord = try? ReservedKeys.decode(from: item.value),
         item.lease != 0,
         item.key.elementsEqual(ReservedKeys.consumer(of: record.prefix, lease: item.lease).utf8)
       else { return nil }
-      return record
+      // The rejection of an instance that has ended counts until the instance is there again.
+      return newer.insert([record.prefix, record.instance]).inserted || record.hasEnded != true
+        ? record : nil
     }.sorted { ($0.prefix, $0.instance) < ($1.prefix, $1.instance) }
   }
 }

@@ -20,7 +20,8 @@ struct ConsumerOptions: ParsableArguments {
 
   @Option(
     help:
-      "A key or folder that is secret although the store does not encrypt it. It can be repeated.")
+      "A key or folder, such as db/password, that is secret although the store does not encrypt it. It can be repeated."
+  )
   var secret: [String] = []
 
   func validate() throws {
@@ -41,8 +42,9 @@ struct ConsumerOptions: ParsableArguments {
   /// Rejects a prefix without keys, which is mostly a misspelt one.
   func checkPresence(of keys: ConfigKeys) throws {
     guard keys.entries.isEmpty, !allowEmpty else { return }
-    throw ConfigRejection(
-      "there is no key below \(keys.prefix): correct --prefix, or give --allow-empty")
+    let hint =
+      prefix.hasPrefix("/") ? "correct --prefix, or give --allow-empty" : "most keys begin with '/'"
+    throw ConfigRejection("there is no key below \(keys.prefix): \(hint)")
   }
 }
 

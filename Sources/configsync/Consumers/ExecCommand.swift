@@ -31,7 +31,7 @@ struct ExecCommand: AsyncParsableCommand {
     help: "Send this signal, such as HUP, instead of a restart. The program then reads --env-file.")
   var signal: SignalName?
 
-  @Option(help: "A file that gets the variables, too, as assignments for a shell.")
+  @Option(help: "A file that is overwritten with the variables, as assignments for a shell.")
   var envFile: String?
 
   @Option(help: "The signal that stops the program before a restart.")
@@ -62,7 +62,7 @@ struct ExecCommand: AsyncParsableCommand {
     let supervisor = Supervisor(
       program, reload: signal.map { .signal($0.number) } ?? .restart(stoppedBy: stopSignal.number),
       patience: stopTimeout.duration)
-    let file = envFile.map { RenderedFile(.init(path: $0), logger: settings.logger) }
+    let file = envFile.map { RenderedFile(.init(path: $0)) }
     let consumer = Consumer(settings) { [self] found, _ in
       try keys.checkPresence(of: found)
       let variables = try Variables(found, start: variablePrefix)

@@ -4,6 +4,7 @@ import Foundation
 import Logging
 import ServiceLifecycle
 import Sidecar
+import UnixSignals
 
 extension FileFormat: ExpressibleByArgument {}
 
@@ -34,7 +35,7 @@ struct RenderCommand: AsyncParsableCommand {
 
   @Option(
     help:
-      "A key or folder whose values are strings even if they look like numbers. It can be repeated."
+      "A key or folder, such as image/tag, whose values are strings even if they look like numbers. It can be repeated."
   )
   var string: [String] = []
 
@@ -69,6 +70,13 @@ struct RenderCommand: AsyncParsableCommand {
     guard format == nil || template == nil else {
       throw ValidationError("give --format or --template, not both")
     }
+    let files = [out, template].compactMap {
+      $0.map { URL(fileURLWithPath: $0).resolvingSymlinksInPath() }
+    }
+    guard Set(files).count == files.count else {
+      throw ValidationError("--out would replace the template")
+    }
+    guard out != "-" else { throw ValidationError("to print the text, leave out --out") }
     guard out != nil || [mode, owner, check, command].allSatisfy({ $0 == nil }) else {
       throw ValidationError("--mode, --owner, --check and --command need --out")
     }
@@ -79,13 +87,18 @@ struct RenderCommand: AsyncParsableCommand {
     (settings.quietPeriod, settings.retryPause) = (quietPeriod.duration, SidecarLimits.retryPause)
     // A person who tries a template is no consumer, and gets the error from the command itself.
     if out == nil { (settings.instance, settings.logger.logLevel) = (nil, .critical) }
-    let (text, file) = (try writer(), try file(settings.logger))
-    let consumer = Consumer(settings) { [keys] found, _ in
+    let (text, file) = (try writer(), try file())
+    let consumer = Consumer(settings) {
+      [keys, string, logger = logging.makeLogger("render")] found, _ in
+      if let mistake = found.mistake(in: string) {
+        logger.warning("--string has no effect", metadata: ["reason": "\(mistake)"])
+      }
       try keys.checkPresence(of: found)
       guard let file else { return print(try text(found), terminator: "") }
       try await file.replace(by: text(found), of: found)
     }
-    try await runService(settings.logger) { [settings, once] in
+    try await runService(settings.logger, more: ChildProcess.ignoresHangUp ? [] : [.sighup]) {
+      [settings, once] in
       try await settings.explaining {
         guard once || file == nil else { return try await consumer.run() }
         try await cancelWhenGracefulShutdown { try await consumer.start() }
@@ -104,7 +117,7 @@ struct RenderCommand: AsyncParsableCommand {
     return { [self] in try format.text(of: $0, strings: string, variablePrefix: variablePrefix) }
   }
 
-  private func file(_ logger: Logger) throws -> RenderedFile? {
+  private func file() throws -> RenderedFile? {
     guard let out else { return nil }
     var file = RenderedFile.Settings(path: out)
     (file.check, file.command, file.timeout) = (check, command, commandTimeout.duration)
@@ -123,7 +136,7 @@ struct RenderCommand: AsyncParsableCommand {
       })
     // A file that can't be written is a mistake of the command line, not of a revision.
     _ = try StagedFile([], for: out, file.access)
-    return RenderedFile(file, logger: logger)
+    return RenderedFile(file)
   }
 
   private func number(_ text: String?, _ kind: String, read: (String) -> UInt32?) throws -> UInt32?

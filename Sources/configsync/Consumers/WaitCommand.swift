@@ -17,7 +17,10 @@ struct WaitCommand: AsyncParsableCommand {
         configsync wait --revision "$(git rev-parse HEAD)" --consumers /production/ --at-least 3
       """)
 
-  @Option(help: "A revision of the store, or the id of a commit.")
+  @Option(
+    help:
+      "A revision of the store, or the id of a commit on the source's branch; of a merge, the merge commit."
+  )
   var revision: String
 
   @Option(help: "Also wait for every running consumer of this prefix, and of those below it.")
@@ -92,14 +95,18 @@ struct WaitCommand: AsyncParsableCommand {
       let wanted = consumers == nil ? 0 : atLeast ?? 1
       let obstacle =
         rollout.behind.isEmpty
-        ? "expected \(counted(wanted, "consumer")) of \(consumers ?? ""), found \(rollout.ready.count)"
+        ? "expected \(counted(wanted, "consumer")) of \(consumers ?? ""), found \(rollout.readyInstances)"
         : "still waiting for \(counted(rollout.behind.count, "consumer"))"
       progress.obstacle.withLock { $0 = obstacle }
-      return !rollout.rejecting.isEmpty || (rollout.behind.isEmpty && rollout.ready.count >= wanted)
+      return !rollout.rejecting.isEmpty
+        || (rollout.behind.isEmpty && rollout.readyInstances >= wanted)
     } catch let error as ClientError where error.kind != .refused {
       try Task.checkCancellation()
       progress.obstacle.withLock { $0 = error.description }
       return false
+    } catch let error as ClientError where error.description.contains("permission denied") {
+      throw CommandFailure(
+        .unknown, "this user must be able to read \(ReservedKeys.prefix) and the consumers' keys")
     }
   }
 
@@ -111,12 +118,32 @@ struct WaitCommand: AsyncParsableCommand {
       RecordKey(item.key).map { (key: $0, at: item.modRevision) }
     }
     .filter { mayBeCommit && $0.key.item.hasPrefix(revision.lowercased()) }
-    if let applied = records.filter({ $0.key.kind == .commits }).map(\.at).max() { return applied }
+    if let applied = records.filter({ $0.key.kind == .commits }).map(\.at).max() {
+      try await checkStanding(applied, in: client.records())
+      return applied
+    }
     if records.contains(where: { [.refused, .rejected].contains($0.key.kind) }) {
       throw CommandFailure(
         .no, "the commit \(revision.prefix(9)) was refused: 'configsync status' says why")
     }
     return Int64(revision).flatMap { $0 <= found.revision && String($0) == revision ? $0 : nil }
+  }
+
+  /// Checks that the newer commits of the store build on the commit that has made a revision.
+  private func checkStanding(_ applied: Int64, in records: SourceRecords) throws {
+    guard let commit = records.commitsByRevision[applied],
+      records.heads[commit.source]?.commit != commit.record.facts.commit
+    else { return }
+    if records.isRemoved(commit) {
+      throw CommandFailure(
+        .no, "a rewrite of the branch has removed the commit \(revision.prefix(9))")
+    }
+    if let state = records.states[commit.source], state.kind == .stopped {
+      throw CommandFailure(
+        .no,
+        "the store has a later commit, and its source is stopped: \(printableLine(state.message))")
+    }
+    printError("configsync: the store has later commits than \(revision.prefix(9))")
   }
 
   private func show(_ rollout: Rollout) {

@@ -159,6 +159,7 @@ extension CommandFailure {
     switch error {
     case let failure as CommandFailure: self = failure
     case let reason as ConfigRejection: self.init(.no, printableLine(reason.description))
+    case is CancellationError: self.init(.unknown, "interrupted")
     case let error as ReconcileError:
       self.init(
         error.isRefusal ? .no : .unknown, CommandFailure.advised("\(error)", user, certified))

@@ -8,16 +8,17 @@ struct BodyService: Service {
   func run() async throws { try await body() }
 }
 
-/// Runs `body` until it ends. SIGTERM and SIGINT begin a graceful shutdown.
-func runService(_ logger: Logger, _ body: @escaping @Sendable () async throws -> Void) async throws
-{
+/// Runs `body` until it ends. SIGTERM, SIGINT and the signals in `more` begin a graceful shutdown.
+func runService(
+  _ logger: Logger, more: [UnixSignal] = [], _ body: @escaping @Sendable () async throws -> Void
+) async throws {
   let group = ServiceGroup(
     configuration: ServiceGroupConfiguration(
       services: [
         .init(
           service: BodyService(body: body), successTerminationBehavior: .gracefullyShutdownGroup)
       ],
-      gracefulShutdownSignals: [.sigterm, .sigint], logger: logger))
+      gracefulShutdownSignals: [.sigterm, .sigint] + more, logger: logger))
   do {
     try await group.run()
   } catch let failure as CommandFailure {

@@ -54,7 +54,7 @@ struct BuildCommand: AsyncParsableCommand {
     case .json:
       printKeys(items.map { ($0.key.text, $0.value.value) })
     case .env:
-      // Bytes that are no text have no place in a shell, and are replaced.
+      // A shell drops NUL bytes, too. Other bytes that are no text become U+FFFD.
       let texts = items.map {
         (
           $0.key.text,

@@ -79,6 +79,7 @@ struct GetCommand: AsyncParsableCommand {
       try printJSON(["keys": items.map { String(decoding: $0.key, as: UTF8.self) }])
     case .json: printKeys(items.map { (String(decoding: $0.key, as: UTF8.self), $0.value) })
     case .env: print(try FileFormat.env.text(of: keys(items)), terminator: "")
+    case .yaml where items.isEmpty && !prefix: break
     case .yaml: print(try FileFormat.yaml.text(of: keys(items)), terminator: "")
     }
     if let first = found.first(where: { !$0.isReadable }) {

@@ -5,6 +5,7 @@ import Foundation
 import Reconciler
 import Sidecar
 import Synchronization
+import UnixSignals
 
 struct WatchCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -78,6 +79,14 @@ struct WatchCommand: AsyncParsableCommand {
           }
         }
         group.addTask { try await progress.supervise(endpoints, timeout) }
+        if !program.isEmpty {
+          // A signal ends the program, too, which would otherwise run on beside the next watch.
+          group.addTask {
+            for await _ in await UnixSignalsSequence(trapping: .sigterm, .sigint) {
+              throw CancellationError()
+            }
+          }
+        }
         defer { group.cancelAll() }
         try await group.next()
       }

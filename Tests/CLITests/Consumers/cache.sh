@@ -14,7 +14,8 @@ start() { # PREFIX CACHE FLAG...
   configsync exec --once --prefix "$1" --cache-file "$work/$2" "${@:3}" -- sh -c 'echo "started with $SIZE ${PIN-}"'
 }
 start /app/ good
-start /db/ other
+says 0 "can't serve a start" start /db/ other
+says 0 "the secret 'SIZE' is no key" start /app/ missing --secret SIZE
 start /db/ encrypted --cache-key-file "$work/key"
 same "$(stat -c %a "$work/good")" 600
 says 1 '' grep -e canary -e Y2FuYXJ5 "$work"/{other,encrypted}

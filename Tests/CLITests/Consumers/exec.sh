@@ -13,6 +13,7 @@ once() { configsync exec --once --prefix /app -- "$@"; }
 same "$(once sh -c 'echo "$POOL_MAX_SIZE $TEXT $PIN ${_2_OTHER-} $(cat)"' <<<input)" '1 $(false) "x canary-one  input'
 same "$(CONFIGSYNC_PASSWORD=x once sh -c 'echo "${CONFIGSYNC_PASSWORD-none}"; ls /proc/$$/fd' | xargs)" 'none 0 1 2'
 says 7 '' once sh -c 'exit 7'
+says 7 '' env --ignore-signal=CHLD,HUP "$program" exec --prefix /app/ -- sh -c 'kill -HUP $$ $PPID; exit 7'
 says 141 '' once sh -c 'kill -PIPE $$'
 says 127 "can't run 'no-such-program'" once no-such-program
 says 1 'no key below /ap/' configsync exec --prefix /ap --no-record -- true
@@ -20,6 +21,7 @@ says 1 'no key below /ap/' configsync exec --prefix /ap --no-record -- true
 # The program has a child that it never stops, and an orphan that ends at once. It ignores the signal to stop.
 cat >"$work/service" <<'END'
 trap 'echo got USR1' USR1
+trap 'echo got INT' INT
 trap '' QUIT
 trap 'exit 9' TERM
 sleep infinity &
@@ -46,6 +48,11 @@ says 1 'would both be the variable POOL_MAX_SIZE' rollout /app/
 change app.yaml '$d'
 rollout /app/
 same "$(grep -c started "$work/exec.log")" 2
+# A program that outlives the wish to end it is not started again, and the store is told.
+kill -INT "${pids[exec]}"
+logs exec 'got INT'
+change app.yaml 's/size: 2/size: 3/'
+says 1 'was told to end' rollout /app/
 read -r first child <"$work/service.pid"
 ends exec 9 TERM
 test ! -e "/proc/$first" -a ! -e "/proc/$child"
@@ -53,7 +60,7 @@ rm "$work/service.pid"
 eventually says 0 '0 of 0' configsync wait --revision 1 --consumers / --at-least 0
 
 # With --signal the program stays, and reads a file.
-background signal "$program" exec --prefix /app/ --quiet-period 0 --signal HUP --env-file "$work/env" -- \
+background signal env --default-signal=HUP "$program" exec --prefix /app/ --quiet-period 0 --signal HUP --env-file "$work/env" -- \
   sh -c 'trap ". $0; test \$PIN = canary-two; exit \$?" HUP; echo ready; sleep 600 & wait' "$work/env"
 logs signal ready
 seal app.yaml pin canary-two

@@ -7,7 +7,8 @@ serve
 cat >app.json <<'END'
 {
   "text": " a'b\"c\\d $(e) #f: =g\r\n\t\u001b\u007f\u0085\u2028 é😀'\u0301 ",
-  "words": {"no": "no", "null": "null", "empty": "", "date": "2030-01-01", "octal": "0755", "quoted": "\"a\""},
+  "words": {"no": "no", "null": "null", "empty": "", "date": "2030-01-01", "commit": "1234e56",
+    "octal": "0755", "quoted": "\"a\""},
   "a/b %2F=:#": {"1": true, "e": {}},
   "numbers": [9223372036854775807, -0.5, 1e3, 2.5E-3],
   "lists": [[], [1, "1"], {"a": [{"b": {}}], "c": false}],

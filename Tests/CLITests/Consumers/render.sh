@@ -40,6 +40,9 @@ same "$(configsync status -o json | jq -c '.consumers | map([.instance, .prefix,
 seal app.yaml size canary-13
 publish
 says 1 'may quote a secret' rollout /app/
+# The file may still have a secret that the keys no longer have.
+change app.yaml 's/size:.*/size: 13/'
+says 1 'may quote a secret' rollout /app/
 ends render 0 TERM
 same "$(ls -A "$work/out")" app.conf
 says 1 '' grep -r canary "$work"/*.log "$work/data"
@@ -55,6 +58,10 @@ same "$(stat -c '%a %u:%g' "$work/new")" "600 $owner"
 says 1 'took longer than' once --out "$work/never" --check 'sleep 600' --command-timeout 50ms --instance cron
 test ! -e "$work/never"
 says 0 '"instance":"cron"' configsync get --prefix /.configsync/consumers/
+background cron "$program" render --prefix /app/ --out "$work/cron.json" --instance cron
+eventually rollout /app/
+says 1 'printed more than' once --out "$work/never" --check 'head -c 20M /dev/zero; sleep 600' --command-timeout 1h
+says 2 'would replace the template' configsync render --prefix /app/ --template "$file" --out "$work/link"
 says 2 'No such file' once --out "$work/none/file"
 says 2 'no plain file' once --out "$work/out"
 says 2 'no user' once --out "$file" --owner no-such-user

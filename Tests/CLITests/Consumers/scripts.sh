@@ -34,9 +34,22 @@ change app.yaml '/^b/d'
 eventually says 2 'still waiting for 1 consumer' rollout / --timeout 1s
 rm "$work/gate"
 rollout /
+# A consumer that is about to use an added key does not have its revert.
+touch "$work/gate"
+change app.yaml '$a bad: 1'
+eventually says 0 pending configsync status -o json
+change app.yaml '$d'
+eventually says 2 'still waiting for 1 consumer' rollout / --timeout 1s
+rm "$work/gate"
 configsync put /by-hand 1
 configsync compact "$(revision_of /by-hand)"
 rollout /
+
+removed=$(git rev-parse HEAD)
+git reset -q --hard HEAD~
+apply --accept-rewrite
+says 1 'has removed the commit' configsync wait --revision "$removed"
+says 0 'has later commits' configsync wait --revision "$(git rev-parse HEAD~)"
 
 # `wait` may begin before the reconciler has the commit.
 echo '{' >other.yaml
