@@ -75,7 +75,7 @@ def kill_leaders(program: str, seconds: int) -> None:
 
 def measure(program: str, count: int) -> None:
     """Prints all figures."""
-    for mode, number, members in [("latency", 1000, 3), ("reads", 4_000_000, 1)]:
+    for mode, number, members in [("latency", 1000, 3), ("reads", 500, 1)]:
         with running(program, mode, number, members) as (_, clients):
             finish(clients)
     for mode, title in [("clients", "with records"), ("silent-clients", "without records")]:

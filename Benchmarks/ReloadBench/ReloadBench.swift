@@ -13,14 +13,16 @@ import Synchronization
     var settings = ConsumerSettings(
       endpoints: arguments[2].components(separatedBy: ","), prefix: "/bench/")
     settings.logger.logLevel = .error
-    try await withConfigClient(endpoints: settings.endpoints, timeout: .seconds(60)) {
+    // A commit that was sent to a killed leader gets no answer, and must not hold up the next ones.
+    let timeout = Duration.seconds(arguments[1] == "readers" ? 1 : 60)
+    try await withConfigClient(endpoints: settings.endpoints, timeout: timeout) {
       [settings] client in
       let work = Workload(client: client, settings: settings)
       try await work.commit(0)
       switch arguments[1] {
       case "readers": try await work.readers(seconds: number)
       case "latency": try await work.latency(commits: number)
-      case "reads": try await work.reads(count: number)
+      case "reads": try await work.reads(milliseconds: number)
       case "clients": try await work.clients(count: number, instance: "bench")
       case "silent-clients": try await work.clients(count: number, instance: nil)
       default: fail("unknown mode")
@@ -66,7 +68,7 @@ struct Workload: Sendable {
         if snapshot.revision < last { fail("revision \(snapshot.revision) after \(last)") }
         last = snapshot.revision
         // Threads that never pause would leave the members no processor.
-        if reads.add(1, ordering: .relaxed).newValue % 16 == 0 { usleep(5000) }
+        if reads.add(1, ordering: .relaxed).newValue % 16 == 0 { usleep(20_000) }
       }
     }
     let swaps = Atomic(0)
@@ -113,25 +115,31 @@ struct Workload: Sendable {
   }
 
   /// Prints the time of a read beside that of the same snapshot behind a lock, as medians of five rounds.
-  func reads(count: Int) async throws {
+  func reads(milliseconds: Int) async throws {
     let live = try await Live(settings)
-    let locked = Mutex(live.current)
+    let (lock, snapshot) = (NSLock(), live.current)
+    let mutex = Mutex(snapshot)
     func time(_ threads: Int, _ read: @escaping @Sendable () -> Live.Snapshot) async -> Double {
       let start = ContinuousClock.now
+      let count = Atomic(0)
       await onThreads(threads) {
-        for _ in 0..<count / threads where read().value.isEmpty { fail("no keys") }
+        while .now < start + .milliseconds(milliseconds) {
+          for _ in 0..<1000 where read().value.isEmpty { fail("no keys") }
+          count.add(1000, ordering: .relaxed)
+        }
       }
-      return (.now - start) / .nanoseconds(count)
+      return (.now - start) / .nanoseconds(count.load(ordering: .relaxed))
     }
     for threads in [1, 2, 32] {
-      var rounds: [(own: Double, lock: Double)] = []
+      var rounds: [[Double]] = []
       for _ in 0..<5 {
-        rounds.append(
-          (await time(threads) { live.current }, await time(threads) { locked.withLock { $0 } }))
+        let own = await time(threads) { live.current }
+        let plain = await time(threads) { lock.withLock { snapshot } }
+        rounds.append([own, own / plain, own / (await time(threads) { mutex.withLock { $0 } })])
       }
-      let (own, lock) = rounds.sorted { $0.own / $0.lock < $1.own / $1.lock }[2]
+      let medians = (0..<3).map { column in figure(rounds.map { $0[column] }.sorted()[2]) }
       print(
-        "\(threads) threads: \(figure(own)) ns a read, \(figure(own / lock)) times a Mutex's \(figure(lock)) ns"
+        "\(threads) threads: \(medians[0]) ns a read, \(medians[1]) times NSLock's, \(medians[2]) times Mutex's"
       )
     }
   }

@@ -59,16 +59,18 @@ package final class WatchHub: Sendable {
 
   /// Sends the events of applied commands to all streams, in the order of revisions.
   package func publish(_ applied: [AppliedCommand]) {
-    for command in applied where !command.events.isEmpty {
-      let batch = EventBatch(revision: command.outcome.revision, events: command.events)
-      // The revision and the list of streams are taken under one lock. So each stream either gets
-      // the batch, or was opened later and knows that the batch was published before.
-      let streams = state.withLock { state in
-        state.current = batch.revision
-        return state.streams
-      }
-      for stream in streams { stream.publish(batch) }
+    let batches = applied.compactMap {
+      $0.events.isEmpty ? nil : EventBatch(revision: $0.outcome.revision, events: $0.events)
     }
+    guard let last = batches.last else { return }
+    // The revision and the list of streams are taken under one lock. So each stream either gets
+    // the batches, or was opened later and knows that they were published before.
+    let streams = state.withLock { state in
+      state.current = last.revision
+      return state.streams
+    }
+    let run = RevisionRun(batches, forStreams: streams.count)
+    for stream in streams { stream.publish(run) }
   }
 
   /// Makes all watches read on from the store, because a snapshot has replaced it.
@@ -164,9 +166,12 @@ package final class WatchStream: Sendable {
     wake()
   }
 
-  func publish(_ batch: EventBatch) {
-    state.withLock { $0.table.publish(batch) }
-    wake()
+  func publish(_ run: RevisionRun) {
+    state.withLock { state in
+      state.table.publish(run)
+      // Most changes concern few streams, and waking a task costs far more than this look.
+      return state.table.hasWork ? state.waiter.take() : nil
+    }?.resume()
   }
 
   func fallBehind(at current: Revision) {

@@ -185,6 +185,13 @@ struct WatchTable: Sendable {
     index.insert(request.range, id)
   }
 
+  mutating func publish(_ run: RevisionRun) {
+    for batch in run.batches(touching: watches.values.lazy.map { $0.request.range }) {
+      publish(batch)
+    }
+    published = run.batches.last?.revision ?? published
+  }
+
   mutating func publish(_ batch: EventBatch) {
     published = batch.revision
     var wanted: [WantedEvent] = []
