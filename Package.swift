@@ -114,6 +114,7 @@ targets += module(
 
 // Layer 2: shell.
 targets += module("Cluster", ["BinaryCoding", "Raft", "RaftLog", "Store", heap, logging])
+targets += module("Importer", ["Compiler", "ConfigModel"])
 targets += module("Reconciler", ["Compiler", "ConfigModel"], testing: [ordered])
 
 // Layer 3: edge.
@@ -192,7 +193,7 @@ targets += [
     dependencies: [
       "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "GitSource",
       "CProcess", "Encryption", "Identity", "Jsonnet", "KeyServices", "Reconciler", "Sealing",
-      "Server", "Sidecar", argumentParser, lifecycle, logging, signals,
+      "Importer", "Server", "Sidecar", argumentParser, lifecycle, logging, signals,
     ],
     swiftSettings: strict),
   .executableTarget(
@@ -207,7 +208,7 @@ targets += [
     path: "Examples/hummingbird", swiftSettings: strict),
   .testTarget(
     name: "CLITests", dependencies: ["configsync", "ConfigSyncClient", "Identity", "TestSupport"],
-    exclude: ["Consumers", "Secrets", "scenario.sh"],
+    exclude: ["Consumers", "Import", "Secrets", "scenario.sh"],
     swiftSettings: strict),
   .testTarget(name: "TidyTests", dependencies: ["TestSupport"], swiftSettings: strict),
 ]

@@ -20,7 +20,8 @@ struct ConfigSync: AsyncParsableCommand {
       CommandGroup(
         name: "Write configuration",
         subcommands: [
-          InitCommand.self, ValidateCommand.self, TestCommand.self, BuildCommand.self,
+          InitCommand.self, ImportCommand.self, ValidateCommand.self, TestCommand.self,
+          BuildCommand.self,
           DiffCommand.self, SchemaCommand.self, SecretCommand.self,
         ]),
       CommandGroup(

@@ -47,3 +47,11 @@ private func run(_ scenario: String) async throws {
     try await run("Consumers/traefik")
   }
 }
+
+struct ImportScenarioTests {
+  @Test func fromFilesAndAMember() async throws { try await run("Import/files") }
+
+  @Test(.enabled(if: pythonOfClient("etcd3") != nil)) func fromEtcd() async throws {
+    try await run("Import/etcd")
+  }
+}

@@ -91,6 +91,14 @@ serve_plain() {
 
 serve() { serve_plain --encryption-config "$work/encryption.yaml"; }
 
+# Starts etcd 3.5.1, or the program that OTHER_ETCD names.
+serve_etcd() {
+  background server "${OTHER_ETCD:-$("$project/Scripts/etcd35.sh" etcd)}" --data-dir "$work/data" --log-level error \
+    --listen-client-urls "$CONFIGSYNC_ENDPOINTS" --advertise-client-urls "$CONFIGSYNC_ENDPOINTS" \
+    --listen-peer-urls "http://127.0.0.1:${ports[1]}" "$@"
+  eventually configsync get --prefix /none
+}
+
 serve_vault() {
   export VAULT_ADDR=http://127.0.0.1:${ports[7]} VAULT_TOKEN=canary-token
   echo "$VAULT_TOKEN" >"$work/token"
@@ -102,8 +110,8 @@ serve_vault() {
 }
 
 git init -q -b main
-git config user.name Ada
-git config user.email ada@example.com
+git config --file "$HOME/.gitconfig" user.name Ada
+git config --file "$HOME/.gitconfig" user.email ada@example.com
 printf 'apiVersion: configsync/v1\nname: acme\n' >configsync.yaml
 says 0 wrote configsync secret keygen --out "$key" --recovery-out "$work/recovery.key"
 says 0 wrote configsync secret master keygen --out "$work/master.key"

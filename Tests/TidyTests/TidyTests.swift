@@ -46,6 +46,7 @@ import Testing
       "AsyncHTTPClient", "CLibGit2", "ConfigModel", "Crypto", "Foundation", "Glibc", "NIOCore",
       "NIOHTTP1", "NIOSSL", "Subprocess", "SystemPackage",
     ],
+    "Importer": ["Compiler", "ConfigModel", "Foundation"],
     "Reconciler": ["Compiler", "ConfigModel"],
     "ConfigSyncClient": [
       "EtcdProtos", "Foundation", "GRPCCore", "GRPCNIOTransportHTTP2", "GRPCProtobuf", "Identity",
@@ -71,7 +72,7 @@ import Testing
     "configsync": [
       "ArgumentParser", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
       "Foundation", "GitSource", "Identity", "Jsonnet", "Logging", "Reconciler", "Server",
-      "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar",
+      "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar", "Importer",
       "UnixSignals",
     ],
     "Simulator": [

@@ -1,11 +1,8 @@
+import ConfigModel
 import ConfigSyncClient
 
 /// The lines of a document in each format. Strings always stand in quotes, so that no reader takes them for more.
 extension Document {
-  /// Names that YAML 1.1 or 1.2 reads as something else than a string.
-  private static let yamlWords: Set<String> = [
-    "y", "n", "yes", "no", "on", "off", "true", "false", "null",
-  ]
 
   func indentedJSON(_ indent: String = "") -> String {
     guard hasParts else { return json }
@@ -24,7 +21,7 @@ extension Document {
     case .map(let members) where hasParts:
       return members.flatMap { name, value -> [String] in
         let key =
-          Document.yamlWords.contains(name.lowercased()) ? Quoting.double(name) : Document.key(name)
+          Quoting.yamlWord(name)
         return value.hasParts
           ? ["\(key):"] + value.yamlLines.map { "  " + $0 } : ["\(key): \(value.yamlLines[0])"]
       }
@@ -46,13 +43,13 @@ extension Document {
     for (name, value) in members where !value.isNull {
       if value.members.isEmpty {
         let key = prefix + (path + [name]).map(ValueTree.escaped).joined(separator: "/")
-        lines.append("\(Document.key(name)) = \(try value.inlineTOML(key))")
+        lines.append("\(Quoting.word(name)) = \(try value.inlineTOML(key))")
       } else {
         tables += try value.tomlLines(below: prefix, path + [name])
       }
     }
     guard !path.isEmpty else { return Array((lines + tables).drop(while: \.isEmpty)) }
-    return ["", "[\(path.map(Document.key).joined(separator: "."))]"] + lines + tables
+    return ["", "[\(path.map(Quoting.word).joined(separator: "."))]"] + lines + tables
   }
 
   /// Returns the scalars by the names that Spring reads: `pool.hosts[0]`.
@@ -82,17 +79,11 @@ extension Document {
       return "[" + (try items.map { try $0.inlineTOML(key) }).joined(separator: ", ") + "]"
     case .map(let members):
       let parts = try members.filter { !$1.isNull }.map {
-        "\(Document.key($0)) = \(try $1.inlineTOML(key))"
+        "\(Quoting.word($0)) = \(try $1.inlineTOML(key))"
       }
       return "{" + parts.joined(separator: ", ") + "}"
     default: return json
     }
   }
 
-  private static func key(_ name: String) -> String {
-    let isPlain = name.allSatisfy {
-      $0.isASCII && ($0.isLetter || $0.isNumber || "_-".contains($0))
-    }
-    return isPlain && name.first?.isLetter == true ? name : Quoting.double(name)
-  }
 }

@@ -1,3 +1,4 @@
+import ConfigModel
 package import ConfigSyncClient
 import Foundation
 

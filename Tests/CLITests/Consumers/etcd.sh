@@ -3,12 +3,6 @@
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
 
-serve_etcd() {
-  background server "$("$project/Scripts/etcd35.sh" etcd)" --data-dir "$work/data" --log-level error \
-    --listen-client-urls "$CONFIGSYNC_ENDPOINTS" --advertise-client-urls "$CONFIGSYNC_ENDPOINTS" \
-    --listen-peer-urls "http://127.0.0.1:${ports[1]}"
-  eventually configsync get --prefix /none
-}
 serve_etcd
 printf 'size: 1\npin: canary\n' >app.yaml
 publish

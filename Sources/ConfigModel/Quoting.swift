@@ -1,13 +1,31 @@
 import Foundation
 
 /// The ways in which a text stays a text in a file.
-enum Quoting {
-  static func shell(_ text: String) -> String {
+package enum Quoting {
+  /// Words that YAML 1.1 or 1.2 reads as something else than a string.
+  private static let yamlWords: Set<String> = [
+    "y", "n", "yes", "no", "on", "off", "true", "false", "null",
+  ]
+
+  /// Returns a key of TOML: a plain word as it is, and any other text in quotes.
+  package static func word(_ text: String) -> String {
+    let isPlain = text.allSatisfy {
+      $0.isASCII && ($0.isLetter || $0.isNumber || "_-".contains($0))
+    }
+    return isPlain && text.first?.isLetter == true ? text : double(text)
+  }
+
+  /// Returns a key or a string of YAML, in quotes unless it is a plain word.
+  package static func yamlWord(_ text: String) -> String {
+    yamlWords.contains(text.lowercased()) ? double(text) : word(text)
+  }
+
+  package static func shell(_ text: String) -> String {
     "'" + text.unicodeScalars.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
   }
 
   /// Returns a string in double quotes that JSON, YAML and TOML read alike.
-  static func double(_ text: String) -> String {
+  package static func double(_ text: String) -> String {
     let parts = text.unicodeScalars.map { scalar -> String in
       switch scalar {
       case "\"", "\\": "\\" + String(scalar)
@@ -25,7 +43,7 @@ enum Quoting {
   /// Returns a text for Java's properties in ASCII, which all their encodings read alike.
   ///
   /// - Parameter special: further characters that need a backslash at this place.
-  static func property(_ text: String, special: String = "") -> String {
+  package static func property(_ text: String, special: String = "") -> String {
     text.unicodeScalars.enumerated().map { index, scalar in
       if scalar == "\\" || (scalar == " " && index == 0) || special.unicodeScalars.contains(scalar)
       {

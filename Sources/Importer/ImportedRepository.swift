@@ -1,0 +1,66 @@
+import Compiler
+package import ConfigModel
+
+/// The failure of an import. Nothing was written.
+package struct ImportError: Error, CustomStringConvertible {
+  package var description: String
+}
+
+/// The files of a new repository that publishes what another system holds.
+package struct ImportedRepository: Sendable {
+  /// A key or file that the repository does not publish.
+  package struct Omission: Hashable, Sendable, Encodable {
+    package var name: String
+    package var reason: String
+
+    package init(_ name: String, because reason: String) {
+      (self.name, self.reason) = (name, reason)
+    }
+  }
+
+  package let prefix: ConfigPath
+  package var omissions: [Omission] = []
+  /// The files below `config/`.
+  var files: [ExactText: [UInt8]] = [:]
+  /// The entries of `files` in configsync.yaml.
+  var rules: [String] = []
+  /// The keys that the files must give; nil if they were copied.
+  var expected: [ConfigPath: [UInt8]]?
+
+  /// Returns all files.
+  ///
+  /// - Parameter name: the name of the source.
+  package func tree(name: String) -> SourceTree {
+    // The keys without a leading slash have no prefix but the empty one.
+    let start = prefix.isBare ? "" : prefix == .root ? "/" : prefix.text
+    var settings = [
+      "apiVersion: configsync/v1", "name: \(Quoting.double(name))", "root: config",
+      "prefix: \(Quoting.double(start))",
+    ]
+    if expected?.values.contains(where: { $0.count > 1 << 20 }) == true {
+      settings.append("limits: {maxValueBytes: 8MiB}")
+    }
+    if !rules.isEmpty { settings += ["files:"] + rules.map { "  - " + $0 } }
+    let own = [
+      ("configsync.yaml", settings.joined(separator: "\n") + "\n"),
+      (".gitattributes", "# Git must not change the line ends of values.\nconfig/** -text\n"),
+      (
+        ".gitignore",
+        "# A user's own patterns, such as *.env, must not leave out published files.\n!/config/**\n/config/**/.*\n"
+      ),
+    ]
+    let all = own.map { ($0, Array($1.utf8)) } + files.map { ("config/\($0)", $1) }
+    return SourceTree(
+      all.map { path, bytes in .init(path: path, byteCount: bytes.count) { bytes } })
+  }
+
+  /// Checks that the compiled files give exactly the imported keys.
+  package func verify(_ keys: KeySpace) throws(ImportError) {
+    guard let expected else { return }
+    let wrong = expected.filter { keys[$0]?.value != $1 || keys[$0]?.secret != nil }.map(\.key)
+    if let first = (wrong + keys.items.map(\.key).filter { expected[$0] == nil }).min() {
+      throw ImportError(
+        description: "the files would give '\(first)' another value: choose a prefix without it")
+    }
+  }
+}

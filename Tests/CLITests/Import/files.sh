@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# `import` reads Consul's export and folders of files, and writes no encrypted value.
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
+
+cd "$work" || exit
+keys() { configsync build "$1" -o json | jq -c .keys; }
+echo '[{"key":"app/","flags":0,"value":""},{"key":"app/db/password","flags":0,"value":"eA=="},
+  {"key":"app/empty","value":null},{"key":"other","value":"MQ=="}]' >export.json
+says 0 'may be secrets' configsync import --from export.json --prefix app/ consul
+same "$(keys consul)" '{"/app/db/password":"x","/app/empty":""}'
+# PowerShell saves the output of a command as UTF-16.
+iconv -t UTF-16 export.json >windows.json
+configsync import --from windows.json --prefix /app windows
+same "$(keys windows)" "$(keys consul)"
+says 2 'is not empty' configsync import --from export.json consul
+says 1 'nothing to import' configsync import --from export.json --prefix /none/ never
+says 2 missing.json configsync import --from missing.json never
+
+mkdir -p old/web
+printf 'PORT=80 # comment\r\n' >old/web/.env
+echo 'PORT=443' >old/web/.env.production
+echo 'db.port=5432' >old/app.properties
+echo notes >old/README
+configsync import --from old --prefix /p/ files
+same "$(keys files)" '{"/p/app/db/port":"5432","/p/web/PORT":"80","/p/web/production/PORT":"443"}'
+says 1 'not from' configsync import --from old/README never
+echo 'db=x' >>old/app.properties
+says 1 'config/app.properties:' configsync import --from old never
+test ! -e never
+
+serve
+configsync put /private/pin canary
+configsync put /a 1
+says 1 '/private/pin: it is encrypted' configsync import --from "$CONFIGSYNC_ENDPOINTS" member
+same "$(keys member)" '{"/a":"1"}'
