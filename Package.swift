@@ -59,6 +59,7 @@ let configurationTesting = Target.Dependency.product(
 let mustache = Target.Dependency.product(name: "Mustache", package: "swift-mustache")
 let hummingbird = Target.Dependency.product(name: "Hummingbird", package: "hummingbird")
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
+let nioLocks = Target.Dependency.product(name: "NIOConcurrencyHelpers", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let nioWebSocket = Target.Dependency.product(name: "NIOWebSocket", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
@@ -138,7 +139,7 @@ targets += module(
   "ConfigSyncClient",
   [
     "ConfigModel", "EtcdProtos", "Identity", atomics, crypto, protobuf, grpcCore, grpcProtobuf,
-    grpcTransport, lifecycle, logging, metrics, nioCore,
+    grpcTransport, lifecycle, logging, metrics, nioCore, nioLocks,
   ], testing: [metricsTesting])
 targets += module(
   "ConfigSyncProvider", ["ConfigSyncClient", configuration, lifecycle],

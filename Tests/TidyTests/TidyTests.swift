@@ -51,6 +51,7 @@ import Testing
     "ConfigSyncClient": [
       "EtcdProtos", "Foundation", "GRPCCore", "GRPCNIOTransportHTTP2", "GRPCProtobuf", "Identity",
       "NIOCore", "SwiftProtobuf", "Atomics", "ConfigModel", "CoreFoundation", "CoreMetrics",
+      "NIOConcurrencyHelpers",
       "Crypto", "Logging", "ServiceLifecycle",
     ],
     "ConfigSyncProvider": ["ConfigSyncClient", "Configuration", "Foundation", "ServiceLifecycle"],

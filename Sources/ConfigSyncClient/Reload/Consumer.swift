@@ -1,6 +1,7 @@
 import ConfigModel
 import Foundation
 import Logging
+import NIOConcurrencyHelpers
 import ServiceLifecycle
 import Synchronization
 
@@ -16,8 +17,8 @@ package final class Consumer: Sendable {
   private let monitor: ConsumerMonitor
   private let publisher: RecordPublisher?
   private let cache: CacheFile?
-  private let state: Mutex<ConsumerState>
-  private let waiting = Mutex<[ConfigKeys]>([])
+  private let state: NIOLockedValueBox<ConsumerState>
+  private let waiting = NIOLockedValueBox<[ConfigKeys]>([])
   private let isRetryDue = Atomic(false)
   private let hasHadSecrets = Atomic(false)
   private let hasRun = Atomic(false)
@@ -32,7 +33,7 @@ package final class Consumer: Sendable {
     monitor = ConsumerMonitor(prefix: prefix, logger: settings.logger, alert: alert)
     publisher = settings.instance == nil ? nil : RecordPublisher(settings)
     cache = settings.cache.map(CacheFile.init)
-    state = Mutex(ConsumerState(instance: instance, prefix: prefix))
+    state = NIOLockedValueBox(ConsumerState(instance: instance, prefix: prefix))
   }
 
   /// Puts a first configuration to use: that of the cluster, or else that of the cache.
@@ -89,11 +90,11 @@ package final class Consumer: Sendable {
       for await _ in wakes {
         while let keys = await next() { await receive(keys) }
         if isRetryDue.exchange(false, ordering: .relaxed), !Task.isCancelled,
-          let keys = state.withLock({ $0.rejected })
+          let keys = state.withLockedValue({ $0.rejected })
         {
-          let before = state.withLock { $0.record }
+          let before = state.withLockedValue { $0.record }
           await offer(keys)
-          if before != state.withLock({ $0.record }) { publish() }
+          if before != state.withLockedValue({ $0.record }) { publish() }
         }
       }
     }
@@ -102,7 +103,7 @@ package final class Consumer: Sendable {
   private func note(_ event: PrefixFollower.Event) {
     switch event {
     case .keys(let keys):
-      waiting.withLock { $0 = $0.suffix(ConsumerLimits.waitingRevisions - 1) + [keys] }
+      waiting.withLockedValue { $0 = $0.suffix(ConsumerLimits.waitingRevisions - 1) + [keys] }
     case .failing(let reason): monitor.raise(.disconnected(reason: reason))
     case .recovered: monitor.recovered()
     }
@@ -110,11 +111,13 @@ package final class Consumer: Sendable {
 
   /// Returns the next keys that wait, or after a quiet period the newest; nil if there are none, or the task is cancelled.
   private func next() async -> ConfigKeys? {
-    guard var keys = waiting.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) else { return nil }
-    let isInUse = state.withLock { $0.record.accepted != nil }
+    guard var keys = waiting.withLockedValue({ $0.isEmpty ? nil : $0.removeFirst() }) else {
+      return nil
+    }
+    let isInUse = state.withLockedValue { $0.record.accepted != nil }
     for _ in 0..<ConsumerLimits.quietPeriods where isInUse && settings.quietPeriod > .zero {
       guard (try? await Task.sleep(for: settings.quietPeriod)) != nil,
-        let newer = waiting.withLock({ exchange(&$0, with: []).last })
+        let newer = waiting.withLockedValue({ exchange(&$0, with: []).last })
       else { break }
       keys = newer
     }
@@ -125,7 +128,7 @@ package final class Consumer: Sendable {
   @discardableResult private func receive(_ keys: ConfigKeys) async -> ConfigRejection? {
     // An unchanged record is sent too, since a restored cluster has an older one.
     defer { publish() }
-    guard state.withLock({ $0.receive(keys) }) else { return nil }
+    guard state.withLockedValue({ $0.receive(keys) }) else { return nil }
     async let _ = tellIfSlow(keys.revision)
     return await offer(keys)
   }
@@ -143,12 +146,14 @@ package final class Consumer: Sendable {
       try await use(keys, .cluster)
     } catch {
       let reason = ConfigRejection(error, about: keys)
-      if !Task.isCancelled, state.withLock({ $0.reject(keys, because: "\(reason)", at: now) }) {
+      if !Task.isCancelled,
+        state.withLockedValue({ $0.reject(keys, because: "\(reason)", at: now) })
+      {
         monitor.raise(.rejected(revision: keys.revision, reason: reason, cause: error))
       }
       return reason
     }
-    state.withLock { $0.accept(keys, at: now) }
+    state.withLockedValue { $0.accept(keys, at: now) }
     monitor.applied(keys, from: .cluster)
     guard let cache else { return nil }
     do {
@@ -164,7 +169,7 @@ package final class Consumer: Sendable {
     do {
       let keys = marked(try await onFileThread { try cache.read(prefix: self.settings.prefix) })
       do { try await use(keys, .cache) } catch { throw ConfigRejection(error, about: keys) }
-      state.withLock { $0.fallBack(to: keys, at: now) }
+      state.withLockedValue { $0.fallBack(to: keys, at: now) }
       if !(cause is ConfigRejection) { monitor.raise(.disconnected(reason: "\(cause)")) }
       monitor.applied(keys, from: .cache)
       publish()
@@ -182,7 +187,7 @@ package final class Consumer: Sendable {
   }
 
   private func publish(_ amend: (inout ConsumerRecord) -> Void = { _ in }) {
-    var record = state.withLock { $0.record }
+    var record = state.withLockedValue { $0.record }
     amend(&record)
     publisher?.publish(record)
   }

@@ -1,5 +1,5 @@
 import Atomics
-import Synchronization
+import NIOConcurrencyHelpers
 
 /// The newest of a series of elements, which any thread reads without a lock, and the streams that follow it.
 final class Newest<Element: Sendable>: Sendable {
@@ -16,7 +16,7 @@ final class Newest<Element: Sendable>: Sendable {
   }
 
   private let box = ManagedAtomic<AnyBox?>(nil)
-  private let streams = Mutex(Streams())
+  private let streams = NIOLockedValueBox(Streams())
 
   deinit { finish() }
 
@@ -29,7 +29,7 @@ final class Newest<Element: Sendable>: Sendable {
   /// - Precondition: calls do not overlap.
   func replace(_ element: Element) {
     // The lock gives a new stream each element once.
-    let open = streams.withLock { streams in
+    let open = streams.withLockedValue { streams in
       box.store(Box(element), ordering: .releasing)
       return streams.open.values
     }
@@ -39,20 +39,20 @@ final class Newest<Element: Sendable>: Sendable {
   func stream() -> AsyncStream<Element> {
     let (stream, input) = AsyncStream.makeStream(
       of: Element.self, bufferingPolicy: .bufferingNewest(1))
-    streams.withLock { streams in
+    streams.withLockedValue { streams in
       input.yield(element)
       guard !streams.isFinished else { return input.finish() }
       streams.count += 1
       streams.open[streams.count] = input
       input.onTermination = { [weak self, id = streams.count] _ in
-        _ = self?.streams.withLock { $0.open.removeValue(forKey: id) }
+        _ = self?.streams.withLockedValue { $0.open.removeValue(forKey: id) }
       }
     }
     return stream
   }
 
   func finish() {
-    let open = streams.withLock { streams in
+    let open = streams.withLockedValue { streams in
       streams.isFinished = true
       return streams.open.values
     }

@@ -1,6 +1,6 @@
 import ConfigModel
 import Logging
-import Synchronization
+import NIOConcurrencyHelpers
 
 /// Keeps the record of a consumer in the store, under a lease. Its failures never hold up a reload.
 final class RecordPublisher: Sendable {
@@ -14,7 +14,7 @@ final class RecordPublisher: Sendable {
   }
 
   private let settings: ConsumerSettings
-  private let state = Mutex(State())
+  private let state = NIOLockedValueBox(State())
   private let wakes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
   init(_ settings: ConsumerSettings) { self.settings = settings }
@@ -23,14 +23,14 @@ final class RecordPublisher: Sendable {
 
   /// Replaces the record that is to be sent.
   func publish(_ record: ConsumerRecord) {
-    state.withLock { ($0.record, $0.isUnsent) = (record, true) }
+    state.withLockedValue { ($0.record, $0.isUnsent) = (record, true) }
     wakes.continuation.yield()
   }
 
   /// Sends records and renews the lease until the task is cancelled.
   func run(_ client: ConfigClient) async {
     async let _ = every(.seconds(leaseSeconds) / 3) {
-      self.state.withLock { state in
+      self.state.withLockedValue { state in
         (state.isRenewalDue, state.isUnsent) = (true, state.isUnsent || state.isInDoubt)
         state.isInDoubt = false
       }
@@ -64,7 +64,7 @@ final class RecordPublisher: Sendable {
 
   /// Removes the record, even if the task is cancelled.
   func withdraw(_ client: ConfigClient?) async {
-    guard let lease = state.withLock({ $0.lease }) else { return }
+    guard let lease = state.withLockedValue({ $0.lease }) else { return }
     var settings = settings
     settings.timeout = ConsumerLimits.farewell
     // A task of its own does not inherit the cancellation. If it fails, the record ends with its lease.
@@ -75,7 +75,7 @@ final class RecordPublisher: Sendable {
   }
 
   private func send(_ client: ConfigClient) async throws {
-    var due = state.withLock { state in
+    var due = state.withLockedValue { state in
       defer { (state.isUnsent, state.isRenewalDue) = (false, false) }
       return state
     }
@@ -88,12 +88,12 @@ final class RecordPublisher: Sendable {
         if let lease = due.lease { lease } else {
           try await client.grantLease(seconds: leaseSeconds).id
         }
-      state.withLock { $0.lease = lease }
+      state.withLockedValue { $0.lease = lease }
       guard due.isUnsent || due.lease == nil else { return }
       let key = ReservedKeys.consumer(of: record.prefix, lease: lease)
       _ = try await client.put(Array(key.utf8), ReservedKeys.encode(record), lease: lease)
     } catch {
-      state.withLock { ($0.isUnsent, $0.isRenewalDue, $0.isInDoubt) = (true, true, true) }
+      state.withLockedValue { ($0.isUnsent, $0.isRenewalDue, $0.isInDoubt) = (true, true, true) }
       throw error
     }
   }
