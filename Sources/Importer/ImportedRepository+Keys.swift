@@ -37,11 +37,15 @@ extension ImportedRepository {
     var texts: [Leaf] = []
     for leaf in leaves.sorted(by: { $0.key < $1.key }) {
       let isText = !leaf.value.contains(0) && String(validating: leaf.value, as: UTF8.self) != nil
+      // A raw file can't be sealed.
+      let hasLines =
+        leaf.value.dropLast().contains(UInt8(ascii: "\n"))
+        && !ImportedRepository.mayBeSecret(leaf.key)
       if folders.contains(leaf.key) {
         omit(leaf.key, "it has a value, and keys below it")
       } else if leaf.names.count >= CompilerLimits.depth {
         omit(leaf.key, "its name has too many parts")
-      } else if (!isText || leaf.value.dropLast().contains(UInt8(ascii: "\n"))) && addRaw(leaf) {
+      } else if (!isText || hasLines) && addRaw(leaf) {
         expected?[leaf.key] = leaf.value
       } else if isText {
         expected?[leaf.key] = leaf.value

@@ -1,5 +1,5 @@
-import Compiler
 package import ConfigModel
+import Foundation
 
 /// The failure of an import. Nothing was written.
 package struct ImportError: Error, CustomStringConvertible {
@@ -26,6 +26,14 @@ package struct ImportedRepository: Sendable {
   var rules: [String] = []
   /// The keys that the files must give; nil if they were copied.
   var expected: [ConfigPath: [UInt8]]?
+
+  /// Returns true if the name of a key suggests a secret.
+  package static func mayBeSecret(_ key: ConfigPath) -> Bool {
+    let words = [
+      "pass", "pwd", "secret", "token", "credential", "private", "apikey", "_key", "-key", ".key",
+    ]
+    return words.contains(where: key.text.lowercased().contains)
+  }
 
   /// Returns all files.
   ///

@@ -21,15 +21,14 @@ struct ImportCommand: AsyncParsableCommand {
 
   /// Number of keys or files that a list names. JSON has all.
   private static let mostNames = 20
-  private static let secretWords = [
-    "passw", "secret", "token", "credential", "private", "apikey", "api_key", "api-key",
-  ]
 
   @Option(
     help: "Endpoints, a file of 'consul kv export', or a folder with .env and .properties files.")
   var from: String
 
-  @Option(name: [.long, .customShort("p")], help: "The folder of the keys.")
+  @Option(
+    name: [.long, .customShort("p")],
+    help: "The folder of the keys. '/' takes only keys with a leading slash.")
   var prefix = "/"
 
   @Option(help: "The source's name in the store.")
@@ -49,8 +48,8 @@ struct ImportCommand: AsyncParsableCommand {
   }
 
   func validate() throws {
-    guard !prefix.isEmpty else {
-      throw ValidationError("--prefix is empty: '/' stands for all keys")
+    guard !prefix.isEmpty, !directory.isEmpty else {
+      throw ValidationError("neither --prefix nor the folder may be empty")
     }
     // A folder that can't be listed is missing, or fails when it is written.
     guard
@@ -67,19 +66,25 @@ struct ImportCommand: AsyncParsableCommand {
       let imported = try await read()
       let tree = imported.tree(name: source)
       guard tree.hasFiles(below: "config/") else {
-        list("left out", imported.omissions.map { "\($0.name): \($0.reason)" })
+        try form.show(Answer(keys: 0, leftOut: imported.omissions, suspected: [])) {
+          list("left out", imported.omissions.map { "\($0.name): \($0.reason)" })
+        }
         throw CommandFailure(.no, "'\(from)' has nothing to import for the prefix \(prefix)")
       }
       let compilation = compile(tree)
       guard let keys = compilation.keySpace else {
-        printError(render(compilation, of: tree, .plain))
+        // The message and the line of a finding may quote a password.
+        for finding in compilation.diagnostics.prefix(ImportCommand.mostNames) {
+          let place = "\(finding.span.file):\(finding.span.start.line)"
+          printError(
+            printableLine(
+              "\(place): \(finding.code.rawValue), which diagnostics.md of the manual explains"))
+        }
         throw CommandFailure(.no, "the repository would be invalid; nothing is written")
       }
       try imported.verify(keys)
       try write(tree)
-      let suspected = keys.items.map(\.key.text).filter {
-        ImportCommand.secretWords.contains(where: $0.lowercased().contains)
-      }
+      let suspected = keys.items.map(\.key).filter(ImportedRepository.mayBeSecret).map(\.text)
       try show(Answer(keys: keys.count, leftOut: imported.omissions, suspected: suspected))
     } catch let error as ImportError {
       throw CommandFailure(.no, printableLine(error.description))
@@ -135,7 +140,9 @@ struct ImportCommand: AsyncParsableCommand {
       list(
         "these may be secrets: seal them by 'configsync secret seal' before the first commit",
         answer.suspected)
-      print("\nNext: read the files, commit them, and run 'configsync plan --repo \(directory)'")
+      print(
+        "\nNext: read the files, commit them, and run 'configsync plan --repo \(directory) --source \(source)'"
+      )
     }
     if !answer.leftOut.isEmpty { throw CommandFailure(.no, "") }
   }

@@ -3,7 +3,7 @@
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
 
-serve_etcd
+serve_etcd --name default
 printf 'size: 1\npin: canary\n' >app.yaml
 publish
 etcdctl snapshot save "$work/backup"
@@ -19,6 +19,6 @@ says 1 'rejected revision' configsync status
 stop server
 rm -r "$work/data"
 "$("$project/Scripts/etcd35.sh" etcdctl)" snapshot restore "$work/backup" --data-dir "$work/data"
-serve_etcd
+serve_etcd --name default
 eventually grep 'size: 1' "$work/app.yaml"
 configsync wait --revision 2 --consumers /app/

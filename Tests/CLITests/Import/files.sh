@@ -25,9 +25,13 @@ echo notes >old/README
 configsync import --from old --prefix /p/ files
 same "$(keys files)" '{"/p/app/db/port":"5432","/p/web/PORT":"80","/p/web/production/PORT":"443"}'
 says 1 'not from' configsync import --from old/README never
-echo 'db=x' >>old/app.properties
+touch old/.env.example old/.hidden.env
+ln -s web old/link
+same "$(configsync import --from old partly -o json | jq -c '[.keys, .leftOut[].name]')" '[3,".env.example",".hidden.env","link"]'
+echo 'db=canary' >>old/app.properties
 says 1 'config/app.properties:' configsync import --from old never
 test ! -e never
+says 1 '' grep canary commands.log
 
 serve
 configsync put /private/pin canary
