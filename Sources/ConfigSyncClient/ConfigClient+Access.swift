@@ -29,6 +29,8 @@ public enum ClientPublication: Hashable, Sendable {
 extension ConfigClient {
   /// Commits a transaction and changes users and roles at the same revision.
   ///
+  /// - Parameter transaction: the changes of keys.
+  /// - Parameter changes: the changes of users and roles.
   /// - Parameter authRevision: the revision of the permissions for which the changes were made.
   public func publish(
     _ transaction: ClientTransaction, with changes: [ClientAccessChange], at authRevision: UInt64

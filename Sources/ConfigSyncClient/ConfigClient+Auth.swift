@@ -16,6 +16,7 @@ public struct ClientPermission: Hashable, Sendable {
   public var end: [UInt8]
 
   /// - Parameters:
+  ///   - kind: the access that the permission gives.
   ///   - key: the first key of the range, as etcd encodes it.
   ///   - end: see `end`.
   public init(_ kind: Kind, key: [UInt8], end: [UInt8]) {
@@ -63,6 +64,7 @@ extension ConfigClient {
 
   /// Adds a user.
   ///
+  /// - Parameter name: a name that no user has.
   /// - Parameter password: nil for a user who can't log in with a password.
   public func addUser(_ name: String, password: String?) async throws {
     var request = Etcdserverpb_AuthUserAddRequest()

@@ -71,6 +71,9 @@ extension ConfigClient {
 
   /// Puts a key that is attached to a lease, unless the key exists.
   ///
+  /// - Parameter key: the whole key.
+  /// - Parameter value: its bytes.
+  /// - Parameter lease: the lease with which the key ends.
   /// - Parameter item: an existing item that may be replaced if it is unchanged; nil if the key
   ///   must not exist.
   /// - Returns: nil if the key was put, and otherwise the existing item.

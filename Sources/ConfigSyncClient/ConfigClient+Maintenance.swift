@@ -6,6 +6,7 @@ import Synchronization
 extension ConfigClient {
   /// Makes `revision` the oldest that can be read.
   ///
+  /// - Parameter revision: the oldest revision that stays readable.
   /// - Parameter waitsForRemoval: if true, waits until the member that answers has removed the
   ///   compacted versions, but no longer than a request may take.
   public func compact(at revision: Int64, waitsForRemoval: Bool = false) async throws {

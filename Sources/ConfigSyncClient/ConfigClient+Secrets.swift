@@ -41,6 +41,8 @@ public struct ClientKeyring: Hashable, Sendable {
 extension ConfigClient {
   /// Commits a transaction, and lets the cluster encrypt the values of `secretKeys`.
   ///
+  /// - Parameter transaction: the changes of keys.
+  /// - Parameter secretKeys: keys among the puts of the transaction.
   /// - Parameter access: changes of users and roles, as for `publish`; nil for none.
   /// - Returns: `unsupported` if the cluster is a real etcd, or has no master key.
   public func commit(

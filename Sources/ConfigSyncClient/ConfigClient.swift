@@ -14,6 +14,7 @@ import Synchronization
 ///   - tls: the files for endpoints with `https`; without them the system's authorities are trusted.
 ///   - credentials: user and password, for a cluster with authentication.
 ///   - timeout: limit for one request, including the time that a follower waits for a leader.
+///   - body: the work with the client, which must not keep it.
 /// - Throws: `ClientError` for a malformed endpoint; `TLSSettingsError` for a file that can't be used;
 ///   errors of `body`.
 public func withConfigClient<Result: Sendable>(
@@ -123,6 +124,8 @@ public final class ConfigClient: Sendable {
 
   /// Puts a key.
   ///
+  /// - Parameter key: the whole key.
+  /// - Parameter value: its bytes.
   /// - Parameter lease: the lease with which the key ends; 0 for none.
   /// - Returns: the revision of the put.
   public func put(_ key: [UInt8], _ value: [UInt8], lease: Int64 = 0) async throws -> Int64 {
@@ -175,8 +178,12 @@ public final class ConfigClient: Sendable {
   /// or delivered twice.
   ///
   /// - Parameters:
+  ///   - range: the keys to watch.
   ///   - start: the first revision to deliver; 0 for the next change.
   ///   - last: the revision after which the watch ends.
+  ///   - secrets: the form of encrypted values.
+  ///   - created: is called each time that a member has accepted the watch.
+  ///   - body: gets one revision at a time.
   /// - Throws: errors of `body`; `ClientError` if the cluster refuses the watch, for instance because its revisions
   ///   are compacted, or if an endpoint belongs to another cluster by now. A cluster that was
   ///   restored from a backup counts its revisions anew.
