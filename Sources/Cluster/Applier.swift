@@ -91,8 +91,6 @@ final class Applier: Sendable {
 
   func finish() {
     worker.finish()
-    // The database of a member that has stopped in order has all that the member has applied.
-    state.submit(.commit)
     state.finish()
   }
 }

@@ -68,8 +68,12 @@ final class SerialWorker<Job: Sendable>: Sendable {
 
   /// Returns once all submitted jobs are done, including those that a caller has not begun. Jobs
   /// submitted later are dropped.
-  func finish() {
+  ///
+  /// - Parameter last: a job to do after all others. A simulated queue that has ended would keep a
+  ///   submitted one, and its member, for ever.
+  func finish(with last: Job? = nil) {
     queue.end {
+      if let last { state.withLock { $0.jobs.append(last) } }
       // Jobs may wait behind one that its caller never began.
       drain()
       state.withLock { $0.hasFinished = true }

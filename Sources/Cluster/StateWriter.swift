@@ -45,7 +45,8 @@ final class StateWriter: Sendable {
   /// Begins a commit, unless the thread is busy. The next commit then writes the changes.
   func commitIfIdle() { if worker.isIdle { worker.submit(.commit) } }
 
-  func finish() { worker.finish() }
+  /// Ends the thread after a last commit, so that the database has all that the member has applied.
+  func finish() { worker.finish(with: .commit) }
 }
 
 /// The work of a `StateWriter`.
