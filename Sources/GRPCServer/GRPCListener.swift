@@ -42,7 +42,6 @@ package final class GRPCListener: Sendable {
       ServerBootstrap(group: group)
         .serverChannelOption(.backlog, value: 1024)
         .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-        .childChannelOption(.socketOption(.tcp_nodelay), value: 1)
         .childChannelInitializer { channel in
           channel.eventLoop.makeCompletedFuture {
             // Without a limit, clients could use up the file descriptors that the disk needs.

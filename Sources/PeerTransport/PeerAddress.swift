@@ -53,7 +53,6 @@ package struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
     let host = host
     var bootstrap = ClientBootstrap(group: group)
       .connectTimeout(.seconds(2))
-      .channelOption(.socketOption(.tcp_nodelay), value: 1)
       .channelInitializer { channel in
         guard secured != nil else { return initializer(channel) }
         return channel.eventLoop.makeCompletedFuture {

@@ -49,7 +49,6 @@ package final class TCPTransport: Transport {
     func bootstrap(isSecure: Bool) -> ServerBootstrap {
       ServerBootstrap(group: group)
         .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-        .childChannelOption(.socketOption(.tcp_nodelay), value: 1)
         // The system's keep-alive probes detect a peer that is gone without closing the connection.
         .childChannelOption(.socketOption(.so_keepalive), value: 1)
         .childChannelInitializer { channel in
