@@ -119,6 +119,7 @@ targets += module("Importer", ["Compiler", "ConfigModel"])
 targets += module("Reconciler", ["Compiler", "ConfigModel"], testing: [ordered])
 
 // Layer 3: edge.
+targets += module("EtcdBackup", ["BinaryCoding", "EtcdProtos", "Store", protobuf])
 targets += module("KeyServices", [asyncHTTPClient, crypto, nioCore, nioHTTP1, nioSSL])
 targets += module("Encryption", ["BinaryCoding", "KeyServices", "Store", crypto])
 targets += module("Identity", [asn1, crypto, nioCore, nioSSL, nioTLS, x509], testing: [nioPosix])
@@ -128,7 +129,7 @@ targets += module(
   "EtcdAPI",
   [
     "CCrypt", "Cluster", "Encryption", "KeyServices", "Store", "EtcdProtos", "GRPCServer",
-    "Identity", crypto, jwt, protobuf,
+    "EtcdBackup", "Identity", crypto, jwt, protobuf,
   ])
 targets += module(
   "Gateway", ["EtcdAPI", "EtcdProtos", "GRPCServer", "MetricsText", nioHTTP1, protobuf])
@@ -153,6 +154,12 @@ targets += module(
 
 // Layer 4: assemble.
 targets += module(
+  "BugReport",
+  [
+    "ConfigSyncClient", "Identity", asyncHTTPClient, nioCore, nioHTTP1, nioSSL, subprocess,
+    systemPackage,
+  ])
+targets += module(
   "Sidecar",
   [
     "CProcess", "ConfigModel", "ConfigSyncClient", "EtcdProtos", "GRPCServer", "Identity",
@@ -170,7 +177,7 @@ targets += module(
   [
     "Cluster", "EtcdAPI", "GRPCServer", "Gateway", "Identity", "MetricsText", "PeerTransport",
     "Raft",
-    "RaftLog", "Encryption",
+    "RaftLog", "Encryption", "EtcdBackup",
     "Store", "CAllocator", crypto, lifecycle, logging,
   ],
   testing: [
@@ -194,7 +201,7 @@ targets += [
     dependencies: [
       "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "GitSource",
       "CProcess", "Encryption", "Identity", "Jsonnet", "KeyServices", "Reconciler", "Sealing",
-      "Importer", "Server", "Sidecar", argumentParser, lifecycle, logging, signals,
+      "BugReport", "Importer", "Server", "Sidecar", argumentParser, lifecycle, logging, signals,
     ],
     swiftSettings: strict),
   .executableTarget(
@@ -209,7 +216,7 @@ targets += [
     path: "Examples/hummingbird", swiftSettings: strict),
   .testTarget(
     name: "CLITests", dependencies: ["configsync", "ConfigSyncClient", "Identity", "TestSupport"],
-    exclude: ["Consumers", "Import", "Secrets", "scenario.sh"],
+    exclude: ["Consumers", "Import", "Install", "Secrets", "scenario.sh"],
     swiftSettings: strict),
   .testTarget(name: "TidyTests", dependencies: ["TestSupport"], swiftSettings: strict),
 ]

@@ -22,7 +22,7 @@ mapfile -t python < <(git ls-files -co --exclude-standard '*.py')
 }
 "$mypy" --no-error-summary "${python[@]}"
 
-mapfile -t shell < <(git ls-files -co --exclude-standard '*.sh' .ci/run)
+mapfile -t shell < <(git ls-files -co --exclude-standard '*.sh' .ci/run 'Packaging/debian/p*')
 shellcheck "${shell[@]}"
 
 if command -v protoc >/dev/null && [ "${CHECK_PROTOS:-}" = 1 ]; then protos/generate.sh --check; fi

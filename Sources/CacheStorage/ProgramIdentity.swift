@@ -2,6 +2,9 @@ import CBuildID
 
 /// Identity of the running program: its build, and the build of each loaded library.
 public enum ProgramIdentity {
+  /// The commit that a release was built from; nil in other builds.
+  public static var commit: String? { cbuildid_commit().map { String(cString: $0) } }
+
   /// Returns the GNU build ids of the program and its libraries, in the order of loading. If one of
   /// them has no build id, a change of it could not be noticed, and the result is nil.
   ///

@@ -79,7 +79,9 @@ extension ClusterMember {
     case .leases(let term, let leases): leaseClock.withLock { $0.begin(in: term, with: leases) }
     case .hashed(let index, let hash): inbox.post(.hashed(index, hash))
     case .removedCompacted: inbox.post(.removedCompacted)
-    case .sized(let bytes): inbox.post(.sized(bytes))
+    case .sized(let bytes):
+      published.withLock { $0.databaseBytes = bytes }
+      inbox.post(.sized(bytes))
     case .refusedSnapshot(let error):
       logger.warning("refused a snapshot", metadata: ["error": "\(error)"])
     case .failed(let error): failStop(error)
@@ -103,14 +105,17 @@ extension ClusterMember {
     if changesMembers || commands.contains(where: \.changesAlarms) { refreshFence() }
     published.withLock { $0.appliedIndex = index }
     let own = configuration.id.rawValue
-    let (proposals, reads) = waiters.withLock { waiters in
+    let term = Term(store.current.appliedTerm)
+    let (proposals, reads, overtaken) = waiters.withLock { waiters in
       let proposals = commands.compactMap { command in
         command.outcome.request.member == own
           ? waiters.takeProposal(command.outcome.request.number).map { ($0, command.outcome) }
           : nil
       }
-      return (proposals, waiters.takeReads(applied: index))
+      return (proposals, waiters.takeReads(applied: index), waiters.takeOvertaken(by: term))
     }
+    // The outcome counts as unknown: a snapshot may have brought the proposal's effect.
+    for proposal in overtaken { proposal.resume(returning: .failure(.timedOut(leaderKnown: true))) }
     for (proposal, outcome) in proposals { proposal.resume(returning: .success(outcome)) }
     for read in reads { read.resume(returning: .success(())) }
     let event = LoopEvent.applied(index, changesMembers: changesMembers)

@@ -2,7 +2,7 @@ package import Logging
 package import Raft
 import RaftLog
 package import Store
-import Synchronization
+package import Synchronization
 
 /// State of a member, as it reports it.
 package struct MemberStatus: Hashable, Sendable {
@@ -18,6 +18,8 @@ package struct MemberStatus: Hashable, Sendable {
   /// True if this member's state differs from that of the others. It then serves no client, and
   /// leads only if no other member can be elected.
   package var isFenced = false
+  /// The size of the state's data when it was last measured.
+  var databaseBytes: Int64 = 0
 }
 
 /// A member of the cluster: the loop that drives `RaftNode`, and the requests of clients.
@@ -53,6 +55,7 @@ package final class ClusterMember: Sendable, TransportDelegate {
   let leaseClock: Mutex<LeaseClock>
   let tokens: Mutex<TokenTable>
   let counting = Mutex(MemberCounts())
+  package let versions = Mutex(PeerVersions())
   /// Members and ids of removed members, as of the applied entries.
   let roll: Mutex<(members: [StoredMember], removed: Set<UInt64>)>
   /// Last index of the log when this member started. Tokens admitted up to it may have expired, and
@@ -122,6 +125,7 @@ package final class ClusterMember: Sendable, TransportDelegate {
     status.lastIndex = lastIndexAtStart
     status.leadership.term = recovered.hardState.term
     status.isFenced = try store.isFenced(configuration.id.rawValue)
+    status.databaseBytes = try store.sizes().used
     published = Mutex(status)
     report(opened.recovered)
   }
@@ -147,6 +151,7 @@ package final class ClusterMember: Sendable, TransportDelegate {
     _ action: Command.Action, for caller: Caller = .cluster,
     changing change: MembershipChange? = nil
   ) async throws(ClusterError) -> Outcome {
+    try checkAllKnow(action)
     let request = numbers.nextRequest()
     let number = request.number
     let payload = Command(request: request, caller: caller, action: action).encoded()
@@ -199,7 +204,18 @@ package final class ClusterMember: Sendable, TransportDelegate {
       messages.map { .raft(.received($0)) }, mayWait: environment.runsCallerJobs())
   }
 
-  package func unreachable(_ member: MemberID) { _ = inbox.offer(.raft(.unreachable(member))) }
+  package func unreachable(_ member: MemberID) {
+    versions.withLock { $0.lose(member) }
+    _ = inbox.offer(.raft(.unreachable(member)))
+  }
+
+  package func selfReport() -> PeerReport {
+    var (report, status) = (PeerReport(format: Schema.version), status)
+    (report.applied, report.databaseBytes) = (status.appliedIndex, status.databaseBytes)
+    report.upSeconds =
+      (configuration.heartbeatInterval * waiters.withLock(\.tick)).components.seconds
+    return report
+  }
 
   package func incomingSnapshotPath(from member: MemberID) -> String {
     store.incomingPath(from: member.rawValue)

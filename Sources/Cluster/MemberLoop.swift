@@ -159,6 +159,12 @@ struct MemberLoop: InboxReader {
 
   private mutating func handle(_ ready: Ready) {
     if !ready.messages.isEmpty { transport.send(ready.messages) }
+    for message in ready.messages {
+      guard case .forward(let proposals) = message.body else { continue }
+      member.waiters.withLock { waiters in
+        for proposal in proposals { waiters.noteForwarded(proposal.id, in: message.term) }
+      }
+    }
     let job = LogJob(
       reset: ready.snapshot, hardState: ready.hardState, entries: ready.entries,
       epoch: ready.epoch, promises: ready.promises, isWhole: ready.isWholeAgain)

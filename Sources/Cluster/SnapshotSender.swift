@@ -1,6 +1,7 @@
 import Logging
 import Raft
 import Store
+import Synchronization
 
 /// Copies the state, and streams it to members that need entries which the log no longer holds.
 struct SnapshotSender: Sendable {
@@ -21,6 +22,9 @@ struct SnapshotSender: Sendable {
       let path = member.store.outgoingPath(to: peer.rawValue)
       do {
         let state = try member.store.writeSnapshot(to: path)
+        if member.versions.withLock({ $0.isFormer(peer) }) {
+          try KeyValueStore.giveFormerFormat(to: path)
+        }
         let mark = SnapshotMark(
           index: LogIndex(state.appliedIndex), term: Term(state.appliedTerm))
         member.logger.info(

@@ -35,6 +35,18 @@ package struct OutgoingSnapshot: Sendable {
   }
 }
 
+/// The facts that a member tells other members about itself.
+package struct PeerReport: Hashable, Sendable {
+  /// The newest format of the state that its program reads.
+  package var format: Int
+  package var applied = LogIndex.zero
+  package var databaseBytes: Int64 = 0
+  /// The time since its start, by its ticks.
+  package var upSeconds: Int64 = 0
+
+  package init(format: Int) { self.format = format }
+}
+
 /// Receiver of what a transport delivers: the member itself.
 package protocol TransportDelegate: AnyObject, Sendable {
   /// Handles messages of other members. It is called on a thread that serves no client, so it may
@@ -46,6 +58,8 @@ package protocol TransportDelegate: AnyObject, Sendable {
   func wasRemoved()
   /// Returns the members that this one knows, for a member that wants to join.
   func roster() -> [Peer]
+  /// Returns the answer for a member that asks about this one, without waiting.
+  func selfReport() -> PeerReport
   /// Returns the path for a snapshot that begins to arrive from `member`.
   func incomingSnapshotPath(from member: MemberID) -> String
   /// Handles a snapshot that has arrived whole. `accepted` is called with true once the snapshot is

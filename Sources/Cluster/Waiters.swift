@@ -14,6 +14,8 @@ struct Waiters: Sendable {
     var continuation: Proposal
     var deadline: Int
     var bytes: Int
+    /// The term of the leader to which the proposal was forwarded.
+    var forwardedIn: Term?
   }
 
   struct ReadWaiter: Sendable {
@@ -36,6 +38,7 @@ struct Waiters: Sendable {
   private var proposals: [UInt64: WaitingProposal] = [:]
   private let proposalBytesLimit: Int
   private var proposalBytes = 0
+  private var appliedTerm = Term.zero
   /// Questions about leases that were sent to the leader.
   private var questions: [UInt64: (continuation: Question, deadline: Int)] = [:]
   private var unasked: [ReadWaiter] = []
@@ -70,6 +73,19 @@ struct Waiters: Sendable {
     guard let proposal = proposals.removeValue(forKey: number) else { return nil }
     proposalBytes -= proposal.bytes
     return proposal.continuation
+  }
+
+  mutating func noteForwarded(_ number: UInt64, in term: Term) {
+    proposals[number]?.forwardedIn = term
+  }
+
+  /// Removes the proposals that went to the leader of an earlier term than an applied entry has. Their
+  /// outcome would have come before that entry, so their clients need not wait for the deadline.
+  mutating func takeOvertaken(by term: Term) -> [Proposal] {
+    guard term > appliedTerm else { return [] }
+    appliedTerm = term
+    let numbers = proposals.filter { $0.value.forwardedIn ?? term < term }.keys.sorted()
+    return numbers.compactMap { takeProposal($0) }
   }
 
   // MARK: - Questions about leases

@@ -1,6 +1,7 @@
 import Cluster
 import Crypto
 import Encryption
+import EtcdBackup
 import EtcdProtos
 import Foundation
 import GRPCServer
@@ -152,6 +153,14 @@ struct MaintenanceService: Sendable {
     try await session.rights().checkRoot()
     session.audit.note(await session.audit.user(of: session), about: [:])
     try await base.member.withSnapshotFile { path, state in
+      // etcd's tools check a backup by opening it. During an upgrade the former release must restore it.
+      if session.isStreamFromGo, try !base.member.store.hasFormerFormat() {
+        try await base.member.readingWhole { store in
+          defer { store.removeSnapshot(at: path + ".etcd") }
+          try EtcdExport.convert(path, to: path + ".etcd")
+          try KeyValueStore.moveDurably(path + ".etcd", to: path)
+        }
+      }
       let file = try FileHandle(forReadingFrom: URL(fileURLWithPath: path))
       defer { try? file.close() }
       var left = try file.seekToEnd()

@@ -16,6 +16,7 @@ struct Session: Sendable {
   /// The user that the client's certificate names.
   let certified: String?
   let answer: UndeliveredAnswer
+  let isStreamFromGo: Bool
   let audit: CallAudit
   /// The shares of users; nil without limits.
   let shares: UserShares?
@@ -37,6 +38,7 @@ struct Session: Sendable {
     self.encryption = encryption
     secrets = call.metadata["configsync-secrets"].flatMap(SecretsView.init) ?? .opened
     answer = call.answer
+    isStreamFromGo = call.isStreamFromGo
     token = call.metadata["token"] ?? call.metadata["authorization"]
   }
 

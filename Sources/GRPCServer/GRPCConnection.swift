@@ -309,9 +309,8 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     guard let loop = context?.eventLoop else { return }
     let bound = NIOLoopBound(self, eventLoop: loop)
     let id = call.id
-    let head = GRPCCall(
-      path: call.path, metadata: call.metadata, peer: peer,
-      over: client)
+    var head = GRPCCall(path: call.path, metadata: call.metadata, peer: peer, over: client)
+    head.isStreamFromGo = call.isFromGo
     let requests = RequestQueue(limits: limits)
     call.requests = requests
     let writer = GRPCResponseWriter { messages in

@@ -10,6 +10,8 @@ package struct GRPCCall: Sendable {
   package var peer: PeerCertificate?
   /// The connection of the call; nil in a test without one.
   package var connection: ClientConnection?
+  /// True if the call is a stream of gRPC's library for Go, which etcd's own tools use.
+  package var isStreamFromGo = false
   package let answer = UndeliveredAnswer()
 
   package init(

@@ -5,6 +5,7 @@ final class GRPCStream {
   let id: Int32
   var path = ""
   var metadata: [String: String] = [:]
+  var isFromGo = false
   /// True if the content type is that of gRPC.
   var isGRPC = false
   var headerBytes = 0
@@ -83,6 +84,8 @@ final class GRPCStream {
       path = lastPath.text(of: value)
     } else if HeaderField.contentType.matches(name) {
       isGRPC = value.starts(with: "application/grpc".utf8)
+    } else if HeaderField.userAgent.matches(name) {
+      isFromGo = value.starts(with: "grpc-go/".utf8)
     } else if let field = HeaderField.metadata(named: name) {
       metadata[field.name] = String(decoding: value, as: UTF8.self)
     }

@@ -8,6 +8,7 @@ struct HeaderField: Sendable {
 
   static let path = HeaderField(":path")
   static let contentType = HeaderField("content-type")
+  static let userAgent = HeaderField("user-agent")
   /// The fields that a call's metadata has.
   private static let metadata = [
     "grpc-encoding", "grpc-timeout", "token", "authorization", "hasleader", "configsync-secrets",

@@ -18,29 +18,51 @@ package struct ClusterRoster: Hashable, Sendable {
 package func inquire(
   at address: PeerAddress, as identity: TLSIdentity? = nil
 ) async throws -> ClusterRoster {
-  let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-  let answer = group.next().makePromise(of: ClusterRoster.self)
-  do {
-    let channel = try await address.connect(group: group, as: identity) { channel in
-      channel.eventLoop.makeCompletedFuture {
-        try channel.pipeline.syncOperations.addHandlers(
-          ByteToMessageHandler(PeerFrameDecoder()),
-          InquiryHandler(answer, orFail: InquiryError(address: address)))
-      }
-    }.get()
+  switch try await ask(.inquiry, at: address, as: identity) {
+  case .roster(let roster): return ClusterRoster(cluster: roster.cluster, peers: roster.peers)
+  case .refused(let reason): throw InquiryError(address: address, reason: reason)
+  default: throw InquiryError(address: address)
+  }
+}
+
+/// Asks a member about itself; nil without an answer. Of the first release only the format is known.
+package func inquireReport(of peer: Peer, as identity: TLSIdentity?) async -> PeerReport? {
+  guard let address = peer.urls.compactMap(PeerAddress.init(url:)).first else { return nil }
+  return switch try? await ask(.reportInquiry, at: address, as: identity) {
+  case .report(let report): report
+  case .refused(PeerFrame.Hello.versionRefusal): PeerReport(format: PeerVersions.first)
+  default: nil
+  }
+}
+
+/// Sends a frame on a new connection, and returns the first one that comes back.
+private func ask(_ question: PeerFrame, at address: PeerAddress, as identity: TLSIdentity?)
+  async throws -> PeerFrame
+{
+  let group = MultiThreadedEventLoopGroup.singleton
+  let answer = group.next().makePromise(of: PeerFrame.self)
+  let connecting = address.connect(group: group, as: identity) { channel in
+    channel.eventLoop.makeCompletedFuture {
+      try channel.pipeline.syncOperations.addHandlers(
+        ByteToMessageHandler(PeerFrameDecoder()),
+        InquiryHandler(answer, orFail: InquiryError(address: address)))
+    }
+  }
+  connecting.cascadeFailure(to: answer)
+  connecting.whenSuccess { channel in
     let timeout = channel.eventLoop.scheduleTask(in: .seconds(PeerLimits.inquirySeconds)) {
       answer.fail(InquiryError(address: address))
     }
-    channel.writeAndFlush(ByteBuffer(bytes: PeerFrame.inquiry.encoded()), promise: nil)
-    let roster = try await answer.futureResult.get()
-    timeout.cancel()
-    // The other side closes the connection too. If it is still open, it ends with the group.
-    try await group.shutdownGracefully()
-    return roster
-  } catch {
-    answer.fail(error)
-    try await group.shutdownGracefully()
-    throw error
+    channel.writeAndFlush(ByteBuffer(bytes: question.encoded()), promise: nil)
+    answer.futureResult.whenComplete { _ in
+      timeout.cancel()
+      channel.close(promise: nil)
+    }
+  }
+  return try await withTaskCancellationHandler {
+    try await answer.futureResult.get()
+  } onCancel: {
+    answer.fail(CancellationError())
   }
 }
 
@@ -55,22 +77,16 @@ package struct InquiryError: Error, CustomStringConvertible {
 
 private final class InquiryHandler: ChannelInboundHandler {
   typealias InboundIn = PeerFrame
-  private let answer: EventLoopPromise<ClusterRoster>
+  private let answer: EventLoopPromise<PeerFrame>
   private let error: InquiryError
 
-  init(_ answer: EventLoopPromise<ClusterRoster>, orFail error: InquiryError) {
+  init(_ answer: EventLoopPromise<PeerFrame>, orFail error: InquiryError) {
     self.answer = answer
     self.error = error
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    switch unwrapInboundIn(data) {
-    case .roster(let roster):
-      answer.succeed(ClusterRoster(cluster: roster.cluster, peers: roster.peers))
-    case .refused(let reason):
-      answer.fail(InquiryError(address: error.address, reason: reason))
-    default: break
-    }
+    answer.succeed(unwrapInboundIn(data))
   }
 
   /// Fails the inquiry if the connection ends without an answer: then the other side is no member.

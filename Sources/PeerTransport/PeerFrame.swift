@@ -8,11 +8,15 @@
 // closes the connection.
 //
 // A member that wants to join sends an inquiry instead of the hello, and is answered with the
-// roster. A frame that breaks these rules closes the connection.
+// roster. An inquiry with another magic asks for the member's report about itself;
+// the first release refuses it as one of another version. A frame that breaks these rules closes the connection.
 
 import BinaryCoding
 import Cluster
 import Raft
+
+/// The version of these frames: the last digit of a hello's magic.
+package let peerProtocolVersion = Int(PeerFrame.Hello.magic >> 56 & 15)
 
 package enum PeerLimits {
   /// Limit on a frame, which holds at most one command of the largest size and its overhead.
@@ -61,6 +65,10 @@ enum PeerFrame: Hashable {
   case inquiry
   case roster(Roster)
   case lease(LeaseMessage)
+  case reportInquiry
+  case report(PeerReport)
+
+  static let reportMagic: UInt64 = 0x5452_4f50_4552_5343  // "CSREPORT"
 
   struct Hello: Hashable {
     /// Reason sent to a member with another version of the protocol.
@@ -118,6 +126,12 @@ enum PeerFrame: Hashable {
     case .inquiry:
       writer.write(UInt8(8))
       writer.write(Hello.magic)
+    case .reportInquiry:
+      writer.write(UInt8(8))
+      writer.write(PeerFrame.reportMagic)
+    case .report(let report):
+      writer.write(UInt8(12))
+      writer.write(report)
     case .roster(let roster):
       writer.write(UInt8(9))
       writer.write(roster)
@@ -154,11 +168,15 @@ enum PeerFrame: Hashable {
     case 6: self = .verdict(accepted: try reader.readBool())
     case 7: self = .refused(reason: try reader.readString())
     case 8:
-      try reader.expectMagic()
-      self = .inquiry
+      switch try reader.read(UInt64.self) {
+      case Hello.magic: self = .inquiry
+      case PeerFrame.reportMagic: self = .reportInquiry
+      default: throw Hello.otherVersion
+      }
     case 9: self = .roster(try reader.readRoster())
     case 10: self = .removed
     case 11: self = .lease(try reader.readLeaseMessage())
+    case 12: self = .report(try reader.readReport())
     default: throw DecodingFailure("an unknown kind of frame")
     }
     try reader.expectEnd()

@@ -102,6 +102,7 @@ final class PeerReceiver: ChannelInboundHandler {
     if case .open(let from) = state { traffic.received(bytes.take(), from: from) }
     switch (state, frame) {
     case (.expectsHello, .hello(let hello)): greet(hello, context: context)
+    case (.expectsHello, .reportInquiry): reply(.report(delegate.selfReport()), context: context)
     case (.expectsHello, .inquiry):
       let roster = PeerFrame.Roster(cluster: cluster, peers: delegate.roster())
       reply(.roster(roster), context: context)

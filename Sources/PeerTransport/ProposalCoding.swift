@@ -11,6 +11,13 @@ extension ByteWriter {
     for url in urls { write(url) }
   }
 
+  mutating func write(_ report: PeerReport) {
+    write(UInt32(report.format))
+    write(report.applied.rawValue)
+    write(report.databaseBytes)
+    write(report.upSeconds)
+  }
+
   mutating func write(_ roster: PeerFrame.Roster) {
     write(roster.cluster)
     write(UInt32(roster.peers.count))
@@ -77,6 +84,13 @@ extension ByteReader {
     guard try read(UInt64.self) == PeerFrame.Hello.magic else {
       throw PeerFrame.Hello.otherVersion
     }
+  }
+
+  mutating func readReport() throws(DecodingFailure) -> PeerReport {
+    var report = PeerReport(format: Int(try read(UInt32.self)))
+    report.applied = LogIndex(try read(UInt64.self))
+    (report.databaseBytes, report.upSeconds) = try (read(Int64.self), read(Int64.self))
+    return report
   }
 
   mutating func readURLs() throws(DecodingFailure) -> [String] {

@@ -46,8 +46,8 @@ package struct ConfigSyncServer: Sendable {
     let identities = try MemberIdentities(options, logger: logger)
     let configuration = try await options.clusterConfiguration(as: identities.peers)
     var serviceOptions = try options.serviceOptions
-    let clientAddresses = try options.clientAddresses
-    let metricsAddresses = try options.metricsAddresses
+    // A wrong address ends the start before the data directory is touched.
+    _ = try (options.clientAddresses, options.metricsAddresses)
     let peerAddresses = try options.peerAddresses
     let (removal, signal) = AsyncStream.makeStream(of: Void.self)
     let member = try openMember(configuration) { signal.finish() }
@@ -68,19 +68,10 @@ package struct ConfigSyncServer: Sendable {
         PeerMetrics.text(transport.figures, own: configuration.id) + identities.metricsText
           + keeper.metricsText + moreMetrics()
       })
-    var watched: GRPCListener?
-    let listener: GRPCListener
+    let (listener, watched): (GRPCListener, GRPCListener?)
     do {
-      if !metricsAddresses.isEmpty {
-        watched = try await listen(
-          at: metricsAddresses, GRPCServices(), gateway.answerProbes, as: identities.clients,
-          threads: 1)
-      }
-      listener = try await listen(
-        at: clientAddresses, and: options.clientSockets, services, gateway.answer,
-        gateway.webSockets, as: identities.clients, threads: options.clientThreads)
+      (listener, watched) = try await listen(services, gateway, as: identities.clients)
     } catch {
-      try await watched?.shutDown()
       try await transport.shutDown()
       throw error
     }
@@ -89,6 +80,9 @@ package struct ConfigSyncServer: Sendable {
     let sideTasks = [
       announce(member), Task { await identities.keepFresh(logger: logger) },
       Task { await keeper.run() },
+      Task {
+        await MemberUpgrade(member: member, identity: identities.peers, logger: logger).run()
+      },
     ]
     let wasRemoved = await ConfigSyncServer.runUntilStopped(member, behind: listener) {
       await ConfigSyncServer.run(member, over: transport, until: removal, andFor: pause)
@@ -203,6 +197,26 @@ package struct ConfigSyncServer: Sendable {
       let wasRemoved = await group.next() ?? false
       group.cancelAll()
       return wasRemoved
+    }
+  }
+
+  /// Returns the listener for clients, and the one for probes and metrics if the options name one.
+  private func listen(
+    _ services: GRPCServices, _ gateway: HTTPGateway, as identity: TLSIdentity?
+  ) async throws -> (GRPCListener, GRPCListener?) {
+    let probes = try options.metricsAddresses
+    let watched =
+      probes.isEmpty
+      ? nil
+      : try await listen(at: probes, GRPCServices(), gateway.answerProbes, as: identity, threads: 1)
+    do {
+      let listener = try await listen(
+        at: options.clientAddresses, and: options.clientSockets, services, gateway.answer,
+        gateway.webSockets, as: identity, threads: options.clientThreads)
+      return (listener, watched)
+    } catch {
+      try await watched?.shutDown()
+      throw error
     }
   }
 

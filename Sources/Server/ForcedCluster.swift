@@ -77,7 +77,7 @@ struct ForcedCluster {
     }
     try begin(with: database, as: known)
     try files.removeItem(atPath: copy)
-    try KeyValueStore.keepRestored(unfinished, as: complete)
+    try KeyValueStore.moveDurably(unfinished, to: complete)
     logger.notice(
       "took over the whole log",
       metadata: ["entries not known to be committed": "\(uncertain)"])
@@ -104,8 +104,8 @@ struct ForcedCluster {
       atPath: former, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
     for part in ForcedCluster.parts where exists(complete + "/" + part) {
       let place = directory + "/" + part
-      if exists(place) { try KeyValueStore.keepRestored(place, as: former + "/" + part) }
-      try KeyValueStore.keepRestored(complete + "/" + part, as: place)
+      if exists(place) { try KeyValueStore.moveDurably(place, to: former + "/" + part) }
+      try KeyValueStore.moveDurably(complete + "/" + part, to: place)
     }
     try FileManager.default.removeItem(atPath: complete)
   }

@@ -1,9 +1,10 @@
 import Cluster
 import Crypto
+import EtcdBackup
 import Foundation
 import Store
 
-/// A snapshot file as a client has saved it: the state database, then its SHA-256 (32 bytes).
+/// A snapshot file as a client has saved it: the state database or a database of etcd, then its SHA-256 (32 bytes).
 package struct SnapshotFile: Sendable {
   private static let hashBytes: UInt64 = 32
   private static let blockBytes = 1 << 20
@@ -66,27 +67,85 @@ package struct SnapshotFile: Sendable {
         attributes: [.posixPermissions: 0o700])
       try KeyValueStore.restoreSnapshot(
         database, into: unfinished + "/state", cluster: configuration.clusterID, skipping: skipped)
-      try KeyValueStore.keepRestored(unfinished, as: directory)
+      try KeyValueStore.moveDurably(unfinished, to: directory)
       var summary = Summary(facts)
       summary.keepsClusterID = facts.cluster == configuration.clusterID
       return summary
     }
   }
 
-  /// Copies the database into a temporary file of `folder`, checks its hash, and calls `body` with
-  /// its path.
+  /// Writes the snapshot as one of etcd, which has no encrypted keys.
+  ///
+  /// - Parameter decrypt: returns the value that an encrypted key has at a revision.
+  package func exportForEtcd(
+    to target: String, decrypt: (_ key: [UInt8], _ revision: Int64) async throws -> [UInt8]
+  ) async throws {
+    let scratch = try makeScratch(in: nil)
+    defer { try? FileManager.default.removeItem(at: scratch) }
+    let unfinished = scratch.path + "/export.db"
+    var (state, export) = try (SavedState(database(in: scratch)), EtcdExport(to: unfinished))
+    while let versions = try state.nextVersions() {
+      for var version in versions {
+        if version.item.isEncrypted {
+          let revision = max(version.item.modRevision, state.rest.compactRevision)
+          version.item.value = try await decrypt(version.item.key.bytes, revision.rawValue)
+        }
+        try export.add(version)
+      }
+    }
+    state.rest.keyring = nil
+    try export.finish(state)
+    try SnapshotFile(unfinished).appendHash()
+    try KeyValueStore.moveDurably(unfinished, to: target)
+  }
+
+  /// Turns a database into a snapshot file that its owner alone may read, and syncs it.
+  func appendHash() throws {
+    try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: path)
+    let file = try FileHandle(forUpdating: URL(fileURLWithPath: path))
+    var hash = SHA256()
+    while let block = try file.read(upToCount: SnapshotFile.blockBytes), !block.isEmpty {
+      hash.update(data: block)
+    }
+    try file.write(contentsOf: Data(hash.finalize()))
+    try file.synchronize()
+    try file.close()
+  }
+
+  /// Makes a private folder for copies. By default it is beside the snapshot, whose file system is
+  /// likely to have room.
+  private func makeScratch(in folder: URL?) throws -> URL {
+    guard FileManager.default.isReadableFile(atPath: path) else {
+      throw OptionsError("\(path) can't be read")
+    }
+    let folder = folder ?? URL(fileURLWithPath: path).deletingLastPathComponent()
+    let scratch = folder.appendingPathComponent(".configsync-\(UUID().uuidString)")
+    guard mkdir(scratch.path, 0o700) == 0 else {
+      throw OptionsError("\(folder.path) can't be written: \(String(cString: strerror(errno)))")
+    }
+    return scratch
+  }
+
+  /// Checks the hash, and returns the path of a state database in `scratch` with the content.
+  private func database(in scratch: URL) throws -> String {
+    let copy = scratch.appendingPathComponent("copy.db")
+    try extract(to: copy)
+    guard EtcdImport.recognizes(copy.path) else { return copy.path }
+    let converted = scratch.path + "/converted.db"
+    try EtcdImport.convert(copy.path, to: converted)
+    return converted
+  }
+
+  /// Calls `body` with the path of a temporary state database in `folder`.
   ///
   /// - Parameter folder: nil for the folder of the snapshot.
   private func withDatabase<Value>(
     in folder: URL? = nil, _ body: (String) throws -> Value
   ) throws -> Value {
-    // The file system of the snapshot had room for it, so it is likely to have room for the copy.
-    let folder = folder ?? URL(fileURLWithPath: path).deletingLastPathComponent()
-    let copy = folder.appendingPathComponent(".configsync-\(UUID().uuidString).db")
-    defer { try? FileManager.default.removeItem(at: copy) }
+    let scratch = try makeScratch(in: folder)
+    defer { try? FileManager.default.removeItem(at: scratch) }
     do {
-      try extract(to: copy)
-      return try body(copy.path)
+      return try body(database(in: scratch))
     } catch let error as OptionsError {
       throw error
     } catch {
@@ -101,7 +160,11 @@ package struct SnapshotFile: Sendable {
     defer { try? file.close() }
     let size = try file.seekToEnd()
     guard size > SnapshotFile.hashBytes, size % 512 == SnapshotFile.hashBytes else {
-      throw OptionsError("\(path) is no snapshot: its hash is missing")
+      let advice =
+        EtcdImport.recognizes(path)
+        ? ". It is cut off, or a copy from etcd's data directory: take one with 'etcdctl snapshot save'"
+        : ""
+      throw OptionsError("\(path) is no snapshot: its hash is missing\(advice)")
     }
     try file.seek(toOffset: 0)
     guard

@@ -54,10 +54,10 @@ package final class KeyValueStore: Sendable {
     database = Mutex(opened)
   }
 
-  /// Brings a database to the current format.
+  /// Adds the tables that this program needs to a database.
   static func prepare(_ db: Database) throws {
     try Schema.complete(db)
-    try Schema.migrate(db)
+    try Migration(db: db).begin()
     try VersionIndex(db: db).complete()
   }
 

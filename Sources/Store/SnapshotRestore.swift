@@ -91,8 +91,8 @@ extension KeyValueStore {
     try StateDirectory(path: directory).keepRestored(path)
   }
 
-  /// Renames a restored directory to its final path, and syncs the new name.
-  package static func keepRestored(_ unfinished: String, as path: String) throws {
+  /// Renames a finished file or directory to its final path, and syncs the new name.
+  package static func moveDurably(_ unfinished: String, to path: String) throws {
     try StateDirectory.move(unfinished, to: path)
   }
 }

@@ -22,7 +22,7 @@ struct ConfigSync: AsyncParsableCommand {
         subcommands: [
           InitCommand.self, ImportCommand.self, ValidateCommand.self, TestCommand.self,
           BuildCommand.self,
-          DiffCommand.self, SchemaCommand.self, SecretCommand.self,
+          DiffCommand.self, SchemaCommand.self, SecretCommand.self, CommentCommand.self,
         ]),
       CommandGroup(
         name: "Bring it live",
@@ -34,7 +34,7 @@ struct ConfigSync: AsyncParsableCommand {
         name: "In an incident",
         subcommands: [
           StatusCommand.self, RollbackCommand.self, SuspendCommand.self, ResumeCommand.self,
-          RejectCommand.self,
+          RejectCommand.self, BugReportCommand.self,
         ]),
       CommandGroup(
         name: "Who changed what",
@@ -57,13 +57,14 @@ struct ConfigSync: AsyncParsableCommand {
       CommandGroup(name: "The shell", subcommands: [CompletionCommand.self]),
     ])
 
-  private static let version = "0.9.0"
+  private static let version = "0.10.0"
 
   /// The version, the build of the program, and the formats that it reads and writes.
-  private static var versionText: String {
+  static var versionText: String {
     let build = ProgramIdentity.current().map { ", build \($0.prefix(9))" } ?? ""
     return "configsync \(version)\(build), log format \(FormatVersions.log), state format "
-      + "\(FormatVersions.state)"
+      + "\(FormatVersions.state), members' protocol \(FormatVersions.members)"
+      + (ProgramIdentity.commit.map { ", commit \($0)" } ?? "")
   }
 
   /// Runs the command and sets the exit code: 0 for success or yes, 1 for no, 2 for unknown.

@@ -6,6 +6,7 @@ import TestSupport
 
 /// Path of the program, which lies beside the test bundle.
 let configsyncProgram: String = {
+  if let other = ProcessInfo.processInfo.environment["TESTED_PROGRAM"] { return other }
   let bundle = URL(fileURLWithPath: CommandLine.arguments[0]).deletingLastPathComponent()
   return bundle.appendingPathComponent("configsync").path
 }()

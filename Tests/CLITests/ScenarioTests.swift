@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Folders with the programs that `make setup` has installed for scenarios.
-private let tools = ["clients/secrets/bin", "vault/bin", "traefik/bin"].map {
+private let tools = ["clients/secrets/bin", "vault/bin", "traefik/bin", "helm/bin"].map {
   repository.path + "/.build-etcd/" + $0
 }
 
@@ -54,4 +54,22 @@ struct ImportScenarioTests {
   @Test(.enabled(if: pythonOfClient("etcd3") != nil)) func fromEtcd() async throws {
     try await run("Import/etcd")
   }
+}
+
+@Suite(.serialized) struct InstallScenarioTests {
+  @Test(arguments: ["bugreport", "migration"])
+  func alone(_ name: String) async throws { try await run("Install/" + name) }
+
+  @Test(.enabled(if: pythonOfClient("kubernetes") != nil)) func pipelines() async throws {
+    try await run("Install/pipelines")
+  }
+
+  @Test(.enabled(if: pythonOfClient("kubernetes") != nil && isInstalled("helm")))
+  func kubernetes() async throws { try await run("Install/kubernetes") }
+
+  @Test(
+    .enabled(
+      if: FileManager.default.fileExists(
+        atPath: repository.path + "/.build-etcd/newest/usr/bin/etcdutl")))
+  func fromEtcdAndBack() async throws { try await run("Install/etcd") }
 }

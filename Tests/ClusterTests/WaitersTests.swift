@@ -31,6 +31,21 @@ struct WaitersTests {
     #expect(throws: Never.self) { try result.get() }
   }
 
+  @Test func aProposalForAFormerLeaderWaitsOnlyForTheNextTerm() async {
+    _ = await withCheckedContinuation { (continuation: Waiters.Proposal) in
+      var waiters = Waiters(firstRead: 1, proposalBytes: 10)
+      for number in [1, 2, 3] as [UInt64] {
+        _ = waiters.add(continuation, number: number, bytes: 1, ticks: 9)
+      }
+      waiters.noteForwarded(1, in: Term(4))
+      waiters.noteForwarded(2, in: Term(5))
+      let taken = [Term(4), Term(5)].map { waiters.takeOvertaken(by: $0).count }
+      #expect(taken == [0, 1])
+      #expect([1, 2, 3].map(waiters.isWaiting) == [false, true, true])
+      continuation.resume(returning: .failure(.stopped))
+    }
+  }
+
   @Test func proposalsExpireAndNobodyWaitsOnAClosedMember() async {
     let result = await withCheckedContinuation { continuation in
       var waiters = Waiters(firstRead: 1, proposalBytes: 10)

@@ -121,6 +121,7 @@ private final class Nobody: TransportDelegate {
   func received(_ message: LeaseMessage) {}
   func unreachable(_ member: MemberID) {}
   func wasRemoved() {}
+  func selfReport() -> PeerReport { PeerReport(format: 0) }
   func roster() -> [Peer] { [] }
   func incomingSnapshotPath(from member: MemberID) -> String { "" }
   func receivedSnapshot(

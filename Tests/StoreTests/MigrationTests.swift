@@ -69,8 +69,29 @@ struct MigrationTests {
     // During an upgrade the members of both formats compare their states.
     #expect(try migrated.stateSnapshot().hash() == hash)
     #expect(try store.store.stateSnapshot().hash() == hash)
+    #expect(try migrated.hasFormerFormat())
+    try migrated.migrate()
+    #expect(try !migrated.hasFormerFormat())
     // The second start finds the new format.
     #expect(try KeyValueStore(directory: folder, cluster: 1).stateSnapshot().hash() == hash)
+  }
+
+  @Test func theFormerProgramReadsWhatIsWrittenBeforeTheMigration() throws {
+    let store = try store()
+    let (path, index) = (store.store.incomingPath(from: 2), store.store.current.appliedIndex)
+    _ = try store.store.writeSnapshot(to: path)
+    try KeyValueStore.giveFormerFormat(to: path)
+    try store.store.directory.keepPrepared(path, index: index)
+    try store.store.installSnapshot(index: index)
+    try store.apply(.put(PutRequest("k1", .set([1]))))
+    try store.apply(.delete(DeleteRequest(.prefix("t"))))
+    try store.store.defragment()
+    try store.apply(.put(PutRequest("new", .set([2]))))
+    try store.apply(.lease(.revoke(id: 5)))
+    #expect(try store.store.hasFormerFormat())
+    #expect(
+      try store.store.newest.read(MigrationTests.hashOfFormat6)
+        == store.store.stateSnapshot().hash())
   }
 
   /// The hash of a state as a program with the format 6 computes it.

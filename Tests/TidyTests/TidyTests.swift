@@ -28,7 +28,7 @@ import Testing
     ],
     "EtcdAPI": [
       "CCrypt", "Cluster", "Crypto", "Dispatch", "EtcdProtos", "Foundation", "GRPCServer",
-      "Encryption", "Identity", "JWTKit", "KeyServices", "Store", "SwiftProtobuf",
+      "Encryption", "EtcdBackup", "Identity", "JWTKit", "KeyServices", "Store", "SwiftProtobuf",
     ],
     "Identity": ["Crypto", "Foundation", "NIOCore", "NIOSSL", "NIOTLS", "SwiftASN1", "X509"],
     "KeyServices": ["AsyncHTTPClient", "Crypto", "Foundation", "NIOCore", "NIOHTTP1", "NIOSSL"],
@@ -45,6 +45,11 @@ import Testing
     "GitSource": [
       "AsyncHTTPClient", "CLibGit2", "ConfigModel", "Crypto", "Foundation", "Glibc", "NIOCore",
       "NIOHTTP1", "NIOSSL", "Subprocess", "SystemPackage",
+    ],
+    "EtcdBackup": ["BinaryCoding", "EtcdProtos", "Foundation", "Store", "SwiftProtobuf"],
+    "BugReport": [
+      "AsyncHTTPClient", "ConfigSyncClient", "Foundation", "Identity", "NIOCore", "NIOHTTP1",
+      "NIOSSL", "Subprocess", "SystemPackage",
     ],
     "Importer": ["Compiler", "ConfigModel", "Foundation"],
     "Reconciler": ["Compiler", "ConfigModel"],
@@ -66,7 +71,7 @@ import Testing
     ],
     "Server": [
       "CAllocator", "Cluster", "Crypto", "Encryption", "EtcdAPI", "Foundation", "GRPCServer",
-      "Gateway",
+      "EtcdBackup", "Gateway",
       "Identity", "Logging", "MetricsText", "PeerTransport", "Raft", "RaftLog", "ServiceLifecycle",
       "Store",
     ],
@@ -74,6 +79,7 @@ import Testing
       "ArgumentParser", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
       "Foundation", "GitSource", "Identity", "Jsonnet", "Logging", "Reconciler", "Server",
       "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar", "Importer",
+      "BugReport",
       "UnixSignals",
     ],
     "Simulator": [
@@ -84,11 +90,11 @@ import Testing
     "TestSupport": ["Foundation", "Testing"],
   ]
 
-  /// Modules that may be imported in one folder only.
+  /// Modules that may be imported in certain folders only.
   private static let confined = [
-    "CYAML": "Compiler/Parse/", "CTOML": "Compiler/Parse/", "CBuildID": "CacheStorage/",
-    "CCrypt": "EtcdAPI/Auth/",
-    "CJsonnet": "Jsonnet/Worker/", "Subprocess": "GitSource/Program/",
+    "CYAML": ["Compiler/Parse/"], "CTOML": ["Compiler/Parse/"], "CBuildID": ["CacheStorage/"],
+    "CCrypt": ["EtcdAPI/Auth/"], "CJsonnet": ["Jsonnet/Worker/"],
+    "Subprocess": ["GitSource/Program/", "BugReport/"],
   ]
 
   private static let fileLines = 400
@@ -127,8 +133,9 @@ import Testing
         let module = String(match.output.1)
         if module == "Synchronization" { continue }
         #expect(allowed.contains(module), "\(source.path) imports \(module)")
-        if let folder = Self.confined[module] {
-          #expect(source.path.hasPrefix(folder), "\(source.path) imports \(module)")
+        if let folders = Self.confined[module] {
+          #expect(
+            folders.contains { source.path.hasPrefix($0) }, "\(source.path) imports \(module)")
         }
       }
     }

@@ -3,6 +3,11 @@
 
 #include <link.h>
 
+// Packaging/release.sh links a definition in. Other builds have none.
+extern const char configsync_commit[] __attribute__((weak));
+
+const char *cbuildid_commit(void) { return configsync_commit; }
+
 struct visit {
   cbuildid_visitor visitor;
   void *context;

@@ -19,7 +19,7 @@ public struct CommitStatus: Hashable, Sendable {
   }
 }
 
-/// A POST of JSON to another service.
+/// A request with JSON to another service.
 public struct OutgoingRequest: Hashable, Sendable {
   public struct Header: Hashable, Sendable {
     public var name: String
@@ -140,23 +140,25 @@ public struct StatusAddress: Hashable, Sendable {
   public func request(
     _ status: CommitStatus, of commit: CommitID, token: String
   ) -> OutgoingRequest {
-    let description = StatusAddress.cut(status.description)
+    var members =
+      kind == .gitlab
+      ? ["state": status.state.gitlab, "name": status.context]
+      : ["state": status.state.rawValue, "context": status.context]
+    members["description"] = StatusAddress.cut(status.description)
+    return request("statuses/\(commit.text)", members, token: token)
+  }
+
+  /// Returns a request for a path below the repository in the API.
+  func request(_ path: String, _ members: [String: String]?, token: String) -> OutgoingRequest {
+    let body = members.map(json) ?? []
     switch kind {
     case .gitlab:
       let project = repository.split(separator: "/").joined(separator: "%2F")
-      return OutgoingRequest(
-        "\(api)/projects/\(project)/statuses/\(commit.text)", ["PRIVATE-TOKEN": token],
-        json([
-          "state": status.state.gitlab, "name": status.context, "description": description,
-        ]))
+      return OutgoingRequest("\(api)/projects/\(project)/\(path)", ["PRIVATE-TOKEN": token], body)
     default:
       let scheme = kind == .github ? "Bearer" : "token"
       var request = OutgoingRequest(
-        "\(api)/repos/\(repository)/statuses/\(commit.text)",
-        ["Authorization": "\(scheme) \(token)"],
-        json([
-          "state": status.state.rawValue, "context": status.context, "description": description,
-        ]))
+        "\(api)/repos/\(repository)/\(path)", ["Authorization": "\(scheme) \(token)"], body)
       if kind == .github {
         request.headers.append(.init(name: "Accept", value: "application/vnd.github+json"))
         request.headers.append(.init(name: "X-GitHub-Api-Version", value: "2022-11-28"))

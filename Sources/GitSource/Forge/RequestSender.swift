@@ -29,6 +29,8 @@ public final class RequestSender: Sendable {
   private static let unsaidPause = 60
   /// Longest answer that is read, in bytes. The text of a longer one is ignored.
   private static let answerBytes = 64 << 10
+  /// Longest answer to `exchange`, in bytes. With a longer one the request fails.
+  private static let listBytes = 32 << 20
   /// Longest part of an answer that an error message shows, in bytes.
   private static let shownBytes = 200
   /// Longest pause that a service can impose. A longer one is shortened to it.
@@ -114,6 +116,29 @@ public final class RequestSender: Sendable {
     }
     if Task.isCancelled { throw CancellationError() }
     return outcome ?? .failed("no whole answer in time", retryAfter: nil)
+  }
+
+  /// Sends a request once, and returns the body of its answer.
+  ///
+  /// - Throws: `ForgeRefusal`, or `OutgoingError` if there is no answer.
+  func exchange(_ method: String, _ request: OutgoingRequest) async throws -> [UInt8] {
+    var outgoing = RequestSender.wire(request)
+    outgoing.method = HTTPMethod(rawValue: method)
+    if request.body.isEmpty { outgoing.body = nil }
+    let (status, body): (Int, ByteBuffer)
+    do {
+      let response = try await RequestSender.answer(
+        to: outgoing, from: connected, within: TimeAmount(deadline))
+      status = Int(response.status.code)
+      body = try await response.body.collect(upTo: RequestSender.listBytes)
+    } catch {
+      throw OutgoingError((error as? HTTPClientError)?.shortDescription ?? "the connection failed")
+    }
+    guard (200..<300).contains(status) else {
+      throw ForgeRefusal(
+        status: status, reason: RequestSender.shown(String(buffer: body), for: request))
+    }
+    return Array(buffer: body)
   }
 
   /// Sends the request and follows redirections on the same host. Another host must not get the

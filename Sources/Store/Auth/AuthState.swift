@@ -8,6 +8,10 @@ package struct AuthState: Sendable {
     package var since: UInt64
     /// The roles of the user, ascending.
     package var roles: [AuthName]
+
+    package init(passwordHash: String?, since: UInt64, roles: [AuthName]) {
+      (self.passwordHash, self.since, self.roles) = (passwordHash, since, roles)
+    }
   }
 
   package var version: AuthVersion

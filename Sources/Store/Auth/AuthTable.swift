@@ -76,6 +76,28 @@ struct AuthTable {
     return true
   }
 
+  /// Fills empty tables. Several permissions of a role for one range, which etcd may have, add up.
+  func fill(users: [AuthName: AuthState.User], roles: [AuthName: [Permission]]) throws {
+    for (role, permissions) in roles.sorted(by: { $0.key < $1.key }) {
+      try changeRole(.addRole(role), .initial)
+      var kinds: [KeyRange: Permission.Kind] = [:]
+      for var permission in permissions {
+        if let kind = kinds[permission.range], kind != permission.kind {
+          permission.kind = .readWrite
+        }
+        kinds[permission.range] = permission.kind
+        try changeRole(.grant(permission, to: role), .initial)
+      }
+    }
+    for (name, user) in users.sorted(by: { $0.key < $1.key }) {
+      let version = AuthVersion(revision: user.since)
+      _ = try changeUser(.addUser(name, passwordHash: user.passwordHash), version)
+      for role in user.roles where role == .root || roles[role] != nil {
+        _ = try changeUser(.giveRole(role, to: name), version)
+      }
+    }
+  }
+
   private func checkRoot() throws {
     guard try since(of: .root) != nil else { throw StoreError.auth(.rootMissing) }
     guard try has(.root, role: .root) else { throw StoreError.auth(.rootWithoutRole) }

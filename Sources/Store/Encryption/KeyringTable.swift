@@ -17,6 +17,10 @@ struct KeyringTable {
     guard keyring.generation == (try read()?.generation ?? 0) + 1 else {
       throw StoreError.staleEncryption
     }
+    try write(keyring)
+  }
+
+  func write(_ keyring: StoredKeyring) throws {
     try db.execute(
       sql: "REPLACE INTO keyring(id, generation, content) VALUES (1, ?, ?)",
       arguments: [keyring.generation, Data(keyring.bytes)])

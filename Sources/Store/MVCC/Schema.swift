@@ -23,8 +23,8 @@ import GRDB
 
 package enum Schema {
   package static let version = 7
-  /// The oldest version that `migrate` reads.
-  static let oldestVersion = 6
+  /// The version of the former release; see `Migration`.
+  package static let oldestVersion = 6
   static let positionBits: Int64 = 24
   static let maximumPosition: Int64 = 1 << positionBits - 1
 
@@ -77,29 +77,12 @@ package enum Schema {
         """)
   }
 
-  private static let index = """
+  static let index = """
     CREATE TABLE versions(key BLOB NOT NULL, id INTEGER NOT NULL, PRIMARY KEY(key, id))
       WITHOUT ROWID;
     CREATE TABLE indexing(id INTEGER PRIMARY KEY CHECK(id = 1), next INTEGER NOT NULL);
     INSERT INTO indexing(id, next) VALUES (1, 0);
     """
-
-  /// Converts a database of version 6, in which SQLite kept an index of the history at each write, and a
-  /// table had the newest row of each key. All other tables stay as they are.
-  ///
-  /// - Complexity: O(*n*) in the versions.
-  static func migrate(_ db: Database) throws {
-    guard try Int.fetchOne(db, sql: "PRAGMA user_version") == 6 else { return }
-    try db.execute(
-      sql: """
-        \(index)
-        INSERT INTO versions(key, id) SELECT key, id FROM history ORDER BY key, id;
-        UPDATE indexing SET next = (SELECT coalesce(max(id) + 1, 0) FROM history);
-        DROP INDEX historyByKey;
-        DROP TABLE current;
-        PRAGMA user_version = \(version);
-        """)
-  }
 
   /// Adds the tables `authors` and `keyring` to a database that lacks them.
   static func complete(_ db: Database) throws {

@@ -21,15 +21,45 @@ struct SnapshotCommand: AsyncParsableCommand {
       discussion: """
         The file appears once it is whole and synced.
 
-        Example:
+        Examples:
           configsync snapshot save backup.snapshot
+          configsync snapshot save --format etcd backup.db
         """)
     /// Bytes after which the progress is shown anew.
     private static let shownBytes = 16 << 20
 
     @Argument(help: "The file.") var file: String
+    @Option(help: "The program that is to restore the file. configsync restores both formats.")
+    var format = Format.configsync
+    @Flag(help: "For --format etcd: write encrypted keys in clear text, since etcd can't decrypt.")
+    var decrypt = false
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+    enum Format: String, ExpressibleByArgument, CaseIterable { case configsync, etcd }
+
+    func validate() throws {
+      guard format == .etcd || !decrypt else {
+        throw ValidationError("--decrypt needs --format etcd")
+      }
+    }
+
+    /// Replaces a saved snapshot by one of etcd.
+    private func convert(_ path: String, by client: ConfigClient) async throws {
+      try await SnapshotFile(path).exportForEtcd(to: path) { key, revision in
+        let name = printableLine(String(decoding: key, as: UTF8.self))
+        guard decrypt else {
+          throw CommandFailure(
+            .no,
+            "nothing was saved: '\(name)' is encrypted, and etcd can't decrypt it. "
+              + "--decrypt writes all secrets and their former values in clear text")
+        }
+        guard let item = try await client.range(.key(key), at: revision).items.first else {
+          throw CommandFailure(.unknown, "the cluster has no '\(name)' at revision \(revision)")
+        }
+        return item.value
+      }
+    }
 
     func run() async throws {
       let path = file
@@ -58,6 +88,7 @@ struct SnapshotCommand: AsyncParsableCommand {
               ProgressLine.show("saved \(target.bytes >> 20) MiB")
             }
           }
+          if format == .etcd { try await convert(partial, by: client) }
         }
         ProgressLine.clear()
         try target.synchronize()
@@ -103,7 +134,7 @@ struct SnapshotCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Make the data directory of a member of a new cluster from a snapshot.",
       discussion: """
-        Run it for each member with the flags that its server will have. The new cluster has another
+        The snapshot may also be one of etcd 3.5. Run the command for each member with the flags that its server will have. The new cluster has another \
         id, so that no member or client takes it for the old one.
 
         Example:

@@ -28,6 +28,13 @@ struct DevCommand: AsyncParsableCommand {
   @Option(help: "The client port of the first member; those of the others follow.")
   var port = environmentPort("PORT", 2379)
 
+  @Option(
+    help: """
+      The address to listen on for clients: 127.0.0.1, or 0.0.0.0 in a container. Whoever reaches it \
+      may read and change everything.
+      """)
+  var listenHost = environment("LISTEN_HOST", "127.0.0.1")
+
   @Option(help: "The time between looks at the repository.")
   var interval = environment("INTERVAL", TimeSpan(.seconds(1)))
 
@@ -46,7 +53,7 @@ struct DevCommand: AsyncParsableCommand {
     let logger = logging.makeLogger("configsync.dev")
     let source = GitConfigSource(try repository.open(), trusting: trust.signers)
     let settings = (0..<members).map(options)
-    let endpoints = settings.flatMap(\.listenClientURLs)
+    let endpoints = settings.flatMap(\.advertiseClientURLs)
     let (reconcile, interval) = (arguments.options(), interval.duration)
     let (logging, secrets) = (logging, try secrets.settings())
     do {
@@ -104,7 +111,10 @@ struct DevCommand: AsyncParsableCommand {
     let peerPort = { port + members + $0 }
     options.name = "member\(index + 1)"
     options.dataDirectory = "\(dataDir)/\(options.name)"
-    options.listenClientURLs = ["http://127.0.0.1:\(port + index)"]
+    options.listenClientURLs = ["http://\(listenHost):\(port + index)"]
+    options.advertiseClientURLs = [
+      "http://\(listenHost == "0.0.0.0" ? "127.0.0.1" : listenHost):\(port + index)"
+    ]
     options.listenPeerURLs = ["http://127.0.0.1:\(peerPort(index))"]
     options.initialCluster = (0..<members).map { other in
       "member\(other + 1)=http://127.0.0.1:\(peerPort(other))"

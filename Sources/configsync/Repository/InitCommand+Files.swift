@@ -117,67 +117,6 @@ extension InitCommand {
       """
     ),
     (
-      ".github/workflows/configsync.yaml",
-      #"""
-      # Checks each pull request and shows what it would change. Needs no access to the cluster.
-      # The variable CONFIGSYNC_URL of the repository is the address of the program.
-      on: [pull_request]
-      permissions: {contents: read}
-      jobs:
-        configsync:
-          runs-on: ubuntu-latest
-          container: debian:12
-          steps:
-            - name: Install configsync
-              run: |
-                apt-get update
-                apt-get install -y --no-install-recommends ca-certificates curl git \
-                  libgit2-1.5 libjsonnet0 libnghttp2-14 libsqlite3-0 libyaml-0-2
-                curl -fsSLo /usr/local/bin/configsync "${{ vars.CONFIGSYNC_URL }}"
-                chmod 755 /usr/local/bin/configsync
-            - uses: actions/checkout@v4
-              with: {fetch-depth: 0}
-            - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-            - run: configsync validate --rev HEAD --base HEAD^1 -o github
-            - run: configsync test --rev HEAD
-            - name: Plan
-              if: always()
-              run: >-
-                configsync plan --detailed-exitcode --base HEAD^1 -o markdown
-                >> "$GITHUB_STEP_SUMMARY" || [ $? -eq 3 ]
-
-      """#
-    ),
-    (
-      ".gitlab-ci.yml",
-      #"""
-      # Checks each merge request and shows what it would change. Needs no access to the cluster.
-      # The CI/CD variable CONFIGSYNC_URL is the address of the program.
-      configsync:
-        image: debian:12
-        rules:
-          - if: $CI_PIPELINE_SOURCE == "merge_request_event"
-        variables: {GIT_DEPTH: 0}
-        before_script:
-          - apt-get update
-          - apt-get install -y --no-install-recommends ca-certificates curl git
-            libgit2-1.5 libjsonnet0 libnghttp2-14 libsqlite3-0 libyaml-0-2
-          - curl -fsSLo /usr/local/bin/configsync "$CONFIGSYNC_URL" && chmod 755 /usr/local/bin/configsync
-          - git config --global --add safe.directory "$CI_PROJECT_DIR"
-        script:
-          - configsync validate --rev HEAD --base "$CI_MERGE_REQUEST_DIFF_BASE_SHA" -o codequality > findings.json
-          - configsync test --rev HEAD -o junit > test.xml
-          - >-
-            configsync plan --detailed-exitcode --base "$CI_MERGE_REQUEST_DIFF_BASE_SHA" -o markdown
-            > plan.md || [ $? -eq 3 ]
-        artifacts:
-          when: always
-          paths: [plan.md]
-          reports: {codequality: findings.json, junit: test.xml}
-
-      """#
-    ),
-    (
       ".gitignore",
       """
       # The data of 'configsync dev'.

@@ -20,7 +20,7 @@ struct InitCommand: ParsableCommand {
     do {
       try FileManager.default.createDirectory(at: root, withIntermediateDirectories: true)
       try GitRepository.create(at: root.path)
-      for (path, content) in InitCommand.files {
+      for (path, content) in InitCommand.files + InitCommand.pipelines {
         let url = root.appendingPathComponent(path)
         guard !FileManager.default.fileExists(atPath: url.path) else {
           print("kept     \(path)")

@@ -10,4 +10,7 @@ typedef void (*cbuildid_visitor)(void *context, const char *object, const void *
 /// Visits the notes of the program and of each library, in the order of loading.
 void cbuildid_visit(cbuildid_visitor visitor, void *context);
 
+/// Returns the commit that a release was built from; NULL in other builds.
+const char *cbuildid_commit(void);
+
 #endif

@@ -1,0 +1,198 @@
+#!/usr/bin/env python3
+"""Upgrades three members of the first release one by one, while clients write 100,000 keys or more.
+
+usage: upgrade.py [FORMER-PROGRAM]
+
+No answered write may be lost, and none may wait longer than one waits for a killed leader.
+"""
+
+import base64
+import contextlib
+import http.client
+import itertools
+import json
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+from cluster import PROGRAM, ROOT, Cluster
+
+RELEASED = "f60e72d"
+WRITERS = 8
+# Writes between two steps: more than the log keeps, so that an absent member needs a snapshot.
+STEP = 17_000
+
+
+def build_former() -> str:
+    """Returns the program of the first release."""
+    tree = Path(ROOT, ".build-former")
+    if not tree.exists():
+        subprocess.run(["git", "clone", "-q", ROOT, tree], check=True)
+    subprocess.run(["git", "checkout", "-q", RELEASED], cwd=tree, check=True)
+    subprocess.run(["make", "release"], cwd=tree, check=True)
+    return str(tree / ".build/release/configsync")
+
+
+def wait_for(what: str, holds: Callable[[], bool]) -> None:
+    """Ends the run if a condition does not come true."""
+    end = time.monotonic() + 120
+    while not holds():
+        if time.monotonic() > end:
+            sys.exit(f"upgrade: waited in vain for {what}")
+        time.sleep(0.05)
+
+
+class Trial:
+    """A cluster, and clients that go to the next member when a write fails.
+
+    A member of the first release may hold a write for 7 s if the leader changes, so clients give
+    it a second. For an upgraded member they wait as long as it takes.
+    """
+
+    def __init__(self, former: str, folder: str) -> None:
+        self.folder = Path(folder)
+        self.cluster = Cluster("m", [former, "server", "--corrupt-check-time=2s"], 3, folder)
+        self.cluster.leader()
+        self.answered: list[tuple[str, float]] = []
+        self.is_over = False
+        self.patience = [1, 1, 1]
+        self.writers = [
+            threading.Thread(target=self.write, args=[n], daemon=True) for n in range(WRITERS)
+        ]
+        for writer in self.writers:
+            writer.start()
+
+    def write(self, writer: int) -> None:
+        """Puts new keys, and notes the time from the first attempt to the answer."""
+        links = [http.client.HTTPConnection(one) for one in self.cluster.endpoints]
+        turn = writer
+        for number in itertools.takewhile(lambda _: not self.is_over, itertools.count()):
+            key, start = f"/w/{writer}/{number}", time.monotonic()
+            coded = base64.b64encode(key.encode()).decode()
+            turn += number % 100 == 0
+            while True:
+                link = links[turn % 3]
+                with contextlib.suppress(OSError, http.client.HTTPException):
+                    link.request("POST", "/v3/kv/put", json.dumps({"key": coded, "value": coded}))
+                    link.sock.settimeout(self.patience[turn % 3])
+                    response = link.getresponse()
+                    if response.read() and response.status == 200:
+                        break
+                link.close()
+                turn += 1
+            self.answered.append((key, time.monotonic() - start))
+
+    def ask(self, member: int, *arguments: str) -> subprocess.CompletedProcess[str]:
+        """Runs a command of the new program against a member."""
+        url = self.cluster.url(self.cluster.endpoints[member])
+        return subprocess.run([PROGRAM, *arguments, "-e", url], capture_output=True, text=True)
+
+    def go_on(self) -> None:
+        """Waits for a step's writes."""
+        goal = len(self.answered) + STEP
+        wait_for("writes", lambda: len(self.answered) >= goal)
+
+    def stop(self, member: int) -> None:
+        """Stops a member as systemd does."""
+        self.cluster.processes[member].terminate()
+        self.cluster.processes[member].wait()
+
+    def start(self, member: int, program: str) -> None:
+        """Starts a member again, and waits until it has caught up."""
+        line = self.cluster.processes[member].args
+        assert isinstance(line, list)
+        self.patience[member] = 60 if program == PROGRAM else 1
+        self.cluster.processes[member] = subprocess.Popen([program, *line[1:]])
+        wait_for("the member", lambda: self.ask(member, "get", "/w/0/0").returncode == 0)
+
+    def state(self, member: int) -> Path:
+        """Returns the database that a member uses."""
+        return max(self.folder.glob(f"m{member}/state/state-*.db"), key=lambda f: int(f.stem[6:]))
+
+    def formats(self) -> list[int]:
+        """Returns the format of each member's state."""
+        found = [sqlite3.connect(f"file:{self.state(n)}?mode=ro", uri=True) for n in range(3)]
+        return [db.execute("PRAGMA user_version").fetchone()[0] for db in found]
+
+    def replace(self, member: int, program: str, formats: list[int]) -> None:
+        """Restarts a member with a program while it leads, and checks the formats afterwards."""
+        first = len(self.answered)
+        wait_for("the lead", lambda: self.ask(member, "move-leader", f"m{member}").returncode == 0)
+        self.stop(member)
+        self.start(member, program)
+        self.go_on()
+        assert self.formats() == formats, self.formats()
+        which = "new" if program == PROGRAM else "former"
+        print(f"m{member} {which}: formats {formats}, longest wait {self.longest(first):.2f} s")
+
+    def longest(self, first: int) -> float:
+        """Returns the longest time that a write has taken from one on."""
+        return max(seconds for _, seconds in self.answered[first:])
+
+    def check_keys(self) -> None:
+        """Ends the writes, and checks that each member has all that were answered."""
+        self.is_over = True
+        for writer in self.writers:
+            writer.join()
+        wanted = {f"{key} = {key}" for key, _ in self.answered}
+        for member in range(3):
+            assert set(self.ask(member, "get", "--prefix", "/w/").stdout.splitlines()) == wanted
+        assert self.ask(0, "check").returncode == 0
+
+
+def check_mixed(trial: Trial, former: str) -> None:
+    """Checks that the last former member gets a snapshot, and no command that it does not know."""
+    before = trial.state(2)
+    trial.stop(2)
+    trial.go_on()
+    trial.start(2, former)
+    assert trial.state(2) != before
+    repository = trial.folder / "repository"
+    repository.mkdir()
+    (repository / "configsync.yaml").write_text("apiVersion: configsync/v1\nprefix: /acme/\n")
+    (repository / "access.yaml").write_text(
+        "apiVersion: configsync/v1\nroles: {reader: [{prefix: /acme/, access: read}]}\n"
+    )
+    for command in ("init -q", "add -A", "-c user.name=A -c user.email=a@example.com commit -qm A"):
+        subprocess.run(["git", *command.split()], cwd=repository, check=True)
+    refusal = trial.ask(0, "apply", "--repo", str(repository))
+    assert "finish the upgrade" in refusal.stderr + refusal.stdout, refusal
+    copy = trial.folder / "m0/before-format-7.snapshot"
+    subprocess.check_output([former, "snapshot", "restore", copy], cwd=trial.folder)
+    print("the former program took a snapshot of a migrated leader, and restored the kept copy")
+
+
+def run(trial: Trial, former: str) -> None:
+    """Takes the steps."""
+    trial.go_on()
+    trial.replace(0, PROGRAM, [6, 6, 6])
+    trial.replace(0, former, [6, 6, 6])
+    trial.replace(0, PROGRAM, [6, 6, 6])
+    trial.replace(1, PROGRAM, [7, 7, 6])
+    check_mixed(trial, former)
+    trial.replace(2, PROGRAM, [7, 7, 7])
+    assert trial.ask(0, "apply", "--repo", str(trial.folder / "repository")).returncode == 0
+    count, longest = len(trial.answered), trial.longest(0)
+    leader = trial.cluster.endpoints.index(trial.cluster.leader())
+    trial.cluster.processes[leader].kill()
+    trial.go_on()
+    trial.start(leader, PROGRAM)
+    trial.check_keys()
+    change = trial.longest(count)
+    print(f"{count} writes, none lost; longest wait {longest:.2f} s, leader killed {change:.2f} s")
+    assert longest <= change
+
+
+if __name__ == "__main__":
+    program = str(Path(sys.argv[1]).resolve()) if sys.argv[1:] else build_former()
+    with tempfile.TemporaryDirectory() as name:
+        running = Trial(program, name)
+        try:
+            run(running, program)
+        finally:
+            running.cluster.stop()

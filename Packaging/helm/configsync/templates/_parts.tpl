@@ -1,0 +1,67 @@
+{{- /* The name of a CronJob has up to 52 characters, "-backup" included. */}}
+{{- define "name" -}}
+{{- $own := contains "configsync" .Release.Name | ternary .Release.Name (print .Release.Name "-configsync") }}
+{{- .Values.fullnameOverride | default $own | trunc 45 | trimSuffix "-" }}
+{{- end }}
+
+{{- define "domain" }}{{ include "name" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}{{ end }}
+
+{{- /* Takes (list $ COMPONENT). */}}
+{{- define "labels" -}}
+{app.kubernetes.io/name: configsync, app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}, app.kubernetes.io/component: {{ last . }}}
+{{- end }}
+
+{{- /* Takes (list $ KEY-OF-AUTH). */}}
+{{- define "secret" -}}
+{{ (get (first .).Values.auth (last .)).existingSecret | default (print (include "name" (first .)) "-" (last .)) | quote }}
+{{- end }}
+
+{{- define "pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- range $name, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" }}
+{{- if $value }}
+{{ $name }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "container" -}}
+{{- $image := .Values.image -}}
+image: "{{ list $image.registry $image.repository | compact | join "/" }}:{{ $image.tag | default .Chart.AppVersion }}"
+imagePullPolicy: {{ $image.pullPolicy }}
+securityContext: {{- toYaml .Values.containerSecurityContext | nindent 2 }}
+{{- end }}
+
+{{- /* The variables of a client whose certificate is mounted at /etc/configsync/user. */}}
+{{- define "client" -}}
+{{- $urls := list }}
+{{- range until (int .Values.replicaCount) }}
+{{- $urls = printf "https://%s-%d.%s:2379" (include "name" $) . (include "domain" $) | append $urls }}
+{{- end -}}
+- {name: CONFIGSYNC_ENDPOINTS, value: {{ join "," $urls | quote }}}
+- {name: CONFIGSYNC_CACERT, value: /etc/configsync/user/ca.crt}
+- {name: CONFIGSYNC_CERT, value: /etc/configsync/user/tls.crt}
+- {name: CONFIGSYNC_KEY, value: /etc/configsync/user/tls.key}
+{{- end }}
+
+{{- /* The flags that `server` and `snapshot restore` have in common. */}}
+{{- define "founding" -}}
+{{- $members := list }}
+{{- range until (int .Values.replicaCount) }}
+{{- $pod := printf "%s-%d" (include "name" $) . }}
+{{- $members = printf "%s=https://%s.%s:2380" $pod $pod (include "domain" $) | append $members }}
+{{- end -}}
+- --name=$(POD)
+- --data-dir=/var/lib/configsync/member
+- --initial-advertise-peer-urls=https://$(POD).{{ include "domain" . }}:2380
+- --initial-cluster={{ join "," $members }}
+- {{ print "--initial-cluster-token=" .Values.initialClusterToken | quote }}
+{{- end }}

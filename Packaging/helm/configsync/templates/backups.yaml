@@ -1,0 +1,57 @@
+{{- $backups := .Values.disasterRecovery }}
+{{- $name := print (include "name" .) "-backup" }}
+{{- if $backups.enabled }}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
+spec:
+  schedule: {{ quote $backups.cronjob.schedule }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      activeDeadlineSeconds: 3600
+      template:
+        metadata:
+          labels: {{ include "labels" (list . "backup") }}
+        spec:
+          {{- include "pod" . | nindent 10 }}
+          restartPolicy: Never
+          containers:
+            - name: backup
+              {{- include "container" . | nindent 14 }}
+              command: [bash, -euc]
+              # Old backups go only after a new one is whole and checked.
+              args:
+                - |
+                  cd /snapshots
+                  find . -maxdepth 1 -mmin +60 \( -name '{{ $name }}-*.part' -o -name '.configsync-*' \) -exec rm -r {} +
+                  configsync snapshot save "{{ $name }}-$(date -u +%Y%m%dT%H%M%S.%3NZ).snapshot"
+                  printf '%s\n' {{ $name }}-[0-9]*Z.snapshot | head -n -{{ int $backups.cronjob.snapshotHistoryLimit }} | xargs -r rm
+              env: {{- include "client" . | nindent 16 }}
+              volumeMounts:
+                - {name: snapshots, mountPath: /snapshots}
+                - {name: tmp, mountPath: /tmp}
+                - {name: root, mountPath: /etc/configsync/user}
+          volumes:
+            - {name: snapshots, persistentVolumeClaim: {claimName: {{ $backups.pvc.existingClaim | default $name | quote }}}}
+            - {name: tmp, emptyDir: {}}
+            - {name: root, secret: {secretName: {{ include "secret" (list . "root") }}, defaultMode: 0440}}
+{{- if not $backups.pvc.existingClaim }}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  accessModes: {{ toJson $backups.pvc.accessModes }}
+  {{- with $backups.pvc.storageClassName }}
+  storageClassName: {{ quote . }}
+  {{- end }}
+  resources: {requests: {storage: {{ $backups.pvc.size }}}}
+{{- end }}
+{{- end }}

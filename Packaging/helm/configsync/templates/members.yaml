@@ -1,0 +1,122 @@
+{{- $labels := include "labels" (list . "member") }}
+{{- $snapshot := .Values.startFromSnapshot }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "name" .) }}
+{{- if ne (get .metadata.annotations "configsync/members" | int) (int $.Values.replicaCount) }}
+{{- fail "replicaCount can't change: install a new release with startFromSnapshot" }}
+{{- end }}
+{{- end }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ include "name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  annotations: {configsync/members: {{ quote .Values.replicaCount }}}
+spec:
+  serviceName: {{ include "name" . }}-headless
+  replicas: {{ .Values.replicaCount }}
+  # No member is ready without a majority. Updates still take one after the other.
+  podManagementPolicy: Parallel
+  minReadySeconds: 5
+  selector:
+    matchLabels: {{ $labels }}
+  template:
+    metadata:
+      labels: {{ $labels }}
+      annotations: {{ toJson .Values.podAnnotations }}
+    spec:
+      {{- include "pod" . | nindent 6 }}
+      affinity:
+        podAntiAffinity:
+          {{- $term := printf "{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: %s}}" $labels }}
+          {{- if eq .Values.podAntiAffinityPreset "hard" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {{ $term }}
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm: {{ $term }}
+          {{- end }}
+      {{- if $snapshot.enabled }}
+      initContainers:
+        - name: restore
+          {{- include "container" . | nindent 10 }}
+          command: [sh, -c, '[ -d /var/lib/configsync/member ] || exec configsync snapshot restore "$@"', sh]
+          args:
+            - {{ print "/snapshots/" (required "startFromSnapshot needs snapshotFilename" $snapshot.snapshotFilename) | quote }}
+            {{- include "founding" . | nindent 12 }}
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/configsync}
+            - {name: snapshots, mountPath: /snapshots, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+      {{- end }}
+      containers:
+        - name: member
+          {{- include "container" . | nindent 10 }}
+          args:
+            - server
+            {{- include "founding" . | nindent 12 }}
+            - --initial-cluster-state={{ .Values.initialClusterState }}
+            - --listen-client-urls=https://0.0.0.0:2379
+            - --listen-peer-urls=https://0.0.0.0:2380
+            - --listen-metrics-urls=http://0.0.0.0:2381
+            - --advertise-client-urls=https://$(POD).{{ include "domain" . }}:2379
+            - --cert-file=/etc/configsync/client/tls.crt
+            - --key-file=/etc/configsync/client/tls.key
+            - --trusted-ca-file=/etc/configsync/client/ca.crt
+            - --client-cert-user=cn
+            - --peer-cert-file=/etc/configsync/peer/tls.crt
+            - --peer-key-file=/etc/configsync/peer/tls.key
+            - --peer-trusted-ca-file=/etc/configsync/peer/ca.crt
+            - --auto-compaction-mode={{ .Values.autoCompactionMode }}
+            - --auto-compaction-retention={{ toJson .Values.autoCompactionRetention | trimAll "\"" }}
+            - --log-level={{ .Values.logLevel }}
+            - --log-format=json
+            {{- if .Values.encryption.existingSecret }}
+            - --encryption-config=/etc/configsync/encryption/encryption.yaml
+            {{- end }}
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            # Commands of `kubectl exec` run as the user root.
+            {{- include "client" . | nindent 12 }}
+            {{- range .Values.extraEnvVars }}
+            - {{ toJson . }}
+            {{- end }}
+          ports:
+            - {name: client, containerPort: 2379}
+            - {name: peer, containerPort: 2380}
+            - {name: metrics, containerPort: 2381}
+          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 300}
+          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
+          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 5, timeoutSeconds: 3}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/configsync}
+            - {name: tmp, mountPath: /tmp}
+            - {name: peer, mountPath: /etc/configsync/peer}
+            - {name: client, mountPath: /etc/configsync/client}
+            - {name: root, mountPath: /etc/configsync/user}
+            {{- if .Values.encryption.existingSecret }}
+            - {name: encryption, mountPath: /etc/configsync/encryption}
+            {{- end }}
+      volumes:
+        - {name: tmp, emptyDir: {}}
+        {{- range list "peer" "client" "root" }}
+        - {name: {{ . }}, secret: {secretName: {{ include "secret" (list $ .) }}, defaultMode: 0440}}
+        {{- end }}
+        {{- with .Values.encryption.existingSecret }}
+        - {name: encryption, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+        {{- end }}
+        {{- if $snapshot.enabled }}
+        - name: snapshots
+          persistentVolumeClaim: {claimName: {{ required "startFromSnapshot needs existingClaim" $snapshot.existingClaim | quote }}}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: {{ toJson .Values.persistence.accessModes }}
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources: {requests: {storage: {{ .Values.persistence.size }}}}

@@ -1,0 +1,64 @@
+import Foundation
+
+/// The rules that keep secrets out of a report. Settings come first: a value that was hidden in them is
+/// also hidden wherever else it occurs.
+package struct Redaction: Sendable {
+  private static let mark = "(hidden)"
+  /// Parts of the names whose values are hidden, unless the name says that it is a file.
+  private static let words = ["pass", "secret", "token", "key", "credential", "user", "auth"]
+  /// The length from which a hidden value is searched for. A shorter one would match everywhere.
+  private static let shortestSecret = 6
+
+  private var secrets: Set<String> = []
+
+  package init() {}
+
+  /// Returns a line for a setting.
+  package mutating func setting(_ name: String, _ separator: String, _ value: String) -> String {
+    let (lowered, value) = (name.lowercased(), value.trimmingCharacters(in: .whitespaces))
+    let isSecret = Redaction.words.contains(where: lowered.contains) && !lowered.hasSuffix("file")
+    // A value may hold further settings: flags, or YAML on one line.
+    let holdsSecret =
+      !lowered.hasSuffix("file") && Redaction.words.contains(where: value.lowercased().contains)
+    guard !value.isEmpty, isSecret || holdsSecret else { return name + separator + value }
+    if isSecret {
+      let bare = value.trimmingCharacters(in: ["\"", "'"])
+      secrets.insert(lowered.contains("user") ? String(bare.drop { $0 != ":" }.dropFirst()) : bare)
+    }
+    return name + separator + Redaction.mark
+  }
+
+  /// Returns the settings of a file of variables or of YAML, without comments and other lines.
+  package mutating func settings(_ text: String) -> String {
+    let variable = /\s*(?:export )?((?:CONFIGSYNC|ETCD)_\w+)\s*(=)(.*)/
+    let member = /([ -]*[A-Za-z][\w.-]*)(: |:$)(.*)/
+    var lines = ""
+    for line in text.trimmingPrefix("\u{feff}").split(whereSeparator: \.isNewline) {
+      guard let found = line.wholeMatch(of: variable) ?? line.wholeMatch(of: member) else {
+        continue
+      }
+      let value = found.3[..<(found.3.firstRange(of: /(^|\s)#/)?.lowerBound ?? found.3.endIndex)]
+      lines += setting(String(found.1), String(found.2), String(value)) + "\n"
+    }
+    return lines
+  }
+
+  /// Returns a text without hidden values. Of a URL the scheme, host and port stay, since the path of
+  /// a webhook may be its secret.
+  package func text(_ text: String) -> String {
+    let known = secrets.filter { $0.count >= Redaction.shortestSecret }
+      .sorted { ($0.count, $0) > ($1.count, $1) }
+    let cleaned = known.reduce(text) { $0.replacingOccurrences(of: $1, with: Redaction.mark) }
+    let parts = cleaned.components(separatedBy: "://")
+    return (parts.prefix(1) + parts.dropFirst().map(Redaction.afterScheme)).joined(separator: "://")
+  }
+
+  private static func afterScheme(_ text: String) -> String {
+    let url = text.prefix { !$0.isWhitespace && $0 != "\"" }
+    let address = url.lastIndex(of: "@").map { url[$0...].dropFirst() } ?? url
+    let host = address.prefix { !"/?#".contains($0) }
+    let user = address.startIndex == url.startIndex ? "" : mark + "@"
+    let path = host.endIndex == url.endIndex ? "" : "/" + mark
+    return "\(user)\(host)\(path)\(text[url.endIndex...])"
+  }
+}

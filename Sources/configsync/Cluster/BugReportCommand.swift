@@ -1,0 +1,60 @@
+import ArgumentParser
+import BugReport
+import Foundation
+
+struct BugReportCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "bugreport",
+    abstract: "Collect versions, settings, logs, metrics and member states.",
+    discussion: """
+      Writes an archive of text files, and sends nothing. It reads no key of the store, and hides \
+      passwords and tokens. It also works if the cluster does not answer.
+
+      Example:
+        configsync bugreport --log member.log
+      """)
+
+  /// The files of the Debian package.
+  private static let usualSettings = ["member.env", "run.env", "run.yaml"].map {
+    "/etc/configsync/" + $0
+  }
+
+  @Argument(help: "The archive to write.") var file = "configsync-report.tar.gz"
+
+  @Option(help: "A log file; may stand several times. Default: systemd's journal.")
+  var log: [String] = []
+
+  @Option(
+    help: "A file of variables or YAML; may stand several times. Default: those in /etc/configsync."
+  )
+  var settings: [String] = []
+
+  @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+  func run() async throws {
+    guard !FileManager.default.fileExists(atPath: file) else {
+      throw CommandFailure(.unknown, "\(file) is there already")
+    }
+    let usual = BugReportCommand.usualSettings.filter(FileManager.default.fileExists)
+    var report = Report()
+    await report.addMachine(version: ConfigSync.versionText)
+    report.addSettings(
+      ProcessInfo.processInfo.environment, files: settings.isEmpty ? usual : settings)
+    await report.addLogs(log)
+    do {
+      report = try await cluster.withClientOfAllMembers { [report] client in
+        var report = report
+        await report.addCluster(client, tls: cluster.tls)
+        return report
+      }
+    } catch {
+      report.miss("the cluster", error)
+    }
+    do { try await report.write(to: file) } catch {
+      throw CommandFailure(.unknown, "can't write '\(file)': \(error)")
+    }
+    for (name, _) in report.files { print("added    \(printableLine(name))") }
+    for reason in report.missing { print("missing  \(printableLine(reason))") }
+    print("\nwrote \(file). Read it before you send it: tar -xzvOf \(file) 2>&1 | less")
+  }
+}

@@ -1,0 +1,37 @@
+import BugReport
+import Testing
+
+struct RedactionTests {
+  @Test(arguments: [
+    "CONFIGSYNC_PASSWORD=canary", "export CONFIGSYNC_USER='ada:canary'\r\n", "# was canary",
+    "CONFIGSYNC_FLAGS=--password canary", "OTHER=canary", "name: a # canary", "name: # canary",
+    "  - {name: a, password: canary}", "git: {password: canary}", "token: |\n  canary",
+    "url: https://ada:canary@example.com/a", "url: https://ada:a/b@canary@example.com",
+    "CONFIGSYNC_NOTIFY_URL=https://example.com/hooks/canary", "url: https://example.com?k=canary",
+    "\u{feff}ETCD_ROOT_PASSWORD = canary",
+  ])
+  func aSecretIsHidden(_ text: String) {
+    var redaction = Redaction()
+    let settings = redaction.settings(text)
+    #expect(!redaction.text(settings).contains("canary"))
+  }
+
+  @Test func otherSettingsStay() {
+    let text = """
+      CONFIGSYNC_INITIAL_CLUSTER=a=http://10.0.0.1:2380,b=http://10.0.0.2:2380
+      CONFIGSYNC_KEY_FILE=/etc/configsync/a.key
+      sources:
+        - name: payments
+
+      """
+    var redaction = Redaction()
+    let settings = redaction.settings(text)
+    #expect(redaction.text(settings) == text)
+  }
+
+  @Test func aHiddenSettingIsHiddenInLogs() {
+    var redaction = Redaction()
+    _ = redaction.setting("CONFIGSYNC_USER", "=", "reconciler:canary")
+    #expect(redaction.text("reconciler tried canary") == "reconciler tried (hidden)")
+  }
+}

@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# The chart is valid, and its pods work as processes in a network of their own: members, reconciler, backup, restore.
+if [ -z "${HAS_NETWORK:-}" ]; then
+  unshare -rnm true || { echo "skipped: this user may not make namespaces" && exit; }
+  HAS_NETWORK=1 exec unshare -rnm bash "$0" "$@"
+fi
+# shellcheck source=Tests/CLITests/scenario.sh
+source "${0%/*}/../scenario.sh"
+chart=$project/Packaging/helm/configsync
+python=$(python_of kubernetes)
+pod=("$python" "$project/Tests/CLITests/Install/pod.py" "$work/all.yaml")
+echo 'replicas: 3' >api.yaml && commit
+cd "$work"
+mkdir bin && ln -s "$program" bin/configsync
+PATH=$work/bin:$PATH
+
+render() { helm template store "$chart" -n acme "$@" >all.yaml && "${python%/*}/kubernetes-validate" --strict all.yaml; }
+in_member() { "${pod[@]}" StatefulSet store-configsync-0 - configsync "$@"; }
+start_members() {
+  for n in 0 1 2; do background m$n "${pod[@]}" StatefulSet store-configsync-$n 127.0.1.1$n; done
+  for n in 0 1 2; do for probe in livez readyz; do eventually curl -f http://127.0.1.1$n:2381/$probe; done; done
+}
+
+helm lint --strict "$chart"
+"$project/Packaging/manifests.sh" | diff - "$project/Packaging/kubernetes.yaml"
+"${python%/*}/kubernetes-validate" --strict "$project/Packaging/kubernetes.yaml"
+says 0 "configsync $(sed -n 's/^appVersion: //p' "$chart/Chart.yaml")," configsync --version
+says 1 rbac render --set auth.rbac.create=true
+says 1 replicaCount render --set replicaCount=2
+says 1 'none of them' render --set auth.peer.existingSecret=mine
+render --set 'replicaCount=5,podAntiAffinityPreset=hard,encryption.existingSecret=a,image.pullSecrets={a},nodeSelector.a=b'
+
+ip link set lo up
+for n in 0 1 2; do echo "127.0.1.1$n store-configsync-$n.store-configsync-headless.acme.svc.cluster.local"; done >hosts
+mount --bind hosts /etc/hosts
+render --set "run.config.sources[0].name=acme,run.config.sources[0].url=$work/repository" \
+  --set disasterRecovery.cronjob.snapshotHistoryLimit=2
+start_members
+eventually in_member auth init --source acme --prefix / --admin root --reconciler reconciler
+eventually in_member auth enable
+says 2 certificate in_member get /a --cert '' --key ''
+background run "${pod[@]}" Deployment run 127.0.1.20
+eventually in_member get /api/replicas
+eventually curl -f http://127.0.1.20:2381/metrics
+for n in 1 2 3; do "${pod[@]}" CronJob backup -; done
+backups=(store-configsync-backup/*)
+same ${#backups[@]} 2
+
+stop m2
+rm -r store-configsync-2
+eventually in_member member remove store-configsync-2
+eventually in_member member add store-configsync-2 --peer-urls "https://$(tail -n 1 hosts | cut -d' ' -f2):2380"
+sed -i 's/cluster-state=new/cluster-state=existing/' all.yaml
+background m2 "${pod[@]}" StatefulSet store-configsync-2 127.0.1.12
+eventually curl -f http://127.0.1.12:2381/readyz
+
+for name in run m0 m1 m2; do stop $name; done
+rm -r store-configsync-[012]
+render --set startFromSnapshot.enabled=true,startFromSnapshot.existingClaim=store-configsync-backup \
+  --set "startFromSnapshot.snapshotFilename=${backups[1]#*/},initialClusterToken=restored"
+start_members
+eventually says 0 3 in_member get /api/replicas

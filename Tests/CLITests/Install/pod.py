@@ -1,0 +1,62 @@
+"""Runs a pod of Kubernetes manifests as a process: its arguments, variables and volumes.
+
+usage: pod.py MANIFESTS KIND NAME ADDRESS [COMMAND...]
+
+Volumes are folders below the current one, and the pod listens on ADDRESS instead of all addresses.
+A command takes the place of the container's, as with `kubectl exec`.
+"""
+
+import base64
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+file, kind, name, address, *command = sys.argv[1:]
+objects = {
+    (o["kind"], o["metadata"]["name"]): o for o in yaml.safe_load_all(Path(file).read_text()) if o
+}
+(spec,) = (found["spec"] for found in objects.values() if found["kind"] == kind)
+pod = (spec["jobTemplate"]["spec"] if kind == "CronJob" else spec)["template"]["spec"]
+volumes = {volume["name"]: volume for volume in pod["volumes"]}
+volumes |= {claim["metadata"]["name"]: {} for claim in spec.get("volumeClaimTemplates", [])}
+
+
+def mounted(volume_name: str) -> str:
+    """Returns the folder of a volume, which the first call fills."""
+    volume, files = volumes[volume_name], {}
+    folder = Path(volume.get("persistentVolumeClaim", {}).get("claimName", f"{name}/{volume_name}"))
+    if "secret" in volume:
+        content = objects["Secret", volume["secret"]["secretName"]]["data"]
+        files = {key: base64.b64decode(value).decode() for key, value in content.items()}
+    if "configMap" in volume:
+        files = objects["ConfigMap", volume["configMap"]["name"]]["data"]
+    if not folder.exists():
+        folder.mkdir(parents=True)
+        for key, text in files.items():
+            (folder / key).write_text(text)
+    return str(folder.resolve())
+
+
+def prepared(container: dict[str, Any]) -> tuple[list[str], dict[str, str]]:
+    """Returns the command line and the environment of a container."""
+    places = {mount["mountPath"]: mounted(mount["name"]) for mount in container["volumeMounts"]}
+    places |= {"$(POD)": name, "0.0.0.0": address}
+
+    def placed(text: str) -> str:
+        return re.sub("|".join(map(re.escape, places)), lambda found: places[found[0]], text)
+
+    variables = {one["name"]: placed(one.get("value", name)) for one in container["env"]}
+    line = container.get("command", ["configsync"]) + container["args"]
+    return [placed(part) for part in line], variables | {"PATH": os.environ["PATH"]}
+
+
+for first in [] if command else pod.get("initContainers", []):
+    arguments, environment = prepared(first)
+    subprocess.run(arguments, env=environment, check=True)
+arguments, environment = prepared(pod["containers"][0])
+os.execvpe((command or arguments)[0], command or arguments, environment)

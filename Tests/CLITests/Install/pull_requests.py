@@ -1,0 +1,69 @@
+"""A fake forge with pull requests and their comments, which it also writes to a file of JSON.
+
+usage: pull_requests.py PORT FILE FOLDER
+
+It takes the token `canary-token` for the repository acme/config. Other paths are files of FOLDER.
+"""
+
+import functools
+import http.server
+import json
+import re
+import sys
+from pathlib import Path
+from typing import Any
+from urllib.parse import parse_qs
+
+# More comments than fit a page come before the program's own.
+comments: list[dict[str, Any]] = [{"id": number, "body": "Looks good"} for number in range(70)]
+pulls: list[dict[str, Any]] = []
+HUB, LAB = "/repos/acme/config/", "/projects/acme%2Fconfig/"
+
+
+def answer(call: str, query: dict[str, list[str]], body: dict[str, Any]) -> object:
+    """Carries out a method and path; returns None for one that the forges lack."""
+    of_request = f"({HUB}issues/7/comments|{LAB}merge_requests/7/notes)"
+    if re.fullmatch(f"GET {of_request}", call):
+        size = int(query["per_page"][0])
+        return comments[size * (int(query["page"][0]) - 1) :][:size]
+    if re.fullmatch(f"POST {of_request}", call):
+        comments.append({"id": len(comments), **body})
+        return comments[-1]
+    if found := re.fullmatch(
+        rf"(PATCH {HUB}issues/comments|PUT {LAB}merge_requests/7/notes)/(\d+)", call
+    ):
+        comments[int(found[2])].update(body)
+        return comments[int(found[2])]
+    if call in (f"POST {HUB}pulls", f"POST {LAB}merge_requests"):
+        pulls.append(body)
+        return {
+            "html_url" if HUB in call else "web_url": f"https://forge.example/pull/{len(pulls)}"
+        }
+    return None
+
+
+class Handler(http.server.SimpleHTTPRequestHandler):
+    """Answers a request."""
+
+    def do_GET(self) -> None:
+        """Serves a file or the API."""
+        if not self.path.startswith((HUB, LAB)):
+            super().do_GET()
+            return
+        body = json.loads(self.rfile.read(int(self.headers["content-length"] or 0)) or "{}")
+        token = self.headers["private-token" if LAB in self.path else "authorization"] or ""
+        if not token.endswith("canary-token"):
+            self.send_error(403)
+            return
+        path, _, query = self.path.partition("?")
+        result = answer(f"{self.command} {path}", parse_qs(query), body)
+        Path(sys.argv[2]).write_text(json.dumps({"comments": comments[70:], "pulls": pulls}))
+        self.send_response(404 if result is None else 200)
+        self.end_headers()
+        self.wfile.write(json.dumps(result).encode())
+
+    do_POST = do_PUT = do_PATCH = do_GET
+
+
+serve = functools.partial(Handler, directory=sys.argv[3])
+http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), serve).serve_forever()
