@@ -2,13 +2,16 @@
 SHELL := /bin/bash
 SWIFT_FILES = $(shell git ls-files -co --exclude-standard '*.swift' | grep -v '^Sources/EtcdProtos/')
 # Swift's own libraries are linked in: the program runs where there is no Swift, and calls to them take no detour.
-RELEASE := swift build -c release --static-swift-stdlib
+# With a section for each function, and with none kept for being public, the linker can drop those that nothing calls.
+RELEASE := swift build -c release --static-swift-stdlib \
+	-Xcc -ffunction-sections -Xcc -fdata-sections \
+	-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link
 ONLY ?=
 ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release test debian check demo bench simulate search mutants fuzz coverage readers library format protos
+.PHONY: setup build release package image installs upgrade test debian check demo bench simulate search mutants fuzz coverage readers library format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -17,9 +20,31 @@ setup:
 build: setup
 	swift build --product configsync
 
-# The program as it is to be installed: .build/release/configsync.
+# The program as it is to be installed, in dist/.
 release: setup
 	$(RELEASE) --product configsync
+	@Scripts/setup.sh build-essential
+	@Packaging/release.sh
+
+package: release
+	@Scripts/setup.sh debhelper lintian
+	@Packaging/package.sh
+
+# Needs root.
+image: release
+	@Scripts/setup.sh buildah mmdebstrap
+	@Packaging/image.sh
+
+# Installs the package in new roots of Debian, and runs the image. Needs root.
+installs: package image
+	@Scripts/setup.sh systemd-container
+	@Tests/Installs/debian.sh bookworm
+	@Tests/Installs/debian.sh trixie
+	@Tests/Installs/image.sh
+
+# Replaces three members of the first release under writes. FORMER=PROGRAM saves building it.
+upgrade: release
+	@Benchmarks/upgrade.py $(FORMER)
 
 # ONLY=Raft tests one module and what it needs.
 # Swift Testing starts all tests at once by default, and their servers then wait for minutes for a processor.

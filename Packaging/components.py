@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""Writes the SBOM (CycloneDX 1.6) and the notices of all that is linked into a program.
+
+usage: components.py PROGRAM SWIFT_RUNTIME_FOLDER STATIC_LIBRARY...
+"""
+
+import hashlib
+import json
+import platform
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import NamedTuple
+from urllib.parse import quote
+
+# A library of headers alone, which leaves no archive.
+HEADERS = "/usr/include/toml++/toml.h"
+
+
+class Component(NamedTuple):
+    """A library, the package URL of all its versions, and the files with its terms."""
+
+    name: str
+    version: str
+    package: str
+    notices: list[Path]
+    qualifiers: str = ""
+
+
+def output(*command: str) -> str:
+    """Returns the output of a program."""
+    return subprocess.check_output(command, text=True).strip()
+
+
+def swift_packages() -> Iterator[Component]:
+    """Yields the packages of which a target is linked, and their copies of BoringSSL."""
+    objects = Path(".build/release/configsync.product/Objects.LinkFileList").read_text()
+    targets = set(re.findall(r"/([\w-]+)\.build/", objects))
+    state = json.loads(Path(".build/workspace-state.json").read_text())
+    for package in state["object"]["dependencies"]:
+        folder = Path(".build/checkouts", package["subpath"])
+        if not any((folder / top / name).is_dir() for name in targets for top in ("Sources", "")):
+            continue
+        home = package["packageRef"]["location"].removeprefix("https://").removesuffix(".git")
+        notices = sorted([*folder.glob("LICENSE*"), *folder.glob("NOTICE*")])
+        version = package["state"]["checkoutState"]["version"]
+        yield Component(folder.name, version, f"pkg:swift/{home}", notices)
+        for commit in re.findall(
+            r"BoringSSL Commit: (\w+)", (folder / "Package.swift").read_text()
+        ):
+            yield Component(
+                f"BoringSSL of {folder.name}", commit, "pkg:github/google/boringssl", []
+            )
+
+
+def debian_package(file: str) -> Component:
+    """Returns the package that has installed a file."""
+    name = output("dpkg-query", "-S", str(Path(file).resolve())).split(":")[0]
+    version, source = output("dpkg-query", "-W", "-f=${Version} ${source:Package}", name).split()
+    system = platform.freedesktop_os_release()
+    qualifiers = f"?distro={system['ID']}-{system['VERSION_ID']}&upstream={source}"
+    notices = [Path("/usr/share/doc", name, "copyright")]
+    return Component(name, version, f"pkg:deb/{system['ID']}/{name}", notices, qualifiers)
+
+
+def swift_runtime(folder: Path) -> Iterator[Component]:
+    """Yields Swift's own libraries, and the ICU in them."""
+    compiler = json.loads(output("swiftc", "-print-target-info"))["compilerVersion"]
+    notices = [folder.parents[2] / "share/swift/LICENSE.txt"]
+    version = re.findall(r"version (\S+)", compiler)[0]
+    yield Component("Swift runtime and Foundation", version, "pkg:generic/swift", notices)
+    header = (folder.parent / "_foundation_unicode/uvernum.h").read_text()
+    version = re.findall(r'define U_ICU_VERSION "(.+)"', header)[0]
+    yield Component(
+        "ICU",
+        version,
+        "pkg:generic/icu4c",
+        list(Path("/usr/share/doc").glob("libicu[0-9]*/copyright"))[:1],
+    )
+
+
+def main() -> None:
+    """Writes both files beside the program."""
+    program, runtime, *archives = sys.argv[1:]
+    found = [*swift_packages(), *swift_runtime(Path(runtime))]
+    found = sorted(found + [debian_package(file) for file in [*archives, HEADERS]])
+    about = output(program, "--version")
+    digest = hashlib.sha256(Path(program).read_bytes()).hexdigest()
+    itself = {
+        "type": "application",
+        "name": "configsync",
+        "version": about.split()[1].rstrip(","),
+        "description": about,
+        "hashes": [{"alg": "SHA-256", "content": digest}],
+    }
+    libraries = [
+        {
+            "type": "library",
+            "name": one.name,
+            "version": one.version,
+            "purl": f"{one.package}@{quote(one.version)}{one.qualifiers}",
+        }
+        for one in found
+    ]
+    document = {
+        "bomFormat": "CycloneDX",
+        "specVersion": "1.6",
+        "version": 1,
+        "metadata": {"component": itself},
+        "components": libraries,
+    }
+    Path(program + ".cdx.json").write_text(json.dumps(document, indent=2) + "\n")
+    with open(program + ".notices.txt", "w") as notices:
+        for one in found:
+            texts = [file.read_text() for file in one.notices]
+            print(f"==== {one.name} {one.version}", *texts, sep="\n\n", file=notices)
+
+
+if __name__ == "__main__":
+    main()

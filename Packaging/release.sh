@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# Links the objects of a release build into one program that needs only the libraries of C and C++, and writes it to
+# dist/ with its debug symbols, notices, SBOM and checksums. decisions/0023-release.md has the reasons.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+work=$PWD/.build/packaging
+rm -rf "$work" dist
+mkdir -p "$work/static" dist
+runtime=$(swiftc -print-target-info -static-stdlib | jq -r '.paths.runtimeLibraryPaths[0]')
+program=dist/configsync-linux-$(dpkg --print-architecture)
+
+commit=$(git describe --always --dirty --abbrev=12 --exclude '*')
+printf 'const char configsync_commit[] = "%s";\n' "$commit" | clang -xc -c -fPIC -o "$work/commit.o" -
+Packaging/icu_data.py "$runtime/lib_FoundationICU.a" "$work/icu.o"
+
+libraries=(nghttp2 yaml sqlite3 z crypt)
+if [[ $(pkg-config --modversion libgit2) = 1.5.* ]]; then
+  clang -c -fPIC -Wall -Werror -o "$work/offline.o" Packaging/libgit2_offline.c
+  parts=$(Packaging/jsonnet-parts.sh)
+  cp "$parts"/*.o "$work"
+  libraries+=(jsonnet git2 http_parser pcre2-8 mbedcrypto)
+else
+  echo "release: this is not Debian 12, so the program needs this system's libgit2, libjsonnet and glibc" >&2
+fi
+for name in "${libraries[@]}"; do
+  archive=$(realpath -e "$(clang -print-file-name="lib$name.a")")
+  ln -s "$archive" "$work/static/"
+done
+
+linker=(--defsym=main=configsync_main --gc-sections --no-export-dynamic --icf=safe -O2 --as-needed --build-id=sha1
+  -zpack-relative-relocs -zrelro -znow -znoexecstack -znostart-stop-gc)
+printf '%s\n' "${linker[@]}" >"$work/linker"
+swiftc -static-stdlib -use-ld=lld -no-toolchain-stdlib-rpath -o "$work/configsync" -L "$work/static" "$work"/*.o \
+  @.build/release/configsync.product/Objects.LinkFileList "${libraries[@]/#/-l}" -Xclang-linker "-Wl,@$work/linker"
+for name in "${libraries[@]}"; do
+  if readelf -d "$work/configsync" | grep "NEEDED.*lib${name}[-.]"; then exit 1; fi
+done
+
+# GNU's objcopy drops the segment that makes lld's relocations read-only.
+objcopy=$runtime/../../../bin/llvm-objcopy
+"$objcopy" --only-keep-debug --compress-debug-sections "$work/configsync" "$program.debug"
+"$objcopy" --strip-all -R .comment -R .swift_ast -R .swift_modhash --add-gnu-debuglink="$program.debug" \
+  "$work/configsync" "$program"
+chmod 644 "$program.debug"
+Packaging/components.py "$program" "$runtime" "$work"/static/*
+Packaging/checksums.sh
+"$program" --version
