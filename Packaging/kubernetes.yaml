@@ -10,6 +10,14 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: configsync, app.kubernetes.io/instance: "configsync", app.kubernetes.io/component: member}
 ---
+# The setting is not in the pods' template, since a change there would restart healthy members while one is missing.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: configsync
+  namespace: "configsync"
+data: {CONFIGSYNC_INITIAL_CLUSTER_STATE: new}
+---
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -174,7 +182,6 @@ spec:
             - --initial-advertise-peer-urls=https://$(POD).configsync-headless.configsync.svc.cluster.local:2380
             - --initial-cluster=configsync-0=https://configsync-0.configsync-headless.configsync.svc.cluster.local:2380,configsync-1=https://configsync-1.configsync-headless.configsync.svc.cluster.local:2380,configsync-2=https://configsync-2.configsync-headless.configsync.svc.cluster.local:2380
             - "--initial-cluster-token=configsync"
-            - --initial-cluster-state=new
             - --listen-client-urls=https://0.0.0.0:2379
             - --listen-peer-urls=https://0.0.0.0:2380
             - --listen-metrics-urls=http://0.0.0.0:2381
@@ -197,6 +204,8 @@ spec:
             - {name: CONFIGSYNC_CACERT, value: /etc/configsync/user/ca.crt}
             - {name: CONFIGSYNC_CERT, value: /etc/configsync/user/tls.crt}
             - {name: CONFIGSYNC_KEY, value: /etc/configsync/user/tls.key}
+          envFrom:
+            - configMapRef: {name: configsync}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}

@@ -1,11 +1,13 @@
 import Foundation
 
-/// The rules that keep secrets out of a report. Settings come first: a value that was hidden in them is
+/// The rules that keep secrets out of a report. Settings come first: a password or token in them is
 /// also hidden wherever else it occurs.
 package struct Redaction: Sendable {
   private static let mark = "(hidden)"
   /// Parts of the names whose values are hidden, unless the name says that it is a file.
-  private static let words = ["pass", "secret", "token", "key", "credential", "user", "auth"]
+  private static let words = [
+    "pass", "secret", "token", "key", "credential", "user", "auth", "cookie",
+  ]
   /// The length from which a hidden value is searched for. A shorter one would match everywhere.
   private static let shortestSecret = 6
 
@@ -21,6 +23,8 @@ package struct Redaction: Sendable {
     let holdsSecret =
       !lowered.hasSuffix("file") && Redaction.words.contains(where: value.lowercased().contains)
     guard !value.isEmpty, isSecret || holdsSecret else { return name + separator + value }
+    secrets.formUnion(
+      value.matches(of: /--(?:password[ =]|user[ =][^\s:]*:)([^\s"']+)/).map { String($0.1) })
     if isSecret {
       let bare = value.trimmingCharacters(in: ["\"", "'"])
       secrets.insert(lowered.contains("user") ? String(bare.drop { $0 != ":" }.dropFirst()) : bare)
@@ -33,11 +37,17 @@ package struct Redaction: Sendable {
     let variable = /\s*(?:export )?((?:CONFIGSYNC|ETCD)_\w+)\s*(=)(.*)/
     let member = /([ -]*[A-Za-z][\w.-]*)(: |:$)(.*)/
     var lines = ""
+    // The indentation of the line that has begun a text of several lines.
+    var block: Int?
     for line in text.trimmingPrefix("\u{feff}").split(whereSeparator: \.isNewline) {
+      let indent = line.prefix { $0 == " " }.count
+      if let block, indent > block { continue }
+      block = line.contains(/: +[|>]/) ? indent : nil
       guard let found = line.wholeMatch(of: variable) ?? line.wholeMatch(of: member) else {
         continue
       }
-      let value = found.3[..<(found.3.firstRange(of: /(^|\s)#/)?.lowerBound ?? found.3.endIndex)]
+      let bare = found.3[..<(found.3.firstRange(of: /(^|\s)#/)?.lowerBound ?? found.3.endIndex)]
+      let value = found.3.prefixMatch(of: /\s*(?:"(?:[^"\\]|\\.)*"|'[^']*')/)?.0 ?? bare
       lines += setting(String(found.1), String(found.2), String(value)) + "\n"
     }
     return lines
@@ -56,6 +66,10 @@ package struct Redaction: Sendable {
   private static func afterScheme(_ text: String) -> String {
     let url = text.prefix { !$0.isWhitespace && $0 != "\"" }
     let address = url.lastIndex(of: "@").map { url[$0...].dropFirst() } ?? url
+    // After a slash, an @ may belong to a password or to a path.
+    if url[..<address.startIndex].contains(where: "/?#".contains) {
+      return mark + text[url.endIndex...]
+    }
     let host = address.prefix { !"/?#".contains($0) }
     let user = address.startIndex == url.startIndex ? "" : mark + "@"
     let path = host.endIndex == url.endIndex ? "" : "/" + mark

@@ -110,7 +110,7 @@ package struct Report: Sendable {
   /// Returns the whole lines at the end of a file.
   private static func end(of path: String) throws -> String {
     guard let file = FileHandle(forReadingAtPath: path), let size = try? file.seekToEnd() else {
-      throw ReportError(description: "\(path) can't be read")
+      throw ReportError(description: "\(path) can't be read: \(Errno(rawValue: errno))")
     }
     let start = size - min(size, UInt64(ReportLimits.fileBytes))
     try file.seek(toOffset: start)

@@ -8,6 +8,7 @@ struct RedactionTests {
     "  - {name: a, password: canary}", "git: {password: canary}", "token: |\n  canary",
     "url: https://ada:canary@example.com/a", "url: https://ada:a/b@canary@example.com",
     "CONFIGSYNC_NOTIFY_URL=https://example.com/hooks/canary", "url: https://example.com?k=canary",
+    "url: https://example.com/hook?to=a@canary", "password: |\n  a: canary", "Cookie: canary",
     "\u{feff}ETCD_ROOT_PASSWORD = canary",
   ])
   func aSecretIsHidden(_ text: String) {
@@ -29,9 +30,10 @@ struct RedactionTests {
     #expect(redaction.text(settings) == text)
   }
 
-  @Test func aHiddenSettingIsHiddenInLogs() {
+  @Test(arguments: ["USER=reconciler:canary", "FLAGS=--user ada:canary", "PASSWORD='canary' # old"])
+  func aHiddenSettingIsHiddenInLogs(_ line: String) {
     var redaction = Redaction()
-    _ = redaction.setting("CONFIGSYNC_USER", "=", "reconciler:canary")
+    _ = redaction.settings("CONFIGSYNC_" + line)
     #expect(redaction.text("reconciler tried canary") == "reconciler tried (hidden)")
   }
 }

@@ -50,13 +50,14 @@ stop m2
 rm -r store-configsync-2
 eventually in_member member remove store-configsync-2
 eventually in_member member add store-configsync-2 --peer-urls "https://$(tail -n 1 hosts | cut -d' ' -f2):2380"
-sed -i 's/cluster-state=new/cluster-state=existing/' all.yaml
+sed -i 's/CLUSTER_STATE: new/CLUSTER_STATE: existing/' all.yaml
 background m2 "${pod[@]}" StatefulSet store-configsync-2 127.0.1.12
 eventually curl -f http://127.0.1.12:2381/readyz
 
 for name in run m0 m1 m2; do stop $name; done
-rm -r store-configsync-[012]
 render --set startFromSnapshot.enabled=true,startFromSnapshot.existingClaim=store-configsync-backup \
   --set "startFromSnapshot.snapshotFilename=${backups[1]#*/},initialClusterToken=restored"
+says 1 'other data' "${pod[@]}" StatefulSet store-configsync-0 -
+rm -r store-configsync-[012]
 start_members
 eventually says 0 3 in_member get /api/replicas

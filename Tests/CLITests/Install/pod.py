@@ -51,6 +51,8 @@ def prepared(container: dict[str, Any]) -> tuple[list[str], dict[str, str]]:
         return re.sub("|".join(map(re.escape, places)), lambda found: places[found[0]], text)
 
     variables = {one["name"]: placed(one.get("value", name)) for one in container["env"]}
+    for source in container.get("envFrom", []):
+        variables |= objects["ConfigMap", source["configMapRef"]["name"]]["data"]
     line = container.get("command", ["configsync"]) + container["args"]
     return [placed(part) for part in line], variables | {"PATH": os.environ["PATH"]}
 

@@ -5,6 +5,14 @@
 {{- fail "replicaCount can't change: install a new release with startFromSnapshot" }}
 {{- end }}
 {{- end }}
+# The setting is not in the pods' template, since a change there would restart healthy members while one is missing.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+data: {CONFIGSYNC_INITIAL_CLUSTER_STATE: {{ .Values.initialClusterState }}}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -40,7 +48,14 @@ spec:
       initContainers:
         - name: restore
           {{- include "container" . | nindent 10 }}
-          command: [sh, -c, '[ -d /var/lib/configsync/member ] || exec configsync snapshot restore "$@"', sh]
+          command:
+            - sh
+            - -ec
+            - |
+              cd /var/lib/configsync
+              [ -d member ] || { echo "$*" >restored-by && sync restored-by && exec configsync snapshot restore "$@"; }
+              grep -sqxF -- "$*" restored-by || { echo "the volume has other data: give the release another name"; exit 1; }
+            - sh
           args:
             - {{ print "/snapshots/" (required "startFromSnapshot needs snapshotFilename" $snapshot.snapshotFilename) | quote }}
             {{- include "founding" . | nindent 12 }}
@@ -57,7 +72,6 @@ spec:
           args:
             - server
             {{- include "founding" . | nindent 12 }}
-            - --initial-cluster-state={{ .Values.initialClusterState }}
             - --listen-client-urls=https://0.0.0.0:2379
             - --listen-peer-urls=https://0.0.0.0:2380
             - --listen-metrics-urls=http://0.0.0.0:2381
@@ -83,6 +97,8 @@ spec:
             {{- range .Values.extraEnvVars }}
             - {{ toJson . }}
             {{- end }}
+          envFrom:
+            - configMapRef: {name: {{ include "name" . }}}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}

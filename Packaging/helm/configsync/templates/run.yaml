@@ -1,6 +1,7 @@
 {{- $name := print (include "name" .) "-run" }}
 {{- $file := merge (dict "apiVersion" "configsync/v1") .Values.run.config | toYaml }}
 {{- if .Values.run.config }}
+{{- $_ := required "run.config needs sources" .Values.run.config.sources }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
