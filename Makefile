@@ -74,6 +74,7 @@ bench: setup
 	@Benchmarks/scale.py
 	@Benchmarks/compile.py
 	@Benchmarks/latency.py
+	@.build-etcd/clients/browser/bin/python Benchmarks/console.py
 	@Benchmarks/reload.py
 
 # 32 readers of the Swift library under the thread sanitizer, while the leader is killed every five seconds.
@@ -114,6 +115,7 @@ mutants: setup
 format:
 	@swift format -i --configuration .swift-format $(SWIFT_FILES)
 	@.build-check/bin/ruff format --quiet .
+	@cd Web && ../.build-check/bin/biome check --write --linter-enabled=false . >/dev/null
 
 protos:
 	protos/generate.sh

@@ -83,6 +83,8 @@ var targets: [Target] = [
   .systemLibrary(name: "CProcess", path: "Sources/C/CProcess"),
   .target(name: "CTOML", path: "Sources/C/CTOML"),
   .target(name: "CChecksum", path: "Sources/C/CChecksum"),
+  .target(name: "CSearch", path: "Sources/C/CSearch"),
+  .target(name: "CWebFiles", path: "Sources/C/CWebFiles"),
   .target(name: "CBuildID", path: "Sources/C/CBuildID"),
   .target(
     name: "TestSupport",
@@ -96,7 +98,7 @@ var targets: [Target] = [
 ]
 
 // Layer 0: pure.
-targets += module("BinaryCoding", ["CChecksum"])
+targets += module("BinaryCoding", ["CChecksum", "CSearch"])
 targets += module("Raft", [deque])
 targets += module("ConfigModel", ["BinaryCoding"])
 targets += module("Sealing", ["ConfigModel", crypto])
@@ -187,6 +189,17 @@ targets += module(
   ])
 
 targets += module(
+  "Console",
+  [
+    "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
+    "GRPCServer",
+    "GitSource", "Identity", "KeyServices", "Reconciler", crypto, logging, nioHTTP1,
+  ])
+targets += module(
+  "MemberConsole",
+  ["BinaryCoding", "Cluster", "Console", "EtcdAPI", "GRPCServer", "Raft", "Server", "Store"])
+
+targets += module(
   "Simulator",
   [
     "BinaryCoding", "Cluster", "ConfigModel", "Raft", "RaftLog", "Reconciler", "Store", logging,
@@ -201,7 +214,8 @@ targets += [
     dependencies: [
       "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "GitSource",
       "CProcess", "Encryption", "Identity", "Jsonnet", "KeyServices", "Reconciler", "Sealing",
-      "BugReport", "Importer", "Server", "Sidecar", argumentParser, lifecycle, logging, signals,
+      "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", argumentParser,
+      lifecycle, logging, signals,
     ],
     swiftSettings: strict),
   .executableTarget(
@@ -216,7 +230,7 @@ targets += [
     path: "Examples/hummingbird", swiftSettings: strict),
   .testTarget(
     name: "CLITests", dependencies: ["configsync", "ConfigSyncClient", "Identity", "TestSupport"],
-    exclude: ["Consumers", "Import", "Install", "Secrets", "scenario.sh"],
+    exclude: ["Console", "Consumers", "Import", "Install", "Secrets", "scenario.sh"],
     swiftSettings: strict),
   .testTarget(name: "TidyTests", dependencies: ["TestSupport"], swiftSettings: strict),
 ]

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Checks the Swift code's format, the Python code, the shell scripts and the generated code. `TidyTests` check
+# Checks the Swift code's format, Python, the console, the shell scripts and the generated code. `TidyTests` check
 # imports, sizes and words.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 ruff=.build-check/bin/ruff mypy=.build-check/bin/mypy
-for tool in "$ruff" "$mypy" shellcheck; do
+for tool in "$ruff" "$mypy" .build-check/bin/biome shellcheck tsc; do
   command -v "$tool" >/dev/null || {
     echo "check: ${tool##*/} is not installed, so nothing was checked: run 'make setup'" >&2
     exit 1
@@ -22,6 +22,8 @@ mapfile -t python < <(git ls-files -co --exclude-standard '*.py')
 }
 "$mypy" --no-error-summary "${python[@]}"
 
+(cd Web && tsc -p jsconfig.json && ../.build-check/bin/biome check --error-on-warnings .)
+
 mapfile -t shell < <(git ls-files -co --exclude-standard '*.sh' .ci/run 'Packaging/debian/p*')
 shellcheck "${shell[@]}"
 
@@ -35,4 +37,4 @@ for proto in protos/*.proto; do
   }
 done
 sha256sum --quiet -c protos/generated.sha256
-echo "check: format, Python, shell scripts and generated code are right"
+echo "check: format, Python, console, shell scripts and generated code are right"

@@ -51,6 +51,9 @@ public struct CommitFacts: Hashable, Sendable, Codable {
   public var author: Person
   public var committer: Person
   public var subject: String
+  /// The first `bodyBytes` of the message below the subject; nil if there is none.
+  public var body: String?
+  public static let bodyBytes = 4 << 10
   /// The trailers of the commit message. They are not encoded, so the store does not keep them.
   public var trailers: [Trailer] = []
 
@@ -66,12 +69,12 @@ public struct CommitFacts: Hashable, Sendable, Codable {
   }
 
   private enum CodingKeys: String, CodingKey {
-    case commit, parents, tree, author, committer, subject
+    case commit, parents, tree, author, committer, subject, body
   }
 
   public init(
     commit: CommitID, parents: [CommitID], tree: String, author: Person, committer: Person,
-    subject: String, trailers: [Trailer] = []
+    subject: String, body: String? = nil, trailers: [Trailer] = []
   ) {
     self.commit = commit
     self.parents = parents
@@ -79,6 +82,7 @@ public struct CommitFacts: Hashable, Sendable, Codable {
     self.author = author
     self.committer = committer
     self.subject = subject
+    self.body = body.map { String(decoding: $0.utf8.prefix(CommitFacts.bodyBytes), as: UTF8.self) }
     self.trailers = trailers
   }
 }
@@ -149,6 +153,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   public var access: [AccessDifference]?
   /// The keys with secrets that the commit publishes; nil if there are none.
   public var secrets: SecretsRecord?
+  /// The places of the changes; nil in records of versions that did not store them.
+  public var changes: ChangesRecord?
 
   public init(
     facts: CommitFacts, appliedAt: String? = nil, prefix: String, signer: String? = nil,
@@ -179,7 +185,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
 
   private enum CodingKeys: String, CodingKey {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
-      secrets
+      secrets, changes
   }
 
   public init(from decoder: any Decoder) throws {
@@ -194,6 +200,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     earlier = try container.decodeIfPresent([Int64].self, forKey: .earlier)
     credits = try container.decodeIfPresent([Credit].self, forKey: .credits)
     access = try container.decodeIfPresent([AccessDifference].self, forKey: .access)
+    changes = try container.decodeIfPresent(ChangesRecord.self, forKey: .changes)
     secrets = try container.decodeIfPresent(SecretsRecord.self, forKey: .secrets)
   }
 
@@ -209,6 +216,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(earlier, forKey: .earlier)
     try container.encodeIfPresent(credits, forKey: .credits)
     try container.encodeIfPresent(access, forKey: .access)
+    try container.encodeIfPresent(changes, forKey: .changes)
     try container.encodeIfPresent(secrets, forKey: .secrets)
   }
 }
@@ -222,39 +230,5 @@ public struct SecretsRecord: Hashable, Sendable, Codable {
 
   public init(keys: Int, versions: [String: String]) {
     (self.keys, self.versions) = (keys, versions)
-  }
-}
-
-/// The record that the store keeps of a refused commit.
-public struct RefusalRecord: Hashable, Sendable, Codable {
-  public struct Finding: Hashable, Sendable, Codable {
-    public var code: String
-    public var file: String
-    public var line: Int
-    public var column: Int
-    public var message: String
-  }
-
-  /// The maximum number of findings in a record; `findingCount` counts all of them.
-  public static let limit = 20
-
-  public var facts: CommitFacts
-  public var findings: [Finding]
-  public var findingCount: Int
-  /// The time of the refusal in the format of RFC 3339; nil in records of versions that did not
-  /// store it.
-  public var refusedAt: String?
-
-  public init(facts: CommitFacts, diagnostics: [Diagnostic], refusedAt: String? = nil) {
-    self.refusedAt = refusedAt
-    let errors = diagnostics.filter { $0.severity == .error }
-    self.facts = facts
-    findingCount = errors.count
-    findings = errors.prefix(RefusalRecord.limit).map { diagnostic in
-      Finding(
-        code: diagnostic.code.rawValue, file: diagnostic.span.file,
-        line: diagnostic.span.start.line, column: diagnostic.span.start.column,
-        message: diagnostic.message)
-    }
   }
 }

@@ -42,3 +42,24 @@ extension ReservedKeys {
     consumers(of: followed) + "@" + String(UInt64(bitPattern: lease), radix: 16)
   }
 }
+
+extension ConsumerRecord {
+  /// Returns the records among the keys of the consumers' folder, by prefix and instance.
+  ///
+  /// - Parameter items: the keys, the one that was created last first.
+  package static func all(in items: [(key: [UInt8], value: [UInt8], lease: Int64)])
+    -> [ConsumerRecord]
+  {
+    var newer: Set<[String]> = []
+    return items.compactMap { item in
+      // A service may write into its own folder. Anything but a record of that folder's prefix is no consumer.
+      guard let record: ConsumerRecord = try? ReservedKeys.decode(from: item.value),
+        item.lease != 0,
+        item.key.elementsEqual(ReservedKeys.consumer(of: record.prefix, lease: item.lease).utf8)
+      else { return nil }
+      // The rejection of an instance that has ended counts until the instance is there again.
+      return newer.insert([record.prefix, record.instance]).inserted || record.hasEnded != true
+        ? record : nil
+    }.sorted { ($0.prefix, $0.instance) < ($1.prefix, $1.instance) }
+  }
+}

@@ -49,6 +49,10 @@ public struct StateRecord: Hashable, Sendable, Codable {
   public var message: String
   /// The time at which the state began, in the format of RFC 3339.
   public var since: String
+  /// For `drifted`: the first `namedKeys` of the keys that differ, and the number of all of them.
+  public var keys: [CorrectionRecord.Key]?
+  public var keyCount: Int?
+  public static let namedKeys = 5
 
   public init(_ kind: Kind, _ message: String, since: String) {
     self.kind = kind

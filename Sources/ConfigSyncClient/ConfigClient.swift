@@ -63,7 +63,7 @@ public final class ConfigClient: Sendable {
 
   let connections: [Connection]
   let login: Login
-  private let timeout: Duration
+  let timeout: Duration
   private let current = Mutex(0)
   private let hasAnswered = Mutex(false)
   /// Pauses between the attempts of a read when no endpoint can be reached: three seconds in all. A
@@ -299,7 +299,9 @@ public final class ConfigClient: Sendable {
       for _ in connections.indices {
         let connection = currentConnection
         do {
-          let response = try await asLoggedIn(connection, call)
+          let response = try await Login.$current.withValue(login) {
+            try await asLoggedIn(connection, call)
+          }
           hasAnswered.withLock { $0 = true }
           return response
         } catch let error as CallerError {

@@ -33,6 +33,9 @@ final class Login: Sendable {
     case needless
   }
 
+  /// The login of the request that the current task sends; nil for that of its connection.
+  @TaskLocal static var current: Login?
+
   private let credentials: ClientCredentials?
   private let timeout: Duration
   private let state = Mutex(State.unknown)
@@ -118,7 +121,9 @@ struct CallInterceptor: ClientInterceptor {
         try await producer(writer)
       }
     }
-    guard let token = login.token else { return try await next(request, context) }
+    guard let token = (Login.current ?? login).token else {
+      return try await next(request, context)
+    }
     request.metadata.replaceOrAddString(token, forKey: "token")
     return try await next(request, context)
   }

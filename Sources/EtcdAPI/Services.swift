@@ -30,13 +30,13 @@ package struct ServiceOptions: Sendable {
   package init() {}
 }
 
-/// Returns all services of the API for a member.
+/// Returns all services of the API for a member, and their logins.
 ///
 /// - Throws: `TokenSettingError` if a key can't be used. Any other error means that generated code
 ///   is broken.
 package func etcdServices(
   for member: ClusterMember, options: ServiceOptions = ServiceOptions()
-) async throws -> GRPCServices {
+) async throws -> (services: GRPCServices, logins: MemberLogins) {
   var services = GRPCServices()
   var tokens: any TokenScheme =
     switch options.tokens {
@@ -64,7 +64,7 @@ package func etcdServices(
   SecretsService(base: base).register(in: &services)
   HealthService(member: member).register(in: &services)
   try ReflectionService().register(in: &services)
-  return services
+  return (services, MemberLogins(base: base, services: services))
 }
 
 /// The parts that all services share: the member, response headers, and the conversion of typed
@@ -216,7 +216,7 @@ struct ServiceBase: Sendable {
       at: ContinuousClock.now.secondsSinceStart)
   }
 
-  private func session(_ call: GRPCCall) -> Session {
+  func session(_ call: GRPCCall) -> Session {
     let audit = CallAudit(
       log: options.audit, member: member, path: call.path,
       address: call.connection?.address)

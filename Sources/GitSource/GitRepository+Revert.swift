@@ -126,7 +126,7 @@ extension GitRepository {
     }
   }
 
-  private static func revertedTree(
+  static func revertedTree(
     _ commit: CommitID, isMerge: Bool, onto head: CommitID, in repository: OpaquePointer
   ) throws(GitError) -> git_oid {
     try withCommit(commit, in: repository) { undone throws(GitError) in
@@ -146,7 +146,7 @@ extension GitRepository {
     }
   }
 
-  private static func conflicts(in index: OpaquePointer?) -> [String] {
+  static func conflicts(in index: OpaquePointer?) -> [String] {
     var iterator: OpaquePointer?
     guard git_index_conflict_iterator_new(&iterator, index) == 0 else { return [] }
     defer { git_index_conflict_iterator_free(iterator) }

@@ -257,6 +257,7 @@ public final class GitRepository: Sendable {
           author: GitRepository.person(git_commit_author(commit), encoding),
           committer: GitRepository.person(git_commit_committer(commit), encoding),
           subject: git_commit_summary(commit).map { GitRepository.text($0, encoding) } ?? "",
+          body: git_commit_body(commit).map { GitRepository.text($0, encoding) },
           trailers: try GitRepository.trailers(of: commit))
       }
     }

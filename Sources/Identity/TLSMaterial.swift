@@ -56,6 +56,7 @@ struct TLSMaterial: Sendable {
     var server = TLSConfiguration.makeServerConfiguration(
       certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
     server.certificateVerification = settings.requiresCertificate ? .noHostnameVerification : .none
+    if settings.invitesCertificate { server.certificateVerification = .optionalVerification }
     // The first that both sides know is chosen. Clients of gRPC know HTTP/2 alone, while browsers and
     // curl know both, and the gateway answers HTTP/1.1.
     (server.trustRoots, server.applicationProtocols) = (roots, ["http/1.1", "h2"])

@@ -14,6 +14,8 @@ public struct TLSSettings: Hashable, Sendable {
   public var revocationFile = ""
   /// Refuses a connection without a certificate of a trusted authority.
   public var requiresCertificate = false
+  /// Lets a client show a certificate of `authorityFile`, or none.
+  package var invitesCertificate = false
   /// Names, one of which the other side's certificate must have as its CN; empty for any.
   public var allowedCommonNames: [String] = []
   /// Host names, one of which the other side's certificate must have; empty for any.

@@ -1,23 +1,23 @@
 import AsyncHTTPClient
-import Foundation
+package import Foundation
 import NIOCore
 import NIOHTTP1
 import NIOSSL
 
 /// A request to a service that keeps keys or secrets. Redirections are not followed, since the request
 /// carries credentials.
-struct ServiceRequest: Sendable {
+package struct ServiceRequest: Sendable {
   /// The service's name, for errors.
   let service: String
   let url: URL
-  var headers: [String: String] = [:]
+  package var headers: [String: String] = [:]
   /// The body of a POST; nil for a GET.
-  var body: Data?
+  package var body: Data?
   /// A PEM file with the authorities to trust; nil for those of the system.
   var authoritiesFile: String?
 
   /// - Throws: `KeyServiceError` if the request would cross a network without TLS.
-  init(to service: String, at address: String) throws(KeyServiceError) {
+  package init(to service: String, at address: String) throws(KeyServiceError) {
     guard let url = URL(string: address), let host = url.host, url.user == nil,
       url.scheme == "https"
         || url.scheme == "http" && ["localhost", "127.0.0.1", "::1"].contains(host)
@@ -35,7 +35,7 @@ struct ServiceRequest: Sendable {
   ///
   /// - Parameter refusal: explains an answer with another status than 200. It must not quote the body,
   ///   which may repeat the request.
-  func answer<Answer: Decodable>(
+  package func answer<Answer: Decodable>(
     refusal: (_ status: UInt, _ body: Data) -> String
   ) async throws(KeyServiceError) -> Answer {
     let body = try await send(refusal: refusal)
@@ -97,7 +97,7 @@ struct ServiceRequest: Sendable {
   }
 
   /// Returns a text with `%` escapes for all but the unreserved characters of RFC 3986.
-  static func escaped(_ text: some StringProtocol) -> String {
+  package static func escaped(_ text: some StringProtocol) -> String {
     text.utf8.map { byte in
       switch Unicode.Scalar(byte) {
       case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": String(Unicode.Scalar(byte))

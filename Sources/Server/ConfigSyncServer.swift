@@ -38,9 +38,12 @@ package struct ConfigSyncServer: Sendable {
 
   /// Runs the member until it is cancelled, shut down or removed from its cluster.
   ///
+  /// - Parameter beside: work that begins once the member listens, and is cancelled when it stops.
   /// - Throws: `OptionsError` if a setting is wrong or a port can't be bound; `RemovedError` if the
   ///   member was removed from its cluster; another error if the data directory can't be used.
-  package func run() async throws {
+  package func run(beside: @escaping @Sendable (RunningMember) async -> Void = { _ in })
+    async throws
+  {
     AllocatorSettings.apply()
     try ForcedCluster(options: options, logger: logger).prepare()
     let identities = try MemberIdentities(options, logger: logger)
@@ -55,7 +58,7 @@ package struct ConfigSyncServer: Sendable {
     serviceOptions.keeper = keeper
     serviceOptions.audit = try openAuditLog()
     defer { serviceOptions.audit?.flush() }
-    let services = try await etcdServices(for: member, options: serviceOptions)
+    let (services, logins) = try await etcdServices(for: member, options: serviceOptions)
     if try member.isRemoved() { throw RemovedError(directory: configuration.dataDirectory) }
     let transport = try await listening(on: ConfigSyncServer.text(of: peerAddresses)) {
       try await TCPTransport(
@@ -80,6 +83,9 @@ package struct ConfigSyncServer: Sendable {
     let sideTasks = [
       announce(member), Task { await identities.keepFresh(logger: logger) },
       Task { await keeper.run() },
+      Task {
+        await beside(RunningMember(member: member, logins: logins, identity: identities.peers))
+      },
       Task {
         await MemberUpgrade(member: member, identity: identities.peers, logger: logger).run()
       },

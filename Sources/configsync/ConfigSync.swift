@@ -57,7 +57,7 @@ struct ConfigSync: AsyncParsableCommand {
       CommandGroup(name: "The shell", subcommands: [CompletionCommand.self]),
     ])
 
-  private static let version = "0.10.0"
+  static let version = "0.10.0"
 
   /// The version, the build of the program, and the formats that it reads and writes.
   static var versionText: String {

@@ -73,3 +73,10 @@ struct ImportScenarioTests {
         atPath: repository.path + "/.build-etcd/newest/usr/bin/etcdutl")))
   func fromEtcdAndBack() async throws { try await run("Install/etcd") }
 }
+
+@Suite(.serialized) struct ConsoleScenarioTests {
+  @Test(.enabled(if: pythonOfClient("browser") != nil), arguments: ["cluster", "signin", "etcd"])
+  func inChromium(_ name: String) async throws { try await run("Console/" + name) }
+
+  @Test func endpoints() async throws { try await run("Console/endpoints") }
+}

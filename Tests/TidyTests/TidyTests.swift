@@ -10,7 +10,7 @@ import Testing
   /// Modules that each target may import, besides the standard library and `Synchronization`. A new
   /// entry is a decision: add it to ARCHITECTURE.md too.
   private static let imports: [String: Set<String>] = [
-    "BinaryCoding": ["CChecksum"],
+    "BinaryCoding": ["CChecksum", "CSearch"],
     "Raft": ["DequeModule"],
     "RaftLog": ["BinaryCoding", "Glibc", "Raft"],
     "Store": ["BinaryCoding", "Dispatch", "Foundation", "GRDB", "GRDBSQLite"],
@@ -79,8 +79,16 @@ import Testing
       "ArgumentParser", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
       "Foundation", "GitSource", "Identity", "Jsonnet", "Logging", "Reconciler", "Server",
       "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar", "Importer",
-      "BugReport",
+      "BugReport", "Console", "MemberConsole",
       "UnixSignals",
+    ],
+    "Console": [
+      "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel", "ConfigSyncClient", "Crypto",
+      "Daemon", "Foundation",
+      "GRPCServer", "GitSource", "Identity", "KeyServices", "Logging", "NIOHTTP1", "Reconciler",
+    ],
+    "MemberConsole": [
+      "BinaryCoding", "Cluster", "Console", "EtcdAPI", "GRPCServer", "Raft", "Server", "Store",
     ],
     "Simulator": [
       "BinaryCoding", "Cluster", "ConfigModel", "Foundation", "Logging", "Raft", "RaftLog",

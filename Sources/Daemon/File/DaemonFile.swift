@@ -45,6 +45,8 @@ public struct DaemonFile: Sendable {
   public var tls = TLSSettings()
   /// Forges and webhooks that get the results of commits and other events.
   public var statuses: [FeedbackDestination] = []
+  /// Forges at which the console opens pull requests.
+  public var pullRequests: [FeedbackDestination] = []
 
   public init() {}
 }

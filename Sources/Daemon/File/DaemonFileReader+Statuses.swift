@@ -16,6 +16,20 @@ extension DaemonFileReader {
     for entry in entries { readStatus(entry) }
   }
 
+  /// Reads `pullRequests`, whose entries name a forge as those of `statuses` do.
+  mutating func readPullRequests(_ value: ConfigValue) {
+    for entry in items(value, "pullRequests") {
+      let count = file.statuses.count
+      readStatus(entry)
+      guard file.statuses.count > count else { continue }
+      let forge = file.statuses.removeLast()
+      if case .webhook = forge.address {
+        invalid(entry.span, "pull requests need github, gitlab or gitea")
+      }
+      file.pullRequests.append(forge)
+    }
+  }
+
   private mutating func readStatus(_ value: ConfigValue) {
     var texts: [String: String] = [:]
     for member in members(value, "a status") {

@@ -48,11 +48,14 @@ public struct DaemonFileReader: SettingsFileReader {
       case "tls": readTLS(member.value)
       case "webhooks": readWebhooks(member.value)
       // Read after this loop: sources need the default of `drift`, and statuses need the sources.
-      case "sources", "statuses": break
+      case "sources", "statuses", "pullRequests": break
       default:
         unknown(
           member,
-          among: ["apiVersion", "drift", "signers", "sources", "statuses", "tls", "webhooks"])
+          among: [
+            "apiVersion", "drift", "pullRequests", "signers", "sources", "statuses", "tls",
+            "webhooks",
+          ])
       }
     }
     guard let sources = value["sources"] else {
@@ -65,6 +68,7 @@ public struct DaemonFileReader: SettingsFileReader {
     for entry in entries { readSource(entry, drift) }
     if entries.isEmpty { invalid(sources.span, "sources is empty: there is nothing to do") }
     checkHooks(value)
+    if let forges = value["pullRequests"] { readPullRequests(forges) }
     if let statuses = value["statuses"] { readStatuses(statuses) }
   }
 

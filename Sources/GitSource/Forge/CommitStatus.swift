@@ -103,7 +103,7 @@ public struct StatusAddress: Hashable, Sendable {
 
   /// Returns the host at which the forge of a remote answers over https, with the port unless it is
   /// 443; nil if the remote's URL does not tell.
-  private static func host(of remote: GitRemote) -> String? {
+  static func host(of remote: GitRemote) -> String? {
     switch remote.kind {
     case .https:
       guard let port = URLComponents(string: remote.url)?.port, port != 443 else {
@@ -121,7 +121,7 @@ public struct StatusAddress: Hashable, Sendable {
   }
 
   /// Returns the path in a repository's URL without slashes at its ends and without `.git`.
-  private static func path(in url: String) -> String {
+  static func path(in url: String) -> String {
     var path = url
     if let scheme = url.range(of: "://") {
       path = String(url[scheme.upperBound...].drop { $0 != "/" })

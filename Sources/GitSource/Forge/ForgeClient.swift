@@ -13,7 +13,7 @@ public struct ForgeClient: Sendable {
     var body: String?
   }
 
-  let address: StatusAddress
+  private let address: StatusAddress
   private let token: String
   private let sender: RequestSender
 
@@ -42,6 +42,32 @@ public struct ForgeClient: Sendable {
     return false
   }
 
+  /// Opens a pull request, and returns the address of its page.
+  public func openPullRequest(from branch: String, into base: String, title: String, text: String)
+    async throws -> String
+  {
+    struct Opened: Decodable {
+      var ofGitLab: String?
+      var ofOthers: String?
+      enum CodingKeys: String, CodingKey {
+        case ofGitLab = "web_url"
+        case ofOthers = "html_url"
+      }
+    }
+    let (path, body) =
+      address.kind == .gitlab
+      ? (
+        "merge_requests",
+        ["source_branch": branch, "target_branch": base, "title": title, "description": text]
+      )
+      : ("pulls", ["head": branch, "base": base, "title": title, "body": text])
+    let opened: Opened = try await call("POST", path, body)
+    guard let url = opened.ofGitLab ?? opened.ofOthers else {
+      throw OutgoingError("the forge names no pull request")
+    }
+    return url
+  }
+
   private func newestComment(in list: String, beginning mark: String) async throws -> Int64? {
     let size = ForgeClient.commentsOfAPage
     var marked: [Int64] = []
@@ -54,7 +80,9 @@ public struct ForgeClient: Sendable {
     throw OutgoingError("the pull request has \(size * ForgeClient.commentPages) comments or more")
   }
 
-  func call<Answer: Decodable>(_ method: String, _ path: String, _ body: [String: String]? = nil)
+  private func call<Answer: Decodable>(
+    _ method: String, _ path: String, _ body: [String: String]? = nil
+  )
     async throws -> Answer
   {
     let bytes = try await sender.exchange(method, address.request(path, body, token: token))

@@ -24,6 +24,11 @@ extension GitMirror {
     return try Client(file)
   }
 
+  /// Runs Git on the mirror with the remote's credentials.
+  func git(_ arguments: [String], for purpose: String) async throws -> ChildProgram.Outcome {
+    try await git(arguments, for: purpose, client())
+  }
+
   func fetch(_ names: [String], _ options: [String]) async throws {
     let client = try await client()
     func arguments(_ url: String) -> [String] {

@@ -32,7 +32,7 @@ extension SourceReconciler {
   /// Records the state of the source if it has changed. A missing record means `running`.
   func note(
     _ state: (kind: StateRecord.Kind, message: String), of name: String,
-    lookedForDrift: Bool = true
+    lookedForDrift: Bool = true, drifted: [DriftedKey] = []
   ) async throws {
     let key = Array(ReservedKeys.state(of: name).utf8)
     let item = try await target.item(key)
@@ -42,7 +42,13 @@ extension SourceReconciler {
     if let last, isSame(last, state) { return }
     // A run that did not compare the keys can't tell that the drift is over.
     if last?.kind == .drifted, state.kind == .running, !lookedForDrift { return }
-    let record = StateRecord(state.kind, state.message, since: now)
+    var record = StateRecord(state.kind, state.message, since: now)
+    if state.kind == .drifted {
+      record.keys = drifted.prefix(StateRecord.namedKeys).map {
+        .init(key: $0.path.text, revision: $0.revision)
+      }
+      record.keyCount = drifted.count
+    }
     do {
       // If another reconciler has written the record first, the next run compares the states again.
       _ = try await target.commit(

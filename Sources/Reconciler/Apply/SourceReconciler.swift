@@ -53,7 +53,9 @@ public struct SourceReconciler: Sendable {
       memory.secrets = run.secrets
       memory.name = opening.name
       let report = run.report
-      try await note(report.state, of: opening.name, lookedForDrift: report.lookedForDrift)
+      try await note(
+        report.state, of: opening.name, lookedForDrift: report.lookedForDrift,
+        drifted: report.drift.contested + report.drift.reported)
       return report
     }
   }

@@ -13,6 +13,7 @@ extension SourceRun {
   ) async throws -> (revision: Int64, plan: Plan) {
     var plan = Reconciler.plan(desired, for: facts.commit, on: actual)
     plan.add(secrets, on: actual)
+    plan.addPlaces(in: desired, self.secrets.access)
     plan.access = access?.differences ?? []
     let transaction = try plan.transaction(
       facts, at: now, signedBy: verdict.signer, over: freeze,
@@ -71,8 +72,10 @@ extension SourceRun {
     let former = actual.refusals[facts.commit] ?? 0
     guard former == 0 || former < actual.headRevision else { return }
     let key = Array((ReservedKeys.refusals(of: actual.source) + facts.commit.text).utf8)
+    // An operator may reject a commit because its files can't be read.
+    let tree = try? await source.tree(of: facts.commit)
     let value = try ReservedKeys.encode(
-      RefusalRecord(facts: facts, diagnostics: findings, refusedAt: now))
+      RefusalRecord(facts: facts, diagnostics: findings, in: tree, refusedAt: now))
     // The fence lets only one reconciler write the record.
     let transaction = TargetTransaction(
       fences: [.init(key: key, modRevision: former)], puts: [(key, value)], deletes: [])

@@ -19,6 +19,7 @@ public struct Plan: Hashable, Sendable {
   /// The changes of what users may do.
   public var access: [AccessDifference] = []
   var secrets: SecretsRecord?
+  var changes: ChangesRecord?
 }
 
 /// Compares a commit's keys with those in the store. `Plan.add` adds the puts of keys with secrets.
@@ -77,6 +78,30 @@ extension Plan {
     puts.sort { $0.path < $1.path }
   }
 
+  /// Notes for the record where the changes are.
+  mutating func addPlaces(in desired: KeySpace, _ access: SecretAccess) {
+    func folder(of paths: [ConfigPath]) -> String {
+      guard let first = paths.min(), let last = paths.max() else { return "" }
+      return String(decoding: commonFolder(first.text.utf8, last.text.utf8), as: UTF8.self)
+    }
+    var record = ChangesRecord(
+      added: puts.count(where: \.isNew), folder: folder(of: puts.map(\.path) + deletes))
+    var bytes = 0
+    for put in puts {
+      guard let origin = desired[put.path]?.origin else { continue }
+      bytes +=
+        put.path.text.utf8.count + (record.places[origin.file] == nil ? origin.file.utf8.count : 0)
+      guard bytes <= ChangesRecord.namedBytes else { break }
+      record.places[origin.file, default: [:]][put.path.text] = origin.start.line
+    }
+    if access.allowsUnencrypted, secrets != nil {
+      let paths = desired.items.filter { $0.value.secret != nil }.map(\.key)
+      let fits = paths.reduce(0) { $0 + $1.text.utf8.count } <= ChangesRecord.namedBytes
+      record.clearSecrets = fits ? paths.map(\.text) : [folder(of: paths)]
+    }
+    changes = record
+  }
+
   /// Returns the written keys that refused commits before this one have changed, by commit, in the
   /// order of the keys. Names at most `CommitRecord.creditedBytes` of keys.
   func credits(by authorship: Authorship, in desired: KeySpace) -> [CommitRecord.Credit] {
@@ -118,7 +143,7 @@ extension Plan {
       counts: .init(keys: keyCount, puts: puts.count, deletes: deletes.count),
       earlier: earlier.isEmpty ? nil : Array(earlier), credits: credits.isEmpty ? nil : credits,
       access: access?.recorded)
-    record.secrets = secrets
+    (record.secrets, record.changes) = (secrets, changes)
     let head = Array(ReservedKeys.head(of: source).utf8)
     var allPuts = puts.plain
     allPuts.append((head, Array(commit.text.utf8)))

@@ -72,16 +72,9 @@ extension ConfigClient {
   ) async throws -> [ConsumerRecord] {
     let folder = ReservedKeys.consumers(of: ConfigKeys.folder(prefix))
     let items = try await range(.prefix(Array(folder.utf8)), consistency).items
-    var newer: Set<[String]> = []
-    return items.sorted { $0.createRevision > $1.createRevision }.compactMap { item in
-      // A service may write into its own folder. Anything but a record of that folder's prefix is no consumer.
-      guard let record: ConsumerRecord = try? ReservedKeys.decode(from: item.value),
-        item.lease != 0,
-        item.key.elementsEqual(ReservedKeys.consumer(of: record.prefix, lease: item.lease).utf8)
-      else { return nil }
-      // The rejection of an instance that has ended counts until the instance is there again.
-      return newer.insert([record.prefix, record.instance]).inserted || record.hasEnded != true
-        ? record : nil
-    }.sorted { ($0.prefix, $0.instance) < ($1.prefix, $1.instance) }
+    return ConsumerRecord.all(
+      in: items.sorted { $0.createRevision > $1.createRevision }.map {
+        ($0.key, $0.value, $0.lease)
+      })
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Console
 
 /// Flags for tokens of an OpenID Connect issuer, named like those of Kubernetes.
 struct IssuerOptions: ParsableArguments {
@@ -16,4 +17,15 @@ struct IssuerOptions: ParsableArguments {
 
   @Option(help: "A file with the issuer's keys (JWKS). It is read again when it changes.")
   var oidcJwksFile = environment("OIDC_JWKS_FILE", "")
+
+  @Option(help: "For the console: a file with the client's secret, if the issuer asks for one.")
+  var oidcClientSecretFile = environment("OIDC_CLIENT_SECRET_FILE", "")
+
+  /// The issuer at which people sign in to the console; nil without one.
+  var forConsole: Issuer? {
+    guard !oidcIssuerUrl.isEmpty else { return nil }
+    return Issuer(
+      url: oidcIssuerUrl, clientID: oidcClientId,
+      secretFile: oidcClientSecretFile.isEmpty ? nil : oidcClientSecretFile)
+  }
 }

@@ -51,6 +51,13 @@ struct MemberSourceOptions: ParsableArguments {
     return MemberReconciler(logger: logger) { try options.open(in: folder, logger: logger) }
   }
 
+  /// Returns the sources that the member reconciles.
+  func sources() throws -> DaemonFile {
+    guard sourceConfig.isEmpty else { return try DaemonSettings.read(sourceConfig) }
+    return url.isEmpty
+      ? DaemonFile() : DaemonFile(repository: url, branch: rev ?? formerRev, name: nil)
+  }
+
   private func open(in folder: String, logger: Logger) throws -> MemberReconciler.Opened {
     let opener = SourceOpener(mirrorFolder: folder + "/mirrors") { logger.warning("\($0)") }
     let credentials = try credentials()

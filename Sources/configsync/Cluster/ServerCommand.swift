@@ -1,8 +1,10 @@
 import ArgumentParser
+import Console
 import Daemon
 import Foundation
 import Identity
 import Logging
+import MemberConsole
 import Server
 
 struct ServerCommand: AsyncParsableCommand {
@@ -116,6 +118,7 @@ struct ServerCommand: AsyncParsableCommand {
   @OptionGroup(title: "Tokens of an issuer (OpenID Connect)") var issuer: IssuerOptions
   @OptionGroup(title: "TLS") var tls: ServerTLSOptions
   @OptionGroup(title: "Reconciling") var source: MemberSourceOptions
+  @OptionGroup(title: "Console") var console: ConsoleOptions
   @OptionGroup(title: "Logging") var logging: LoggingOptions
 
   private func options() throws -> ServerOptions {
@@ -185,7 +188,10 @@ struct ServerCommand: AsyncParsableCommand {
       options, logger: logger, failStop: { stop($0, logger: logger) },
       started: { started.yield($0) }, ready: { tellServiceManager("READY=1", logger: logger) },
       moreMetrics: { reconciler?.metricsText ?? "" })
-    try await runService(logger) {
+    var shown = try console.settings(
+      tls: options.clientTLS, in: options.dataDirectory, sources: source.sources)
+    shown?.issuer = issuer.forConsole
+    try await runService(logger, console: shown) { console in
       try await withThrowingTaskGroup(of: Void.self) { group in
         if let reconciler {
           group.addTask {
@@ -194,7 +200,7 @@ struct ServerCommand: AsyncParsableCommand {
             }
           }
         }
-        try await server.run()
+        try await server.run { await console?.show(MemberStore($0)) }
         group.cancelAll()
       }
     }

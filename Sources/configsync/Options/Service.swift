@@ -1,3 +1,4 @@
+import Console
 import Logging
 import ServiceLifecycle
 import UnixSignals
@@ -26,6 +27,14 @@ func runService(
   } catch {
     throw CommandFailure(.unknown, "\(error)")
   }
+}
+
+/// Runs `body` as a service, with the listener of a console if there are settings for one.
+func runService(
+  _ logger: Logger, console: ConsoleSettings?,
+  _ body: @escaping @Sendable (ConsoleServer?) async throws -> Void
+) async throws {
+  try await runService(logger) { try await ConsoleServer.listening(console, logger: logger, body) }
 }
 
 /// Runs `body` and cancels it when a graceful shutdown begins.

@@ -1,18 +1,23 @@
 import ArgumentParser
 import Compiler
 import ConfigSyncClient
+import Console
 import Daemon
 import Encryption
 import Foundation
+import GitSource
 import KeyServices
 import Logging
+import MemberConsole
 import Reconciler
 import Server
 
 struct DevCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "dev", abstract: "Run a cluster and a reconciler in one process, to try things.",
+    commandName: "dev", abstract: "Run a cluster, a reconciler and the console, to try things.",
     discussion: """
+      The console is at the port after those of the members: http://127.0.0.1:2385/ by default.
+
       Example, with 'configsync watch --prefix /' in another terminal:
         configsync dev --repo my-config
       """)
@@ -41,6 +46,7 @@ struct DevCommand: AsyncParsableCommand {
   @OptionGroup var arguments: ReconcileArguments
   @OptionGroup var trust: TrustOptions
   @OptionGroup(title: "Secrets") var secrets: SecretOptions
+  @OptionGroup(title: "Console") var console: ConsoleOptions
   @OptionGroup var logging: LoggingOptions
 
   func validate() throws {
@@ -66,7 +72,7 @@ struct DevCommand: AsyncParsableCommand {
       try MasterKey.create(file: masterKeyFile)
     }
     let (readiness, signal) = AsyncStream.makeStream(of: Void.self)
-    try await runService(logger) {
+    try await runService(logger, console: consoleSettings(source.repository.path)) { console in
       try await withThrowingTaskGroup(of: Void.self) { group in
         for options in settings {
           let logger = logging.makeLogger("configsync.\(options.name)")
@@ -75,7 +81,7 @@ struct DevCommand: AsyncParsableCommand {
               try await ConfigSyncServer(
                 options, logger: logger, failStop: { stop($0, logger: logger) },
                 ready: { signal.yield() }
-              ).run()
+              ).run { if options.name == settings[0].name { await console?.show(MemberStore($0)) } }
             } catch let removed as RemovedError {
               // The cluster goes on without the removed member.
               logger.error("\(removed)")
@@ -101,6 +107,21 @@ struct DevCommand: AsyncParsableCommand {
         while try await group.next() != nil {}
       }
     }
+  }
+
+  private func consoleSettings(_ path: String) throws -> ConsoleSettings? {
+    var flags = console
+    if flags.listenConsole.isEmpty {
+      // Whoever reaches this address reaches the members, too.
+      (flags.listenConsole, flags.consoleAnonymous) = (
+        "http://\(listenHost):\(port + 2 * members)", true
+      )
+    }
+    var file = DaemonFile(repository: path, branch: "HEAD", name: arguments.name)
+    file.sources[0].interval = interval.duration
+    var settings = try flags.settings(in: dataDir) { file }
+    settings?.takesAnyPort = console.listenConsole.isEmpty
+    return settings
   }
 
   /// The master key lies beside the data, so that secrets work at once. It protects nothing there.

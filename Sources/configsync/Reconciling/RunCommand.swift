@@ -1,5 +1,7 @@
 public import ArgumentParser
 import ConfigModel
+import ConfigSyncClient
+import Console
 import Daemon
 import Foundation
 public import GitSource
@@ -60,6 +62,7 @@ struct RunCommand: AsyncParsableCommand {
   @OptionGroup(title: "Signatures") var trust: TrustOptions
   @OptionGroup(title: "Secrets") var secrets: SecretOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+  @OptionGroup(title: "Console") var console: ConsoleOptions
   @OptionGroup(title: "Logging") var logging: LoggingOptions
 
   func validate() throws {
@@ -88,13 +91,25 @@ struct RunCommand: AsyncParsableCommand {
     let logger = logging.makeLogger("configsync.run")
     let daemon = try daemon(logger)
     let (cluster, seconds) = (cluster, Int64(leaseTtl.seconds.rounded(.up)))
-    try await runService(logger) {
+    try await runService(logger, console: consoleSettings()) { console in
       try await cluster.withClient { client in
+        async let _: Void? = console?.show(EtcdStore(client, tls: cluster.tls))
         guard seconds > 0 else { return try await daemon.run(client, lease: nil) }
         let lease = EtcdSourceLease(client, seconds: seconds)
         try await lease.whileKept { try await daemon.run(client, lease: lease) }
       }
     }
+  }
+
+  private func consoleSettings() throws -> ConsoleSettings? {
+    guard !console.listenConsole.isEmpty else { return nil }
+    var file = try config.map(DaemonSettings.read) ?? single()
+    if config == nil {
+      (file.sources[0].name, file.sources[0].credentials) = (
+        arguments.name ?? "", repository.credentials
+      )
+    }
+    return try console.settings(tls: file.tls, in: repository.mirrorFolder) { file }
   }
 
   private func daemon(_ logger: Logger) throws -> ReconcilerDaemon {

@@ -48,7 +48,7 @@ struct SourceOptions: ParsableArguments {
     }
   }
 
-  private var credentials: GitCredentials {
+  var credentials: GitCredentials {
     func named(_ text: String) -> String? { text.isEmpty ? nil : text }
     var credentials = GitCredentials()
     credentials.user = gitUser
@@ -82,7 +82,7 @@ struct SourceOptions: ParsableArguments {
     }
   }
 
-  private var mirrorFolder: String {
+  var mirrorFolder: String {
     if !mirrorDir.isEmpty { return mirrorDir }
     let variables = ProcessInfo.processInfo.environment
     let caches = variables["XDG_CACHE_HOME"] ?? (variables["HOME"] ?? ".") + "/.cache"

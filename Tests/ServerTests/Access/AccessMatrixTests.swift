@@ -116,7 +116,7 @@ struct AccessMatrixTests {
     let member = try ClusterMember(
       configuration, environment: .eventLoops(), logger: logger, failStop: { Issue.record("\($0)") }
     )
-    let services = try await etcdServices(for: member)
+    let services = try await etcdServices(for: member).services
     let transport = try await TCPTransport(
       configuration, listeningOn: [PeerAddress(host: "127.0.0.1", port: 0)], delegate: member,
       logger: logger)

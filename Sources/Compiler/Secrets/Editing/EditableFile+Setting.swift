@@ -86,7 +86,7 @@ extension EditableFile {
     }
   }
 
-  private static func quoted(_ name: String) -> String {
+  static func quoted(_ name: String) -> String {
     String(
       decoding: ConfigValue(.string(name), at: SourceSpan(file: "")).canonicalJSON(nulls: .kept),
       as: UTF8.self)

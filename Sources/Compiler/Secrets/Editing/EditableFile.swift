@@ -189,7 +189,7 @@ package struct EditableFile {
     return changed
   }
 
-  private var values: [[String]: [UInt8]] {
+  var values: [[String]: [UInt8]] {
     leaves.reduce(into: [:]) {
       $0[$1.path] = $1.secret.map { Array($0.written.utf8) } ?? $1.value.canonicalJSON(nulls: .kept)
     }

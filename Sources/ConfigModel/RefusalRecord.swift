@@ -1,0 +1,75 @@
+/// The record that the store keeps of a refused commit.
+public struct RefusalRecord: Hashable, Sendable, Codable {
+  public struct Finding: Hashable, Sendable, Codable {
+    public var code: String
+    public var file: String
+    public var line: Int
+    public var column: Int
+    public var message: String
+    /// The column after the wrong part; nil if that ends on another line.
+    public var endColumn: Int?
+    public var hint: String?
+    /// The text of the line and its two neighbours; nil if it might show a secret.
+    public var lines: [Line]?
+  }
+
+  public struct Line: Hashable, Sendable, Codable {
+    public var number: Int
+    public var text: String
+  }
+
+  /// The maximum number of findings in a record; `findingCount` counts all of them.
+  public static let limit = 20
+  /// The size at which a quoted line is cut, and the size past which a file is not quoted.
+  private static let lineBytes = 240
+  private static let fileBytes = 1 << 20
+
+  public var facts: CommitFacts
+  public var findings: [Finding]
+  public var findingCount: Int
+  /// The time of the refusal in the format of RFC 3339; nil in records of versions that did not
+  /// store it.
+  public var refusedAt: String?
+
+  /// - Parameter tree: the files to quote; nil to quote none.
+  public init(
+    facts: CommitFacts, diagnostics: [Diagnostic], in tree: SourceTree? = nil,
+    refusedAt: String? = nil
+  ) {
+    self.refusedAt = refusedAt
+    let errors = diagnostics.filter { $0.severity == .error }
+    self.facts = facts
+    findingCount = errors.count
+    findings = errors.prefix(RefusalRecord.limit).map { diagnostic in
+      let span = diagnostic.span
+      return Finding(
+        code: diagnostic.code.rawValue, file: span.file, line: span.start.line,
+        column: span.start.column, message: diagnostic.message,
+        endColumn: span.end.line == span.start.line ? span.end.column : nil,
+        hint: diagnostic.hint.map { oneLine($0) },
+        lines: tree?.file(at: span.file).flatMap { RefusalRecord.lines(at: span, of: $0, errors) })
+    }
+  }
+
+  private static func lines(at span: SourceSpan, of file: SourceTree.File, _ errors: [Diagnostic])
+    -> [Line]?
+  {
+    // A finding without its line is still true.
+    guard span != SourceSpan(file: span.file), file.kind == .file, file.byteCount <= fileBytes,
+      let bytes = try? file.bytes()
+    else { return nil }
+    // A secret that is written wrongly may stand there in clear text. A schema only sees files without that.
+    let isWellFormed = errors.allSatisfy {
+      $0.span.file != span.file || $0.code.rawValue.hasPrefix("schema.")
+    }
+    let hasSecrets = ["seal", "$from", "!from", "ENC["].contains { bytes.contains(Array($0.utf8)) }
+    guard isWellFormed || !hasSecrets else { return nil }
+    return bytes.trimmingPrefix([0xef, 0xbb, 0xbf]).split(
+      separator: 10, omittingEmptySubsequences: false
+    )
+    .enumerated().filter { abs($0.offset + 1 - span.start.line) <= 1 }.map { index, line in
+      let text = line.prefix(lineBytes).filter { $0 != 13 }
+      return Line(number: index + 1, text: String(decoding: text, as: UTF8.self))
+    }
+  }
+}

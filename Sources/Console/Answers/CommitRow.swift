@@ -1,0 +1,83 @@
+import ConfigModel
+import GitSource
+
+/// A commit, or another change of the store, in an answer.
+struct CommitRow: Encodable, Sendable {
+  enum Result: String, Encodable {
+    case applied, refused, waiting, restored, hand
+    /// A revision of a source whose records the user may not read.
+    case unknown
+  }
+
+  private static let subjectBytes = 240
+
+  var result: Result
+  var subject: String
+  /// The revision of the change, or of the record of a refusal; nil for a commit that waits.
+  var revision: Int64?
+  var commit: CommitID?
+  var source: String?
+  var author: String?
+  var time: String?
+  var body: String?
+  var counts: ChangeCounts?
+  var folder: String?
+  var revertedBy: CommitID?
+  var findings: [RefusalRecord.Finding]?
+  var findingCount: Int?
+  /// The commit's page at the forge, and the address that the path of one of its files completes.
+  var forge: String?
+  var files: String?
+
+  mutating func name(by facts: CommitFacts) {
+    (commit, subject) = (facts.commit, oneLine(facts.subject, bytes: CommitRow.subjectBytes))
+    (author, time) = (
+      oneLine(facts.author.name, bytes: CommitRow.subjectBytes), time ?? facts.committer.time
+    )
+  }
+
+  mutating func count(_ changes: [KeyChange]) {
+    counts = ChangeCounts(changes)
+    if let first = changes.first, let last = changes.last {
+      folder = commonFolder(first.key, last.key).text
+    }
+  }
+
+  mutating func link(to pages: ForgePages?) {
+    guard let commit else { return }
+    (forge, files) = (pages?.page(of: commit), pages?.files(of: commit))
+  }
+}
+
+extension CommitRow {
+  /// Creates the row of an entry, with nothing about keys.
+  init(_ entry: Ledger.Entry) {
+    self.init(result: .applied, subject: "", revision: entry.revision, source: entry.source)
+    switch entry.event {
+    case .applied(let record): time = record.appliedAt
+    case .refused(let record): (result, time) = (.refused, record.refusedAt)
+    case .restored(let record):
+      (result, time, author) = (.restored, record.time, "The reconciler")
+      subject =
+        record.isRefresh == true
+        ? "Renewed secrets" : "Put back the values of \(record.commit.short)"
+    }
+    if let facts = entry.facts { name(by: facts) }
+  }
+
+  init(waiting facts: CommitFacts, in source: String) {
+    self.init(result: .waiting, subject: "", source: source)
+    name(by: facts)
+  }
+}
+
+extension RefusalRecord {
+  /// Returns the first findings that fit a size.
+  func shown(bytes: Int) throws -> [Finding] {
+    try findings.map { finding in
+      var finding = finding
+      finding.message = oneLine(finding.message)
+      return finding
+    }.fitting(bytes)
+  }
+}

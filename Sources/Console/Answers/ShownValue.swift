@@ -1,0 +1,72 @@
+import ConfigModel
+import Foundation
+
+/// A value in an answer: null, a text, `{"sealed": true}`, or `{"bytes": N}` for a value that is no text or
+/// too long, with a part of it as `text`.
+struct ShownValue: Encodable {
+  private enum CodingKeys: CodingKey { case sealed, bytes, text }
+
+  private let content: StoredKey.Content
+  private let part: Range<Int>
+
+  /// - Parameter other: the value beside it. A cut keeps the place where the two begin to differ.
+  init(
+    _ content: StoredKey.Content, limit: Int = ConsoleLimits.briefBytes,
+    beside other: StoredKey.Content = .absent
+  ) {
+    let same = zip(content.bytes, other.bytes).prefix { $0 == $1 }.count
+    let isLong = max(content.bytes.count, other.bytes.count) > limit
+    let start = isLong ? max(0, same - limit / 4) : 0
+    (self.content, part) = (content, start..<min(content.bytes.count, start + limit))
+  }
+
+  func encode(to encoder: any Encoder) throws {
+    let bytes = content.bytes
+    let isText =
+      !bytes[part].contains { $0 < 0x20 && ![9, 10, 13].contains($0) }
+      && String(validating: bytes, as: UTF8.self) != nil
+    if content == .absent { return try String?.none.encode(to: encoder) }
+    if content != .sealed, isText, part == bytes.indices {
+      return try bytes.text.encode(to: encoder)
+    }
+    var object = encoder.container(keyedBy: CodingKeys.self)
+    if content == .sealed { return try object.encode(true, forKey: .sealed) }
+    try object.encode(bytes.count, forKey: .bytes)
+    guard isText else { return }
+    let text = Array(bytes[part]).text.trimmingCharacters(in: ["\u{fffd}"])
+    try object.encode(
+      (part.lowerBound > 0 ? "…" : "") + text + (part.upperBound < bytes.count ? "…" : ""),
+      forKey: .text)
+  }
+}
+
+extension Sequence where Element: Encodable {
+  /// Returns the first rows that fit a size as JSON, and at least one.
+  func fitting(_ limit: Int = ConsoleLimits.pageBytes) throws -> [Element] {
+    var bytes = 0
+    return try prefix(ConsoleLimits.rows).prefix { row in
+      let isFirst = bytes == 0
+      bytes += try ReservedKeys.encode(row).count
+      return isFirst || bytes <= limit
+    }
+  }
+}
+
+/// The numbers of changed keys by kind.
+struct ChangeCounts: Encodable {
+  var added = 0
+  var changed = 0
+  var removed = 0
+}
+
+extension ChangeCounts {
+  init(_ changes: some Sequence<KeyChange>) {
+    for change in changes {
+      switch change.kind {
+      case .added: added += 1
+      case .changed: changed += 1
+      case .removed: removed += 1
+      }
+    }
+  }
+}

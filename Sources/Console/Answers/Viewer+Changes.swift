@@ -1,0 +1,163 @@
+import BinaryCoding
+import ConfigModel
+
+extension Viewer {
+  struct ChangeRow: Encodable {
+    var key: String
+    var kind: KeyChange.Kind
+    var old: ShownValue
+    var new: ShownValue
+    var place: Place?
+  }
+
+  struct ChangedFolder: Encodable {
+    var path: String
+    var counts: ChangeCounts
+    var example: ChangeRow
+  }
+
+  /// A page of a difference: rows while they are few, and else the folders that have them.
+  struct ChangeList: Encodable {
+    var total = 0
+    var counts = ChangeCounts()
+    var under = ""
+    var rows: [ChangeRow]?
+    var folders: [ChangedFolder]?
+    var folderCount: Int?
+    /// The value of `after` for the next page; nil on the last one.
+    var next: Int?
+    var files: String?
+    /// For a rollback: the number of its keys that were changed again since.
+    var again: Int?
+    /// The reason why the repository can't prepare a rollback. The difference then comes from the store's history.
+    var problem: String?
+    /// For a change that the repository has prepared: its commit, and the reconciler's objections.
+    var proposal: CommitID?
+    var commits: [CommitRow]?
+    var findings: [RefusalRecord.Finding]?
+  }
+
+  /// The keys that differ between a revision and another state, ascending.
+  struct Difference {
+    enum State {
+      case revision(Int64)
+      case proposed(KeySpace)
+    }
+
+    var changes: [KeyChange]
+    var from: Int64
+    var to: State
+    var places: [KeyBytes: Place] = [:]
+    /// The part of the answer that is about all changes.
+    var list = ChangeList()
+  }
+
+  /// Answers `changes?from&to&value&under&text&after`.
+  func changes(_ query: Query) async throws -> ChangeList {
+    let folder = Array((query["under"] ?? "").utf8)
+    let difference =
+      try query.required("to").contains(":")
+      ? try await proposed(query)
+      : try await difference(
+        from: revision(query["from"]), to: revision(query["to"]), under: folder)
+    var (words, list) = (WordSearch(query["text"] ?? ""), difference.list)
+    let changes = difference.changes.filter { $0.key.starts(with: folder) && words.matches($0.key) }
+    let under = commonFolder(changes.first?.key ?? [], changes.last?.key ?? [])
+    (list.total, list.counts, list.under) = (changes.count, ChangeCounts(changes), under.text)
+    let (groups, after) = (Viewer.groups(of: changes, below: under), try query.number("after") ?? 0)
+    if changes.count <= ConsoleLimits.rows || groups.count == changes.count {
+      let page = Array(changes.dropFirst(after).prefix(ConsoleLimits.rows))
+      let rows = try await rows(page, of: difference, limit: ConsoleLimits.valueBytes).fitting()
+      (list.rows, list.next) = (rows, changes.count - after > rows.count ? after + rows.count : nil)
+      return list
+    }
+    let page = groups.dropFirst(after).prefix(ConsoleLimits.folders)
+    let examples = try await rows(
+      page.compactMap(\.first), of: difference, limit: ConsoleLimits.briefBytes)
+    let folders = try zip(page, examples).map { group, example in
+      ChangedFolder(
+        path: group[group.startIndex].key.step(below: under).text, counts: ChangeCounts(group),
+        example: example)
+    }.fitting()
+    (list.folders, list.folderCount) = (folders, groups.count)
+    list.next = groups.count - after > folders.count ? after + folders.count : nil
+    return list
+  }
+
+  /// Returns the changes of each folder and key directly below a folder.
+  private static func groups(of changes: [KeyChange], below folder: KeyBytes) -> [ArraySlice<
+    KeyChange
+  >] {
+    var (groups, rest) = ([ArraySlice<KeyChange>](), changes[...])
+    while let step = rest.first?.key.step(below: folder) {
+      let isFolder = step.count > folder.count && step.last == UInt8(ascii: "/")
+      let group = isFolder ? rest.prefix { $0.key.starts(with: step) } : rest.prefix(1)
+      groups.append(group)
+      rest = rest[group.endIndex...]
+    }
+    return groups
+  }
+
+  private func difference(from: Int64, to: Int64, under folder: KeyBytes) async throws -> Difference
+  {
+    let written = try await changes(under: folder, after: min(from, to), through: max(from, to))
+    guard to == from + 1 else {
+      return Difference(
+        changes: try await differing(written.map(\.key), from: from, to: .revision(to)), from: from,
+        to: .revision(to))
+    }
+    return Difference(
+      changes: written, from: from, to: .revision(to), places: try await places(at: to),
+      list: ChangeList(files: files(at: to)))
+  }
+
+  /// Returns those of some keys whose values differ. A sealed value counts as different from any.
+  func differing(_ keys: [KeyBytes], from: Int64, to: Difference.State) async throws -> [KeyChange]
+  {
+    var changes: [KeyChange] = []
+    for start in stride(from: 0, to: keys.count, by: ConsoleLimits.matches) {
+      try Task.checkCancellation()
+      let some = Array(keys[start...].prefix(ConsoleLimits.matches))
+      let pairs = try await zip(contents(of: some, in: .revision(from)), contents(of: some, in: to))
+      for (key, (old, new)) in zip(some, pairs) where old != new || old == .sealed {
+        changes.append(KeyChange(key, existed: old != .absent, exists: new != .absent))
+      }
+    }
+    return changes
+  }
+
+  private func contents(of keys: [KeyBytes], in state: Difference.State) async throws -> [StoredKey
+    .Content]
+  {
+    switch state {
+    case .revision(let revision):
+      try await items(of: keys, at: revision).map { $0?.content ?? .absent }
+    case .proposed(let space):
+      keys.map { key in
+        space[ConfigPath(key: key.text)].map { $0.secret == nil ? .bytes($0.value) : .sealed }
+          ?? .absent
+      }
+    }
+  }
+
+  private func rows(_ changes: [KeyChange], of difference: Difference, limit: Int) async throws
+    -> [ChangeRow]
+  {
+    let keys = changes.map(\.key)
+    let pairs = try await zip(
+      contents(of: keys, in: .revision(difference.from)), contents(of: keys, in: difference.to))
+    return zip(changes, pairs).map { change, pair in
+      var ((old, new), place) = (pair, difference.places[change.key])
+      if case .proposed(let space) = difference.to,
+        let origin = space[ConfigPath(key: change.key.text)]?.origin
+      {
+        place = Place(file: origin.file, line: origin.start.line)
+        // The store would go on to encrypt the key.
+        if old == .sealed { new = .sealed }
+      }
+      return ChangeRow(
+        key: change.key.text, kind: change.kind, old: ShownValue(old, limit: limit, beside: new),
+        new: ShownValue(new, limit: limit, beside: old), place: place)
+    }
+  }
+}

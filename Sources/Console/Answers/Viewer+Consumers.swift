@@ -1,0 +1,64 @@
+import ConfigModel
+
+extension Viewer {
+  struct ConsumerRow: Encodable {
+    enum State: String, CaseIterable, Encodable { case rejected, behind, running }
+
+    var instance: String
+    var prefix: String
+    var state: State
+    var accepted: ConsumerRecord.Position?
+    var rejected: Int64?
+    var reason: String?
+
+    init(_ record: ConsumerRecord, _ state: State) {
+      (instance, prefix, self.state) = (oneLine(record.instance, bytes: 200), record.prefix, state)
+      (accepted, rejected, reason) = (
+        record.accepted, record.rejected?.revision, record.reason.map { oneLine($0) }
+      )
+    }
+  }
+
+  struct ConsumerList: Encodable {
+    var totals: [String: Int]
+    /// The first instances: those that have rejected the revision, then those behind it.
+    var consumers: [ConsumerRow]
+  }
+
+  /// Returns the readable records of consumers whose keys are readable, too: a reason may quote one.
+  func consumerRecords() async throws -> [ConsumerRecord] {
+    var items: [StoredKey] = []
+    for span in readable.within(KeySpan(prefix: ReservedKeys.consumers().utf8)).spans {
+      items += try await reader.items(in: span, at: now, limit: ConsoleLimits.records + 1)
+      guard items.count <= ConsoleLimits.records else {
+        throw ConsoleError(
+          .unavailable, "The store has more than \(ConsoleLimits.records) consumers.")
+      }
+    }
+    return ConsumerRecord.all(
+      in: items.sorted { $0.created > $1.created }.map { ($0.key, $0.content.bytes, $0.lease) }
+    )
+    .filter { readable.covers(KeySpan(prefix: $0.prefix.utf8)) }
+  }
+
+  /// Answers `consumers?revision&key`: the consumers of a key, or of any that the revision has changed.
+  func consumers(_ query: Query) async throws -> ConsumerList {
+    let (revision, records) = try await (revision(query["revision"]), consumerRecords())
+    var keys = query["key"].map { [Array($0.utf8)] } ?? []
+    if keys.isEmpty, !records.isEmpty { keys = try await changes(at: revision)?.map(\.key) ?? [] }
+    let concerned = Set(records.map(\.prefix)).filter { prefix in
+      keys.contains { $0.starts(with: prefix.utf8) }
+    }
+    let byState = Dictionary(grouping: records.filter { concerned.contains($0.prefix) }) {
+      record -> ConsumerRow.State in
+      if record.accepted?.revision ?? 0 >= revision { return .running }
+      return record.rejected?.revision ?? 0 >= revision ? .rejected : .behind
+    }
+    let rows = ConsumerRow.State.allCases.flatMap { state in
+      (byState[state] ?? []).map { ConsumerRow($0, state) }
+    }
+    return ConsumerList(
+      totals: Dictionary(uniqueKeysWithValues: byState.map { ($0.rawValue, $1.count) }),
+      consumers: try rows.prefix(ConsoleLimits.folders).fitting())
+  }
+}

@@ -1,0 +1,188 @@
+import BinaryCoding
+import ConfigModel
+import Foundation
+
+extension Viewer {
+  /// A key with its value, or a folder with its number of keys.
+  struct KeyRow: Encodable {
+    var path: String
+    var keys: Int?
+    var value: ShownValue?
+    var commit: CommitRow?
+  }
+
+  struct KeyList: Encodable {
+    var total: Int
+    var rows: [KeyRow]
+    /// The value of `after` for the next page; nil on the last one.
+    var next: Data?
+  }
+
+  struct Place: Encodable {
+    var file: String
+    var line: Int
+    var value: ShownValue?
+    /// The part that the definition has among the layers.
+    var role: String?
+  }
+
+  struct KeyPage: Encodable {
+    struct Version: Encodable {
+      var commit: CommitRow
+      var value: ShownValue
+      var old: ShownValue?
+    }
+
+    var value: ShownValue
+    var live: ShownValue
+    /// The versions up to the revision that was asked for, newest first.
+    var history: [Version] = []
+    /// The revision at which to ask for older ones; nil if there are none.
+    var next: Int64?
+    var source: String?
+    var place: Place?
+    var files: String?
+  }
+
+  struct Matches: Encodable {
+    var total: Int
+    /// False if the search has ended at a limit.
+    var isWhole: Bool
+    var keys: [KeyRow]
+    var commits: [CommitRow]
+  }
+
+  /// Answers `keys?under&at&after`: one level of the tree. It reads one key of each folder, and counts the
+  /// others.
+  func level(_ query: Query) async throws -> KeyList { try await list(query, Listing.level) }
+
+  /// Answers `blame?under&at&after`: all keys of a small folder, or one level of a large one, each key with its
+  /// last change.
+  func blame(_ query: Query) async throws -> KeyList { try await list(query, Listing.blame) }
+
+  private enum Listing { case level, blame }
+
+  private func list(_ query: Query, _ listing: Listing) async throws -> KeyList {
+    let (folder, at) = (Array((query["under"] ?? "").utf8), try revision(query["at"]))
+    let whole = KeySpan(prefix: folder)
+    let total = try await count(in: whole, at: at)
+    var cursor: KeyBytes? =
+      query["after"].flatMap { Data(base64Encoded: $0) }.map(Array.init) ?? folder
+    var (rows, starts) = ([KeyRow](), [KeyBytes]())
+    while let span = cursor.flatMap({ whole.within(KeySpan(from: $0, to: nil)) }),
+      let item = try await items(in: span, at: at, limit: 1).first
+    {
+      starts.append(item.key)
+      guard rows.count < ConsoleLimits.folders else { break }
+      let step = item.key.step(below: folder)
+      let isFlat = listing == .blame && total <= ConsoleLimits.folders
+      if !isFlat, step.count > folder.count, step.last == UInt8(ascii: "/") {
+        let inner = KeySpan(prefix: step)
+        rows.append(KeyRow(path: step.text, keys: try await count(in: inner, at: at)))
+        cursor = inner.end
+      } else {
+        let commit = listing == .blame ? try await cause(of: item.key, at: item.revision) : nil
+        rows.append(KeyRow(path: item.key.text, value: ShownValue(item.content), commit: commit))
+        cursor = item.key + [0]
+      }
+    }
+    rows = try rows.fitting()
+    return KeyList(
+      total: total, rows: rows, next: starts.dropFirst(rows.count).first.map { Data($0) })
+  }
+
+  /// Answers `key?key&at`. A key that the user may not read looks like one that does not exist.
+  func key(_ query: Query) async throws -> KeyPage {
+    let (key, at) = try (Array(query.required("key").utf8), revision(query["at"]))
+    var page = try await KeyPage(
+      value: ShownValue(content(of: key, at: at), limit: 3 * ConsoleLimits.valueBytes),
+      live: ShownValue(content(of: key, at: now)))
+    guard visible.contains(key) else { return page }
+    let versions = try await reader.versions(of: key, at: at, limit: ConsoleLimits.commits + 1).map(
+      sealing)
+    for (index, version) in versions.prefix(ConsoleLimits.commits).enumerated() {
+      let old = versions.dropFirst(index + 1).first?.content
+      page.history.append(
+        KeyPage.Version(
+          commit: try await cause(of: key, at: version.revision),
+          value: ShownValue(version.content, beside: old ?? .absent),
+          old: old.map { ShownValue($0, beside: version.content) }))
+    }
+    if versions.count > ConsoleLimits.commits { page.next = versions.last?.revision }
+    page.source = ledger.source(of: key).flatMap { knows($0.name) ? $0.name : nil }
+    if let written = versions.first(where: { ledger.byRevision[$0.revision]?.applied != nil }) {
+      (page.place, page.files) = (
+        try await places(at: written.revision)[key], files(at: written.revision)
+      )
+    }
+    return page
+  }
+
+  /// Returns the place of each key that the commit of a revision has written, as far as its record says.
+  func places(at revision: Int64) async throws -> [KeyBytes: Place] {
+    guard let entry = ledger.byRevision[revision], knows(entry.source),
+      let commit = entry.applied?.facts.commit
+    else { return [:] }
+    let key = Array((ReservedKeys.commits(of: entry.source) + commit.text).utf8)
+    guard let item = try await reader.items(in: KeySpan(key: key), at: now, limit: 1).first else {
+      return [:]
+    }
+    var places: [KeyBytes: Place] = [:]
+    for (file, lines) in try ReservedKeys.decode(CommitRecord.self, from: item.content.bytes)
+      .changes?.places ?? [:]
+    {
+      for (key, line) in lines { places[Array(key.utf8)] = Place(file: file, line: line) }
+    }
+    return places
+  }
+
+  /// Returns the forge's address for the files of a revision's commit.
+  func files(at revision: Int64) -> String? {
+    guard let entry = ledger.byRevision[revision], knows(entry.source) else { return nil }
+    var row = CommitRow(entry)
+    row.link(to: repositories[entry.source]?.pages)
+    return row.files
+  }
+
+  /// Answers `search?q&at`: first the keys that have the words in their last part, then in their path, then in
+  /// their value. No sealed value is searched.
+  func search(_ query: Query) async throws -> Matches {
+    var words = WordSearch(try query.required("q"))
+    let (found, isWhole) = try await matches(of: words, at: revision(query["at"]))
+    let ranked = found.map { item in
+      let last = item.key.split(separator: UInt8(ascii: "/")).last ?? []
+      return (rank: words.matches(Array(last)) ? 0 : words.matches(item.key) ? 1 : 2, item: item)
+    }.sorted { $0.rank < $1.rank }.prefix(ConsoleLimits.shownMatches)
+    let commits = entries.filter { entry in
+      entry.facts.map { words.matches(Array("\($0.subject) \($0.commit) \($0.author.name)".utf8)) }
+        ?? false
+    }
+    return Matches(
+      total: found.count, isWhole: isWhole,
+      keys: try ranked.map { KeyRow(path: $1.key.text, value: ShownValue($1.content)) }.fitting(),
+      commits: commits.prefix(5).map(CommitRow.init))
+  }
+
+  private func matches(of words: WordSearch, at revision: Int64) async throws -> (
+    [StoredKey], isWhole: Bool
+  ) {
+    var (words, found, scanned) = (words, [StoredKey](), 0)
+    let size = ConsoleLimits.matches
+    for span in visible.spans {
+      var rest: KeySpan? = span
+      while let part = rest {
+        guard found.count < size, scanned < ConsoleLimits.scannedKeys else { return (found, false) }
+        let searched = revision == now ? try reader.search(words, in: part, limit: size) : nil
+        let page =
+          if let searched { searched } else {
+            try await reader.items(in: part, at: revision, limit: size)
+          }
+        found += page.map(sealing).filter { words.matches($0.key, $0.content.bytes) }
+        scanned += page.count
+        rest =
+          page.count < size ? nil : span.within(KeySpan(from: page[size - 1].key + [0], to: nil))
+      }
+    }
+    return (found, true)
+  }
+}

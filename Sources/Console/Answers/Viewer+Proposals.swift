@@ -1,0 +1,114 @@
+import Compiler
+import ConfigModel
+
+/// The answers that need the repository of a source.
+extension Viewer {
+  struct Branches: Encodable {
+    var source: String
+    var names: [String] = []
+    var problem: String?
+  }
+
+  struct Origins: Encodable {
+    var origins: [Place]
+    var files: String?
+  }
+
+  private var author: String { reader.user ?? "configsync console" }
+
+  /// Answers `branches?source`.
+  func branches(_ query: Query) async throws -> Branches {
+    let name = try query.required("source")
+    let repository = try opened(name).repository
+    do { return Branches(source: name, names: try await repository.fetch().branches) } catch {
+      return Branches(source: name, problem: oneLine("\(error)"))
+    }
+  }
+
+  /// Answers `origins?key`: the definition in each layer of the store's commit.
+  func origins(_ query: Query) async throws -> Origins {
+    let key = Array(try query.required("key").utf8)
+    let source = ledger.source(of: key)
+    let (repository, head) = try opened(source?.name)
+    let isSealed = try await content(of: key, at: now) == .sealed
+    let origins = try await repository.origins(of: ConfigPath(key: key.text), in: head).map {
+      step in
+      Place(
+        file: step.span.file, line: step.span.start.line,
+        value: ShownValue(isSealed ? .sealed : .bytes(Array(step.text.utf8))),
+        role: step.verdict.rawValue)
+    }
+    return Origins(
+      origins: try origins.fitting(), files: source?.head.flatMap { files(at: $0.revision) })
+  }
+
+  /// Answers `POST pull-requests {source, proposal}`, for a commit that `changes` has shown to this user.
+  func openPullRequest(_ query: Query) async throws -> [String: String] {
+    [
+      "url": try await opened(query.required("source")).repository.open(
+        query.required("proposal"), by: author)
+    ]
+  }
+
+  /// Returns the difference that `to` would make now: `revert:ID`, `branch:SOURCE:NAME`, or `edit:KEY` with `value`.
+  func proposed(_ query: Query) async throws -> Difference {
+    guard try revision(query["from"]) == now else {
+      throw ConsoleError(.malformed, "A branch is compared with the live store alone.")
+    }
+    let text = try query.required("to")
+    if let match = text.wholeMatch(of: /branch:([^:]+):(.+)/) {
+      return try await difference(.merge(branch: String(match.2)), in: String(match.1))
+    }
+    if let match = text.wholeMatch(of: /edit:(.+)/) {
+      return try await difference(
+        .edit(ConfigPath(key: String(match.1)), value: query["value"] ?? ""),
+        in: ledger.source(of: Array(match.1.utf8))?.name)
+    }
+    return try await rollback(of: commit(String(text.trimmingPrefix("revert:"))).commit)
+  }
+
+  private func rollback(of row: CommitRow) async throws -> Difference {
+    guard row.result == .applied, let commit = row.commit, let revision = row.revision else {
+      throw ConsoleError(.impossible, "Only an applied commit can be rolled back.")
+    }
+    var problem: String?
+    if row.source.flatMap(repository) != nil {
+      do { return try await difference(.revert(commit), in: row.source) } catch {
+        problem = oneLine("\(error)")
+      }
+    }
+    let keys = try await changes(after: revision - 1, through: revision).map(\.key)
+    let since = try await changes(
+      under: Array((row.folder ?? "").utf8), after: revision, through: now)
+    let before = Difference.State.revision(revision - 1)
+    return Difference(
+      changes: try await differing(keys, from: now, to: before), from: now, to: before,
+      list: ChangeList(again: Set(keys).intersection(since.map(\.key)).count, problem: problem))
+  }
+
+  private func difference(_ wish: Proposal.Wish, in source: String?) async throws -> Difference {
+    let (repository, head) = try opened(source)
+    let proposal = try await repository.prepare(wish, by: author, after: head)
+    let to = Difference.State.proposed(proposal.keys ?? .empty)
+    var list = ChangeList(proposal: proposal.keys == nil ? nil : proposal.verdict.facts.commit)
+    list.findings = try proposal.verdict.shown(bytes: 15_000)
+    list.commits = proposal.commits.map { CommitRow(waiting: $0, in: repository.name) }
+    let keys = proposal.changed.map { Array($0.text.utf8) }.filter(visible.contains).sorted {
+      $0.lexicographicallyPrecedes($1)
+    }
+    return Difference(
+      changes: try await differing(keys, from: now, to: to), from: now, to: to, list: list)
+  }
+
+  private func opened(_ source: String?) throws -> (repository: SourceRepository, head: CommitID) {
+    guard let source, let repository = repository(of: source),
+      let head = ledger.source(named: source)?.head?.facts
+    else {
+      throw ConsoleError(
+        .forbidden,
+        "This needs the source's repository (--console-sources), and the right to read all of the source."
+      )
+    }
+    return (repository, head.commit)
+  }
+}

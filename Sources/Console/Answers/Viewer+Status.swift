@@ -1,0 +1,140 @@
+import ConfigModel
+import Daemon
+import Foundation
+
+extension Viewer {
+  struct Status: Encodable {
+    var cluster: String
+    var version: String
+    var user: String?
+    var now: String
+    var revision: Int64
+    var keys: Int
+    /// The folder that has all keys: `/`, or the empty text if a key begins otherwise.
+    var root: String
+    var health: ClusterHealth
+    var attention: [Attention]
+    var sources: [SourceRow]
+    /// The numbers of all entries, of which the two lists may have only the first.
+    var attentionCount: Int
+    var sourceCount: Int
+    /// True if there are sources whose records the user may not read.
+    var hidesSources: Bool
+    var pulse: Pulse
+  }
+
+  /// The facts by which a page notices that it is out of date.
+  struct Pulse: Encodable, Hashable {
+    var revision: Int64
+    /// Hashes of the user's rights, and of the states of sources and members. Only their equality counts.
+    var rights: String
+    var states: String
+  }
+
+  struct SourceRow: Encodable {
+    var name: String
+    var prefix: String
+    var state: String
+    var head: CommitRow?
+    var keys: Int
+    var waiting: Int
+    var daemon: String?
+    /// The time at which the head was committed.
+    var committed: String?
+    var url: String?
+    var hasRepository: Bool
+    var opensPullRequests: Bool
+  }
+
+  /// A thing that waits for a person.
+  struct Attention: Encodable {
+    struct Drift: Encodable {
+      var key: String
+      var live: ShownValue
+      var committed: ShownValue?
+      var by: String?
+    }
+
+    /// `refused`, `rejected` for consumers, or the state of a source.
+    var kind: String
+    var source: String?
+    var since: String?
+    var message: String?
+    var commit: CommitRow?
+    var keys: [Drift]?
+    var consumers: [ConsumerRow]?
+    var count: Int?
+  }
+
+  func pulse(_ health: ClusterHealth) -> Pulse {
+    var states = Hasher()
+    states.combine(sources.isEmpty ? 0 : ledger.changedAt)
+    states.combine(sources.map { repositories[$0.name]?.known.recent.first?.commit })
+    states.combine(health.quorum)
+    states.combine(health.members.map { [$0.name, $0.role.rawValue] + $0.alarms })
+    return Pulse(revision: now, rights: "\(readable.hashValue)", states: "\(states.finalize())")
+  }
+
+  /// Answers `status`.
+  func status(_ settings: ConsoleSettings, _ health: ClusterHealth) async throws -> Status {
+    var (rows, attention) = ([SourceRow](), [Attention]())
+    for source in sources {
+      if rows.count < ConsoleLimits.rows { rows.append(try await row(of: source)) }
+      if let refused = source.refused, let row = try await row(at: refused.revision) {
+        attention.append(
+          Attention(kind: "refused", source: source.name, since: row.time, commit: row))
+      }
+      if let state = source.state {
+        attention.append(try await self.attention(for: state, of: source))
+      }
+    }
+    let rejecting = try await consumerRecords().filter { $0.rejected != nil }
+    if !rejecting.isEmpty {
+      let first = rejecting.prefix(StateRecord.namedKeys).map { ConsumerRow($0, .rejected) }
+      attention.append(Attention(kind: "rejected", consumers: first, count: rejecting.count))
+    }
+    let keys = try await count(in: .all, at: now)
+    return try await Status(
+      cluster: settings.name, version: settings.version, user: reader.user,
+      now: Date().formatted(.iso8601),
+      revision: now, keys: keys,
+      root: count(in: KeySpan(prefix: "/".utf8), at: now) == keys ? "/" : "",
+      health: health, attention: attention.fitting(25_000), sources: rows.fitting(),
+      attentionCount: attention.count, sourceCount: sources.count,
+      hidesSources: sources.count < ledger.sources.count, pulse: pulse(health))
+  }
+
+  private func row(of source: Ledger.Source) async throws -> SourceRow {
+    let repository = repository(of: source.name)
+    return SourceRow(
+      name: source.name, prefix: source.prefix,
+      state: source.state?.kind.rawValue ?? (source.refused == nil ? "running" : "refused"),
+      head: source.head.map(CommitRow.init),
+      keys: source.head == nil
+        ? 0 : try await count(in: KeySpan(prefix: source.prefix.utf8), at: now),
+      waiting: waitingRows(of: source).count, daemon: source.daemon,
+      committed: source.head?.facts?.committer.time,
+      url: repository?.source.url, hasRepository: repository != nil,
+      opensPullRequests: repository?.forge != nil)
+  }
+
+  private func attention(for state: StateRecord, of source: Ledger.Source) async throws -> Attention
+  {
+    var item = Attention(kind: state.kind.rawValue, source: source.name, since: state.since)
+    if readsAll(of: source.name) || state.kind == .suspended {
+      (item.message, item.count) = (oneLine(state.message), state.keyCount)
+    }
+    guard let head = source.head, head.revision <= now, let keys = state.keys else { return item }
+    item.keys = []
+    for key in keys.map({ Array($0.key.utf8) }) where visible.contains(key) {
+      let last = try await reader.versions(of: key, at: now, limit: 1).first.map(sealing)
+      let committed = try await unlessCompacted { try await content(of: key, at: head.revision) }
+      var drift = Attention.Drift(
+        key: key.text, live: ShownValue(last?.content ?? .absent),
+        committed: committed.map { ShownValue($0) })
+      if let last { drift.by = try await reader.author(of: key, at: last.revision) }
+      item.keys?.append(drift)
+    }
+    return item
+  }
+}

@@ -1,0 +1,116 @@
+import ConfigModel
+import Foundation
+
+/// A user's view for one request. All answers read keys through it: it leaves out those that the user may
+/// not read and the program's own records, and it seals secrets that a store has in clear text.
+struct Viewer: Sendable {
+  let reader: any StoreReader
+  let ledger: Ledger
+  let readable: KeySet
+  /// The keys that pages show.
+  let visible: KeySet
+  /// The sources whose records the user may read.
+  let sources: [Ledger.Source]
+  let repositories: [String: SourceRepository]
+
+  /// - Precondition: the ledger is no older than the reader, so that it knows all secrets.
+  init(_ reader: any StoreReader, _ ledger: Ledger, _ repositories: [String: SourceRepository]) {
+    let readable = reader.readable
+    (self.reader, self.ledger, self.repositories, self.readable) = (
+      reader, ledger, repositories, readable
+    )
+    visible = readable.without([KeySpan(prefix: ReservedKeys.prefix.utf8)])
+    sources = ledger.sources.filter {
+      readable.covers(KeySpan(prefix: ReservedKeys.source($0.name).utf8))
+    }
+  }
+
+  var now: Int64 { reader.revision }
+
+  func knows(_ source: String) -> Bool { sources.contains { $0.name == source } }
+
+  /// Returns true if the user may read a source's records and all its keys. Findings, files and branches
+  /// need that, since they show keys.
+  func readsAll(of source: String) -> Bool {
+    sources.contains { $0.name == source && readable.covers(KeySpan(prefix: $0.prefix.utf8)) }
+  }
+
+  func repository(of source: String) -> SourceRepository? {
+    readsAll(of: source) ? repositories[source] : nil
+  }
+
+  /// Returns the revision that a request names; the newest one for nil or `live`.
+  func revision(_ text: String?) throws -> Int64 {
+    guard let text, text != "live" else { return now }
+    guard let number = Int64(text), 0 < number, number <= now else {
+      throw ConsoleError(.missing, "The store has no revision \(oneLine(text, bytes: 50)).")
+    }
+    return number
+  }
+
+  func sealing(_ item: StoredKey) -> StoredKey {
+    var item = item
+    if item.content != .absent, ledger.hasSecret(at: item.key) { item.content = .sealed }
+    return item
+  }
+
+  func items(in span: KeySpan, at revision: Int64, limit: Int) async throws -> [StoredKey] {
+    var found: [StoredKey] = []
+    for span in visible.within(span).spans where found.count < limit {
+      found += try await reader.items(in: span, at: revision, limit: limit - found.count).map(
+        sealing)
+    }
+    return found
+  }
+
+  /// Returns the item of each of some ascending keys. Neighbours are read together.
+  func items(of keys: [KeyBytes], at revision: Int64) async throws -> [StoredKey?] {
+    var (found, size) = ([StoredKey?](), 1)
+    while found.count < keys.count {
+      let start = found.count
+      let span = KeySpan(from: keys[start], to: keys[keys.count - 1] + [0])
+      let page = try await items(in: span, at: revision, limit: size)
+      for item in page {
+        while keys[found.count].lexicographicallyPrecedes(item.key) { found.append(nil) }
+        if keys[found.count] == item.key { found.append(item) }
+      }
+      if page.count < size { found += Array(repeating: nil, count: keys.count - found.count) }
+      size = min(ConsoleLimits.rows, 2 * (found.count - start))
+    }
+    return found
+  }
+
+  func content(of key: KeyBytes, at revision: Int64) async throws -> StoredKey.Content {
+    try await items(in: KeySpan(key: key), at: revision, limit: 1).first?.content ?? .absent
+  }
+
+  func count(in span: KeySpan, at revision: Int64) async throws -> Int {
+    var count = 0
+    for span in visible.within(span).spans {
+      count += try await reader.count(in: span, at: revision)
+    }
+    return count
+  }
+
+  func changes(under folder: KeyBytes = [], after first: Int64, through last: Int64) async throws
+    -> [KeyChange]
+  {
+    guard 0 < first, first < last, let span = KeySpan(prefix: folder).within(.all) else {
+      return []
+    }
+    return try await reader.changes(in: span, after: first, through: last).filter {
+      visible.contains($0.key)
+    }
+  }
+
+  /// Returns the keys that one revision has changed; nil if that is compacted.
+  func changes(at revision: Int64) async throws -> [KeyChange]? {
+    try await unlessCompacted { try await changes(after: revision - 1, through: revision) }
+  }
+
+  func unlessCompacted<Value>(_ read: () async throws -> Value) async throws -> Value? {
+    do { return try await read() } catch let error as ConsoleError where error.kind == .compacted {
+      return nil
+    }
+  }
+}

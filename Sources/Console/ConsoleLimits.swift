@@ -1,0 +1,72 @@
+/// The limits of the console.
+package enum ConsoleLimits {
+  /// The rows of a page, and the folders of one. The next page has the rest.
+  static let rows = 200
+  static let folders = 100
+  static let commits = 25
+  /// The size of a page's rows as JSON, at which the page ends early.
+  static let pageBytes = 60_000
+  /// The size at which a value is cut: in a list, and where it is the subject.
+  static let briefBytes = 160
+  static let valueBytes = 6_000
+  /// The number of changed keys past which two revisions are not compared.
+  package static let changedKeys = 500_000
+  /// The number of matches at which a search ends, and the number that it shows.
+  static let matches = 1_000
+  static let shownMatches = 50
+  /// The number of keys after which a search ends that has to read them: in etcd, or in the past.
+  static let scannedKeys = 100_000
+  /// The number of commits or revisions whose keys one request looks at. The next page goes on.
+  static let scannedRevisions = 200
+  /// The number of records of sources, or of consumers, past which the console reports an error.
+  static let records = 200_000
+  /// The number of requests under way, and of streams of events. A further one gets 503.
+  static let requests = 64
+  static let streams = 200
+  /// The threads on which requests run, so that none holds up a thread or all readers of the member.
+  static let threads = 3
+  static let bodyBytes = 16 << 10
+  /// The number of sessions of a user, past which the oldest ends, and of all, past which none begins.
+  static let sessionsOfUser = 20
+  static let sessions = 10_000
+  static let sessionLifetime = Duration.seconds(8 * 3600)
+  /// The pull requests for one source within an hour. A further one gets 429.
+  static let pullRequestsAnHour = 30
+  /// The commits of a branch that are listed, and the prepared changes that a source keeps.
+  static let branchCommits = 20
+  static let proposals = 4
+  /// The pauses between looks at the store for events, and at the members.
+  static let eventPause = Duration.milliseconds(400)
+  static let healthPause = Duration.seconds(2)
+}
+
+/// The reason why a request has no answer, for the person who has sent it.
+package struct ConsoleError: Error, CustomStringConvertible {
+  package enum Kind: Int, Sendable {
+    case malformed = 400
+    case unknownUser = 401
+    case forbidden = 403
+    case missing = 404
+    case impossible = 409
+    case compacted = 410
+    case tooMany = 429
+    case unavailable = 503
+  }
+
+  let kind: Kind
+  package let description: String
+
+  package init(_ kind: Kind, _ description: String) {
+    (self.kind, self.description) = (kind, description)
+  }
+
+  package static let signIn = ConsoleError(.unknownUser, "Sign in first.")
+  package static let wrongPassword = ConsoleError(
+    .unknownUser, "This name and password do not match.")
+  package static let compacted = ConsoleError(
+    .compacted, "The store no longer has the history of this revision.")
+  package static let tooManyChanges = ConsoleError(
+    .impossible,
+    "More than \(ConsoleLimits.changedKeys) keys would have to be compared. Choose closer revisions."
+  )
+}

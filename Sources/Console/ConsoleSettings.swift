@@ -1,0 +1,56 @@
+package import Daemon
+import Foundation
+import GRPCServer
+package import Identity
+
+package struct ConsoleSettings: Sendable {
+  let listen: ListenAddress
+  /// The address at which browsers reach the console; nil for the one that it listens on.
+  private let publicURL: URL?
+  /// The cluster's name in the bar, and the program's version.
+  package var name = "configsync"
+  package var version = ""
+  package var tls = TLSSettings()
+  package var issuer: Issuer?
+  /// True if people of other machines may read everything while the cluster has permissions switched off.
+  package var isAnonymous = false
+  /// True if the system may choose a port when the given one is taken.
+  package var takesAnyPort = false
+  /// The repositories of the sources, and their forges.
+  package var sources = DaemonFile()
+  /// The folder for the console's clones.
+  package var folder = ""
+
+  package init(listening url: String, reachedAt outside: String?) throws {
+    guard let match = url.wholeMatch(of: #/(https?)://([^/]+)/?/#),
+      let address = try? ListenAddress(text: String(match.2), isSecure: match.1 == "https")
+    else {
+      throw ConsoleError(.malformed, "--listen-console is http://HOST:PORT or https://HOST:PORT")
+    }
+    listen = address
+    publicURL = outside.flatMap { URL(string: $0.hasSuffix("/") ? String($0.dropLast()) : $0) }
+    guard outside == nil || ["http", "https"].contains(publicURL?.scheme) && publicURL?.host != nil
+    else {
+      throw ConsoleError(.malformed, "--console-url begins with http:// or https://")
+    }
+  }
+
+  /// True if browsers use TLS.
+  var isSecure: Bool { publicURL.map { $0.scheme == "https" } ?? listen.isSecure }
+
+  var isLocal: Bool { ["localhost", "127.0.0.1", "::1"].contains(listen.host) }
+
+  /// Returns the console's address for a request's `Host`, without a slash at its end.
+  func address(asked host: String) -> String {
+    publicURL?.absoluteString ?? "\(isSecure ? "https" : "http")://\(host)"
+  }
+
+  /// Returns true if a request needs no proof. Its `Host` must be one that no other site can point here.
+  func admitsAnybody(asking host: String) -> Bool {
+    let name = host.replacing(/:\d+$/, with: "").lowercased()
+    let isOwn =
+      ["localhost", listen.host, publicURL?.host].contains(name)
+      || name.wholeMatch(of: /[0-9.]+|\[[0-9a-f:]+\]/) != nil
+    return isOwn && (isAnonymous || isLocal && publicURL == nil)
+  }
+}

@@ -1,0 +1,127 @@
+import Compiler
+import ConfigModel
+import Daemon
+import GitSource
+import Reconciler
+
+/// A commit on top of the followed branch that no branch has yet, judged as the reconciler would.
+struct Proposal: Sendable {
+  enum Wish: Hashable, Sendable {
+    case revert(CommitID)
+    case merge(branch: String)
+    case edit(ConfigPath, value: String)
+  }
+
+  /// The facts on which a proposal depends.
+  struct Order: Hashable, Sendable {
+    var wish: Wish
+    var author: String
+    /// The commit that the store holds, the newest one of the followed branch, and that of a branch to merge.
+    var head: CommitID
+    var tip: CommitID
+    var merged: CommitID?
+  }
+
+  let order: Order
+  /// The commit, and the findings for which the reconciler would refuse it.
+  let verdict: RefusalRecord
+  /// The commit's keys; nil if it does not compile.
+  let keys: KeySpace?
+  /// The keys that differ from those of the store's commit.
+  private(set) var changed: [ConfigPath] = []
+  /// The first commits that would come with it.
+  let commits: [CommitFacts]
+  /// The page of its pull request, once that is open.
+  var url: String?
+
+  init(_ order: Order, in repository: GitRepository, _ cache: CompileCache) async throws {
+    self.order = order
+    let commit = try Proposal.write(order, in: repository, cache)
+    let tree = try repository.tree(of: commit)
+    let findings =
+      commit == order.head
+      ? []
+      : try await CommitReview(of: GitConfigSource(repository), cache: cache).judge(
+        commit, after: order.head
+      ).diagnostics
+    verdict = RefusalRecord(
+      facts: try repository.facts(of: commit), diagnostics: findings, in: tree)
+    commits = try repository.commits(
+      reachableFrom: order.merged ?? order.tip, butNotFrom: order.head
+    )
+    .prefix(ConsoleLimits.branchCommits).map(repository.facts)
+    guard let live = compileValues(try repository.tree(of: order.head), cache: cache).keySpace
+    else {
+      throw ConsoleError(
+        .impossible, "The store's commit \(order.head.short) does not compile here.")
+    }
+    keys = compileValues(tree, cache: cache).keySpace
+    var changed: [ConfigPath] = []
+    keys?.items.differences(from: live.items) { key, old, new in
+      if !old.hasValue(of: new) { changed.append(key) }
+    }
+    self.changed = changed
+  }
+
+  private static func write(_ order: Order, in repository: GitRepository, _ cache: CompileCache)
+    throws -> CommitID
+  {
+    func commit(_ step: GitRepository.Step, _ message: String) throws -> CommitID {
+      try repository.commit(step, onto: order.tip, by: order.author, message: message + "\n")
+    }
+    switch order.wish {
+    case .revert(let undone):
+      return try commit(
+        .revert(undone),
+        "Revert \"\(repository.facts(of: undone).subject)\"\n\nThis reverts commit \(undone).")
+    case .merge(let branch):
+      guard let other = order.merged, try !repository.isAncestor(other, of: order.tip) else {
+        return order.tip
+      }
+      return try repository.isAncestor(order.tip, of: other)
+        ? other : commit(.merge(other), "Merge \(branch)")
+    case .edit(let key, let value):
+      return try commit(
+        edit(key, to: value, in: repository.tree(of: order.tip), cache),
+        "Change \(oneLine(key.text))")
+    }
+  }
+
+  /// Returns the change of a file that gives a key a value. If none compiles, it returns one whose findings say why.
+  private static func edit(
+    _ key: ConfigPath, to value: String, in tree: SourceTree, _ cache: CompileCache
+  ) throws
+    -> GitRepository.Step
+  {
+    let before = compileValues(tree, cache: cache)
+    guard let item = before.keySpace?[key], item.secret == nil,
+      let file = tree.file(at: item.origin.file)
+    else {
+      throw ConsoleError(
+        .impossible,
+        "The newest commit is invalid, lacks this key, or has a secret there. Change it in a clone."
+      )
+    }
+    // A program or a raw file has no values to replace.
+    let editable = try? EditableFile(file.path, bytes: file.bytes(), settings: before.settings)
+    var invalid: [UInt8]?
+    for bytes in editable?.contents(setting: key, at: item.origin.start.line, to: value) ?? [] {
+      let changed = SourceTree.File(path: file.path, byteCount: bytes.count) { bytes }
+      guard let after = compileValues(tree.applying([(file.path, changed)]), cache: cache).keySpace
+      else {
+        invalid = invalid ?? bytes
+        continue
+      }
+      if let new = after[key], new.value.elementsEqual(value.utf8), new.form == item.form {
+        return .write(bytes, to: file.path)
+      }
+    }
+    guard let invalid else {
+      throw ConsoleError(
+        .impossible,
+        "The console changes single texts, numbers and switches, and keeps their type. Change \(file.path):\(item.origin.start.line) in a clone."
+      )
+    }
+    return .write(invalid, to: file.path)
+  }
+}

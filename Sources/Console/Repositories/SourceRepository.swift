@@ -1,0 +1,148 @@
+import Compiler
+import ConfigModel
+import Daemon
+import GitSource
+import Synchronization
+
+/// The console's own clone of a source's repository. It does one piece of work at a time.
+actor SourceRepository {
+  /// The repository as of the last fetch.
+  struct Known: Sendable {
+    /// The branches other than the followed one.
+    var branches: [String] = []
+    var followed = ""
+    /// The source's name in the newest configsync.yaml that could be read.
+    var name: String?
+    /// The newest commits of the followed branch, newest first.
+    var recent: [CommitFacts] = []
+  }
+
+  nonisolated let source: DaemonFile.Source
+  nonisolated let forge: FeedbackDestination?
+  nonisolated let pages: ForgePages?
+  private nonisolated let last = Mutex(Known())
+  private let folder: String
+  private let cache = CompileCache()
+  private var clone: BranchClone?
+  private var proposals: [Proposal] = []
+  private var openedAt: [ContinuousClock.Instant] = []
+  /// The work that waits for its turn, which `ConsoleLimits.requests` bounds; nil while none is under way.
+  private var queue: [CheckedContinuation<Void, Never>]?
+
+  init(_ source: DaemonFile.Source, of file: DaemonFile, in folder: String) {
+    (self.source, self.folder) = (source, folder + "/source-" + source.name)
+    forge = file.pullRequests.first { $0.source == source.name }
+    let kinds = (file.pullRequests + file.statuses).filter { $0.source == source.name }.compactMap(
+      \.api?.kind)
+    pages = ForgePages(ofRepositoryAt: source.url, kinds.first)
+  }
+
+  nonisolated var known: Known { last.withLock { $0 } }
+
+  /// The source's name in the store; empty until the first fetch if the repository names it.
+  nonisolated var name: String { known.name ?? source.name }
+
+  func fetch() async throws -> Known {
+    _ = try await inTurn(fetch)
+    return known
+  }
+
+  func origins(of key: ConfigPath, in commit: CommitID) async throws -> [Explanation.Step] {
+    try await inTurn { clone in
+      if try !clone.repository.holds(commit) { _ = try await fetch(clone) }
+      let tree = try clone.repository.tree(of: commit)
+      return explain(key, in: tree, compileValues(tree, cache: cache)).first?.steps ?? []
+    }
+  }
+
+  /// Writes and judges a commit in the clone. The repository itself does not change.
+  func prepare(_ wish: Proposal.Wish, by author: String, after head: CommitID) async throws
+    -> Proposal
+  {
+    try await inTurn { clone in
+      var order = Proposal.Order(
+        wish: wish, author: author, head: head, tip: try await fetch(clone))
+      if case .merge(let branch) = wish {
+        order.merged = try clone.repository.resolve("refs/heads/" + branch)
+      }
+      if let made = proposals.first(where: { $0.order == order }) { return made }
+      let made = try await Proposal(order, in: clone.repository, cache)
+      proposals = (proposals + [made]).suffix(ConsoleLimits.proposals)
+      return made
+    }
+  }
+
+  /// Pushes a prepared commit to a new branch, and returns the page of its pull request. A repeated call
+  /// returns the same page.
+  func open(_ commit: String, by author: String) async throws -> String {
+    guard let forge, let api = forge.api else {
+      throw ConsoleError(.forbidden, "The console has no token for this source's forge.")
+    }
+    return try await inTurn { clone in
+      guard
+        let index = proposals.firstIndex(where: {
+          $0.verdict.facts.commit.text == commit && $0.order.author == author
+            && $0.order.merged == nil && $0.keys != nil
+        })
+      else { throw ConsoleError(.impossible, "This preview is out of date. Load the page again.") }
+      if let url = proposals[index].url { return url }
+      openedAt.removeAll { $0 < .now - .seconds(3600) }
+      guard openedAt.count < ConsoleLimits.pullRequestsAnHour else {
+        throw ConsoleError(
+          .tooMany,
+          "The console opens \(ConsoleLimits.pullRequestsAnHour) pull requests an hour. Use a clone."
+        )
+      }
+      openedAt.append(.now)
+      let facts = proposals[index].verdict.facts
+      let branch = "configsync/\(facts.commit.short)"
+      let sender = try RequestSender(authorities: forge.authoritiesFile)
+      let client = ForgeClient(api, token: try SecretFile.read(forge.secretFile), by: sender)
+      try await clone.push(facts.commit, as: branch)
+      do {
+        let url = try await client.openPullRequest(
+          from: branch, into: known.followed, title: oneLine(facts.subject, bytes: 240),
+          text:
+            "`\(facts.author.name.replacing("`", with: "'"))` has asked for this in the console of configsync.\n\n\(facts.body ?? "")"
+        )
+        proposals[index].url = url
+        await sender.shutDown()
+        return url
+      } catch {
+        await sender.shutDown()
+        throw ConsoleError(
+          .unavailable, "The branch \(branch) is pushed, but has no pull request: \(error)")
+      }
+    }
+  }
+
+  private func fetch(_ clone: BranchClone) async throws -> CommitID {
+    let (tip, branches) = try await clone.fetch(following: source.branch)
+    let followed = try await clone.branch(named: source.branch)
+    let recent = try clone.repository.firstParents(from: tip, limit: ConsoleLimits.branchCommits)
+      .map(clone.repository.facts)
+    let name = source.name.isEmpty ? readSettings(try clone.repository.tree(of: tip))?.name : nil
+    last.withLock {
+      $0 = Known(
+        branches: branches.filter { $0 != followed }, followed: followed, name: name ?? $0.name,
+        recent: recent)
+    }
+    return tip
+  }
+
+  private func inTurn<Value>(_ work: (BranchClone) async throws -> Value) async throws -> Value {
+    if queue == nil { queue = [] } else { await withCheckedContinuation { queue?.append($0) } }
+    defer { if queue?.isEmpty == false { queue?.removeFirst().resume() } else { queue = nil } }
+    try Task.checkCancellation()
+    var credentials = source.credentials
+    // The reconciler's token need not allow a push.
+    if let forge, source.url.hasPrefix("https://") { credentials.passwordFile = forge.secretFile }
+    let opened = try clone ?? BranchClone(of: source.url, with: credentials, in: folder)
+    clone = opened
+    return try await work(opened)
+  }
+}
+
+extension FeedbackDestination {
+  fileprivate var api: StatusAddress? { if case .status(let api, _) = address { api } else { nil } }
+}

@@ -1,0 +1,124 @@
+import Foundation
+import GRPCServer
+import Logging
+import NIOHTTP1
+import Synchronization
+
+/// The rules by which a request gets a reader: by a session, by a certificate, or while permissions are off.
+final class Entrance: Sendable {
+  /// Seconds that a person has for the issuer's pages.
+  private static let issuerSeconds = 600
+
+  private let store: any ConsoleStore
+  private let settings: ConsoleSettings
+  private let logger: Logger
+  private let sessions = Mutex(SessionTable<ConsoleStore.Access>())
+
+  init(to store: any ConsoleStore, _ settings: ConsoleSettings, logger: Logger) {
+    (self.store, self.settings, self.logger) = (store, settings, logger)
+  }
+
+  /// Refuses a request that a page of another origin has made. Such a page can't set a header without a
+  /// preflight, which the console never grants.
+  static func checkOrigin(of request: HTTPRequest) throws {
+    let site = request.headers.first(name: "sec-fetch-site") ?? "none"
+    guard ["none", "same-origin"].contains(site),
+      request.method == .GET || request.headers.contains(name: "configsync-console")
+    else {
+      throw ConsoleError(.forbidden, "The request does not come from the console's own page.")
+    }
+  }
+
+  func reader(for request: HTTPRequest) async throws -> any StoreReader {
+    if let secret = cookie("session", of: request),
+      let access = sessions.withLock({ $0.access(of: secret, at: .now) })
+    {
+      do { return try await access() } catch let error as ConsoleError
+        where error.kind == .unknownUser
+      {
+        sessions.withLock { $0.end(secret) }
+      }
+    }
+    let reader = try await store.access(of: request)()
+    guard reader.user != nil || request.peer != nil || settings.admitsAnybody(asking: request.host)
+    else {
+      throw ConsoleError(
+        .forbidden,
+        "The cluster has permissions switched off, so the console answers only on its own machine. "
+          + "Switch them on, or start it with --console-anonymous and --console-url.")
+    }
+    return reader
+  }
+
+  /// Answers `POST session {name, password}`.
+  func signIn(_ request: HTTPRequest) async throws -> Reply {
+    let form = try Query(json: request.body)
+    let proof = try Proof.password(user: form.required("name"), form.required("password"))
+    return Reply(status: .noContent, headers: ["set-cookie": try await begin(proof, request)])
+  }
+
+  /// Answers `DELETE session`.
+  func signOut(_ request: HTTPRequest) -> Reply {
+    if let secret = cookie("session", of: request) { sessions.withLock { $0.end(secret) } }
+    return Reply(
+      status: .noContent, headers: ["set-cookie": setting("session", "; Max-Age=0", for: request)])
+  }
+
+  /// Answers `oidc/start`, which sends the browser to the issuer, and `oidc/callback`, to which it comes back.
+  func visitIssuer(_ request: HTTPRequest) async -> Reply {
+    let back = settings.address(asked: request.host) + "/console/v1/oidc/callback"
+    // A relative address also holds behind a proxy that adds a path.
+    var headers: HTTPHeaders = ["location": "../../../"]
+    do {
+      guard let issuer = settings.issuer else { throw ConsoleError(.missing, "No issuer is set.") }
+      if request.path.hasSuffix("/start") {
+        let verifier = String.randomSecret()
+        headers = ["location": try await issuer.page(verifier: verifier, returningTo: back)]
+        headers.add(
+          name: "set-cookie",
+          value: setting(
+            "verifier", "\(verifier); SameSite=Lax; Max-Age=\(Entrance.issuerSeconds)", for: request
+          ))
+      } else {
+        let token = try await issuer.token(
+          for: Query(request.query), verifier: cookie("verifier", of: request), returningTo: back)
+        headers.add(name: "set-cookie", value: try await begin(.token(token), request))
+        headers.add(name: "set-cookie", value: setting("verifier", "; Max-Age=0", for: request))
+      }
+    } catch {
+      logger.notice("a sign-in by the issuer has failed", metadata: ["error": "\(error)"])
+      headers = ["location": "../../../#/?issuer=failed"]
+    }
+    return Reply(status: .seeOther, headers: headers)
+  }
+
+  /// Begins a session, and returns its cookie.
+  private func begin(_ proof: Proof, _ request: HTTPRequest) async throws -> String {
+    let access = try await store.signIn(proof, by: request)
+    guard let user = try await access().user else { throw ConsoleError.wrongPassword }
+    let secret = try sessions.withLock { try $0.begin(for: user, access, at: .now) }
+    logger.info("a user has signed in to the console", metadata: ["user": "\(user)"])
+    return setting("session", "\(secret); SameSite=Strict", for: request)
+  }
+
+  /// Browsers share cookies among the ports of a host, so each console has names of its own.
+  private func name(_ kind: String, for request: HTTPRequest) -> String {
+    "\(settings.isSecure ? "__Host-" : "")configsync-\(kind)-\(settings.address(asked: request.host).digest.prefix(6))"
+  }
+
+  private func setting(_ kind: String, _ value: String, for request: HTTPRequest) -> String {
+    "\(name(kind, for: request))=\(value); Path=/; HttpOnly" + (settings.isSecure ? "; Secure" : "")
+  }
+
+  private func cookie(_ kind: String, of request: HTTPRequest) -> String? {
+    let start = name(kind, for: request) + "="
+    return request.headers["cookie"].flatMap { $0.split(separator: ";") }.map {
+      $0.trimmingPrefix(" ")
+    }
+    .first { $0.hasPrefix(start) }.map { String($0.dropFirst(start.count)) }
+  }
+}
+
+extension HTTPRequest {
+  fileprivate var host: String { headers.first(name: "host") ?? "" }
+}

@@ -1,0 +1,121 @@
+package import BinaryCoding
+package import GRPCServer
+
+/// The store that a console shows: the member of its process, or a cluster behind the etcd API. Nothing
+/// here writes a key or decrypts a value.
+package protocol ConsoleStore: Sendable {
+  /// The way to a reader with the rights that a user has at the time of the call. It throws
+  /// `ConsoleError.signIn` once the user's login has ended.
+  typealias Access = @Sendable () async throws -> any StoreReader
+
+  /// Returns the access of a request without a session: by its certificate, or while permissions are off.
+  func access(of request: HTTPRequest) -> Access
+  func signIn(_ proof: Proof, by request: HTTPRequest) async throws -> Access
+  /// Returns a reader for the records of the sources, with the process's own rights.
+  func recordReader() async throws -> any StoreReader
+  func health() async -> ClusterHealth
+}
+
+package enum Proof: Sendable {
+  case password(user: String, String)
+  /// A token of the OpenID Connect issuer.
+  case token(String)
+}
+
+/// A reader with the rights of one user. It needs no majority.
+package protocol StoreReader: Sendable {
+  /// The user's name; nil while permissions are off.
+  var user: String? { get }
+  var readable: KeySet { get }
+  /// The newest revision when the reader was made.
+  var revision: Int64 { get }
+
+  func items(in span: KeySpan, at revision: Int64, limit: Int) async throws -> [StoredKey]
+  func count(in span: KeySpan, at revision: Int64) async throws -> Int
+  /// Returns the readable keys of a span that were written or deleted between two revisions, ascending.
+  func changes(in span: KeySpan, after first: Int64, through last: Int64) async throws
+    -> [KeyChange]
+  /// Returns the versions of a key up to a revision, newest first, as far as they are known.
+  func versions(of key: KeyBytes, at revision: Int64, limit: Int) async throws -> [StoredKey]
+  func author(of key: KeyBytes, at revision: Int64) async throws -> String?
+  /// Returns the first of the newest keys that have the words; nil if the store can't search.
+  func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredKey]?
+}
+
+package struct StoredKey: Sendable {
+  package enum Content: Hashable, Sendable {
+    case bytes([UInt8])
+    case sealed
+    case absent
+
+    var bytes: [UInt8] { if case .bytes(let bytes) = self { bytes } else { [] } }
+  }
+
+  var key: KeyBytes
+  var content: Content
+  var created: Int64
+  var revision: Int64
+  var lease: Int64
+
+  package init(_ key: KeyBytes, _ content: Content, created: Int64, revision: Int64, lease: Int64) {
+    (self.key, self.content, self.created, self.revision, self.lease) = (
+      key, content, created, revision, lease
+    )
+  }
+}
+
+package struct KeyChange: Sendable {
+  enum Kind: String, Encodable { case added, changed, removed }
+
+  package var key: KeyBytes
+  package var existed: Bool
+  package var exists: Bool
+
+  package init(_ key: KeyBytes, existed: Bool, exists: Bool) {
+    (self.key, self.existed, self.exists) = (key, existed, exists)
+  }
+
+  var kind: Kind { !existed ? .added : exists ? .changed : .removed }
+}
+
+package struct ClusterHealth: Sendable, Encodable {
+  package struct Member: Sendable, Encodable {
+    package enum Role: String, Sendable, Encodable { case leader, follower, learner }
+
+    package var name: String
+    var address: String
+    var role: Role
+    /// The applied index of the log; nil if the member does not answer.
+    package var appliedIndex: UInt64?
+    package var databaseBytes: Int64?
+    package var upSeconds: Int64?
+    package var answerMs: Double?
+    package var alarms: [String] = []
+
+    package init(_ name: String, at address: String, as role: Role) {
+      (self.name, self.address, self.role) = (name, address, role)
+    }
+  }
+
+  struct Quorum: Hashable, Encodable {
+    var up: Int
+    var of: Int
+    var needed: Int
+    var writable: Bool
+  }
+
+  var members: [Member]
+  var quorum: Quorum
+  /// The oldest revision and the limit of the data; nil if the store does not tell them.
+  package var compacted: Int64?
+  package var quotaBytes: Int64?
+
+  package init(_ members: [Member]) {
+    self.members = members.sorted { $0.name < $1.name }
+    let voters = members.filter { $0.role != .learner }
+    let (up, needed) = (voters.filter { $0.appliedIndex != nil }, voters.count / 2 + 1)
+    quorum = Quorum(
+      up: up.count, of: voters.count, needed: needed,
+      writable: up.count >= needed && up.contains { $0.role == .leader })
+  }
+}

@@ -1,0 +1,102 @@
+import BinaryCoding
+import ConfigModel
+import ConfigSyncClient
+
+/// A reader that needs only range requests. A watch would tell changes at less cost, but etcd does not say
+/// reliably when it has told all.
+struct EtcdReader: StoreReader {
+  let user: String?
+  let readable: KeySet
+  private(set) var revision: Int64 = 0
+  private let client: ConfigClient
+
+  init(_ client: ConfigClient, user: String?, readable: KeySet) async throws {
+    (self.client, self.user, self.readable) = (client, user, readable)
+    guard let first = readable.spans.first else { return }
+    revision = try await read(.count, KeySpan(key: first.start), at: 0).revision
+  }
+
+  func items(in span: KeySpan, at revision: Int64, limit: Int) async throws -> [StoredKey] {
+    try await read(.values, span, at: revision, limit: limit).items.map { item in
+      StoredKey(
+        item.key, item.value.elementsEqual(Plaintext.redacted.utf8) ? .sealed : .bytes(item.value),
+        created: item.createRevision, revision: item.modRevision, lease: item.lease)
+    }
+  }
+
+  func count(in span: KeySpan, at revision: Int64) async throws -> Int {
+    Int(try await read(.count, span, at: revision).count)
+  }
+
+  func changes(in span: KeySpan, after first: Int64, through last: Int64) async throws
+    -> [KeyChange]
+  {
+    var changes: [KeyChange] = []
+    for span in readable.within(span).spans {
+      let put = try await keys(span, at: last, putAfter: first)
+      let added = put.count { $0.createRevision > first }
+      if try await count(in: span, at: first) + added == count(in: span, at: last) {
+        changes += put.map { KeyChange($0.key, existed: $0.createRevision <= first, exists: true) }
+        continue
+      }
+      // Keys were deleted, and only both lists tell which.
+      let before = Set(try await keys(span, at: first).map(\.key))
+      changes += put.map { KeyChange($0.key, existed: before.contains($0.key), exists: true) }
+      changes += before.subtracting(try await keys(span, at: last).map(\.key))
+        .map { KeyChange($0, existed: true, exists: false) }
+    }
+    return changes.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+  }
+
+  /// Returns the versions since the key was last created.
+  func versions(of key: KeyBytes, at revision: Int64, limit: Int) async throws -> [StoredKey] {
+    var found = try await items(in: KeySpan(key: key), at: revision, limit: 1)
+    while found.count < limit, let last = found.last, last.created < last.revision {
+      do {
+        let earlier = try await items(in: KeySpan(key: key), at: last.revision - 1, limit: 1)
+        guard !earlier.isEmpty else { break }
+        found += earlier
+      } catch let error as ConsoleError where error.kind == .compacted {
+        break
+      }
+    }
+    return found
+  }
+
+  func author(of key: KeyBytes, at revision: Int64) async -> String? {
+    // The answer needs a majority, and a page is of use without it.
+    (try? await client.authors(of: [(key, revision)]))?.first ?? nil
+  }
+
+  func search(_ words: WordSearch, in span: KeySpan, limit: Int) -> [StoredKey]? { nil }
+
+  private func keys(_ span: KeySpan, at revision: Int64, putAfter: Int64? = nil) async throws
+    -> [ClientItem]
+  {
+    let found = try await read(
+      .keys, span, at: revision, limit: ConsoleLimits.changedKeys + 1, putAfter: putAfter)
+    guard found.items.count <= ConsoleLimits.changedKeys else { throw ConsoleError.tooManyChanges }
+    return found.items
+  }
+
+  private func read(
+    _ content: ClientPage.Content, _ span: KeySpan, at revision: Int64, limit: Int = 0,
+    putAfter: Int64? = nil
+  ) async throws -> ClientRangeResult {
+    // etcd's permission for one key does not cover the range of that key alone.
+    let end = span == KeySpan(key: span.start) ? [] : span.end
+    let page = ClientPage(
+      content, from: span.start, to: end, at: revision, limit: limit, putAfter: putAfter)
+    return try await EtcdReader.translating { try await page.read(by: client) }
+  }
+
+  static func translating<Value>(_ body: () async throws -> Value) async throws -> Value {
+    do {
+      return try await body()
+    } catch let error as ClientError where error.description.contains("has been compacted") {
+      throw ConsoleError.compacted
+    } catch let error as ClientError where error.description.contains("authentication failed") {
+      throw ConsoleError.wrongPassword
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package typealias KeyBytes = [UInt8]
+
+/// The keys from `start` to before `end`; an `end` of nil means all further keys.
+package struct KeySpan: Hashable, Sendable {
+  package var start: KeyBytes
+  package var end: KeyBytes?
+
+  package init(from start: KeyBytes, to end: KeyBytes?) { (self.start, self.end) = (start, end) }
+
+  init(key: KeyBytes) { self.init(from: key, to: key + [0]) }
+
+  init(prefix: some Sequence<UInt8>) {
+    let start = Array(prefix)
+    self.init(from: start, to: start.lastIndex { $0 < 0xff }.map { start[..<$0] + [start[$0] + 1] })
+  }
+
+  /// All keys. The empty one does not exist.
+  static let all = KeySpan(from: [0], to: nil)
+
+  func endsAfter(_ key: KeyBytes) -> Bool { end.map(key.lexicographicallyPrecedes) ?? true }
+
+  func contains(_ key: KeyBytes) -> Bool { !key.lexicographicallyPrecedes(start) && endsAfter(key) }
+
+  /// Returns the keys of both spans; nil if there are none.
+  func within(_ other: KeySpan) -> KeySpan? {
+    let common = KeySpan(
+      from: start.lexicographicallyPrecedes(other.start) ? other.start : start,
+      to: end.map(other.endsAfter) == true ? end : other.end)
+    return common.endsAfter(common.start) ? common : nil
+  }
+}
+
+/// A set of keys, as ascending spans with gaps between them.
+package struct KeySet: Hashable, Sendable {
+  private(set) var spans = [KeySpan.all]
+
+  package static let all = KeySet()
+
+  package func without(_ gaps: [KeySpan]) -> KeySet {
+    gaps.filter { $0.endsAfter($0.start) }.reduce(self) { set, gap in
+      let after = gap.end.map { set.within(KeySpan(from: $0, to: nil)).spans } ?? []
+      return KeySet(spans: set.within(KeySpan(from: [], to: gap.start)).spans + after)
+    }
+  }
+
+  static func union(_ spans: [KeySpan]) -> KeySet { all.without(all.without(spans).spans) }
+
+  func within(_ span: KeySpan) -> KeySet { KeySet(spans: spans.compactMap(span.within)) }
+
+  func contains(_ key: KeyBytes) -> Bool { spans.contains { $0.contains(key) } }
+
+  func covers(_ span: KeySpan) -> Bool { within(span) == KeySet.all.within(span) }
+}
+
+extension [UInt8] {
+  var text: String { String(decoding: self, as: UTF8.self) }
+
+  /// Returns the key up to and with its next slash after a folder, or else the whole key.
+  func step(below folder: KeyBytes) -> KeyBytes {
+    self[folder.count...].firstIndex(of: UInt8(ascii: "/")).map { Array(self[...$0]) } ?? self
+  }
+}

@@ -1,0 +1,31 @@
+import Cluster
+import EtcdProtos
+package import GRPCServer
+package import Store
+import SwiftProtobuf
+
+/// The logins of the API, for another listener of the same process. Limits and the audit log count for them
+/// as for any client.
+package struct MemberLogins: Sendable {
+  let base: ServiceBase
+  let services: GRPCServices
+
+  /// Returns the caller whom the token or certificate of a call proves.
+  package func caller(of call: GRPCCall) async throws(StoreError) -> Caller {
+    try await base.session(call).caller()
+  }
+
+  /// Returns a token for a name and password.
+  ///
+  /// - Throws: `GRPCStatus`, as `Authenticate` answers.
+  package func token(of user: String, password: String, over connection: ClientConnection?)
+    async throws -> String
+  {
+    let call = GRPCCall(path: "/etcdserverpb.Auth/Authenticate", metadata: [:], over: connection)
+    let request = Etcdserverpb_AuthenticateRequest.with {
+      ($0.name, $0.password) = (user, password)
+    }
+    let answer = try await services.unary(call, request.serializedBytes()).get()
+    return try Etcdserverpb_AuthenticateResponse(serializedBytes: answer).token
+  }
+}

@@ -1,0 +1,24 @@
+package import ConfigModel
+import Foundation
+
+/// The addresses at which a forge shows a repository to people.
+package struct ForgePages: Sendable {
+  private let home: String
+  private let kind: ForgeKind
+
+  /// Returns nil if the URL is of no forge. Without a kind the paths are GitHub's, which GitLab redirects.
+  package init?(ofRepositoryAt url: String, _ kind: ForgeKind?) {
+    guard let remote = try? GitRemote(url), let host = StatusAddress.host(of: remote) else {
+      return nil
+    }
+    home = "https://\(host)/\(StatusAddress.path(in: url))" + (kind == .gitlab ? "/-" : "")
+    self.kind = kind ?? .github
+  }
+
+  package func page(of commit: CommitID) -> String { "\(home)/commit/\(commit)" }
+
+  /// Returns the address that a file's path completes.
+  package func files(of commit: CommitID) -> String {
+    "\(home)/\(kind == .gitea ? "src/commit" : "blob")/\(commit)/"
+  }
+}

@@ -1,0 +1,77 @@
+package import ConfigModel
+import Foundation
+
+/// A bare clone with all branches of a repository, in which commits for pull requests are written. Its
+/// owner runs one fetch or push at a time.
+package struct BranchClone: Sendable {
+  /// The time limit of a fetch or push.
+  private static let deadline = Duration.seconds(300)
+  /// The number of branches that are listed, the newest first.
+  private static let listedBranches = 100
+  private static let followed = "refs/configsync/followed"
+
+  package let repository: GitRepository
+  private let url: String
+  /// The holder of the credentials; nil for a repository on this machine.
+  private let mirror: GitMirror?
+
+  package init(of location: String, with credentials: GitCredentials, in folder: String) throws {
+    guard let remote = try GitRemote(location) else {
+      (url, mirror) = (try GitRepository(location).path, nil)
+      try FileManager.default.createDirectory(
+        atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+      repository = try GitRepository.bare(at: folder + "/repository.git")
+      return
+    }
+    var limits = GitMirror.Limits()
+    limits.deadline = BranchClone.deadline
+    let mirror = try GitMirror(of: remote, with: credentials, in: folder, limits: limits)
+    (url, self.mirror, repository) = (remote.url, mirror, mirror.repository)
+  }
+
+  /// Fetches all branches, and returns their names and the commit of the followed branch, tag or commit.
+  package func fetch(following revision: String) async throws -> (tip: CommitID, branches: [String])
+  {
+    let options = [
+      "fetch", "--quiet", "--prune", "--no-tags", "--no-recurse-submodules", "--", url,
+    ]
+    _ = try await git(
+      options + ["+refs/heads/*:refs/heads/*", "+\(revision):\(BranchClone.followed)"])
+    let branches = try await git([
+      "for-each-ref", "--sort=-committerdate", "--count=\(BranchClone.listedBranches)",
+      "--format=%(refname:lstrip=2)", "refs/heads/",
+    ])
+    // As for the reconciler, a branch counts before a tag of the same name.
+    let tip =
+      try (try? repository.resolve("refs/heads/" + revision))
+      ?? repository.resolve(BranchClone.followed)
+    return (tip, branches)
+  }
+
+  /// Returns the name of the branch that a revision stands for.
+  package func branch(named revision: String) async throws -> String {
+    guard revision == "HEAD" else { return String(revision.trimmingPrefix("refs/heads/")) }
+    let line = try await git(["ls-remote", "--symref", "--", url, "HEAD"]).first
+    return line?.firstMatch(of: #/^ref: refs/heads/(\S+)/#).map { String($0.1) } ?? revision
+  }
+
+  /// Creates a branch in the repository, without force.
+  package func push(_ commit: CommitID, as branch: String) async throws {
+    _ = try await git(["push", "--quiet", "--", url, "\(commit):refs/heads/\(branch)"])
+  }
+
+  /// Returns the lines that a command of Git prints.
+  private func git(_ arguments: [String]) async throws -> [String] {
+    let outcome =
+      if let mirror {
+        try await mirror.git(arguments, for: arguments[0])
+      } else {
+        try await ChildProgram(
+          purpose: arguments[0], name: "git", arguments: repository.place + arguments,
+          environment: nil, deadline: BranchClone.deadline
+        ).run()
+      }
+    try outcome.check(arguments[0])
+    return outcome.output.split(separator: 10).map { String(decoding: $0, as: UTF8.self) }
+  }
+}

@@ -1,0 +1,102 @@
+import CLibGit2
+package import ConfigModel
+
+extension GitRepository {
+  /// A change of the files of a commit.
+  package enum Step: Sendable {
+    case revert(CommitID)
+    case merge(CommitID)
+    case write([UInt8], to: String)
+  }
+
+  /// The address of all such commits. It is nobody's, so that none passes for an owner's.
+  private static let address = "console@configsync.invalid"
+
+  /// Writes a commit that no branch has.
+  ///
+  /// - Throws: `GitError.conflicts` if the step meets other changes of the same lines.
+  package func commit(_ step: Step, onto parent: CommitID, by author: String, message: String)
+    throws(GitError) -> CommitID
+  {
+    try withRepository { repository throws(GitError) in
+      try GitRepository.withCommit(parent, in: repository) { first throws(GitError) in
+        func write(_ tree: git_oid, _ parents: [OpaquePointer?]) throws(GitError) -> CommitID {
+          try GitRepository.commit(tree, parents, by: author, message, in: repository)
+        }
+        switch step {
+        case .write(let bytes, let path):
+          return try write(
+            GitRepository.tree(of: first, with: bytes, at: path, in: repository), [first])
+        case .merge(let other):
+          return try GitRepository.withCommit(other, in: repository) { second throws(GitError) in
+            try write(GitRepository.merged(first, second, in: repository), [first, second])
+          }
+        case .revert(let other):
+          let parents = try GitRepository.withCommit(other, in: repository) {
+            git_commit_parentcount($0)
+          }
+          guard parents > 0 else { throw .missingParent(commit: other.short) }
+          return try write(
+            GitRepository.revertedTree(other, isMerge: parents > 1, onto: parent, in: repository),
+            [first])
+        }
+      }
+    }
+  }
+
+  private static func merged(
+    _ first: OpaquePointer, _ second: OpaquePointer, in repository: OpaquePointer
+  )
+    throws(GitError) -> git_oid
+  {
+    var (index, tree) = (OpaquePointer?.none, git_oid())
+    try check(git_merge_commits(&index, repository, first, second, nil), "merge")
+    defer { git_index_free(index) }
+    guard git_index_has_conflicts(index) == 0 else {
+      throw .failed(
+        operation: "merge",
+        reason: "both branches change " + conflicts(in: index).joined(separator: ", "))
+    }
+    try check(git_index_write_tree_to(&tree, index, repository), "write the tree")
+    return tree
+  }
+
+  private static func tree(
+    of commit: OpaquePointer, with bytes: [UInt8], at path: String, in repository: OpaquePointer
+  ) throws(GitError) -> git_oid {
+    var (former, entry) = (OpaquePointer?.none, OpaquePointer?.none)
+    try check(git_commit_tree(&former, commit), "read a tree")
+    defer { git_tree_free(former) }
+    try check(git_tree_entry_bypath(&entry, former, path), "find '\(path)'")
+    defer { git_tree_entry_free(entry) }
+    var (update, tree) = (git_tree_update(), git_oid())
+    (update.action, update.filemode) = (GIT_TREE_UPDATE_UPSERT, git_tree_entry_filemode(entry))
+    try check(
+      git_blob_create_from_buffer(&update.id, repository, bytes, bytes.count), "write '\(path)'")
+    let code = path.withCString { path in
+      update.path = path
+      return git_tree_create_updated(&tree, repository, former, 1, &update)
+    }
+    try check(code, "write the tree")
+    return tree
+  }
+
+  private static func commit(
+    _ treeID: git_oid, _ parents: [OpaquePointer?], by author: String, _ message: String,
+    in repository: OpaquePointer
+  ) throws(GitError) -> CommitID {
+    var (treeID, parents, tree, made) = (treeID, parents, OpaquePointer?.none, git_oid())
+    try check(git_tree_lookup(&tree, repository, &treeID), "read a tree")
+    defer { git_tree_free(tree) }
+    var person: UnsafeMutablePointer<git_signature>?
+    try check(
+      git_signature_now(&person, oneLine(author).filter { !"<>".contains($0) }, address),
+      "name the author")
+    defer { git_signature_free(person) }
+    try check(
+      git_commit_create(
+        &made, repository, nil, person, person, nil, message, tree, parents.count, &parents),
+      "write the commit")
+    return id(&made)
+  }
+}

@@ -1,0 +1,67 @@
+import BinaryCoding
+import Console
+import Store
+
+/// A view of the member's store in the console's terms. An encrypted value ends here.
+struct MemberReader: StoreReader {
+  let view: StoreView
+
+  var user: String? { view.caller.user?.description }
+  var revision: Int64 { view.position.revision.rawValue }
+  var readable: KeySet { .all.without(view.hidden.map { KeySpan(from: $0.bytes, to: $1?.bytes) }) }
+
+  func items(in span: KeySpan, at revision: Int64, limit: Int) throws -> [StoredKey] {
+    try translating {
+      try view.items(in: span.range, at: Revision(revision), limit: limit).map(\.shown)
+    }
+  }
+
+  func count(in span: KeySpan, at revision: Int64) throws -> Int {
+    try translating { try view.count(in: span.range, at: Revision(revision)) }
+  }
+
+  func changes(in span: KeySpan, after first: Int64, through last: Int64) throws -> [KeyChange] {
+    var changes: [KeyChange] = []
+    try translating {
+      try view.forEachChange(in: span.range, after: Revision(first), through: Revision(last)) {
+        key, version in
+        let existed = changes.last?.key == key.bytes ? changes.removeLast().existed : version != 1
+        if existed || version > 0 {
+          changes.append(KeyChange(key.bytes, existed: existed, exists: version > 0))
+        }
+        guard changes.count <= ConsoleLimits.changedKeys else { throw ConsoleError.tooManyChanges }
+      }
+    }
+    return changes
+  }
+
+  func versions(of key: KeyBytes, at revision: Int64, limit: Int) throws -> [StoredKey] {
+    try translating {
+      try view.versions(of: Key(key), at: Revision(revision), limit: limit).map(\.shown)
+    }
+  }
+
+  func author(of key: KeyBytes, at revision: Int64) throws -> String? {
+    try view.author(of: Key(key), at: Revision(revision))?.description
+  }
+
+  func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredKey]? {
+    try view.search(words, in: span.range, limit: limit).map(\.shown)
+  }
+
+  private func translating<Value>(_ body: () throws -> Value) throws -> Value {
+    do { return try body() } catch StoreError.compacted { throw ConsoleError.compacted }
+  }
+}
+
+extension KeySpan {
+  fileprivate var range: KeyRange { end.map { .between(Key(start), Key($0)) } ?? .from(Key(start)) }
+}
+
+extension KeyValue {
+  fileprivate var shown: StoredKey {
+    StoredKey(
+      key.bytes, version == 0 ? .absent : isEncrypted ? .sealed : .bytes(value),
+      created: createRevision.rawValue, revision: modRevision.rawValue, lease: lease)
+  }
+}

@@ -1,0 +1,17 @@
+package import Cluster
+package import EtcdAPI
+import Identity
+import PeerTransport
+
+/// The parts of a running member that other work in its process may use.
+package struct RunningMember: Sendable {
+  package let member: ClusterMember
+  package let logins: MemberLogins
+  let identity: TLSIdentity?
+
+  /// Asks a member about itself, on the members' port; nil without an answer.
+  package func report(of peer: Peer) async -> PeerReport? {
+    peer.id == member.configuration.id
+      ? member.selfReport() : await inquireReport(of: peer, as: identity)
+  }
+}

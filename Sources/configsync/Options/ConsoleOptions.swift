@@ -1,0 +1,65 @@
+import ArgumentParser
+import Console
+import Daemon
+import Identity
+
+/// Flags for the web console.
+struct ConsoleOptions: ParsableArguments {
+  @Option(help: "The URL to serve the web console on, http(s)://HOST:PORT, or 'none'.")
+  var listenConsole = environment("LISTEN_CONSOLE", "")
+
+  @Option(help: "The URL at which browsers reach it, if a proxy stands before it.")
+  var consoleUrl = environment("CONSOLE_URL", "")
+
+  @Option(help: "The name that it shows for the cluster.")
+  var consoleName = environment("CONSOLE_NAME", "configsync")
+
+  @Option(help: "For https: a PEM file with its certificate. Default: that of the other listeners.")
+  var consoleCertFile = environment("CONSOLE_CERT_FILE", "")
+
+  @Option(help: "A PEM file with the key of --console-cert-file.")
+  var consoleKeyFile = environment("CONSOLE_KEY_FILE", "")
+
+  @Option(
+    help: """
+      A file with repositories and their forges, as for 'run --config': for branches and pull requests. \
+      Default: the sources that this process reconciles.
+      """)
+  var consoleSources = environment("CONSOLE_SOURCES", "")
+
+  @Flag(help: "While permissions are off, show all keys to other machines, too.")
+  var consoleAnonymous = false
+
+  /// Returns the settings; nil without a console.
+  ///
+  /// - Parameters:
+  ///   - tls: the files of the process's other listeners.
+  ///   - folder: the place for the console's clones.
+  ///   - sources: returns the sources of the process.
+  func settings(
+    tls: TLSSettings = TLSSettings(), in folder: String, sources: () throws -> DaemonFile
+  ) throws -> ConsoleSettings? {
+    guard !["", "none"].contains(listenConsole) else { return nil }
+    var settings = try ConsoleSettings(
+      listening: listenConsole, reachedAt: consoleUrl.isEmpty ? nil : consoleUrl)
+    (settings.name, settings.version, settings.isAnonymous) = (
+      consoleName, ConfigSync.version, consoleAnonymous
+    )
+    (settings.tls, settings.folder) = (tls, folder + "/console")
+    settings.tls.invitesCertificate = !tls.authorityFile.isEmpty
+    if !consoleCertFile.isEmpty {
+      (settings.tls.certificateFile, settings.tls.keyFile) = (consoleCertFile, consoleKeyFile)
+    }
+    settings.sources = try consoleSources.isEmpty ? sources() : DaemonSettings.read(consoleSources)
+    return settings
+  }
+}
+
+extension DaemonFile {
+  /// Creates the file of one repository. With an empty name, its configsync.yaml names the source.
+  init(repository url: String, branch: String, name: String?) {
+    self.init()
+    sources = [Source(name: name ?? "", url: url)]
+    sources[0].branch = branch
+  }
+}

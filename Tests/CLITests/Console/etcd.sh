@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# The console of a reconciler for a real etcd, which has secrets in clear text.
+# shellcheck source=Tests/CLITests/Console/console.sh
+source "${0%/*}/console.sh"
+printf 'a: 1\nb: 1\nc: 1\n' | tee api.yaml >web.yaml
+seal web.yaml token canary-secret
+commit
+printf 'a: 2\nb: 1\nd: 1\n' >api.yaml
+commit
+serve_etcd --bcrypt-cost 4
+background run "$program" run --history full --interval 200ms --secret-key "$key" --allow-unencrypted-secrets \
+  --user root:rootpw --listen-console "$CONSOLE"
+eventually has /api/a 2
+has /web/token canary-secret
+eventually answers status '.sources[0].hasRepository' true
+browse beside_etcd
+answers 'search?q=canary' .total 0
+
+add_users /web/
+eventually says 22 'Sign in first' ask status
+says 22 'do not match' post session '{"name": "guest", "password": "wrong"}'
+post session '{"name": "guest", "password": "guestpw"}'
+answers status '[.keys, .sources]' '[4,[]]'
+answers 'changes?from=1&to=live' '[.rows[].new]' '["1","1","1",{"sealed":true}]'
+etcdctl role revoke-permission guest /web/ --prefix
+says 1 '' grep /web/ <(ask blame || true)
+etcdctl user delete guest
+eventually says 22 'Sign in first' ask status

@@ -1,0 +1,14 @@
+"""Signs in at the issuer of signin.sh, which is another site for the browser."""
+
+from browser import opened, shows, use, visit
+
+with opened() as page:
+    visit(page, "/", "Sign in")
+    for outcome in ("state", "nonce", "audience", "stranger", "right"):
+        use(page, "Use single sign-on")
+        page.get_by_role("link", name=outcome).click()
+        shows(page, "You can read 1 key" if outcome == "right" else "Single sign-on has failed")
+    assert "oidc:ines" in page.inner_text("#bar")
+    visit(page, "/commits", "Changed by hand")
+    visit(page, "/compare", "0 keys differ")
+    visit(page, "/cluster", "The only member is up")

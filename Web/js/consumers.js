@@ -1,0 +1,58 @@
+// The running instances of services: which revision each uses, and which it has rejected.
+
+import { get } from './api.js';
+import { h, icon } from './dom.js';
+import { keyPage, table } from './parts.js';
+import { count, number, timeAgo } from './words.js';
+
+/** @param {Consumer} one */
+function verdict(one) {
+  if (one.rejected === undefined) return one.state === 'behind' ? h('span.amber', 'Behind') : 'Has it';
+  return [
+    h('span.state.refused', icon('refused'), `Rejected revision ${number(one.rejected)}`),
+    ' ',
+    h('bdi', one.reason),
+  ];
+}
+
+/** @param {Consumer[]} list */
+export const consumerTable = (list) =>
+  table(
+    'consumers',
+    ['Instance', 'Follows', 'Runs', 'State'],
+    list.map((one) =>
+      h(
+        'tr',
+        h('th', { scope: 'row' }, one.instance),
+        h('td', h('a', { href: keyPage(one.prefix) }, h('code', one.prefix || '(all)'))),
+        h(
+          'td.nowrap',
+          one.accepted ? [`Revision ${number(one.accepted.revision)}, `, timeAgo(one.accepted.since)] : 'Nothing',
+        ),
+        h('td', verdict(one)),
+      ),
+    ),
+  );
+
+/**
+ * Returns the section about the consumers of a change; nothing if it has none.
+ * @param {number} revision @param {string} [key]
+ */
+export async function consumers(revision, key) {
+  const found = await get('consumers', { revision, key });
+  const { running = 0, behind = 0, rejected = 0 } = found.totals;
+  const total = running + behind + rejected;
+  return (
+    total > 0 &&
+    h(
+      'section.apart',
+      h(
+        'h2',
+        `${number(running)} of ${count(total, 'consumer')} ${running === 1 ? 'runs' : 'run'} this or newer`,
+        rejected > 0 && `, ${number(rejected)} rejected it`,
+      ),
+      consumerTable(found.consumers),
+      total > found.consumers.length && h('p.dim.small', h('code', 'configsync status'), ' lists all of them.'),
+    )
+  );
+}

@@ -1,0 +1,65 @@
+// The changes of one commit, and the consumers that run them.
+
+import { get } from '../api.js';
+import { consumers } from '../consumers.js';
+import { difference } from '../diff.js';
+import { copyButton, h, icon, problem } from '../dom.js';
+import { commitLink, commitPage, finding, firstFinding, out, sourceLink } from '../parts.js';
+import { count, number, short, timeAgo, when } from '../words.js';
+
+/** @param {Commit} c @param {Visit['live']} live */
+async function content(c, live) {
+  if (c.result === 'waiting') return h('p.amber', 'The store does not have this commit yet.');
+  if (c.result === 'refused') return c.findings?.map((found) => finding(found, c.files)) ?? firstFinding(c);
+  const query = { from: c.revision - 1, to: c.revision };
+  const [changes, running] = await Promise.all([get('changes', query), live(() => consumers(c.revision))]);
+  return [
+    difference(changes, query, `Before, revision ${number(query.from)}`, `After, revision ${number(query.to)}`),
+    running,
+  ];
+}
+
+/** @param {Commit} to @param {string} rel @param {string} text */
+const step = (to, rel, text) => to && h('a', { href: commitPage(to), rel, title: to.subject }, text);
+
+/** @type {Page} */
+export async function commit({ part, live }) {
+  const { commit: c, older, newer } = await get(`commits/${part}`);
+  return [
+    h(
+      'header.page.with-actions',
+      h(
+        'div',
+        h(
+          'p.trail.small',
+          h('a', { href: '#/commits' }, 'Commits'),
+          h('span.steps', step(older, 'prev', 'Older'), step(newer, 'next', 'Newer')),
+        ),
+        h('h1', c.subject || '(no subject)'),
+        h(
+          'p.dim.meta',
+          h('span', h('bdi', c.author), c.time && [`, ${when(c.time)} (`, timeAgo(c.time), ')']),
+          c.source && h('span', 'in ', sourceLink(c.source)),
+          c.commit && h('span', h('code', short(c.commit)), copyButton(c.commit, 'Copy the whole id')),
+        ),
+        c.body && h('p.body', c.body),
+        c.result === 'refused' &&
+          h(
+            'p.red',
+            'Refused',
+            c.findingCount > 0 && `: ${count(c.findingCount, 'finding')}`,
+            '. It has changed no key.',
+          ),
+      ),
+      h(
+        '.actions',
+        c.result === 'applied' &&
+          (c.revertedBy
+            ? h('p.dim', 'Rolled back by ', commitLink(c.revertedBy))
+            : h('a.button', { href: `${commitPage(c)}/rollback` }, icon('back'), 'Roll back')),
+        c.forge && out(c.forge, 'At the forge'),
+      ),
+    ),
+    await content(c, live).catch(problem),
+  ];
+}

@@ -1,0 +1,134 @@
+// The line down the page is the store. A commit on it was applied, and one beside it was not.
+
+import { get, queryText } from '../api.js';
+import { h, icon, more } from '../dom.js';
+import { commitLink, commitPage, counts, firstFinding } from '../parts.js';
+import { count, day, hour, number } from '../words.js';
+
+/** @param {Commit} c @param {boolean} isNewest true for the newest refusal, whose finding is unfolded */
+function entry(c, isNewest) {
+  const isRefused = c.result === 'refused';
+  const facts = [
+    c.author && h('bdi', c.author),
+    c.source,
+    isRefused && h('span.red', 'refused'),
+    c.result === 'waiting' && 'waits',
+    c.revertedBy && ['rolled back by ', commitLink(c.revertedBy)],
+    c.folder && h('code', c.folder),
+  ];
+  return h(
+    `li.${c.result}${c.revertedBy ? '.undone' : ''}`,
+    h('span.at.num', c.revision && !isRefused ? number(c.revision) : h('span.unseen', 'not in the store')),
+    h('span.node', (isRefused || c.result === 'hand') && icon(c.result)),
+    h(
+      'div',
+      h('a.subject', { href: commitPage(c), 'data-row': true }, c.subject || '(no subject)'),
+      h(
+        'p.small.dim',
+        facts.filter(Boolean).map((fact, index) => [index > 0 && ' · ', fact]),
+      ),
+      c.findings?.[0] &&
+        (isNewest ? firstFinding(c) : h('details.rest', h('summary', c.findings[0].message), firstFinding(c))),
+    ),
+    h('span.sum', counts(c.counts)),
+    h('time.small', { datetime: c.time }, hour(c.time)),
+  );
+}
+
+/** @type {(page: CommitList, wanted: Query, lastDay?: string) => Child} */
+function days(page, wanted, lastDay = '') {
+  const newest = !lastDay && page.commits.find((c) => c.result === 'refused');
+  /** @type {HTMLElement[]} */
+  const parts = [];
+  let today = lastDay;
+  for (const c of page.commits) {
+    // The store has no time for a change by hand.
+    const name = day(c.time) || today;
+    if (name !== today) parts.push(h('h2.day', name));
+    if (name !== today || !parts.length) parts.push(h('ol.rail'));
+    today = name;
+    parts.at(-1).append(entry(c, c === newest));
+  }
+  return [
+    parts,
+    page.next > 0 &&
+      more('Show older', async () => days(await get('commits', { ...wanted, after: page.next }), wanted, today)),
+  ];
+}
+
+/** @param {CommitList} found @param {Query} wanted */
+function filters(found, wanted) {
+  /** @param {string} name @param {string[]} values */
+  const pick = (name, values) =>
+    h(
+      'label',
+      h('span.unseen', name),
+      h(
+        'select',
+        { name },
+        h('option', { value: '' }, `Any ${name}`),
+        values.map((value) =>
+          h(
+            'option',
+            { value, selected: wanted[name] === value },
+            name === 'result' && value === 'hand' ? 'by hand' : value,
+          ),
+        ),
+      ),
+    );
+  const form = h(
+    'form.filters',
+    { role: 'search', 'aria-label': 'Filter commits' },
+    pick('source', found.sources),
+    pick('author', found.authors),
+    pick('result', ['applied', 'refused', 'waiting', 'restored', 'hand']),
+    h(
+      'label.grow',
+      h('span.unseen', 'Path'),
+      h('input', { name: 'path', type: 'search', placeholder: 'Path, such as production/api', value: wanted.path }),
+    ),
+    Object.keys(wanted).length > 0 && h('a', { href: '#/commits' }, 'Clear'),
+  );
+  form.onsubmit = (event) => event.preventDefault();
+  form.onchange = () => {
+    location.hash = `/commits${queryText(Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value) || null])))}`;
+  };
+  return form;
+}
+
+/** @param {CommitList} found @param {Query} wanted */
+function timeline(found, wanted) {
+  if (!found.commits.length && !found.next)
+    return h('.empty', h('h2', 'No commit to show'), h('p.dim', 'A new one that you may see appears here by itself.'));
+  const { applied = 0, ...others } = found.totals;
+  return [
+    !wanted.path &&
+      applied > 0 &&
+      h(
+        'p.dim.lead',
+        `${count(applied, 'commit')} applied`,
+        Object.entries(others).map(([result, n]) => `, ${number(n)} ${result}`),
+      ),
+    h(
+      '.rail-heads.small.faint',
+      { 'aria-hidden': 'true' },
+      h('span', 'Revision'),
+      h('span'),
+      h('span', 'Commit'),
+      h('span.sum', 'Keys'),
+      h('span.last', 'Time'),
+    ),
+    h('.timeline', days(found, wanted)),
+  ];
+}
+
+/** @type {Page} */
+export async function commits({ query, status, live }) {
+  const wanted = Object.fromEntries(query);
+  const first = await get('commits', wanted);
+  // A search by path reads the keys of many commits, so it is not repeated.
+  const list = await live(async (now) =>
+    timeline(now === status || wanted.path ? first : await get('commits', wanted), wanted),
+  );
+  return [h('header.page', h('h1', 'Commits')), filters(first, wanted), list];
+}

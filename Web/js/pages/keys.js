@@ -1,0 +1,183 @@
+// The keys that services read: now, or at any revision.
+
+import { get, queryText } from '../api.js';
+import { consumers } from '../consumers.js';
+import { all, copyButton, h, icon, more } from '../dom.js';
+import { byline, keyPage, placeLink, subjectLink, table } from '../parts.js';
+import { pane } from '../tree.js';
+import { beforeAfter, plainValue, pretty, textOf } from '../values.js';
+import { count, number } from '../words.js';
+
+/** @param {string} path @param {number} at @param {Status} status */
+function travel(path, at, status) {
+  const range = h('input', {
+    type: 'range',
+    name: 'at',
+    min: status.health.compacted || 1,
+    max: status.revision,
+    value: at ?? status.revision,
+    'aria-label': 'Revision to look at',
+  });
+  const chosen = () => (range.valueAsNumber < status.revision ? range.valueAsNumber : null);
+  const label = h('output', at ? `Revision ${number(at)}` : 'Now');
+  range.oninput = () => {
+    label.textContent = chosen() ? `Revision ${number(chosen())}` : 'Now';
+  };
+  range.onchange = () => {
+    location.hash = keyPage(path, chosen());
+  };
+  return h(
+    '.travel',
+    h('span.small.dim', 'As of'),
+    label,
+    h('.track', range),
+    at > 0 && h('a.button', { href: keyPage(path) }, 'Back to now'),
+  );
+}
+
+/** @param {string} path @param {number} at @param {Child} [more] */
+function heading(path, at, more) {
+  const parts = [...path.matchAll(/[^/]+/g)];
+  const folders = parts
+    .slice(0, -1)
+    .map((part) => [' / ', h('a', { href: keyPage(path.slice(0, part.index + part[0].length + 1), at) }, part[0])]);
+  return h(
+    'header.page',
+    parts.length > 0 &&
+      h('nav.crumbs', { 'aria-label': 'Folders' }, h('a', { href: keyPage('', at) }, 'Keys'), folders),
+    h('h1', parts.at(-1)?.[0] ?? 'All keys'),
+    more,
+  );
+}
+
+/** @type {(found: KeyList, under: string, at: number) => Child} */
+const listing = (found, under, at) => [
+  table(
+    'blame',
+    ['Name', 'Value', 'Last change', 'By'],
+    found.rows.map((row) =>
+      h(
+        'tr',
+        h(
+          'td.key',
+          h(
+            'a',
+            { href: keyPage(row.path, at), 'data-row': true },
+            h('code', row.path.slice(under.length) || '(this path)'),
+          ),
+        ),
+        row.keys
+          ? h('td.num.dim', { colspan: 3 }, count(row.keys, 'key'))
+          : [
+              h('td.value', h('code', plainValue(row.value))),
+              h('td', subjectLink(row.commit)),
+              h('td.dim', byline(row.commit)),
+            ],
+      ),
+    ),
+  ),
+  found.next && more('Show more', async () => listing(await get('blame', { under, at, after: found.next }), under, at)),
+];
+
+/** @param {string} under @param {number} at */
+async function folderView(under, at) {
+  const found = await get('blame', { under, at });
+  return h(
+    'div',
+    heading(under, at, h('p.dim', count(found.total, 'key'))),
+    found.total
+      ? listing(found, under, at)
+      : h('.empty', h('h2', 'No key here'), h('p.dim', 'There is none that you may read.')),
+  );
+}
+
+/**
+ * A short value stands alone, since the one before is next in the list.
+ * @param {Version} version
+ */
+function step({ commit, old, value }) {
+  const shown = old && textOf(value)?.length > 48 ? beforeAfter(old, value) : h('code.was', plainValue(value));
+  return h(
+    `li.${commit.result}`,
+    h('span.node', commit.result === 'hand' && icon('hand')),
+    h(
+      'div',
+      value === null ? 'removed' : shown,
+      h('p.small.dim', subjectLink(commit), commit.author && ' · ', byline(commit)),
+    ),
+  );
+}
+
+/** @type {(found: KeyPage, key: string) => Child} */
+const history = (found, key) => [
+  found.history.map(step),
+  found.next > 0 && more('Show older', async () => history(await get('key', { key, at: found.next }), key), 'li'),
+];
+
+/** @param {string} key */
+async function layers(key) {
+  const { origins, files } = await get('origins', { key });
+  if (!origins.length) return h('p.dim', 'No file defines this key now.');
+  return h(
+    'ol.origins',
+    origins.map((origin) =>
+      h(
+        `li.${origin.role}`,
+        placeLink(origin, files),
+        h('code.value', plainValue(origin.value)),
+        h('span.small.faint', origin.role),
+      ),
+    ),
+  );
+}
+
+/** @param {string} key @param {number} at @param {Status} status */
+async function keyView(key, at, status) {
+  const found = await get('key', { key, at });
+  const last = found.history[0]?.commit;
+  const whole = typeof found.value === 'string' && found.value;
+  const source = status.sources.find(({ name }) => name === found.source);
+  const value =
+    found.value === null
+      ? h('p.dim', `There ${at ? 'was' : 'is'} no such key that you may read.`)
+      : h('pre', { tabindex: '0' }, whole ? pretty(whole) : plainValue(found.value));
+  return [
+    heading(key, at),
+    h(
+      /\n|.{49}/.test(textOf(found.value) ?? '') ? '.now.long' : '.now',
+      value,
+      whole && copyButton(whole, 'Copy the value'),
+    ),
+    at > 0 && h('p.blue', 'Now it is ', h('code', plainValue(found.live))),
+    last && h('p.by', 'Last change: ', subjectLink(last), h('br'), h('span.dim', byline(last))),
+    h(
+      '.two',
+      last && h('section', h('h2', 'History'), h('ol.rail.brief', history(found, key))),
+      source &&
+        found.live !== null &&
+        h(
+          'section',
+          h('h2', 'In the repository'),
+          found.place && h('p', placeLink(found.place, found.files)),
+          h('p.by', h('a.button', { href: `#/edit${queryText({ key })}` }, 'Edit')),
+          source.hasRepository && more('Show its layers', () => layers(key)),
+        ),
+    ),
+    last && (await consumers(last.revision, key)),
+  ];
+}
+
+/** @type {Page} */
+export async function keys(visit) {
+  const { query, status, live } = visit;
+  const [path, at] = [visit.part || status.root, Number(query.get('at')) || null];
+  const wasInTree = Boolean(document.activeElement.closest('.tree'));
+  const draw = (now = status) => (/(^|\/)$/.test(path) ? folderView(path, at) : keyView(path, at, now));
+  const [side, content] = await Promise.all([pane({ path, at }, visit), at ? draw() : live(draw)]);
+  requestAnimationFrame(() => {
+    const [chosen] = all('[aria-current]', side);
+    chosen?.scrollIntoView({ block: 'nearest' });
+    if (wasInTree) chosen?.focus();
+  });
+  return h(`.explorer${at ? '.past' : ''}`, side, h('.detail', travel(path, at, status), content));
+}

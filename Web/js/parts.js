@@ -1,0 +1,113 @@
+// Pieces that several pages share.
+
+import { queryText } from './api.js';
+import { h, icon } from './dom.js';
+import { count, number, short, timeAgo } from './words.js';
+
+/** @param {string} path */
+const escaped = (path) => path.split('/').map(encodeURIComponent).join('/');
+/**
+ * Returns the address of a key or folder. One without a leading slash follows a colon.
+ * @param {string} path @param {number} [at]
+ */
+export const keyPage = (path, at) => `#/keys${/^[^/]/.test(path) ? ':' : ''}${escaped(path)}${queryText({ at })}`;
+/** @param {Commit} c */
+export const commitPage = (c) => `#/commits/${c.revision ?? c.commit}`;
+/** @param {Commit} c */
+export const subjectLink = (c) => h('a', { href: commitPage(c) }, c.subject || '(no subject)');
+/** @param {string} commit */
+export const commitLink = (commit) => h('a.commit', { href: `#/commits/${commit}` }, h('code', short(commit)));
+/** @param {string} source */
+export const sourceLink = (source) => h('a', { href: `#/commits${queryText({ source })}` }, source);
+/** @param {Commit} c */
+export const byline = (c) => [h('bdi', c.author), c.author && c.time && ', ', timeAgo(c.time)];
+/** @param {string} href @param {Child} text */
+export const out = (href, text) =>
+  h('a.out', { href, rel: 'noreferrer', target: '_blank' }, text, icon('out', 'opens the forge'));
+/** @param {Place} place @param {string} files */
+export const linePage = (place, files) => `${files}${escaped(place.file)}#L${place.line}`;
+
+/** @param {Place} place @param {string} [files] the forge's address for the commit's files */
+export function placeLink(place, files) {
+  const text = h('code', `${place.file}:${place.line}`);
+  return files ? out(linePage(place, files), text) : text;
+}
+
+/**
+ * Returns a table. Its roles are spelled out, since it becomes blocks on phones.
+ * @param {string} name @param {string[]} heads @param {Child} rows
+ */
+export function table(name, heads, rows) {
+  const element = h(
+    `table.${name}`,
+    { role: 'table' },
+    h(
+      'thead',
+      h(
+        'tr',
+        heads.map((head) => h('th', { scope: 'col' }, head)),
+      ),
+    ),
+    h('tbody', rows),
+  );
+  for (const [selector, role] of [
+    ['tr', 'row'],
+    ['td', 'cell'],
+    ['tbody th', 'rowheader'],
+  ]) {
+    for (const part of element.querySelectorAll(selector)) part.setAttribute('role', role);
+  }
+  return element;
+}
+
+/**
+ * Returns +1 ~2 −3, with words for those who listen.
+ * @param {Counts} [sums]
+ */
+export function counts(sums) {
+  /** @param {keyof Counts} kind @param {string} sign */
+  const part = (kind, sign) =>
+    sums?.[kind] > 0 && h(`span.${kind}`, { title: kind }, sign + number(sums[kind]), h('span.unseen', ` ${kind} `));
+  return h('span.counts.num', part('added', '+'), part('changed', '~'), part('removed', '−'));
+}
+
+/**
+ * Returns a finding with its place, the lines around it, and the wrong part marked.
+ * @param {Finding} found @param {string} [files]
+ */
+export function finding(found, files) {
+  const lines = found.lines?.map((line) => {
+    const label = h('span.no', String(line.number));
+    if (line.number !== found.line) return h('span.line', label, line.text);
+    const signs = [...line.text];
+    const [from, to] = [found.column - 1, Math.max(found.column, (found.endColumn ?? Infinity) - 1)];
+    return h(
+      'span.line.wrong',
+      label,
+      signs.slice(0, from).join(''),
+      h('mark', signs.slice(from, to).join('')),
+      signs.slice(to).join(''),
+    );
+  });
+  return h(
+    'figure.finding',
+    h(
+      'figcaption',
+      h('span', h('strong', found.message), found.hint && h('span.dim', `, ${found.hint}`)),
+      placeLink(found, files),
+    ),
+    lines && h('pre', { tabindex: '0' }, lines),
+  );
+}
+
+/**
+ * Returns the first finding of a refused commit, and a link to the others.
+ * @param {Commit} c
+ */
+export function firstFinding(c) {
+  if (!c.findings?.length) return h('p.dim', 'Its findings show only to people who may read all keys of the source.');
+  return [
+    finding(c.findings[0], c.files),
+    c.findingCount > 1 && h('p.small', h('a', { href: commitPage(c) }, count(c.findingCount - 1, 'more finding'))),
+  ];
+}

@@ -1,0 +1,67 @@
+// The parts of the pages that show a commit before it exists: a merge, a rollback or an edit.
+
+import { send } from './api.js';
+import { fill, h, problem } from './dom.js';
+import { finding, out } from './parts.js';
+import { short } from './words.js';
+
+/**
+ * Returns the commits that would come along, and the reconciler's objections.
+ * @param {ChangeList} plan
+ */
+export const verdict = (plan) => [
+  plan.commits?.length > 0 && [
+    h('p.dim.lead', 'With these commits, which the store does not have:'),
+    h(
+      'ol.rail.brief.proposed',
+      plan.commits.map((c) =>
+        h(
+          'li.waiting',
+          h('span.node'),
+          h('div', h('bdi', c.subject), ' ', h('span.small.dim', h('bdi', c.author), ', ', h('code', short(c.commit)))),
+        ),
+      ),
+    ),
+  ],
+  plan.findings?.length > 0 && [
+    h('p.red', 'As it is, the reconciler would refuse this.'),
+    plan.findings.map((found) => finding(found)),
+  ],
+];
+
+/**
+ * Returns true if the proposed files do not compile, so that their keys are unknown.
+ * @param {ChangeList} plan
+ */
+export const isInvalid = (plan) => Boolean(plan.findings) && !plan.proposal;
+
+/**
+ * Returns the ways to make the commit.
+ * @param {ChangeList} plan @param {Source} source @param {Child} byHand
+ */
+export function ways(plan, source, byHand) {
+  const result = h('.result', { role: 'status' });
+  const button = h('button.main', { type: 'button' }, 'Open pull request');
+  button.onclick = async () => {
+    fill(result, 'Opening…');
+    try {
+      const { url } = await send('POST', 'pull-requests', { source: source.name, proposal: plan.proposal });
+      fill(result, out(url, 'The pull request is open'));
+    } catch (error) {
+      fill(result, problem(error));
+    }
+  };
+  const opens = source?.opensPullRequests && plan.proposal;
+  return h(
+    'section.ways',
+    opens &&
+      h(
+        'div',
+        h('h2', 'Open a pull request'),
+        h('p.dim', 'It has a branch of its own, and is applied when somebody merges it.'),
+        button,
+        result,
+      ),
+    h('div', h('h2', opens ? 'Or from a clone' : 'From a clone'), byHand),
+  );
+}
