@@ -6,6 +6,9 @@ SWIFT_FILES = $(shell git ls-files -co --exclude-standard '*.swift' | grep -v '^
 RELEASE := swift build -c release --static-swift-stdlib \
 	-Xcc -ffunction-sections -Xcc -fdata-sections \
 	-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link
+# Clang writes no index for editors, which takes a quarter of its time for BoringSSL. SwiftPM's own switch for that
+# breaks the discovery of tests.
+export CCC_OVERRIDE_OPTIONS := \#X-index-store-path
 ONLY ?=
 ifneq ($(ONLY),)
 export ONLY
@@ -17,33 +20,34 @@ endif
 setup:
 	@Scripts/setup.sh
 
-build: setup
+build:
+	@Scripts/setup.sh --build
 	swift build --product configsync
 
 # The program as it is to be installed, in dist/.
-release: setup
+release:
+	@Scripts/setup.sh --build build-essential pkg-config
 	$(RELEASE) --product configsync
-	@Scripts/setup.sh build-essential
 	@Packaging/release.sh
 
 package: release
-	@Scripts/setup.sh debhelper lintian
+	@Scripts/setup.sh --build debhelper lintian
 	@Packaging/package.sh
 
 # Needs root.
 image: release
-	@Scripts/setup.sh buildah mmdebstrap
+	@Scripts/setup.sh --build buildah mmdebstrap
 	@Packaging/image.sh
 
 # Installs the package in new roots of Debian, and runs the image. Needs root.
 installs: package image
-	@Scripts/setup.sh systemd-container
+	@Scripts/setup.sh --build iproute2 systemd-container
 	@Tests/Installs/debian.sh bookworm
 	@Tests/Installs/debian.sh trixie
 	@Tests/Installs/image.sh
 
 # Replaces three members of the first release under writes. FORMER=PROGRAM saves building it.
-upgrade: release
+upgrade: setup release
 	@Benchmarks/upgrade.py $(FORMER)
 
 # ONLY=Raft tests one module and what it needs.
@@ -59,8 +63,7 @@ debian:
 check:
 	@Scripts/check.sh $(SWIFT_FILES)
 
-demo: setup
-	swift build --product configsync
+demo: build
 	@Scripts/demo.sh
 
 bench: setup
@@ -78,7 +81,7 @@ bench: setup
 	@Benchmarks/reload.py
 
 # 32 readers of the Swift library under the thread sanitizer, while the leader is killed every five seconds.
-readers: release
+readers: setup release
 	swift build --sanitize thread --scratch-path .build-threads --product reload-bench
 	@Benchmarks/reload.py --kill-leaders 60 --clients-program .build-threads/debug/reload-bench
 

@@ -48,19 +48,15 @@ def wait_for(what: str, holds: Callable[[], bool]) -> None:
 
 
 class Trial:
-    """A cluster, and clients that go to the next member when a write fails.
-
-    A member of the first release may hold a write for 7 s if the leader changes, so clients give
-    it a second. For an upgraded member they wait as long as it takes.
-    """
+    """A cluster, and clients that go to the next member when a write fails."""
 
     def __init__(self, former: str, folder: str) -> None:
         self.folder = Path(folder)
         self.cluster = Cluster("m", [former, "server", "--corrupt-check-time=2s"], 3, folder)
         self.cluster.leader()
+        wait_for("the lead", lambda: self.ask(2, "move-leader", "m2").returncode == 0)
         self.answered: list[tuple[str, float]] = []
         self.is_over = False
-        self.patience = [1, 1, 1]
         self.writers = [
             threading.Thread(target=self.write, args=[n], daemon=True) for n in range(WRITERS)
         ]
@@ -69,7 +65,7 @@ class Trial:
 
     def write(self, writer: int) -> None:
         """Puts new keys, and notes the time from the first attempt to the answer."""
-        links = [http.client.HTTPConnection(one) for one in self.cluster.endpoints]
+        links = [http.client.HTTPConnection(one, timeout=60) for one in self.cluster.endpoints]
         turn = writer
         for number in itertools.takewhile(lambda _: not self.is_over, itertools.count()):
             key, start = f"/w/{writer}/{number}", time.monotonic()
@@ -79,7 +75,6 @@ class Trial:
                 link = links[turn % 3]
                 with contextlib.suppress(OSError, http.client.HTTPException):
                     link.request("POST", "/v3/kv/put", json.dumps({"key": coded, "value": coded}))
-                    link.sock.settimeout(self.patience[turn % 3])
                     response = link.getresponse()
                     if response.read() and response.status == 200:
                         break
@@ -106,7 +101,6 @@ class Trial:
         """Starts a member again, and waits until it has caught up."""
         line = self.cluster.processes[member].args
         assert isinstance(line, list)
-        self.patience[member] = 60 if program == PROGRAM else 1
         self.cluster.processes[member] = subprocess.Popen([program, *line[1:]])
         wait_for("the member", lambda: self.ask(member, "get", "/w/0/0").returncode == 0)
 
@@ -120,9 +114,8 @@ class Trial:
         return [db.execute("PRAGMA user_version").fetchone()[0] for db in found]
 
     def replace(self, member: int, program: str, formats: list[int]) -> None:
-        """Restarts a member with a program while it leads, and checks the formats afterwards."""
+        """Restarts a member with a program, and checks the formats afterwards."""
         first = len(self.answered)
-        wait_for("the lead", lambda: self.ask(member, "move-leader", f"m{member}").returncode == 0)
         self.stop(member)
         self.start(member, program)
         self.go_on()
@@ -147,6 +140,8 @@ class Trial:
 
 def check_mixed(trial: Trial, former: str) -> None:
     """Checks that the last former member gets a snapshot, and no command that it does not know."""
+    trial.replace(0, PROGRAM, [6, 6, 6])
+    trial.replace(1, PROGRAM, [7, 7, 6])
     before = trial.state(2)
     trial.stop(2)
     trial.go_on()
@@ -165,34 +160,36 @@ def check_mixed(trial: Trial, former: str) -> None:
     copy = trial.folder / "m0/before-format-7.snapshot"
     subprocess.check_output([former, "snapshot", "restore", copy], cwd=trial.folder)
     print("the former program took a snapshot of a migrated leader, and restored the kept copy")
+    trial.replace(2, PROGRAM, [7, 7, 7])
+    assert trial.ask(0, "apply", "--repo", str(repository)).returncode == 0
+    trial.check_keys()
 
 
-def run(trial: Trial, former: str) -> None:
-    """Takes the steps."""
+def in_order(trial: Trial, former: str) -> None:
+    """Follows the manual, with the leader last. The first member also goes back once."""
     trial.go_on()
     trial.replace(0, PROGRAM, [6, 6, 6])
     trial.replace(0, former, [6, 6, 6])
     trial.replace(0, PROGRAM, [6, 6, 6])
     trial.replace(1, PROGRAM, [7, 7, 6])
-    check_mixed(trial, former)
     trial.replace(2, PROGRAM, [7, 7, 7])
-    assert trial.ask(0, "apply", "--repo", str(trial.folder / "repository")).returncode == 0
     count, longest = len(trial.answered), trial.longest(0)
     leader = trial.cluster.endpoints.index(trial.cluster.leader())
     trial.cluster.processes[leader].kill()
     trial.go_on()
+    change = trial.longest(count)
     trial.start(leader, PROGRAM)
     trial.check_keys()
-    change = trial.longest(count)
     print(f"{count} writes, none lost; longest wait {longest:.2f} s, leader killed {change:.2f} s")
     assert longest <= change
 
 
 if __name__ == "__main__":
     program = str(Path(sys.argv[1]).resolve()) if sys.argv[1:] else build_former()
-    with tempfile.TemporaryDirectory() as name:
-        running = Trial(program, name)
-        try:
-            run(running, program)
-        finally:
-            running.cluster.stop()
+    for steps in (in_order, check_mixed):
+        with tempfile.TemporaryDirectory() as name:
+            running = Trial(program, name)
+            try:
+                steps(running, program)
+            finally:
+                running.cluster.stop()

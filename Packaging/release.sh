@@ -7,6 +7,8 @@ work=$PWD/.build/packaging
 rm -rf "$work" dist
 mkdir -p "$work/static" dist
 runtime=$(swiftc -print-target-info -static-stdlib | jq -r '.paths.runtimeLibraryPaths[0]')
+# GNU's objcopy drops the segment that makes lld's relocations read-only.
+objcopy=$runtime/../../../bin/llvm-objcopy
 program=dist/configsync-linux-$(dpkg --print-architecture)
 
 commit=$(git describe --always --dirty --abbrev=12 --exclude '*')
@@ -27,17 +29,27 @@ for name in "${libraries[@]}"; do
   ln -s "$archive" "$work/static/"
 done
 
+# Other packages bring these along, and call little of them. From an archive the linker takes only the files in use.
+sparse='/(Algorithms|AsyncAlgorithms|Configuration|ContainersPreview|NIOExtras|OrderedCollections|RealModule)\.build/'
+objects=.build/release/configsync.product/Objects.LinkFileList
+grep -E "$sparse" $objects | xargs ar qc "$work/sparse.a"
+grep -vE "$sparse" $objects | grep '\.swift\.o' | xargs ar qc "$work/whole.a"
+swift-autolink-extract "$work"/*.a -o "$work/autolink"
+cp "$runtime"/lib{Foundation{,Essentials,Internationalization},_FoundationCollections,swift_{RegexParser,StringProcessing}}.a "$work"
+# Swift's errors do not unwind, and backtraces follow its frame pointers. C and C++ keep their tables for exceptions.
+for archive in "$work"/*.a; do "$objcopy" -R .eh_frame "$archive"; done
+(cd "$work" && ar x "$runtime/libswiftCore.a" Swift.o && "$objcopy" -R .eh_frame Swift.o)
+grep -vE "$sparse|\.swift\.o" $objects | xargs ar qc "$work/whole.a"
+
 linker=(--defsym=main=configsync_main --gc-sections --no-export-dynamic --icf=safe -O2 --as-needed --build-id=sha1
   -zpack-relative-relocs -zrelro -znow -znoexecstack -znostart-stop-gc)
-printf '%s\n' "${linker[@]}" >"$work/linker"
-swiftc -static-stdlib -use-ld=lld -no-toolchain-stdlib-rpath -o "$work/configsync" -L "$work/static" "$work"/*.o \
-  @.build/release/configsync.product/Objects.LinkFileList "${libraries[@]/#/-l}" -Xclang-linker "-Wl,@$work/linker"
+printf '%s\n' "${linker[@]}" --whole-archive "$work/whole.a" --no-whole-archive "$work/sparse.a" >"$work/linker"
+swiftc -static-stdlib -use-ld=lld -no-toolchain-stdlib-rpath -o "$work/configsync" -L "$work/static" "$work"/{*.o,lib*.a} \
+  -Xclang-linker "-Wl,@$work/linker" "@$work/autolink" "${libraries[@]/#/-l}"
 for name in "${libraries[@]}"; do
   if readelf -d "$work/configsync" | grep "NEEDED.*lib${name}[-.]"; then exit 1; fi
 done
 
-# GNU's objcopy drops the segment that makes lld's relocations read-only.
-objcopy=$runtime/../../../bin/llvm-objcopy
 "$objcopy" --only-keep-debug --compress-debug-sections "$work/configsync" "$program.debug"
 "$objcopy" --strip-all -R .comment -R .swift_ast -R .swift_modhash --add-gnu-debuglink="$program.debug" \
   "$work/configsync" "$program"
