@@ -44,7 +44,9 @@ def fill(folder: Path, endpoint: str) -> str:
             "-c user.name=A -c user.email=a@example.com commit -qm A",
         ):
             subprocess.run(["git", *command.split()], cwd=home, check=True)
-        subprocess.check_output([PROGRAM, "apply", "-e", endpoint], cwd=home)
+        subprocess.check_output(
+            [PROGRAM, "apply", "-e", endpoint, "--source", f"s{number}"], cwd=home
+        )
     return subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=home, text=True).strip()
 
 

@@ -1,3 +1,5 @@
+import BinaryCoding
+
 /// The record that the store keeps of a refused commit.
 public struct RefusalRecord: Hashable, Sendable, Codable {
   public struct Finding: Hashable, Sendable, Codable {
@@ -62,7 +64,10 @@ public struct RefusalRecord: Hashable, Sendable, Codable {
     let isWellFormed = errors.allSatisfy {
       $0.span.file != span.file || $0.code.rawValue.hasPrefix("schema.")
     }
-    let hasSecrets = ["seal", "$from", "!from", "ENC["].contains { bytes.contains(Array($0.utf8)) }
+    let hasSecrets = ["!", "seal", "secret", "$from", "enc["].contains { mark in
+      var search = WordSearch(mark)
+      return search.matches(bytes)
+    }
     guard isWellFormed || !hasSecrets else { return nil }
     return bytes.trimmingPrefix([0xef, 0xbb, 0xbf]).split(
       separator: 10, omittingEmptySubsequences: false

@@ -1,6 +1,7 @@
 import EtcdProtos
 import Foundation
 import GRPCCore
+import Synchronization
 
 /// A read of the keys from `start` to before `end` at one member, with encrypted values as `(sealed)`.
 package struct ClientPage: Sendable {
@@ -32,7 +33,11 @@ package struct ClientPage: Sendable {
 
 extension ConfigClient {
   /// Returns a client that reads as another user over the same connections. It must not watch.
-  package func acting(as credentials: ClientCredentials) -> ConfigClient {
-    ConfigClient(connections, login: Login(credentials, timeout: timeout), timeout: timeout)
+  package func acting(as credentials: ClientCredentials?) -> ConfigClient {
+    let other = ConfigClient(
+      connections, login: Login(credentials, timeout: timeout), timeout: timeout)
+    // Its first read is then repeated like any other if the stream breaks.
+    other.hasAnswered.withLock { $0 = hasAnswered.withLock { $0 } }
+    return other
   }
 }

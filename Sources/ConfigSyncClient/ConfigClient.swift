@@ -65,7 +65,7 @@ public final class ConfigClient: Sendable {
   let login: Login
   let timeout: Duration
   private let current = Mutex(0)
-  private let hasAnswered = Mutex(false)
+  let hasAnswered = Mutex(false)
   /// Pauses between the attempts of a read when no endpoint can be reached: three seconds in all. A
   /// write has none, since its connection may have broken after the write took effect.
   static let pauses = [100, 200, 400, 800, 1600].map { Duration.milliseconds($0) }

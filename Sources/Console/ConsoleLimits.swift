@@ -20,8 +20,9 @@ package enum ConsoleLimits {
   static let scannedRevisions = 200
   /// The number of records of sources, or of consumers, past which the console reports an error.
   static let records = 200_000
-  /// The number of requests under way, and of streams of events. A further one gets 503.
+  /// The number of requests under way, of sign-ins, and of streams of events. A further one gets 503.
   static let requests = 64
+  static let signIns = 16
   static let streams = 200
   /// The threads on which requests run, so that none holds up a thread or all readers of the member.
   static let threads = 3
@@ -34,7 +35,9 @@ package enum ConsoleLimits {
   static let pullRequestsAnHour = 30
   /// The commits of a branch that are listed, and the prepared changes that a source keeps.
   static let branchCommits = 20
-  static let proposals = 4
+  static let proposals = 16
+  /// The requests that may wait for one repository. A further one gets 503.
+  static let repositoryQueue = 4
   /// The pauses between looks at the store for events, and at the members.
   static let eventPause = Duration.milliseconds(400)
   static let healthPause = Duration.seconds(2)

@@ -5,10 +5,14 @@ import Store
 /// A view of the member's store in the console's terms. An encrypted value ends here.
 struct MemberReader: StoreReader {
   let view: StoreView
+  let hasKeyring: Bool
+  let isEncrypted: @Sendable (Key) -> Bool
 
   var user: String? { view.caller.user?.description }
   var revision: Int64 { view.position.revision.rawValue }
   var readable: KeySet { .all.without(view.hidden.map { KeySpan(from: $0.bytes, to: $1?.bytes) }) }
+
+  func encrypts(_ key: KeyBytes) -> Bool { isEncrypted(Key(key)) }
 
   func items(in span: KeySpan, at revision: Int64, limit: Int) throws -> [StoredKey] {
     try translating {

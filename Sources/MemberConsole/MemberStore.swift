@@ -59,7 +59,8 @@ package struct MemberStore: ConsoleStore {
       throw ConsoleError(
         .unavailable, "This member's data differ from the others'. Open the console of another.")
     }
-    return MemberReader(view: view)
+    return MemberReader(
+      view: view, hasKeyring: member.store.keyring != nil, isEncrypted: running.encrypts)
   }
 
   package func health() async -> ClusterHealth {

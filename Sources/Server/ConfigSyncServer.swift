@@ -80,12 +80,12 @@ package struct ConfigSyncServer: Sendable {
     }
     tellStart(configuration, listener.ports)
     let pause = configuration.electionTimeout
+    let running = RunningMember(
+      member: member, logins: logins, identity: identities.peers, keeper: keeper)
     let sideTasks = [
       announce(member), Task { await identities.keepFresh(logger: logger) },
       Task { await keeper.run() },
-      Task {
-        await beside(RunningMember(member: member, logins: logins, identity: identities.peers))
-      },
+      Task { await beside(running) },
       Task {
         await MemberUpgrade(member: member, identity: identities.peers, logger: logger).run()
       },

@@ -46,7 +46,7 @@ import Testing
     #expect(throws: StoreError.self) {
       try view.count(in: .prefix("/"), at: view.position.revision)
     }
-    let viewer = Viewer(MemberReader(view: view), Ledger(), [:])
+    let viewer = Viewer(MemberReader(view: view, hasKeyring: false) { _ in false }, Ledger(), [:])
     for (at, state) in models {
       #expect(try await viewer.blame(Query("at=\(at)")).rows.map(\.path) == state.keys.sorted())
       #expect(

@@ -135,7 +135,8 @@ async function draw(page, query) {
     const [pattern, content] = routes.find(([route]) => route.test(page.path));
     /** @type {Visit['live']} */
     const live = async (part) => {
-      const box = h('div', await part(status));
+      const box = h('div');
+      renew(box, await part(status));
       page.updates.push(async (next) => renew(box, await Promise.resolve(part(next)).catch(problem)));
       return box;
     };
@@ -170,7 +171,7 @@ async function show() {
   [page.isLoaded, main.ariaBusy] = [true, 'false'];
   setTitle();
   if (before !== page.path) scrollTo(0, 0);
-  if (before) (all(`[name="${field}"]`, main)[0] ?? main).focus({ preventScroll: true });
+  if (before) (all(`[name="${field}"], [autofocus]`, main)[0] ?? main).focus({ preventScroll: true });
   if (isDue) update();
 }
 

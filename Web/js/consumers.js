@@ -10,8 +10,7 @@ function verdict(one) {
   if (one.rejected === undefined) return one.state === 'behind' ? h('span.amber', 'Behind') : 'Has it';
   return [
     h('span.state.refused', icon('refused'), `Rejected revision ${number(one.rejected)}`),
-    ' ',
-    h('bdi', one.reason),
+    h('p.dim', one.reason),
   ];
 }
 

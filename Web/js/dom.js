@@ -45,14 +45,23 @@ export function fill(parent, ...children) {
 export const all = (selector, within = document) => Array.from(within.querySelectorAll(selector));
 
 /**
- * Replaces content that has changed, and keeps the focus and what is unfolded. Content that the reader has
- * extended or selected stays.
+ * The text that `renew` has last put into a box, without its times.
+ * @type {WeakMap<Element, string>}
+ */
+const facts = new WeakMap();
+
+/**
+ * Replaces content that has changed, and keeps the focus and what is unfolded. If only its times have
+ * moved, content that the reader has extended or selected stays.
  * @param {HTMLElement} box @param {Child} content
  */
 export function renew(box, content) {
   const next = h('div', content);
+  const fact = all('time', next).reduce((text, time) => text.replace(time.textContent, ''), next.textContent);
   const isSelected = !getSelection().isCollapsed && box.contains(getSelection().anchorNode);
-  if (next.textContent === box.textContent || isSelected || box.querySelector('[data-extended]')) return;
+  const stays = fact === facts.get(box) && (isSelected || box.querySelector('[data-extended]'));
+  facts.set(box, fact);
+  if (stays || next.textContent === box.textContent) return;
   const open = all('details[open] > summary', box).map((summary) => summary.textContent);
   const focused = box.contains(document.activeElement) && document.activeElement;
   box.replaceChildren(...next.childNodes);

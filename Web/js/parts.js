@@ -57,6 +57,7 @@ export function table(name, heads, rows) {
   ]) {
     for (const part of element.querySelectorAll(selector)) part.setAttribute('role', role);
   }
+  for (const cell of element.querySelectorAll('td')) cell.dataset.head = heads[cell.cellIndex];
   return element;
 }
 

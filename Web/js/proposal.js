@@ -46,7 +46,9 @@ export function ways(plan, source, byHand) {
     fill(result, 'Opening…');
     try {
       const { url } = await send('POST', 'pull-requests', { source: source.name, proposal: plan.proposal });
-      fill(result, out(url, 'The pull request is open'));
+      fill(result, out(url, h('strong', 'The pull request is open')), h('p.dim', url));
+      button.remove();
+      result.querySelector('a').focus();
     } catch (error) {
       fill(result, problem(error));
     }

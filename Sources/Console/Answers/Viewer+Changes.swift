@@ -134,7 +134,9 @@ extension Viewer {
       try await items(of: keys, at: revision).map { $0?.content ?? .absent }
     case .proposed(let space):
       keys.map { key in
-        space[ConfigPath(key: key.text)].map { $0.secret == nil ? .bytes($0.value) : .sealed }
+        space[ConfigPath(key: key.text)].map {
+          $0.secret == nil && !reader.encrypts(key) ? .bytes($0.value) : .sealed
+        }
           ?? .absent
       }
     }

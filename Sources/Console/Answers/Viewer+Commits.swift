@@ -127,7 +127,8 @@ extension Viewer {
     guard let entry = ledger.byRevision[revision] else {
       let source = ledger.source(of: key).flatMap { knows($0.name) ? $0.name : nil }
       return CommitRow(
-        result: .hand, subject: "Changed by hand", revision: revision, source: source,
+        result: .hand, subject: "Changed by hand at revision \(revision)", revision: revision,
+        source: source,
         author: try await reader.author(of: key, at: revision))
     }
     guard knows(entry.source) else {

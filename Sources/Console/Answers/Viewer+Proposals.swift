@@ -14,7 +14,7 @@ extension Viewer {
     var files: String?
   }
 
-  private var author: String { reader.user ?? "configsync console" }
+  private var author: String { reader.user ?? "anonymous" }
 
   /// Answers `branches?source`.
   func branches(_ query: Query) async throws -> Branches {
@@ -30,12 +30,14 @@ extension Viewer {
     let key = Array(try query.required("key").utf8)
     let source = ledger.source(of: key)
     let (repository, head) = try opened(source?.name)
-    let isSealed = try await content(of: key, at: now) == .sealed
+    let live = try await content(of: key, at: now)
+    // The definition of a folder would show the keys in it.
+    guard live != .absent else { return Origins(origins: []) }
     let origins = try await repository.origins(of: ConfigPath(key: key.text), in: head).map {
       step in
       Place(
         file: step.span.file, line: step.span.start.line,
-        value: ShownValue(isSealed ? .sealed : .bytes(Array(step.text.utf8))),
+        value: ShownValue(live == .sealed ? .sealed : .bytes(Array(step.text.utf8))),
         role: step.verdict.rawValue)
     }
     return Origins(
@@ -60,6 +62,9 @@ extension Viewer {
       return try await difference(.merge(branch: String(match.2)), in: String(match.1))
     }
     if let match = text.wholeMatch(of: /edit:(.+)/) {
+      guard case .bytes = try await content(of: Array(match.1.utf8), at: now) else {
+        throw ConsoleError(.impossible, "A new key or a secret is written in a clone.")
+      }
       return try await difference(
         .edit(ConfigPath(key: String(match.1)), value: query["value"] ?? ""),
         in: ledger.source(of: Array(match.1.utf8))?.name)

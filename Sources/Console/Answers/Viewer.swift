@@ -103,9 +103,13 @@ struct Viewer: Sendable {
     }
   }
 
-  /// Returns the keys that one revision has changed; nil if that is compacted.
+  /// Returns the keys that one revision has changed; nil if they are compacted or too many.
   func changes(at revision: Int64) async throws -> [KeyChange]? {
-    try await unlessCompacted { try await changes(after: revision - 1, through: revision) }
+    do {
+      return try await changes(after: revision - 1, through: revision)
+    } catch let error as ConsoleError where [.compacted, .impossible].contains(error.kind) {
+      return nil
+    }
   }
 
   func unlessCompacted<Value>(_ read: () async throws -> Value) async throws -> Value? {

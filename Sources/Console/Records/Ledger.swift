@@ -63,7 +63,7 @@ struct Ledger: Sendable {
     for change in changes ?? [] { (decoded[change.key], others[change.key]) = (nil, nil) }
     for span in changes?.map({ KeySpan(key: $0.key) }) ?? [Ledger.span] {
       for item in try await reader.items(in: span, at: revision, limit: ConsoleLimits.records + 1) {
-        take(item)
+        take(item, from: reader)
       }
     }
     guard decoded.count + others.count <= ConsoleLimits.records else {
@@ -89,7 +89,7 @@ struct Ledger: Sendable {
   }
 
   /// A damaged record is left out, as `configsync log` does.
-  private mutating func take(_ item: StoredKey) {
+  private mutating func take(_ item: StoredKey, from reader: any StoreReader) {
     guard let key = RecordKey(item.key) else { return }
     let bytes = item.content.bytes
     var event: Entry.Event?
@@ -97,6 +97,10 @@ struct Ledger: Sendable {
     case .commits:
       guard var record: CommitRecord = try? ReservedKeys.decode(from: bytes) else { return }
       clearSecrets.formUnion((record.changes?.clearSecrets ?? []).map { Array($0.utf8) })
+      // An older record does not name its secrets, so any key of the source may be one.
+      if record.secrets != nil, record.changes == nil, !reader.hasKeyring {
+        clearSecrets.insert(Array(record.path.inside.utf8))
+      }
       record.changes = record.changes.map { ChangesRecord(added: $0.added, folder: $0.folder) }
       event = .applied(record)
     case .refused: event = try? .refused(ReservedKeys.decode(from: bytes))

@@ -31,8 +31,6 @@ struct Proposal: Sendable {
   private(set) var changed: [ConfigPath] = []
   /// The first commits that would come with it.
   let commits: [CommitFacts]
-  /// The page of its pull request, once that is open.
-  var url: String?
 
   init(_ order: Order, in repository: GitRepository, _ cache: CompileCache) async throws {
     self.order = order

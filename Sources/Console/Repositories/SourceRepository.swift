@@ -25,8 +25,9 @@ actor SourceRepository {
   private let cache = CompileCache()
   private var clone: BranchClone?
   private var proposals: [Proposal] = []
-  private var openedAt: [ContinuousClock.Instant] = []
-  /// The work that waits for its turn, which `ConsoleLimits.requests` bounds; nil while none is under way.
+  /// The attempts of the last hour to open a pull request, each with its page if it has succeeded.
+  private var attempts: [(order: Proposal.Order, at: ContinuousClock.Instant, url: String?)] = []
+  /// The work that waits for its turn; nil while none is under way.
   private var queue: [CheckedContinuation<Void, Never>]?
 
   init(_ source: DaemonFile.Source, of file: DaemonFile, in folder: String) {
@@ -85,15 +86,16 @@ actor SourceRepository {
             && $0.order.merged == nil && $0.keys != nil
         })
       else { throw ConsoleError(.impossible, "This preview is out of date. Load the page again.") }
-      if let url = proposals[index].url { return url }
-      openedAt.removeAll { $0 < .now - .seconds(3600) }
-      guard openedAt.count < ConsoleLimits.pullRequestsAnHour else {
+      let order = proposals[index].order
+      attempts.removeAll { $0.at < .now - .seconds(3600) }
+      if let url = attempts.last(where: { $0.order == order })?.url { return url }
+      guard attempts.count < ConsoleLimits.pullRequestsAnHour else {
         throw ConsoleError(
           .tooMany,
           "The console opens \(ConsoleLimits.pullRequestsAnHour) pull requests an hour. Use a clone."
         )
       }
-      openedAt.append(.now)
+      attempts.append((order, .now, nil))
       let facts = proposals[index].verdict.facts
       let branch = "configsync/\(facts.commit.short)"
       let sender = try RequestSender(authorities: forge.authoritiesFile)
@@ -105,7 +107,7 @@ actor SourceRepository {
           text:
             "`\(facts.author.name.replacing("`", with: "'"))` has asked for this in the console of configsync.\n\n\(facts.body ?? "")"
         )
-        proposals[index].url = url
+        attempts[attempts.count - 1].url = url
         await sender.shutDown()
         return url
       } catch {
@@ -131,6 +133,9 @@ actor SourceRepository {
   }
 
   private func inTurn<Value>(_ work: (BranchClone) async throws -> Value) async throws -> Value {
+    guard queue?.count ?? 0 < ConsoleLimits.repositoryQueue else {
+      throw ConsoleError(.unavailable, "The repository is busy, or does not answer. Try again.")
+    }
     if queue == nil { queue = [] } else { await withCheckedContinuation { queue?.append($0) } }
     defer { if queue?.isEmpty == false { queue?.removeFirst().resume() } else { queue = nil } }
     try Task.checkCancellation()

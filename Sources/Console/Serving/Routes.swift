@@ -7,6 +7,24 @@ import Synchronization
 
 /// The endpoints below `/console/v1/`, and what their requests share.
 final class Routes: Sendable {
+  /// The kinds of requests. Each has a limit of its own, so that none crowds out another.
+  private enum Kind {
+    case stream, signIn, other
+
+    init(of path: String) {
+      let signsIn = ["session", "oidc/"].contains { path.hasPrefix(base + $0) }
+      self = path == base + "events" ? .stream : signsIn ? .signIn : .other
+    }
+
+    var limit: Int {
+      switch self {
+      case .stream: ConsoleLimits.streams
+      case .signIn: ConsoleLimits.signIns
+      case .other: ConsoleLimits.requests
+      }
+    }
+  }
+
   private static let base = "/console/v1/"
   /// The time after the start or the last request for which repositories are still fetched.
   private static let attention = Duration.seconds(60)
@@ -21,7 +39,7 @@ final class Routes: Sendable {
   private let ledger = Mutex(Ledger())
   private let health: Mutex<ClusterHealth>
   private let lastVisit = Mutex(ContinuousClock.now)
-  private let underWay = Mutex<[Bool: Int]>([:])
+  private let underWay = Mutex<[Kind: Int]>([:])
   private let isRunning = Atomic(true)
 
   init(
@@ -66,18 +84,18 @@ final class Routes: Sendable {
   func answer(_ request: HTTPRequest, _ writer: HTTPResponseWriter, on threads: some TaskExecutor)
     async
   {
-    let isStream = request.path == Routes.base + "events"
+    let kind = Kind(of: request.path)
     let count = underWay.withLock { counts in
-      counts[isStream, default: 0] += 1
-      return counts[isStream, default: 0]
+      counts[kind, default: 0] += 1
+      return counts[kind, default: 0]
     }
-    defer { underWay.withLock { $0[isStream, default: 0] -= 1 } }
+    defer { underWay.withLock { $0[kind, default: 0] -= 1 } }
     do {
-      guard count <= (isStream ? ConsoleLimits.streams : ConsoleLimits.requests) else {
+      guard count <= kind.limit else {
         throw ConsoleError(.unavailable, "The console has too many requests. Try again.")
       }
       try await withTaskExecutorPreference(threads) { @concurrent [self] in
-        if isStream {
+        if kind == .stream {
           try await stream(request, writer)
         } else {
           try await reply(to: request).send(by: writer)
@@ -136,7 +154,7 @@ final class Routes: Sendable {
     let reader = try await entrance.reader(for: request)
     lastVisit.withLock { $0 = .now }
     var known = ledger.withLock { $0 }
-    if known.revision != reader.revision {
+    if known.revision != reader.revision, reader.revision > 0 {
       let former = known.revision
       try await known.update(by: store.recordReader())
       ledger.withLock { if $0.revision == former || $0.revision < known.revision { $0 = known } }

@@ -29,6 +29,11 @@ package protocol StoreReader: Sendable {
   var readable: KeySet { get }
   /// The newest revision when the reader was made.
   var revision: Int64 { get }
+  /// True if the store is known to encrypt secrets.
+  var hasKeyring: Bool { get }
+
+  /// Returns true if the store is known to encrypt a key whatever its value.
+  func encrypts(_ key: KeyBytes) -> Bool
 
   func items(in span: KeySpan, at revision: Int64, limit: Int) async throws -> [StoredKey]
   func count(in span: KeySpan, at revision: Int64) async throws -> Int

@@ -8,6 +8,7 @@ struct EtcdReader: StoreReader {
   let user: String?
   let readable: KeySet
   private(set) var revision: Int64 = 0
+  let hasKeyring = false
   private let client: ConfigClient
 
   init(_ client: ConfigClient, user: String?, readable: KeySet) async throws {
@@ -68,6 +69,8 @@ struct EtcdReader: StoreReader {
     (try? await client.authors(of: [(key, revision)]))?.first ?? nil
   }
 
+  func encrypts(_ key: KeyBytes) -> Bool { false }
+
   func search(_ words: WordSearch, in span: KeySpan, limit: Int) -> [StoredKey]? { nil }
 
   private func keys(_ span: KeySpan, at revision: Int64, putAfter: Int64? = nil) async throws
@@ -97,6 +100,8 @@ struct EtcdReader: StoreReader {
       throw ConsoleError.compacted
     } catch let error as ClientError where error.description.contains("authentication failed") {
       throw ConsoleError.wrongPassword
+    } catch let error as ClientError where error.description.contains("user name is empty") {
+      throw ConsoleError.signIn
     }
   }
 }

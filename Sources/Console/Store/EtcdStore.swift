@@ -8,13 +8,14 @@ import Synchronization
 /// so the cluster checks each of them.
 package final class EtcdStore: ConsoleStore {
   /// An answer about permissions. Each question takes an entry of etcd's log, so the answer is kept for
-  /// `ConsoleLimits.healthPause`, and for as long as there is no majority.
+  /// `ConsoleLimits.healthPause`. One that was current when the majority was lost stays until that is back.
   private final class Kept<Value: Sendable>: Sendable {
     private let last = Mutex<(value: Value, at: ContinuousClock.Instant)?>(nil)
 
     func value(in store: EtcdStore, _ ask: () async throws -> Value) async throws -> Value {
       if let (value, at) = last.withLock({ $0 }),
-        .now < at + ConsoleLimits.healthPause || !store.isWritable.load(ordering: .relaxed)
+        .now < at + ConsoleLimits.healthPause
+          || store.lead.withLock({ $0.isLost && $0.seenAt < at + ConsoleLimits.healthPause * 2 })
       {
         return value
       }
@@ -25,7 +26,7 @@ package final class EtcdStore: ConsoleStore {
   }
 
   private let client: ConfigClient
-  private let isWritable = Atomic(true)
+  private let lead = Mutex((isLost: false, seenAt: ContinuousClock.now))
   private let hasPermissions = Kept<Bool>()
   private let members = Mutex<[ClientMember]>([])
   private let tls: TLSSettings
@@ -37,7 +38,7 @@ package final class EtcdStore: ConsoleStore {
       guard try await !hasPermissions.value(in: self, askForPermissions) else {
         throw ConsoleError.signIn
       }
-      return try await EtcdReader(client, user: nil, readable: .all)
+      return try await EtcdReader(client.acting(as: nil), user: nil, readable: .all)
     }
   }
 
@@ -87,7 +88,9 @@ package final class EtcdStore: ConsoleStore {
   package func health() async -> ClusterHealth {
     var statuses = await client.statuses().compactMap { try? $0.status.get() }
     // Without a majority the last list of members counts.
-    if statuses.contains(where: { $0.leader != 0 }), let listed = try? await client.members() {
+    let isLed = statuses.contains { $0.leader != 0 }
+    lead.withLock { $0 = (!isLed, isLed ? .now : $0.seenAt) }
+    if isLed, let listed = try? await client.members() {
       members.withLock { $0 = listed }
     }
     var rows: [ClusterHealth.Member] = []
@@ -108,8 +111,6 @@ package final class EtcdStore: ConsoleStore {
       row.alarms = status?.errors ?? []
       rows.append(row)
     }
-    let health = ClusterHealth(rows)
-    isWritable.store(statuses.contains { $0.leader != 0 }, ordering: .relaxed)
-    return health
+    return ClusterHealth(rows)
   }
 }

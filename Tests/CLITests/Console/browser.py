@@ -1,4 +1,4 @@
-"""Chromium for the console's scenarios. PICTURES names a folder that gets a picture of each screen."""
+"""Chromium for the console's scenarios. PICTURES names a folder for pictures of the screens."""
 
 import contextlib
 import os

@@ -5,6 +5,7 @@ source "${0%/*}/console.sh"
 echo '{"name": "a"}' >j.json && echo 'name = "a"' >t.toml && printf 'name: a # stays\r\nn: 1\r\n' >y.yaml
 seq -f "k%g: $(printf '%0900d' 0)x" 100 349 >flat.yaml
 seal s.yaml token canary-secret
+echo 'pin: canary-prefix' >private.yaml
 commit
 echo canary-token >"$work/token"
 background forge python3 "$here/../Install/pull_requests.py" "${ports[6]}" "$work/forge.json" "$work/tmp"
@@ -16,7 +17,7 @@ pullRequests:
   - {source: acme, forge: $1, api: "http://127.0.0.1:${ports[6]}", repository: acme/config, tokenFile: "$work/token"}
 END
   serve_plain --encryption-config "$work/encryption.yaml" --source-config "$work/sources.yaml" --listen-console "$CONSOLE"
-  eventually answers status .keys 255
+  eventually answers status .keys 256
 }
 edit() { post pull-requests "$(ask "changes?to=edit:$1&value=$2" | jq '{source: "acme", proposal}')"; }
 
@@ -24,7 +25,10 @@ start gitlab
 eventually curl -f "http://127.0.0.1:${ports[6]}"
 for file in j t y; do answers "changes?to=edit:/$file/name&value=x%22%3A+%23y" '[.rows[].new]' '["x\": #y"]'; done
 says 22 'keeps their type' ask 'changes?to=edit:/y/n&value=many'
-says 22 secret ask 'changes?to=edit:/s/token&value=x'
+for name in s/token private/pin; do says 22 secret ask "changes?to=edit:/$name&value=x"; done
+answers 'origins?key=/private' .origins '[]'
+git worktree add -q ../more && echo 'new: canary' >>../more/private.yaml && git -C ../more commit -qam More
+answers 'changes?to=branch:acme:more' '[.rows[].new]' '[{"sealed":true}]'
 for _ in 1 2; do says 0 pull/1 edit /y/name true; done
 same "$(git show "$(jq -r '.pulls[0].source_branch' "$work/forge.json"):y.yaml")" $'name: "true" # stays\r\nn: 1\r'
 ends server 0 TERM
@@ -51,9 +55,10 @@ same "$(sed -n 's/^data: //p' "$work/events.log" | jq -r '.subject // empty' | p
 answers 'commits?path=y/name' '[.commits[].subject]' '["Value 2","Change"]'
 answers "changes?to=revert:$(git rev-parse HEAD~)" '[.again, .proposal, (.problem | test("y.yaml"))]' '[1,null,true]'
 
-printf 'a: [\ntoken: !sealed canary-plain\n' >s.yaml && commit
+printf 'a: [\ntoken: !sealed canary-plain\n' >s.yaml && echo 'token: !vault canary' >v.yaml && commit
 eventually answers status '.attention[0].commit.findings[0].file' s.yaml
-says 1 '' grep canary <(configsync get --prefix /.configsync/)
+configsync get --prefix /.configsync/ >"$work/records"
+says 1 '' grep canary "$work/records"
 answers 'search?q=canary' .total 0
 configsync suspend --source acme --reason moving && commit
 eventually answers commits '.commits[0].result' waiting

@@ -17,12 +17,13 @@ browse beside_etcd
 answers 'search?q=canary' .total 0
 
 add_users /web/
-eventually says 22 'Sign in first' ask status
-says 22 'do not match' post session '{"name": "guest", "password": "wrong"}'
+says 22 'Sign in first' ask status
+# On a busy machine a stream to etcd breaks now and then, which must not change the answer.
+for _ in {1..100}; do says 22 'do not match' post session '{"name": "guest", "password": "wrong"}'; done
 post session '{"name": "guest", "password": "guestpw"}'
 answers status '[.keys, .sources]' '[4,[]]'
 answers 'changes?from=1&to=live' '[.rows[].new]' '["1","1","1",{"sealed":true}]'
 etcdctl role revoke-permission guest /web/ --prefix
-says 1 '' grep /web/ <(ask blame || true)
+says 22 'permission denied' ask blame 2>/dev/null || answers blame .total 0
 etcdctl user delete guest
 eventually says 22 'Sign in first' ask status

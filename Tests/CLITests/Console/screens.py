@@ -13,9 +13,8 @@ def a_commit_arrives(page: Page) -> None:
     page.keyboard.type("gc")
     shows(page, "3 commits applied")
     page.evaluate("window.isSameDocument = true")
-    shell(
-        f"sed -i 's/s: 3/s: 8/; s/warning/info/' {FILE}; git commit -am '{SUBJECT}' -m 'Until Monday.'"
-    )
+    shell(f"sed -i 's/s: 3/s: 8/; s/warning/info/' {FILE}")
+    shell(f"git commit -am '{SUBJECT}' -m 'Until Monday.'")
     shows(page, "4 commits applied", SUBJECT)
     assert page.evaluate("window.isSameDocument")
     page.keyboard.type("j\n")
@@ -28,7 +27,7 @@ def pull_requests(page: Page) -> None:
     use(page, "Roll back")
     shows(page, "Rolling back changes 2 keys")
     use(page, "Open pull request")
-    expect(page.get_by_text("The pull request is open")).to_have_attribute(
+    expect(page.get_by_role("link", name="The pull request is open")).to_have_attribute(
         "href", "https://forge.example/pull/1"
     )
     inspect(page, "rollback")
@@ -88,9 +87,8 @@ def things_wait(page: Page) -> None:
     visit(page, "/", "rejected the newest keys")
     shell("configsync put /staging/checkout/log/level debug")
     shows(page, "commit says info, services read debug by root")
-    shell(
-        f"sed -i 's/^log/lgo/' {FILE}; git -c user.name='Tomás Arriaga' commit -am 'Tidy up checkout'"
-    )
+    shell(f"sed -i 's/^log/lgo/' {FILE}")
+    shell("git -c user.name='Tomás Arriaga' commit -am 'Tidy up checkout'")
     shows(page, "Three things wait", f"{FILE}:2", "replicas: 8")
     expect(page.locator(".wrong mark")).to_have_text("lgo")
     inspect(page, "home")

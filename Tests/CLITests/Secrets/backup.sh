@@ -7,7 +7,7 @@ echo 'host: db' >app.yaml; seal app.yaml password hunter2; commit
 serve
 says 0 "1 applied" apply
 configsync put /private/a "by hand"
-configsync get --prefix / --all | grep -v -e /app/password -e /private/a >"$work/rest"
+configsync get --prefix / --all | grep -v -e ^/app/password -e ^/private/a >"$work/rest"
 configsync snapshot save "$work/backup"
 stop server; rm -r "$work/data"
 configsync snapshot restore "$work/backup" --data-dir "$work/data" --initial-cluster-token restored \

@@ -34,7 +34,7 @@ export async function edit({ query, status }) {
     'header.page',
     h('p.trail.small', h('a', { href: keyPage(key) }, 'Back to the key')),
     h('h1', `Edit ${key}`),
-    h('p.dim', 'An edit is a commit. Nothing has happened yet.'),
+    h('p.dim', 'An edit is a commit. This page changes no key.'),
   );
   if (typeof found.value !== 'string' && found.value?.sealed) {
     return [
@@ -44,11 +44,16 @@ export async function edit({ query, status }) {
     ];
   }
   if (!source?.hasRepository || typeof found.value !== 'string' || /\n|.{2000}/.test(found.value))
-    return [head, byHand(key, found.place)];
+    return [
+      head,
+      h('p.lead', "The console edits values of one line, if it has the source's repository."),
+      byHand(key, found.place),
+    ];
   const input = h('input', {
     name: 'value',
     value: value ?? found.value,
     maxlength: 2000,
+    autofocus: true,
     autocomplete: 'off',
     spellcheck: 'false',
   });

@@ -110,15 +110,18 @@ function sources(status) {
   if (!status.sourceCount) {
     return h(
       '.first',
-      h('p.dim', 'No repository is followed yet. Make one, commit it, and let the store follow it:'),
+      h(
+        'p.dim',
+        'No commit has arrived yet. If a reconciler runs, its log says why. Else make a repository, commit it, and follow it:',
+      ),
       command`configsync init my-config`,
-      command`configsync run --repo my-config`,
+      command`configsync run --repo my-config --endpoints ${status.health.members.map((member) => member.address).join(',')}`,
     );
   }
   return [
     table(
       'sources',
-      ['Source', 'State', 'The store holds', 'From', 'Behind', 'Keys'],
+      ['Source', 'State', 'The store holds', 'Since', 'Behind', 'Keys'],
       status.sources.map((source) =>
         h(
           'tr',

@@ -24,10 +24,10 @@ export async function rollback({ part, status }) {
         commitLink(c.commit),
         ') by ',
         h('bdi', c.author),
-        '. Nothing has happened yet.',
+        '. This page changes no key.',
       ),
       !plan.findings && h('p.dim', "This is an estimate from the store's history, for the keys that you may read."),
-      plan.problem && h('p.amber', `Git can't write it: ${plan.problem}`),
+      plan.problem && h('p.amber', `The console can't prepare the commit: ${plan.problem}`),
       plan.again > 0 && h('p.amber', `${count(plan.again, 'key was', 'keys were')} changed again since.`),
     ),
     verdict(plan),
@@ -38,6 +38,10 @@ export async function rollback({ part, status }) {
       [
         h('p.dim', 'This writes the commit, and pushes it at once.'),
         command`configsync rollback ${short(c.commit)} --push`,
+        plan.problem && [
+          h('p.dim.by', 'If it conflicts, resolve that by hand:'),
+          command`git revert ${short(c.commit)}`,
+        ],
       ],
     ),
   ];
