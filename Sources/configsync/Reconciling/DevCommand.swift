@@ -112,7 +112,7 @@ struct DevCommand: AsyncParsableCommand {
   private func consoleSettings(_ path: String) throws -> ConsoleSettings? {
     var flags = console
     if flags.listenConsole.isEmpty {
-      // Whoever reaches this address reaches the members, too.
+      // The console needs no sign-in, since the members on the same host ask for none.
       (flags.listenConsole, flags.consoleAnonymous) = (
         "http://\(listenHost):\(port + 2 * members)", true
       )
