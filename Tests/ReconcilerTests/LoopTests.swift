@@ -18,6 +18,13 @@ private struct StoppedClock: Clock {
   }
 }
 
+extension ReconcileLoop.Outcome {
+  /// The report, if the outcome is that of a finished run.
+  fileprivate var report: ReconcileReport? {
+    if case .finished(let report) = self { report } else { nil }
+  }
+}
+
 struct LoopTests {
   private final class Feed: Sendable {
     let outcomes: AsyncStream<ReconcileLoop.Outcome>
@@ -43,7 +50,8 @@ struct LoopTests {
         await loop.run(on: StoppedClock(), finished: { _, _ in }, ended: feed.tell)
       }
       var outcomes = feed.outcomes.makeAsyncIterator()
-      _ = await outcomes.next()
+      // The loop reports a fetch before it runs.
+      while let outcome = await outcomes.next(), outcome.report == nil {}
       #expect(target.content == ["/a/x": "1"])
       source.change { _ = $0.commit(["a.yaml": "x: 2\n"]) }
       doorbell.ring(.source)
@@ -55,13 +63,14 @@ struct LoopTests {
       // The loop reports that the source can't be read, and still restores keys of the fetched
       // commits.
       source.isAway.withLock { $0 = true }
-      target.put("/a/x", "8")
       doorbell.ring(.source)
       var isStale = false
-      repeat {
-        if case .stale = await outcomes.next() { isStale = true }
-      } while target.content != ["/a/x": "2"]
+      while let outcome = await outcomes.next(), outcome.report?.staleness == nil {
+        if case .stale = outcome { isStale = true }
+      }
       #expect(isStale)
+      target.put("/a/x", "8")
+      repeat { _ = await outcomes.next() } while target.content != ["/a/x": "2"]
       group.cancelAll()
     }
     let key = Array(ReservedKeys.state(of: "default").utf8)
