@@ -21,17 +21,15 @@ public struct ByteReader: Sendable {
 
   @inlinable public var remaining: Int { bytes.endIndex - position }
 
-  @inlinable public mutating func read<Value: FixedWidthInteger>(
+  @inlinable public mutating func read<Value: FixedWidthInteger & BitwiseCopyable>(
     _ type: Value.Type = Value.self
   ) throws(DecodingFailure) -> Value {
     let size = MemoryLayout<Value>.size
     guard remaining >= size else { throw DecodingFailure("the bytes end inside an integer") }
-    var value: Value = 0
-    for offset in (0..<size).reversed() {
-      value = value << 8 | Value(truncatingIfNeeded: bytes[position + offset])
-    }
+    let offset = position - bytes.startIndex
+    let value = bytes.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: offset, as: Value.self) }
     position += size
-    return value
+    return Value(littleEndian: value)
   }
 
   public mutating func readByte() throws(DecodingFailure) -> UInt8 {
@@ -53,7 +51,10 @@ public struct ByteReader: Sendable {
       throw DecodingFailure("\(count) bytes are announced, \(remaining) are left")
     }
     defer { position += count }
-    return Array(bytes[position..<position + count])
+    let offset = position - bytes.startIndex
+    return bytes.withUnsafeBufferPointer {
+      Array(UnsafeBufferPointer(rebasing: $0[offset..<offset + count]))
+    }
   }
 
   public mutating func readBytes() throws(DecodingFailure) -> [UInt8] {

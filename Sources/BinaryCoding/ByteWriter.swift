@@ -12,9 +12,6 @@ public struct ByteWriter: Sendable {
 
   public var count: Int { bytes.count }
 
-  /// Removes all bytes, and keeps the memory for the next ones.
-  public mutating func removeAll() { bytes.removeAll(keepingCapacity: true) }
-
   public mutating func write(_ value: UInt8) { bytes.append(value) }
 
   @inlinable
@@ -34,7 +31,7 @@ public struct ByteWriter: Sendable {
   /// Appends a 32-bit length, then the bytes.
   public mutating func write(_ value: [UInt8]) {
     write(UInt32(value.count))
-    bytes.append(contentsOf: value)
+    value.withUnsafeBytes { append($0) }
   }
 
   public mutating func write(_ value: String) { write(Array(value.utf8)) }

@@ -12,3 +12,8 @@ public func crc32c(_ bytes: ArraySlice<UInt8>, continuing previous: UInt32 = 0) 
 public func chainHash(_ bytes: ArraySlice<UInt8>, after previous: UInt64) -> UInt64 {
   bytes.withUnsafeBytes { cchecksum_chain(previous, $0.baseAddress, $0.count) }
 }
+
+/// Returns the same hash for bytes that are in no array.
+public func chainHash(raw bytes: UnsafeRawBufferPointer, after previous: UInt64) -> UInt64 {
+  cchecksum_chain(previous, bytes.baseAddress, bytes.count)
+}

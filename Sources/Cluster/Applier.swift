@@ -68,7 +68,7 @@ final class Applier: Sendable {
 
   /// Size of the changes that the database lacks at which a commit is due. Ticks and readers often
   /// commit earlier.
-  private static let pendingBytes = 16 << 20
+  private static let pendingBytes = 8 << 20
 
   func submit(_ job: ApplyJob) { worker.submit(job) }
   func submit(_ job: StateJob) { state.submit(job) }

@@ -52,7 +52,7 @@ final class StateWriter: Sendable {
 /// The work of a `StateWriter`.
 private final class StateWork: Sendable {
   /// Bytes of written changes after which freed memory is returned to the system.
-  private static let releasedBytes = 64 << 20
+  private static let releasedBytes = 32 << 20
 
   private let store: KeyValueStore
   private let elapsed: @Sendable () -> Duration

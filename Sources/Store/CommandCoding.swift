@@ -6,13 +6,23 @@
 package import BinaryCoding
 
 extension Command.Action {
-  /// The approximate size of the puts in a transaction, for which memory is reserved at once.
+  /// The approximate size of the puts, for which memory is reserved at once.
   fileprivate var putBytes: Int {
-    guard case .transaction(let transaction) = self else { return 0 }
-    return transaction.success.reduce(0) { count, operation in
-      guard case .put(let put) = operation, case .set(let value) = put.value else { return count }
-      return count + 32 + put.key.bytes.count + value.count
+    switch self {
+    case .put(let put): put.encodedBytes
+    case .transaction(let transaction):
+      transaction.success.reduce(0) { count, operation in
+        if case .put(let put) = operation { count + put.encodedBytes } else { count }
+      }
+    default: 0
     }
+  }
+}
+
+extension PutRequest {
+  fileprivate var encodedBytes: Int {
+    guard case .set(let value) = value else { return 0 }
+    return 20 + key.bytes.count + value.count
   }
 }
 
@@ -21,7 +31,7 @@ extension Command {
   private static let versionWithCaller: UInt8 = 2
 
   package func encoded() -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 128 + action.putBytes)
+    var writer = ByteWriter(reservingCapacity: 64 + action.putBytes)
     let isOfTheCluster = caller == .cluster
     writer.write(isOfTheCluster ? Command.versionOfTheCluster : Command.versionWithCaller)
     writer.write(request.member)
@@ -268,7 +278,9 @@ extension ByteReader {
 
   private mutating func readOperations(depth: Int) throws(DecodingFailure) -> [Operation] {
     var operations: [Operation] = []
-    for _ in 0..<(try readCount(minimumSize: 7)) {
+    let count = try readCount(minimumSize: 7)
+    operations.reserveCapacity(min(count, TransactionLimits.operations))
+    for _ in 0..<count {
       operations.append(try readOperation(tag: try readByte(), depth: depth))
     }
     return operations

@@ -79,6 +79,7 @@ package final class KeyValueStore: Sendable {
   /// database failed. Then all uncommitted changes are lost, and the member must stop.
   package func apply(_ commands: [LogCommand]) throws -> [AppliedCommand] {
     var applied: [AppliedCommand] = []
+    applied.reserveCapacity(commands.count)
     var rest = commands[...]
     while !rest.isEmpty {
       let needsDatabase = try applyInMemory(&rest, &applied)
@@ -87,7 +88,7 @@ package final class KeyValueStore: Sendable {
       {
         applied.append(effect)
       }
-      if newest.isBehind { try commit() }
+      if newest.isBehind { try newest.catchUp() }
     }
     // The member reads its members and alarms as soon as it hears of a change. It reads committed
     // state only, to wait for no writer.
@@ -203,8 +204,11 @@ package final class KeyValueStore: Sendable {
   /// The permissions after the last applied batch.
   package var auth: AuthState { newestState.ground.auth }
 
+  /// The same as `auth.isEnabled`, without a copy of the permissions.
+  package var isAuthEnabled: Bool { published.withLock { $0.ground.auth.isEnabled } }
+
   /// The keyring after the last applied batch; nil if no value was ever encrypted.
-  package var keyring: StoredKeyring? { newestState.ground.keyring }
+  package var keyring: StoredKeyring? { published.withLock { $0.ground.keyring } }
 
   /// Returns the alarms, ascending by member and kind.
   package func alarms() throws -> [Alarm] { try read { db, _ in try AlarmTable(db: db).all() } }

@@ -28,8 +28,8 @@ struct KeyTreeTests {
     }
 
     /// Makes one change, of the model and of the tree.
-    mutating func change(_ tree: KeyTree, deletions: Int) {
-      let key = key()
+    mutating func change(_ tree: KeyTree, deletions: Int, of wanted: Key? = nil) {
+      let key = wanted ?? key()
       revision += 1
       if Int.random(in: 0..<10, using: &random) < deletions {
         model[key] = nil
@@ -73,6 +73,23 @@ struct KeyTreeTests {
     }
     for key in changes.model.keys { tree.remove(key) }
     #expect(tree.current.count == 0 && tree.current.heldBytes == 0)
+  }
+
+  /// The tree looks for a key behind the last one that was put, in a leaf that may have been split, joined or
+  /// given to a snapshot since.
+  @Test func neighboursAreChangedInTheirOrder() {
+    let tree = KeyTree(longValueBytes: .max)
+    var changes = Changes(random: SeededRandomNumbers(seed: 4))
+    for _ in 0..<1_500 { changes.change(tree, deletions: 0) }
+    for _ in 0..<8 {
+      var (snapshot, then) = (tree.snapshot(), changes)
+      for (step, key) in changes.model.keys.sorted().enumerated() {
+        changes.change(tree, deletions: 3, of: key)
+        if step == 20 { (snapshot, then) = (tree.snapshot(), changes) }
+      }
+      #expect(tree.current.range(RangeQuery(.from("/")))?.items == changes.items(in: .from("/")))
+      #expect(snapshot.range(RangeQuery(.from("/")))?.items == then.items(in: .from("/")))
+    }
   }
 
   @Test func aSnapshotStaysAsItWas() {

@@ -28,7 +28,7 @@ struct Applying {
   var state: StorePosition
   private var alarms: Set<Alarm.Kind>
   private var auth: AuthState
-  private var target: Writing.Target
+  private let target: Writing.Target
   /// The changes that the database has yet to get.
   private(set) var changes: [StoredCommand] = []
 
@@ -271,9 +271,9 @@ struct Applying {
     do {
       let done = undoes ? try inSavepoint({ try body(&writing) }) : try body(&writing)
       result = .success(done)
-      state = writing.after
-      events = writing.events
-      take(writing.changes)
+      let (changes, after) = writing.finish()
+      (state, events) = (after, writing.events)
+      take(changes)
     } catch let error as StoreError {
       guard undoes || writing.events.isEmpty else {
         throw StateDatabaseError("a command was refused when it had written: \(error)")
@@ -294,7 +294,7 @@ struct Applying {
   /// Carries out the changes of a command where the command has not done it itself.
   private mutating func take(_ done: StoredCommand) {
     target.leases.apply(done.leases)
-    if openDatabase == nil, !done.events.isEmpty || !done.leases.isEmpty { changes.append(done) }
+    if openDatabase == nil, done.versions.count > 0 || !done.leases.isEmpty { changes.append(done) }
   }
 
   private func inSavepoint<Value>(_ body: () throws -> Value) throws -> Value {

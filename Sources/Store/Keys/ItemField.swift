@@ -59,10 +59,10 @@ struct ItemField {
     }
   }
 
-  /// Returns the item, with `value` in place of its own bytes.
-  func item(in bytes: UnsafeRawBufferPointer, value: [UInt8]) -> KeyValue {
+  /// Returns the item's numbers with its key and value.
+  func item(key: Key, value: [UInt8]) -> KeyValue {
     KeyValue(
-      key: Key([UInt8](bytes[key])), value: value, createRevision: Revision(createRevision),
+      key: key, value: value, createRevision: Revision(createRevision),
       modRevision: Revision(modRevision), version: version, lease: lease)
   }
 
@@ -144,10 +144,10 @@ struct ItemView {
 }
 
 extension KeyValue {
-  func withView<Value>(_ body: (ItemView) -> Value) -> Value {
-    key.bytes.withUnsafeBytes { key in
-      value.withUnsafeBytes { value in
-        body(
+  func withView<Value>(_ body: (ItemView) throws -> Value) rethrows -> Value {
+    try key.bytes.withUnsafeBytes { key in
+      try value.withUnsafeBytes { value in
+        try body(
           ItemView(
             key: key, value: value, createRevision: createRevision.rawValue,
             modRevision: modRevision.rawValue, version: version, lease: lease))

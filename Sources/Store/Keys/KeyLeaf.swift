@@ -66,6 +66,13 @@ final class KeyLeaf: @unchecked Sendable {
     }
   }
 
+  func has(_ key: [UInt8], at item: Int) -> Bool {
+    item < count
+      && bytes.withUnsafeBytes { bytes in
+        key.withUnsafeBytes { compare(ItemField.key(in: bytes, at: Int(starts[item])), $0) == 0 }
+      }
+  }
+
   /// The bytes of consecutive items.
   func byteRange(of items: Range<Int>) -> Range<Int> {
     start(of: items.lowerBound)..<start(of: items.upperBound)
@@ -95,17 +102,20 @@ final class KeyLeaf: @unchecked Sendable {
   }
 
   /// Returns an item; nil if its value is only in the database.
-  func item(_ item: Int, withValue: Bool = true) -> KeyValue? {
+  ///
+  /// - Parameter key: the item's key if the caller has it, which saves a copy.
+  func item(_ item: Int, key: Key? = nil, withValue: Bool = true) -> KeyValue? {
     withField(of: item) { field, bytes in
-      guard withValue else { return field.item(in: bytes, value: []) }
+      let key = key ?? Key([UInt8](bytes[field.key]))
+      guard withValue else { return field.item(key: key, value: []) }
       if field.hasInlineValue {
         let value = bytes[field.value..<field.value + field.valueCount]
-        return field.item(in: bytes, value: [UInt8](value))
+        return field.item(key: key, value: [UInt8](value))
       }
       guard case .inMemory(let value)? = outsideValues(of: item..<item + 1).first?.value else {
         return nil
       }
-      return field.item(in: bytes, value: value)
+      return field.item(key: key, value: value)
     }
   }
 

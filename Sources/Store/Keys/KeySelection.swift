@@ -69,7 +69,7 @@ extension KeySnapshot {
   /// Returns a key with its newest version.
   func item(_ key: Key) -> FoundItem {
     guard let (leaf, item) = find(key) else { return .absent }
-    return leaf.found(item)
+    return leaf.found(key, at: item)
   }
 
   /// Returns the newest versions that a query asks for; nil if a value is only in the database.
@@ -100,7 +100,10 @@ extension KeySnapshot {
 }
 
 extension KeyLeaf {
-  func found(_ item: Int) -> FoundItem { self.item(item).map(FoundItem.item) ?? .inDatabase }
+  func found(_ key: Key, at position: Int) -> FoundItem {
+    guard let item = item(position, key: key) else { return .inDatabase }
+    return .item(item)
+  }
 }
 
 /// The result of a search for a key in memory.

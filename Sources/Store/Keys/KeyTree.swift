@@ -16,6 +16,8 @@ package final class KeyTree: @unchecked Sendable {
   private let capacity: Int
   /// The bytes of the long values that the tree holds.
   private var heldBytes = 0
+  /// The place of the last put. A commit puts its keys in their order, so the next one often follows it.
+  private var lastPut: Place?
 
   init(longValueBytes: Int = KeyTree.longValueBytes) {
     capacity = longValueBytes
@@ -44,19 +46,46 @@ package final class KeyTree: @unchecked Sendable {
 
   // MARK: - Changes
 
-  func put(_ item: KeyValue) { _ = update(item.key) { _ in item } }
+  /// The place where a key is or belongs. It is valid until the tree changes or a snapshot is taken.
+  struct Place {
+    fileprivate let leaf: KeyLeaf
+    fileprivate let position: (item: Int, isFound: Bool)
 
-  /// Puts the item that `make` returns for the current one, and returns it.
-  func update(_ key: Key, _ make: (FoundItem) throws -> KeyValue) rethrows -> KeyValue {
-    if let copy = root.copy(for: generation) { root = copy }
-    let update = try update(key, below: root, make)
-    if let split = update.split {
-      var separators = KeyList()
-      separators.append(split.separator)
-      root = .branch(
-        KeyBranch(generation: generation, children: [root, split.right], separators: separators))
+    func item(_ key: Key) -> FoundItem {
+      position.isFound ? leaf.found(key, at: position.item) : .absent
     }
-    return update.item
+  }
+
+  /// Returns the place of a key, and copies the nodes on its path that a snapshot has.
+  func place(for key: Key) -> Place {
+    if let last = lastPut, last.leaf.generation == generation,
+      last.leaf.has(key.bytes, at: last.position.item + 1)
+    {
+      return Place(leaf: last.leaf, position: (last.position.item + 1, true))
+    }
+    if let copy = root.copy(for: generation) { root = copy }
+    var node = root
+    while true {
+      switch node {
+      case .branch(let branch): node = branch.ownedChild(branch.child(for: key.bytes))
+      case .leaf(let leaf): return Place(leaf: leaf, position: leaf.position(of: key.bytes))
+      }
+    }
+  }
+
+  func put(_ item: KeyValue) { put(item, at: place(for: item.key)) }
+
+  func put(_ item: KeyValue, at place: Place) {
+    let value = item.value.count > ItemField.inlineValueBytes ? hold(item.value) : nil
+    letGo(place.leaf.put(item, at: place.position, value: value))
+    lastPut = place
+    guard !place.position.isFound || place.leaf.isFull,
+      let split = grow(root, by: item.key, at: place)
+    else { return }
+    var separators = KeyList()
+    separators.append(split.separator)
+    root = .branch(
+      KeyBranch(generation: generation, children: [root, split.right], separators: separators))
   }
 
   /// Returns the place of a value that is too long for a leaf.
@@ -78,44 +107,29 @@ package final class KeyTree: @unchecked Sendable {
     }
   }
 
-  private struct Update {
-    var item: KeyValue
-    var isNewKey: Bool
-    /// The new neighbour of a node that was split.
-    var split: KeySplit?
-  }
-
-  /// Updates a key below a node that may be changed.
-  private func update(
-    _ key: Key, below node: KeyNode, _ make: (FoundItem) throws -> KeyValue
-  ) rethrows -> Update {
+  /// Counts a key that was put, if it is new, and splits the full nodes on its path.
+  ///
+  /// - Returns: the new neighbour of `node`, if that was split.
+  private func grow(_ node: KeyNode, by key: Key, at place: Place) -> KeySplit? {
     switch node {
     case .leaf(let leaf):
-      let position = leaf.position(of: key.bytes)
-      let item = try make(position.isFound ? leaf.found(position.item) : .absent)
-      let value = item.value.count > ItemField.inlineValueBytes ? hold(item.value) : nil
-      letGo(leaf.put(item, at: position, value: value))
-      var update = Update(item: item, isNewKey: !position.isFound)
-      if leaf.isFull {
-        let right = leaf.split(at: leaf.splitPosition(after: position.item))
-        update.split = KeySplit(separator: right.key(of: 0), right: .leaf(right))
-      }
-      return update
+      guard leaf.isFull else { return nil }
+      let right = leaf.split(at: leaf.splitPosition(after: place.position.item))
+      return KeySplit(separator: right.key(of: 0), right: .leaf(right))
     case .branch(let branch):
       let index = branch.child(for: key.bytes)
-      var update = try update(key, below: branch.ownedChild(index), make)
-      if update.isNewKey { branch.counts[index] += 1 }
-      if let split = update.split {
-        branch.insert(split, after: index)
-        update.split = branch.isFull ? branch.split() : nil
-      }
-      return update
+      if !place.position.isFound { branch.counts[index] += 1 }
+      guard let split = grow(branch.children[index], by: key, at: place) else { return nil }
+      branch.insert(split, after: index)
+      return branch.isFull ? branch.split() : nil
     }
   }
 
   /// Removes a key, if the tree has it.
   func remove(_ key: Key) {
     guard current.find(key) != nil else { return }
+    // A leaf that is joined with its neighbour leaves the tree.
+    lastPut = nil
     if let copy = root.copy(for: generation) { root = copy }
     remove(key, below: root)
     while case .branch(let branch) = root, branch.children.count == 1 { root = branch.children[0] }

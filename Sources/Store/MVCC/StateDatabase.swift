@@ -23,7 +23,9 @@ final class StateDatabase: Sendable {
   /// them out.
   private let pending = Mutex(PendingChanges())
   /// Bytes of pending changes above which `isBehind` is true.
-  private static let pendingBytes = 64 << 20
+  private static let behindBytes = 16 << 20
+  /// Bytes of pending changes above which `catchUp` writes them.
+  private static let mostPendingBytes = 32 << 20
   /// The approximate number of versions that the index by key lacks.
   private let unindexed = Mutex(0)
   /// The number at which a commit adds all of them, even if more changes wait. An integrity check may
@@ -67,8 +69,14 @@ final class StateDatabase: Sendable {
   /// The approximate size of the changes that are not in the database yet.
   var pendingBytes: Int { pending.withLock { $0.byteCount } }
 
-  /// True if so many changes wait that the next ones must wait for a `commit`.
-  var isBehind: Bool { pendingBytes > StateDatabase.pendingBytes }
+  /// True if so many changes wait that the next ones must wait for `catchUp`.
+  var isBehind: Bool { pendingBytes > StateDatabase.behindBytes }
+
+  /// Waits until the writer has finished its current work. The caller writes the pending changes only if they
+  /// are at their limit: if another thread does it, the caller can prepare the next ones meanwhile.
+  func catchUp() throws {
+    try onWriter { db in if pendingBytes > StateDatabase.mostPendingBytes { try commit(db) } }
+  }
 
   /// Writes the pending changes in the open transaction.
   private func writePending(_ db: Database) throws {
@@ -77,8 +85,7 @@ final class StateDatabase: Sendable {
     defer { pending.withLock { $0.finishWriting() } }
     guard let position = taken.position else { return }
     try begin(db)
-    let writer = try ChangeWriter(db: db)
-    for command in taken.commands { try writer.write(command) }
+    try ChangeWriter(db: db).write(taken.commands)
     uncommitted.withLock { $0 = position }
     let lacking = unindexed.withLock { unindexed in
       unindexed += taken.versions

@@ -2,18 +2,14 @@ import GRDB
 
 /// The changes that an applied command has made in memory, and that the database gets later.
 struct StoredCommand: Sendable {
-  /// The revision of the events.
-  var revision: Revision
   /// The changes of keys. Each is a row of the history, at its position.
-  var events: [KeyEvent]
+  var versions: PackedVersions
   var leases: [LeaseEdit]
   /// The user on whose behalf the command ran; nil if there is none.
   var author: AuthName?
 
   /// The approximate size in memory.
-  var byteCount: Int {
-    events.reduce(64 * (events.count + leases.count)) { $0 + $1.byteCount }
-  }
+  var byteCount: Int { versions.byteCount + 64 * (2 + leases.count) }
 }
 
 /// The changes that the database has yet to get, in their order.
@@ -44,7 +40,7 @@ struct PendingChanges: Sendable {
   mutating func add(_ more: [StoredCommand], position: StorePosition) {
     commands += more
     for command in more {
-      versions += command.events.count
+      versions += command.versions.count
       byteCount += command.byteCount
     }
     self.position = position
@@ -61,11 +57,22 @@ struct ChangeWriter {
     leases = LeaseTable(db: db)
   }
 
-  func write(_ command: StoredCommand) throws {
-    for (position, event) in command.events.enumerated() {
-      try write(event, at: command.revision, position, by: command.author)
+  func write(_ commands: [StoredCommand]) throws {
+    var rows: [VersionWriter.Row] = []
+    // The rows point into the memory of the commands.
+    defer { withExtendedLifetime(commands) {} }
+    for command in commands {
+      try command.versions.forEachVersion { position, item in
+        let id = Schema.rowID(Revision(item.modRevision), Int64(position))
+        rows.append((id, item))
+        try credit(command.author, row: id, position)
+        guard rows.count == VersionWriter.rowsAtOnce else { return }
+        try versions.add(rows)
+        rows.removeAll(keepingCapacity: true)
+      }
+      for edit in command.leases { try write(edit) }
     }
-    for edit in command.leases { try write(edit) }
+    try versions.add(rows)
   }
 
   func write(_ edit: LeaseEdit) throws { try leases.apply(edit) }
@@ -83,6 +90,10 @@ struct ChangeWriter {
         lease: 0)
       try versions.add(tombstone, row: row)
     }
+    try credit(author, row: row, position)
+  }
+
+  private func credit(_ author: AuthName?, row: Int64, _ position: Int) throws {
     if let author, position < AuthorTable.changesOfACommand {
       try versions.credit(author, row: row)
     }

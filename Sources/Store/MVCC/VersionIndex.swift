@@ -26,10 +26,11 @@ struct VersionIndex {
       sql: "SELECT id FROM history WHERE id >= ? ORDER BY id LIMIT 1 OFFSET ?")
     let end =
       limit == .max ? nil : try Int64.fetchOne(after, arguments: [next, limit])
+    // SQLite sorts texts faster than blobs, and into the same order. `VersionWriter` explains `OR FAIL`.
     try db.cachedStatement(
       sql: """
-        INSERT INTO versions(key, id)
-        SELECT key, id FROM history WHERE id >= ? AND id < ? ORDER BY key, id
+        INSERT OR FAIL INTO versions(key, id)
+        SELECT key, id FROM history WHERE id >= ? AND id < ? ORDER BY CAST(key AS TEXT)
         """
     ).execute(arguments: [next, end ?? last + 1])
     try db.cachedStatement(sql: "UPDATE indexing SET next = ?")

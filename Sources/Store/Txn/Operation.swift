@@ -80,6 +80,9 @@ public struct PutRequest: Hashable, Sendable {
     self.lease = lease
     self.returnsPrevious = returnsPrevious
   }
+
+  /// True if the put keeps a part of the key, which must therefore exist.
+  var needsKey: Bool { if case .set = value, case .set = lease { false } else { true } }
 }
 
 public struct DeleteRequest: Hashable, Sendable {
@@ -116,7 +119,8 @@ public struct Compare: Hashable, Sendable {
 }
 
 public enum Operation: Hashable, Sendable {
-  case range(RangeQuery)
+  // A query is three times as large as a put, and a transaction may have 100,000 of those.
+  indirect case range(RangeQuery)
   case put(PutRequest)
   case delete(DeleteRequest)
   case transaction(Transaction)

@@ -63,7 +63,7 @@ extension Transaction {
     allSatisfy { operation in
       switch operation {
       case .range: false
-      case .put(let put): put.value != .keep && put.lease != .keep
+      case .put(let put): !put.needsKey
       case .delete(let delete): if case .single = delete.range { true } else { false }
       case .transaction(let nested): nested.isRefusedBeforeItWrites
       }

@@ -1,16 +1,18 @@
-import BinaryCoding
-
 /// A run of one command, whose changes all get the same revision.
-struct Writing {
+struct Writing: ~Copyable {
   /// The keys and leases in memory, which a command changes, and the place of its changes in the
   /// database.
-  struct Target {
+  final class Target {
     let keys: KeyTree
     let leases: LeaseBook
     /// The writer in the open transaction; nil if the database gets the changes later.
     let writer: ChangeWriter?
     /// The cluster's keyring; nil if no value is encrypted.
     var keyring: StoredKeyring?
+
+    init(keys: KeyTree, leases: LeaseBook, writer: ChangeWriter?, keyring: StoredKeyring?) {
+      (self.keys, self.leases, self.writer, self.keyring) = (keys, leases, writer, keyring)
+    }
   }
 
   /// The database as the command finds it; nil if the command runs in memory alone.
@@ -49,19 +51,13 @@ struct Writing {
 
   private var revision: Revision { before.revision.next }
 
-  /// The position after the command. The log index and term are still those before it.
-  var after: StorePosition {
-    guard !events.isEmpty else { return before }
-    var after = before
-    after.revision = revision
-    var writer = ByteWriter(reservingCapacity: 1024)
-    for event in events { after.digest = event.digest(after: after.digest, &writer) }
-    return after
-  }
-
-  /// The changes as the database gets them.
-  var changes: StoredCommand {
-    StoredCommand(revision: revision, events: events, leases: leaseEdits, author: author)
+  /// Returns the changes as the database gets them, and the position after the command. The log index and
+  /// term are still those before it.
+  func finish() -> (changes: StoredCommand, after: StorePosition) {
+    let versions = PackedVersions(events)
+    var after = seen
+    after.digest = versions.digest(after: before.digest)
+    return (StoredCommand(versions: versions, leases: leaseEdits, author: author), after)
   }
 
   /// Runs a whole request. For a transaction, this first chooses all branches and checks their puts
@@ -123,13 +119,11 @@ struct Writing {
 
   private mutating func run(_ put: PutRequest) throws -> KeyValue? {
     let target = try writable()
-    var previous: KeyValue?
-    let item = try target.keys.update(put.key) { found in
-      previous = try self.item(put.key, found: found)
-      let item = try version(of: put, after: previous)
-      if target.keyring != nil { try item.checkEncryption(after: previous) }
-      return item
-    }
+    let place = target.keys.place(for: put.key)
+    let previous = try item(put.key, found: place.item(put.key))
+    let item = try version(of: put, after: previous)
+    if target.keyring != nil { try item.checkEncryption(after: previous) }
+    target.keys.put(item, at: place)
     try move(put.key, from: previous?.lease ?? 0, to: item.lease)
     try record(.put(item), of: put.key, previous: previous)
     return put.returnsPrevious ? previous : nil
@@ -137,7 +131,7 @@ struct Writing {
 
   private func version(of put: PutRequest, after previous: KeyValue?) throws -> KeyValue {
     // The key existed when the transaction was checked, but an earlier operation has deleted it.
-    if previous == nil, put.value == .keep || put.lease == .keep { throw StoreError.keyNotFound }
+    if previous == nil, put.needsKey { throw StoreError.keyNotFound }
     let lease: Int64 =
       if case .set(let wanted) = put.lease { wanted } else { previous?.lease ?? 0 }
     let value: [UInt8] =
@@ -165,15 +159,16 @@ struct Writing {
 
   /// - Parameter previous: the key as the earlier operations of the command have left it.
   private mutating func record(
-    _ change: KeyEvent.Change, of key: Key, previous: KeyValue?
+    _ change: KeyEvent.Change, of key: Key, previous: consuming KeyValue?
   ) throws {
     guard events.count <= Schema.maximumPosition else {
       throw StoreError.tooManyOperations(limit: Int(Schema.maximumPosition))
     }
-    let mayHaveChanged = previous.map { $0.modRevision == revision } ?? hasDeleted
-    let first = mayHaveChanged ? beforeCommand(key) ?? previous : previous
+    let changedAt = previous?.modRevision
+    let mayHaveChanged = changedAt == nil ? hasDeleted : changedAt == revision
+    if mayHaveChanged, let first = beforeCommand(key) { previous = first }
     if case .delete = change { hasDeleted = true }
-    let event = KeyEvent(change, previous: first)
+    let event = KeyEvent(change, previous: previous)
     try target?.writer?.write(event, at: revision, events.count, by: author)
     events.append(event)
   }
@@ -191,6 +186,7 @@ struct Writing {
 
   private mutating func run(_ transaction: Transaction, _ path: Path) throws -> TransactionResult {
     var results: [OperationResult] = []
+    results.reserveCapacity(path.branch(of: transaction).count)
     var nested = path.nested[...]
     for operation in path.branch(of: transaction) {
       switch operation {
@@ -263,7 +259,7 @@ struct Writing {
   }
 
   private func checkKey(of put: PutRequest) throws {
-    guard put.value == .keep || put.lease == .keep else { return }
+    guard put.needsKey else { return }
     if try item(put.key) == nil { throw StoreError.keyNotFound }
   }
 
@@ -330,27 +326,5 @@ extension Compare.Relation {
     case .less: found < wanted
     case .notEqual: found != wanted
     }
-  }
-}
-
-extension KeyEvent {
-  /// Returns the digest of the store after this event.
-  ///
-  /// - Parameter writer: memory for the bytes of the event.
-  fileprivate func digest(after previous: UInt64, _ writer: inout ByteWriter) -> UInt64 {
-    writer.removeAll()
-    switch change {
-    case .delete(let key, let revision):
-      writer.write(key.bytes)
-      writer.write(revision.rawValue)
-    case .put(let item):
-      writer.write(item.key.bytes)
-      writer.write(item.modRevision.rawValue)
-      writer.write(item.createRevision.rawValue)
-      writer.write(item.version)
-      writer.write(item.lease)
-      writer.write(item.value)
-    }
-    return chainHash(writer.bytes[...], after: previous)
   }
 }
