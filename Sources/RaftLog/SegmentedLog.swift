@@ -9,16 +9,20 @@ package struct SegmentLimits: Hashable, Sendable {
   /// Number of zeros written ahead of the records, so that most syncs need not change the size of
   /// the file.
   package var zeroedAheadBytes: Int
+  /// Size from which a batch extends the file by itself, since writing its place twice costs more.
+  package var unzeroedBatchBytes: Int
   /// Largest batch that is also copied into its marker, and so is promised after one sync
   /// (`TailMarker`).
   package var copiedBytes: Int
 
   /// - Parameter copiedBytes: cut to `LogFormat.copyBytes`, the room in a marker.
   package init(
-    segmentBytes: Int = 64 << 20, zeroedAheadBytes: Int = 4 << 20, copiedBytes: Int = .max
+    segmentBytes: Int = 64 << 20, zeroedAheadBytes: Int = 4 << 20,
+    unzeroedBatchBytes: Int = 64 << 10, copiedBytes: Int = .max
   ) {
     self.segmentBytes = segmentBytes
     self.zeroedAheadBytes = zeroedAheadBytes
+    self.unzeroedBatchBytes = unzeroedBatchBytes
     self.copiedBytes = min(copiedBytes, LogFormat.copyBytes)
   }
 }
@@ -262,6 +266,10 @@ package final class SegmentedLog: @unchecked Sendable {
 
   private func zeroAhead(through needed: Int) throws(LogError) {
     guard needed > zeroedEnd, let file else { return }
+    guard needed - end < limits.unzeroedBatchBytes else {
+      zeroedEnd = needed
+      return
+    }
     let target = max(needed, min(zeroedEnd + limits.zeroedAheadBytes, limits.segmentBytes))
     try file.write([UInt8](repeating: 0, count: target - zeroedEnd)[...], at: zeroedEnd)
     zeroedEnd = target
