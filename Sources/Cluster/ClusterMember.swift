@@ -157,9 +157,8 @@ package final class ClusterMember: Sendable, TransportDelegate {
     let payload = Command(request: request, caller: caller, action: action).encoded()
     let limit = configuration.limits.commandBytes
     guard payload.count <= limit else { throw .tooLarge(bytes: payload.count, limit: limit) }
-    let status = status
     let backlog = configuration.limits.applyBacklog
-    guard status.commitIndex.rawValue <= status.appliedIndex.rawValue + backlog else {
+    guard published.withLock({ $0.committed <= $0.applied + backlog }) else {
       throw .overloaded
     }
     let result = await withCheckedContinuation { continuation in

@@ -22,6 +22,33 @@ enum LoopEvent: Sendable {
   case stop
 }
 
+extension [LoopEvent] {
+  /// Returns the events with consecutive proposals joined, so that one message carries many of them.
+  ///
+  /// - Parameter limit: the payload bytes up to which proposals are joined.
+  func joiningProposals(limit: Int) -> [LoopEvent] {
+    guard count > 1 else { return self }
+    var (events, joined, bytes) = ([LoopEvent](), [Proposal](), 0)
+    func endRun() {
+      if !joined.isEmpty { events.append(.raft(.proposed(joined))) }
+      (joined, bytes) = ([], 0)
+    }
+    for event in self {
+      guard case .raft(.proposed(let proposals)) = event else {
+        endRun()
+        events.append(event)
+        continue
+      }
+      let size = proposals.reduce(0) { $0 + $1.payload.count }
+      if bytes + size > limit { endRun() }
+      joined += proposals
+      bytes += size
+    }
+    endRun()
+    return events
+  }
+}
+
 /// Consumer of the events of an inbox: the member loop.
 protocol InboxReader: Sendable {
   /// Handles events without blocking.

@@ -1,4 +1,5 @@
 import Raft
+import Synchronization
 
 // Values for clients as plain integers, so that the API layers need not import `Raft`.
 
@@ -15,6 +16,11 @@ extension MemberStatus {
 extension ClusterMember {
   package var id: UInt64 { configuration.id.rawValue }
   package var clusterID: UInt64 { configuration.clusterID }
+
+  // Each request asks for these parts of `status`, which would copy its lists.
+  package var term: UInt64 { published.withLock { $0.term } }
+  package var isFenced: Bool { published.withLock { $0.isFenced } }
+  package var isLearner: Bool { published.withLock { $0.isLearner(id) } }
 }
 
 /// A member as the API shows it to clients.

@@ -58,7 +58,7 @@ struct MemberLoop: InboxReader {
   mutating func turn(_ events: [LoopEvent], mayWait: Bool) -> Turn {
     self.mayWait = mayWait
     callerJob = nil
-    for event in events {
+    for event in events.joiningProposals(limit: member.configuration.limits.raft.appendBytes) {
       if case .stop = event { return Turn(goesOn: false) }
       take(event)
     }

@@ -48,10 +48,15 @@ struct KVService: Sendable {
     _ request: Result<PutRequest, GRPCStatus>, _ session: Session
   ) async throws -> [UInt8] {
     let (result, revision) = try await propose(.put(try request.get()), session)
+    return try encode(put: result, revision: revision)
+  }
+
+  private func encode(put result: OperationResult, revision: Int64) throws -> [UInt8] {
     // A response without the former version has its header alone.
     guard case .put(let previous?) = result else {
-      let header = base.encodedHeader(revision: revision)
-      return [0x0a, UInt8(header.count)] + header
+      var response = base.encodedHeader(revision: revision)
+      response.insert(contentsOf: [0x0a, UInt8(response.count)], at: 0)
+      return response
     }
     var response = Etcdserverpb_PutResponse()
     response.header = base.header(revision: revision)

@@ -48,10 +48,7 @@ package func etcdServices(
   }
   let keeper =
     try options.keeper ?? KeyringKeeper(readSettings: { .init() }, stored: { member.store.keyring })
-  let base = ServiceBase(
-    member: member, options: options, tokens: tokens, encryption: MemberEncryption(member, keeper),
-    shares: options.userLimits.isUnlimited ? nil : UserShares(options.userLimits),
-    passwords: Passwords(cost: options.bcryptCost))
+  let base = ServiceBase(member: member, options: options, tokens: tokens, keeper: keeper)
   KVService(base: base).register(in: &services)
   WatchService(base: base).register(in: &services)
   LeaseService(base: base).register(in: &services)
@@ -69,7 +66,7 @@ package func etcdServices(
 
 /// The parts that all services share: the member, response headers, and the conversion of typed
 /// functions to gRPC methods.
-struct ServiceBase: Sendable {
+final class ServiceBase: Sendable {
   let member: ClusterMember
   let options: ServiceOptions
   let tokens: any TokenScheme
@@ -78,13 +75,22 @@ struct ServiceBase: Sendable {
   let shares: UserShares?
   let passwords: Passwords
 
+  init(
+    member: ClusterMember, options: ServiceOptions, tokens: any TokenScheme, keeper: KeyringKeeper
+  ) {
+    (self.member, self.options, self.tokens) = (member, options, tokens)
+    encryption = MemberEncryption(member, keeper)
+    shares = options.userLimits.isUnlimited ? nil : UserShares(options.userLimits)
+    passwords = Passwords(cost: options.bcryptCost)
+  }
+
   /// Returns a response header. `revision` is 0 where etcd sends none.
   func header(revision: Int64) -> Etcdserverpb_ResponseHeader {
     var header = Etcdserverpb_ResponseHeader()
     header.clusterID = member.clusterID
     header.memberID = member.id
     header.revision = revision
-    header.raftTerm = member.status.term
+    header.raftTerm = member.term
     return header
   }
 
@@ -92,7 +98,7 @@ struct ServiceBase: Sendable {
   func encodedHeader(revision: Int64) -> [UInt8] {
     ResponseHeader(
       clusterID: member.clusterID, memberID: member.id, revision: revision,
-      term: member.status.term
+      term: member.term
     ).encoded
   }
 
@@ -107,13 +113,13 @@ struct ServiceBase: Sendable {
   /// Throws if this member is a learner, so that the client asks a voter. A learner answers only
   /// for itself and for its own data.
   func checkVoter() throws(GRPCStatus) {
-    if member.status.isLearner(member.id) { throw .notSupportedForLearner }
+    if member.isLearner { throw .notSupportedForLearner }
   }
 
   /// Throws if this member is fenced, because its state differs from that of the other members, so
   /// that the client asks another member.
   private func checkSound() throws(GRPCStatus) {
-    if member.status.isFenced { throw .fenced }
+    if member.isFenced { throw .fenced }
   }
 
   /// Returns a unary method that calls a typed function.
@@ -161,12 +167,12 @@ struct ServiceBase: Sendable {
   ) -> GRPCMethod {
     let isAdministrative = Request.self is any AdministrativeRequest.Type
     return .unary(
-      { call, bytes in
+      { [self] call, bytes in
         let session = session(call)
         do {
           if !tellsOfItself { try checkSound() }
           try checkLeader(call)
-          try await take(bytes.count, call, session)
+          if shares != nil { try await take(bytes.count, call, session) }
           let input = try read(bytes)
           let isAudited = try isAdministrative && ServiceBase.changes(bytes, as: Request.self)
           let user = isAudited ? await session.audit.user(of: session) : nil
@@ -175,7 +181,7 @@ struct ServiceBase: Sendable {
             if isAudited { session.audit.note(user, about: names(in: bytes, as: Request.self)) }
             // If the member was fenced meanwhile, the answer may be wrong. `fenced` would suggest
             // that nothing was done, but the request may have taken effect.
-            if !tellsOfItself, member.status.isFenced { throw GRPCStatus.serverStopped }
+            if !tellsOfItself, member.isFenced { throw GRPCStatus.serverStopped }
             return .success(answer)
           } catch {
             if isAudited || GRPCStatus(error).isRefusal {
@@ -216,22 +222,14 @@ struct ServiceBase: Sendable {
       at: ContinuousClock.now.secondsSinceStart)
   }
 
-  func session(_ call: GRPCCall) -> Session {
-    let audit = CallAudit(
-      log: options.audit, member: member, path: call.path,
-      address: call.connection?.address)
-    return Session(
-      member: member, tokens: tokens, encryption: encryption, call: call, audit: audit,
-      shares: shares,
-      usesCommonNames: options.usesCommonNames)
-  }
+  func session(_ call: GRPCCall) -> Session { Session(of: call, base: self) }
 
   /// Returns a streaming method. An error that `body` throws becomes the status of the call.
   func streaming(
     _ body:
       @escaping @Sendable (AsyncStream<[UInt8]>, GRPCResponseWriter, Session) async throws -> Void
   ) -> GRPCMethod {
-    .streaming { call, requests, writer in
+    .streaming { [self] call, requests, writer in
       let session = session(call)
       do {
         try checkSound()
@@ -259,7 +257,7 @@ struct ServiceBase: Sendable {
     guard call.metadata["hasleader"] == "true" else { return try await body() }
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await body() }
-      group.addTask {
+      group.addTask { [member] in
         var missed = 0
         while missed < ServiceBase.electionsWithoutLeader {
           try await Task.sleep(for: member.configuration.electionTimeout)

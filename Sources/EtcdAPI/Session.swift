@@ -7,56 +7,49 @@ import Store
 
 /// A call's access to the member, with the rights of its caller. Services read and change the store
 /// only through a session, so that none can forget to check the rights, to encrypt or to decrypt.
-struct Session: Sendable {
-  let member: ClusterMember
-  private let tokens: any TokenScheme
-  private let token: String?
-  let encryption: MemberEncryption
-  let secrets: SecretsView
-  /// The user that the client's certificate names.
-  let certified: String?
-  let answer: UndeliveredAnswer
-  let isStreamFromGo: Bool
-  let audit: CallAudit
-  /// The shares of users; nil without limits.
-  let shares: UserShares?
+final class Session: Sendable {
+  private let base: ServiceBase
+  private let call: GRPCCall
   /// The caller, if it was determined for the whole call.
-  private var known: Caller?
+  private let known: Caller?
 
-  /// - Parameter usesCommonNames: see `ServiceOptions`.
-  init(
-    member: ClusterMember, tokens: any TokenScheme, encryption: MemberEncryption, call: GRPCCall,
-    audit: CallAudit,
-    shares: UserShares?,
-    usesCommonNames: Bool = false
-  ) {
-    self.audit = audit
-    self.shares = shares
-    certified = call.peer?.user(byCommonName: usesCommonNames)
-    self.member = member
-    self.tokens = tokens
-    self.encryption = encryption
-    secrets = call.metadata["configsync-secrets"].flatMap(SecretsView.init) ?? .opened
-    answer = call.answer
-    isStreamFromGo = call.isStreamFromGo
-    token = call.metadata["token"] ?? call.metadata["authorization"]
+  init(of call: GRPCCall, base: ServiceBase) { (self.call, self.base, known) = (call, base, nil) }
+
+  private init(_ session: Session, knowing caller: Caller) {
+    (call, base, known) = (session.call, session.base, caller)
+  }
+
+  var member: ClusterMember { base.member }
+  var encryption: MemberEncryption { base.encryption }
+  /// The shares of users; nil without limits.
+  var shares: UserShares? { base.shares }
+  var answer: UndeliveredAnswer { call.answer }
+  var isStreamFromGo: Bool { call.isStreamFromGo }
+  /// The user that the client's certificate names.
+  var certified: String? { call.peer?.user(byCommonName: base.options.usesCommonNames) }
+  private var token: String? { call.metadata["token"] ?? call.metadata["authorization"] }
+
+  var secrets: SecretsView {
+    call.metadata["configsync-secrets"].flatMap(SecretsView.init) ?? .opened
+  }
+
+  var audit: CallAudit {
+    CallAudit(
+      log: base.options.audit, member: member, path: call.path, address: call.connection?.address)
   }
 
   /// Returns a session for a stream, which keeps its caller even if the token expires. The rights
   /// are still checked each time: they end if the user is deleted or the password changes.
   func pinned() async -> Session {
-    var session = self
-    if let caller = try? await caller(), caller != .nobody { session.known = caller }
-    return session
+    guard let caller = try? await caller(), caller != .nobody else { return self }
+    return Session(self, knowing: caller)
   }
 
   /// Returns a session that has determined its caller, for a call that needs it more than once.
   ///
   /// - Throws: `AuthError.tokenInvalid`.
   func resolved() async throws(StoreError) -> Session {
-    var session = self
-    session.known = try await caller()
-    return session
+    Session(self, knowing: try await caller())
   }
 
   /// Returns the user of the call's token, or else of the client's certificate. Without both, or while
@@ -65,14 +58,14 @@ struct Session: Sendable {
   /// - Throws: `AuthError.tokenInvalid`.
   func caller() async throws(StoreError) -> Caller {
     if let known { return known }
-    let auth = member.store.auth
-    guard auth.isEnabled else { return .nobody }
+    guard member.store.isAuthEnabled else { return .nobody }
     guard let token, !token.isEmpty else {
+      let auth = member.store.auth
       // A certificate proves its user at every call, so the proof is as new as the permissions.
       guard let certified, auth.users[AuthName(certified)] != nil else { return .nobody }
       return .user(AuthName(certified), provenAt: auth.version.revision)
     }
-    guard let caller = await tokens.caller(with: token) else { throw .auth(.tokenInvalid) }
+    guard let caller = await base.tokens.caller(with: token) else { throw .auth(.tokenInvalid) }
     return caller
   }
 
@@ -100,15 +93,33 @@ struct Session: Sendable {
     -> Outcome
   {
     let caller = try await caller()
-    _ = try member.store.auth.rights(of: caller)
+    if member.store.isAuthEnabled { _ = try member.store.auth.rights(of: caller) }
+    // A task allocates memory for each function that it enters, so a store without secrets enters few.
+    if !mayEncrypt(secretKeys), action.operation?.putsCiphertext == false {
+      let outcome = try await member.propose(action, for: caller)
+      // The cluster may have got its first secret meanwhile.
+      if !mayHaveSecrets { return outcome }
+      if outcome.result != .failure(.staleEncryption) { return try await reveal(outcome) }
+    }
+    return try await proposeEncrypted(action, secretKeys, for: caller)
+  }
+
+  private func proposeEncrypted(
+    _ action: Command.Action, _ secretKeys: Set<Key>, for caller: Caller
+  ) async throws -> Outcome {
     guard let operation = action.operation else {
       return try await member.propose(action, for: caller)
     }
-    var outcome = try await encrypting(operation, secretKeys) { encrypted in
+    let outcome = try await encrypting(operation, secretKeys) { encrypted in
       let outcome = try await member.propose(action.replacing(encrypted), for: caller)
       if case .failure(.staleEncryption) = outcome.result { throw StoreError.staleEncryption }
       return outcome
     }
+    return try await reveal(outcome)
+  }
+
+  private func reveal(_ outcome: Outcome) async throws -> Outcome {
+    var outcome = outcome
     guard mayHaveSecrets, case .success(let result) = outcome.result else { return outcome }
     do {
       outcome.result = .success(try await result.mappingItems(reveal))

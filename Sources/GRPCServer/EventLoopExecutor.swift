@@ -5,25 +5,37 @@ import Synchronization
 /// answered and written there without a change of threads, and answers of the same turn leave
 /// together.
 final class EventLoopExecutor: TaskExecutor {
+  private struct State {
+    /// False once the loop is about to stop; later jobs run on the shared thread pool.
+    var isOpen = true
+    /// The jobs that the loop has been asked to run. A task has at most one, so the limit of calls bounds them.
+    var jobs: [UnownedJob] = []
+  }
+
   private let loop: any EventLoop
-  /// False once the loop is about to stop; later jobs run on the shared thread pool.
-  private let isOpen = Mutex(true)
+  private let state = Mutex(State())
 
   init(_ loop: any EventLoop) { self.loop = loop }
 
   func enqueue(_ job: consuming ExecutorJob) {
     let job = UnownedJob(job)
-    let executor = asUnownedTaskExecutor()
-    let isTaken = isOpen.withLock { isOpen in
+    let isTaken = state.withLock { state in
+      guard state.isOpen else { return false }
       // The lock makes sure that the loop gets no job after `close` has returned.
-      if isOpen { loop.execute { job.runSynchronously(on: executor) } }
-      return isOpen
+      if state.jobs.isEmpty { loop.execute { self.runJobs() } }
+      state.jobs.append(job)
+      return true
     }
     if !isTaken { globalConcurrentExecutor.enqueue(job) }
   }
 
+  private func runJobs() {
+    let jobs = state.withLock { exchange(&$0.jobs, with: []) }
+    for job in jobs { job.runSynchronously(on: asUnownedTaskExecutor()) }
+  }
+
   /// Sends all later jobs to the shared thread pool. The owner calls this before the loop stops.
-  func close() { isOpen.withLock { $0 = false } }
+  func close() { state.withLock { $0.isOpen = false } }
 }
 
 /// The executors of an event loop group, one for each loop.

@@ -89,7 +89,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   func channelReadComplete(context: ChannelHandlerContext) {
     // Most unary requests are complete after one read and need no timer.
     for stream in begun { if let call = streams[stream], !call.hasEnded { setPatience(of: call) } }
-    begun = []
+    begun.removeAll(keepingCapacity: true)
     flush()
   }
 
@@ -296,6 +296,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     _ stream: Int32, _ result: Result<[UInt8], GRPCStatus>, _ answer: UndeliveredAnswer
   ) {
     guard let call = streams[stream], call.status == nil else { return answer.lose() }
+    call.task = nil
     switch result {
     case .success(let message):
       call.append(message: message)

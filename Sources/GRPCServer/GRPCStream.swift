@@ -111,7 +111,7 @@ final class GRPCStream {
     for writer in waiting { writer.resume() }
   }
 
-  func end(_ error: any Error) {
+  func end(_ error: GRPCStatus) {
     deadline?.cancel()
     patience?.cancel()
     task?.cancel()

@@ -93,6 +93,8 @@ final class HTTP2Session {
     // etcdctl 3.4 sends `:authority: http://HOST:PORT`, which newer releases of nghttp2 refuse as
     // malformed. The connection checks the headers that it uses, and ignores the others.
     nghttp2_option_set_no_http_messaging(option, 1)
+    // nghttp2 keeps closed streams for priorities, which gRPC does not use.
+    nghttp2_option_set_no_closed_streams(option, 1)
     HTTP2Session.setCallbacks(callbacks)
     let own = Unmanaged.passUnretained(self).toOpaque()
     try check(nghttp2_session_server_new2(&session, callbacks, own, option))

@@ -21,6 +21,11 @@ extension Session {
 
   // MARK: - Requests
 
+  /// Returns false if no key of a request is to be encrypted, whichever it names.
+  func mayEncrypt(_ secretKeys: Set<Key>) -> Bool {
+    mayHaveSecrets || !secretKeys.isEmpty || !encryption.keeper.settings.prefixes.isEmpty
+  }
+
   /// Runs `body` with the encrypted operation, and again if it throws `StoreError.staleEncryption`.
   func encrypting<Value>(
     _ operation: Store.Operation, _ secretKeys: Set<Key> = [],
@@ -50,10 +55,8 @@ extension Session {
   private func encrypt(
     _ operation: Store.Operation, _ secretKeys: Set<Key>, with keyring: Keyring?
   ) async throws -> Store.Operation {
+    guard mayEncrypt(secretKeys) else { return operation }
     let (settings, store) = (encryption.keeper.settings, member.store)
-    guard mayHaveSecrets || !secretKeys.isEmpty || !settings.prefixes.isEmpty else {
-      return operation
-    }
     do {
       try await rights().check(operation)
     } catch {

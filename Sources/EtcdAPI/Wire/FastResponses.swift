@@ -16,11 +16,15 @@ struct ResponseHeader {
   var encoded: [UInt8] {
     var bytes: [UInt8] = []
     bytes.reserveCapacity(44)
-    let numbers = [clusterID, memberID, UInt64(bitPattern: revision), term]
-    for (field, number) in numbers.enumerated() where number != 0 {
-      bytes.append(UInt8(field + 1) << 3)
+    func append(_ tag: UInt8, _ number: UInt64) {
+      guard number != 0 else { return }
+      bytes.append(tag)
       bytes.append(number: number)
     }
+    append(0x08, clusterID)
+    append(0x10, memberID)
+    append(0x18, UInt64(bitPattern: revision))
+    append(0x20, term)
     return bytes
   }
 }
