@@ -58,7 +58,9 @@ struct MemberLoop: InboxReader {
   mutating func turn(_ events: [LoopEvent], mayWait: Bool) -> Turn {
     self.mayWait = mayWait
     callerJob = nil
-    for event in events.joiningProposals(limit: member.configuration.limits.raft.appendBytes) {
+    // A follower joins none, since the leader drops a whole message if one of its proposals is not sound.
+    let limit = member.configuration.limits.raft.appendBytes
+    for event in node.isLeader ? events.joiningProposals(limit: limit) : events {
       if case .stop = event { return Turn(goesOn: false) }
       take(event)
     }

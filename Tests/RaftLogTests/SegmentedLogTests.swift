@@ -75,6 +75,28 @@ import Testing
     #expect(disk.synced.contains { $0.hasSuffix(LogFormat.suffix) })
   }
 
+  /// A large batch gets no zeros ahead, so a crash may leave a file that ends inside it.
+  @Test(arguments: [8, 1_000, 70_040], [false, true])
+  func aFileEndsInsideALargeBatch(missing: Int, wasPromised: Bool) throws {
+    let folder = try TemporaryFolder()
+    let limits = SegmentLimits(zeroedAheadBytes: 1 << 10)
+    func reopen() throws -> (log: SegmentedLog, recovered: RecoveredLog) {
+      try SegmentedLog.open(directory: folder.path, identity: identity, limits: limits)
+    }
+    let log = try reopen().log
+    try log.append(hardState: nil, entries: [entry(1)])
+    try log.append(hardState: nil, entries: [entry(2, bytes: 70_000)])
+    if wasPromised { try log.seal() }
+    #expect(truncate(log.path(of: 1), log.end - missing) == 0)
+    let (next, recovered) = try reopen()
+    #expect(recovered.entries == [entry(1)])
+    #expect((recovered.damage != nil) == wasPromised)
+    guard !wasPromised else { return }
+    let later = [entry(2), entry(3, bytes: 70_000), entry(4)]
+    for entry in later { try next.append(hardState: nil, entries: [entry]) }
+    #expect(try reopen().recovered.entries == [entry(1)] + later)
+  }
+
   @Test func anEntryReplacesItselfAndEverythingAfterIt() throws {
     let folder = try TemporaryFolder()
     do {

@@ -77,7 +77,8 @@ struct DurabilityTests {
     let megabyte = String(repeating: "x", count: 1 << 20)
     for number in 0..<70 {
       try store.put(Key("k\(number)"), megabyte)
-      #expect(store.store.pendingBytes <= 65 << 20)
+      #expect(store.store.pendingBytes <= 32 << 20)
+      #expect(store.store.isOpen == (store.store.pendingBytes <= 16 << 20))
     }
     #expect(store.store.pendingBytes < 10 << 20)
     try store.store.checkKeys(.withValues)
