@@ -51,7 +51,7 @@ struct WaitingLine: Sendable {
       place.isLent = true
       return place
     } catch {
-      end(lease)
+      await ending(lease)()
       throw error
     }
   }
@@ -112,7 +112,8 @@ struct WaitingLine: Sendable {
     if place.isFirst, place.isHeld { return }
     // If the answer is lost, a caller with a lease of its own finds its place again on the next
     // try. A place on a lent lease can't be found again, and is given up.
-    if place.isLent { session.answer.onLoss { end(place.lease) } }
+    let end = await ending(place.lease)
+    if place.isLent { session.answer.onLoss(end) }
     do {
       while !place.isFirst, let (before, revision) = try await neighbour(of: place) {
         try await waitForDeletion(of: before, after: revision)
@@ -127,7 +128,7 @@ struct WaitingLine: Sendable {
     } catch {
       // In a new task, because the task of the call may be cancelled. `leave` is not tried again if
       // it fails: another call with the same lease may have got the place since.
-      if place.isLent { end(place.lease) } else { Task { try await leave(place) } }
+      if place.isLent { end() } else { Task { try await leave(place) } }
       throw error
     }
   }
@@ -136,19 +137,24 @@ struct WaitingLine: Sendable {
     if Task.isCancelled { throw GRPCStatus(.cancelled, "context canceled") }
   }
 
-  /// Ends a lease that only this call knows, and with it the place. Tries again while the cluster
-  /// has no leader or is overloaded, until the lease has expired.
-  private func end(_ lease: Int64) {
-    Task {
-      let clock = ContinuousClock()
-      let last = clock.now + .seconds(WaitingLine.defaultTTL)
-      while clock.now < last {
-        do {
-          _ = try await session.member.revokeLease(lease, for: session.caller())
-          return
-        } catch ClusterError.timedOut, ClusterError.dropped, ClusterError.overloaded {
-          try await Task.sleep(for: session.member.configuration.heartbeatInterval)
-        }
+  /// Returns a function that ends a lease that only this call knows, and with it the place.
+  private func ending(_ lease: Int64) async -> @Sendable () -> Void {
+    // The session's answer keeps the function. If that held the session, neither would ever be freed.
+    let (member, caller) = (session.member, (try? await session.caller()) ?? .nobody)
+    return { Task { try await WaitingLine.revoke(lease, at: member, for: caller) } }
+  }
+
+  /// Tries again while the cluster has no leader or is overloaded, until the lease has expired.
+  private static func revoke(_ lease: Int64, at member: ClusterMember, for caller: Caller)
+    async throws
+  {
+    let last = ContinuousClock.now + .seconds(defaultTTL)
+    while .now < last {
+      do {
+        _ = try await member.revokeLease(lease, for: caller)
+        return
+      } catch ClusterError.timedOut, ClusterError.dropped, ClusterError.overloaded {
+        try await Task.sleep(for: member.configuration.heartbeatInterval)
       }
     }
   }

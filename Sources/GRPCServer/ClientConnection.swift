@@ -6,8 +6,41 @@ package final class ClientConnection: Sendable {
   /// The address of the client; nil for a Unix socket.
   package let address: String?
   private let endings = Mutex<[@Sendable () -> Void]?>([])
+  /// The event loop of the connection; nil in a test without one.
+  private let loop: (any EventLoop)?
 
-  package init(address: String? = nil) { self.address = address }
+  package init(address: String? = nil) { (self.address, loop) = (address, nil) }
+
+  /// The connection of a channel, which ends with it.
+  init(_ channel: any Channel) {
+    (address, loop) = (channel.remoteAddress?.ipAddress, channel.eventLoop)
+    channel.closeFuture.whenComplete { [self] _ in close() }
+  }
+
+  /// Hands work to the connection's event loop. A call may outlive that loop, which would then drop the work.
+  ///
+  /// - Returns: false if the connection is closed. Then `work` does not run.
+  @discardableResult
+  func perform(_ work: @escaping @Sendable () -> Void) -> Bool {
+    endings.withLock { endings in
+      // Under the lock, since the loop does not stop before `close` has returned.
+      guard endings != nil, let loop else { return false }
+      loop.execute(work)
+      return true
+    }
+  }
+
+  /// Hands a write to the event loop, which must resume the continuation.
+  ///
+  /// - Throws: `GRPCStatus` if the connection is closed; the error of the write.
+  func write(
+    _ work: @escaping @Sendable (CheckedContinuation<Void, any Error>) -> Void
+  ) async throws {
+    try await withCheckedThrowingContinuation { continuation in
+      if perform({ work(continuation) }) { return }
+      continuation.resume(throwing: GRPCStatus(.cancelled, "the client has gone"))
+    }
+  }
 
   /// Calls `body` once the connection is closed, or at once if it is closed already.
   package func whenClosed(_ body: @escaping @Sendable () -> Void) {
@@ -24,11 +57,5 @@ package final class ClientConnection: Sendable {
       return endings ?? []
     }
     for ending in endings { ending() }
-  }
-
-  /// The connection of a channel, which ends with it.
-  convenience init(_ channel: any Channel) {
-    self.init(address: channel.remoteAddress?.ipAddress)
-    channel.closeFuture.whenComplete { [self] _ in close() }
   }
 }

@@ -271,7 +271,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     _ call: GRPCStream, _ request: [UInt8], _ body: @escaping GRPCMethod.Unary,
     on executor: EventLoopExecutor?
   ) {
-    guard let loop = context?.eventLoop else { return }
+    guard let loop = context?.eventLoop, let client else { return }
     let bound = NIOLoopBound(self, eventLoop: loop)
     let id = call.id
     let head = GRPCCall(
@@ -281,8 +281,8 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
       let result = await body(head, request)
       if loop.inEventLoop {
         bound.value.answer(id, result, head.answer)
-      } else {
-        loop.execute { bound.value.answer(id, result, head.answer) }
+      } else if !client.perform({ bound.value.answer(id, result, head.answer) }) {
+        head.answer.lose()
       }
     }
     // The stream owns this task and cancels it when the client leaves or the deadline passes. A light
@@ -307,7 +307,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   }
 
   private func start(_ call: GRPCStream, _ body: @escaping GRPCMethod.Streaming) {
-    guard let loop = context?.eventLoop else { return }
+    guard let loop = context?.eventLoop, let client else { return }
     let bound = NIOLoopBound(self, eventLoop: loop)
     let id = call.id
     var head = GRPCCall(path: call.path, metadata: call.metadata, peer: peer, over: client)
@@ -316,13 +316,11 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     call.requests = requests
     let writer = GRPCResponseWriter { messages in
       let framed = GRPCMessageReader.frame(messages)
-      try await withCheckedThrowingContinuation { continuation in
-        loop.execute { bound.value.write(framed, stream: id, continuation) }
-      }
+      try await client.write { bound.value.write(framed, stream: id, $0) }
     }
     call.task = Task {
       let status = await body(head, requests.stream, writer)
-      loop.execute {
+      client.perform {
         guard let call = bound.value.streams[id] else { return }
         bound.value.finish(call, status)
       }

@@ -48,11 +48,7 @@ package struct HTTPResponseWriter: Sendable {
     case body([UInt8])
     case end
   }
-  let write: @Sendable (Part, CheckedContinuation<Void, any Error>) -> Void
-
-  private func send(_ part: Part) async throws {
-    try await withCheckedThrowingContinuation { write(part, $0) }
-  }
+  let send: @Sendable (Part) async throws -> Void
 
   /// Sends a complete response.
   ///

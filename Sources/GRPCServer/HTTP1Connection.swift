@@ -107,19 +107,19 @@ final class HTTP1Connection: ChannelInboundHandler, RemovableChannelHandler {
   }
 
   private func start(_ head: HTTPRequestHead, _ body: [UInt8]) {
-    guard let loop = context?.eventLoop else { return }
+    guard let loop = context?.eventLoop, let client else { return }
     let bound = NIOLoopBound(self, eventLoop: loop)
     let request = HTTPRequest(
       head, body: body, from: peer, over: client)
-    let writer = HTTPResponseWriter { part, continuation in
-      loop.execute { bound.value.write(part, continuation) }
+    let writer = HTTPResponseWriter { part in
+      try await client.write { bound.value.write(part, $0) }
     }
     answering = head
     started += 1
     let number = started
     task = Task { [handler] in
       await handler(request, writer)
-      loop.execute { bound.value.handlerReturned(number) }
+      client.perform { bound.value.handlerReturned(number) }
     }
   }
 
@@ -183,7 +183,11 @@ final class HTTP1Connection: ChannelInboundHandler, RemovableChannelHandler {
     for writer in waiting { writer.resume() }
   }
 
-  func handlerRemoved(context: ChannelHandlerContext) { patience?.cancel() }
+  func handlerRemoved(context: ChannelHandlerContext) {
+    patience?.cancel()
+    // The context holds this handler. After a change to a WebSocket, no `channelInactive` parts them.
+    self.context = nil
+  }
 
   func channelInactive(context: ChannelHandlerContext) {
     self.context = nil

@@ -47,12 +47,15 @@ final class WebSocketConnection: ChannelInboundHandler {
 
   func handlerAdded(context: ChannelHandlerContext) {
     let channel = context.channel
+    let client = ClientConnection(channel)
     task = Task { [request, service, requests] in
       await service.body(request, requests.stream) { bytes in
         let frame = WebSocketFrame(fin: true, opcode: .text, data: ByteBuffer(bytes: bytes))
-        try await channel.writeAndFlush(frame).get()
+        try await client.write { continuation in
+          channel.writeAndFlush(frame).whenComplete { continuation.resume(with: $0) }
+        }
       }
-      WebSocketConnection.close(channel, .normalClosure)
+      client.perform { WebSocketConnection.close(channel, .normalClosure) }
     }
   }
 

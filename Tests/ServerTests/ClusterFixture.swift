@@ -2,6 +2,7 @@ import Foundation
 import Logging
 import Server
 import TestSupport
+import Testing
 
 /// Options of a cluster in this process, by default with three members. The ports were free when
 /// they were chosen.
@@ -85,7 +86,13 @@ actor RunningCluster {
     let lock = open(fixture.members[index].dataDirectory + "/LOCK", O_RDONLY | O_CLOEXEC)
     guard lock >= 0 else { return }
     let deadline = ContinuousClock.now + .patience
-    while flock(lock, LOCK_EX | LOCK_NB) != 0, .now < deadline { await Task.yield() }
+    while flock(lock, LOCK_EX | LOCK_NB) != 0 {
+      guard .now < deadline else {
+        Issue.record("something still holds the member that was stopped")
+        break
+      }
+      await Task.yield()
+    }
     flock(lock, LOCK_UN)
     close(lock)
   }

@@ -185,6 +185,8 @@ def check_locks_and_elections() -> None:
     assert post("/v3/election/leader", name=encoded("n")) == (500, nobody)
     status, error = post("/v3/lock/lock", name=encoded("n"), lease=4711)
     assert status == 500 and error["message"] == "etcdserver: requested lease not found", error
+    # Without a lease the member lends one. That call must not hold the member afterwards.
+    assert post("/v3/lock/lock", name=encoded("lent"))[0] == 200
 
 
 class Watch:
