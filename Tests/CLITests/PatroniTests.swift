@@ -7,11 +7,9 @@ import Testing
 struct PatroniTests {
   /// Patroni makes one of two PostgreSQL servers the primary, and the other when the primary is
   /// killed.
-  @Test(arguments: [false, true]) func patroniFailsOver(overTLS: Bool) async throws {
-    guard let python = pythonOfClient("patroni") else {
-      print("Patroni is not installed: skipped")
-      return
-    }
+  @Test(.enabled(if: pythonOfClient("patroni") != nil), arguments: [false, true])
+  func patroniFailsOver(overTLS: Bool) async throws {
+    let python = try #require(pythonOfClient("patroni"))
     let script = repository.appendingPathComponent("Tests/ServerTests/Fixtures/patroni_failover.py")
     let cluster = try ProcessCluster(["a"])
     let address = cluster.client("a").replacingOccurrences(of: "http://", with: "")

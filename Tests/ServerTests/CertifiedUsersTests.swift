@@ -98,13 +98,9 @@ struct CertifiedUsersTests {
   }
 
   /// aetcd has no setting for TLS, and takes another channel.
-  @Test(arguments: ["etcd3", "etcd3gw", "aetcd"]) func clientsOfPythonWorkOverTLS(client: String)
-    async throws
-  {
-    guard let python = pythonOfClient(client) else {
-      print("\(client) is not installed: skipped")
-      return
-    }
+  @Test(.enabled(if: hasPythonClients), arguments: ["etcd3", "etcd3gw", "aetcd"])
+  func clientsOfPythonWorkOverTLS(client: String) async throws {
+    let python = try #require(pythonOfClient(client))
     let user = try issue(.user, "alice")
     let address = cluster.endpoints[0].replacingOccurrences(of: "https://", with: "")
     let script = repository.appendingPathComponent("Tests/ServerTests/Fixtures/\(client)_client.py")

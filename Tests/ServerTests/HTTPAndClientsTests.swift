@@ -2,6 +2,9 @@ import Foundation
 import TestSupport
 import Testing
 
+/// True if `make setup` has installed etcd's clients for Python.
+let hasPythonClients = ["etcd3", "etcd3gw", "aetcd"].allSatisfy { pythonOfClient($0) != nil }
+
 /// Tests of a member with unchanged clients from other projects.
 @Suite(.serialized)
 struct HTTPAndClientsTests {
@@ -30,29 +33,21 @@ struct HTTPAndClientsTests {
   }
 
   /// Uses the official gRPC client for Python.
-  @Test func whatCanBeCalledIsDiscovered() async throws {
-    guard let python = pythonOfClient("grpcio") else {
-      print("grpcio is not installed: skipped")
-      return
-    }
+  @Test(.enabled(if: pythonOfClient("grpcio") != nil))
+  func whatCanBeCalledIsDiscovered() async throws {
+    let python = try #require(pythonOfClient("grpcio"))
     try await run(python, "discovery", separatingPort: false)
   }
 
-  @Test(arguments: ["etcd3", "aetcd"])
+  @Test(.enabled(if: hasPythonClients), arguments: ["etcd3", "aetcd"])
   func clientsOfPythonLogIn(client: String) async throws {
-    guard let python = pythonOfClient(client) else {
-      print("\(client) is not installed: skipped")
-      return
-    }
+    let python = try #require(pythonOfClient(client))
     try await run(python, "auth", first: [client], separatingPort: true)
   }
 
-  @Test(arguments: ["etcd3", "etcd3gw", "aetcd"])
+  @Test(.enabled(if: hasPythonClients), arguments: ["etcd3", "etcd3gw", "aetcd"])
   func clientsOfPythonWorkUnchanged(client: String) async throws {
-    guard let python = pythonOfClient(client) else {
-      print("\(client) is not installed: skipped")
-      return
-    }
+    let python = try #require(pythonOfClient(client))
     try await run(python, "\(client)_client", separatingPort: true)
   }
 }

@@ -16,7 +16,6 @@ final class Truth: @unchecked Sendable {
   private(set) var committedEntries: [LogIndex: Entry] = [:]
   /// Term of the member that first showed an entry as committed.
   private(set) var committedTerms: [LogIndex: Term] = [:]
-  private var appliedIndexes: Set<LogIndex> = []
   private var digests: [LogIndex: UInt64] = [:]
   private(set) var changes: [Revision: Change] = [:]
   private var outcomes: [RequestID: Outcome] = [:]

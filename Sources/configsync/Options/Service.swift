@@ -36,8 +36,3 @@ func runService(
 ) async throws {
   try await runService(logger) { try await ConsoleServer.listening(console, logger: logger, body) }
 }
-
-/// Runs `body` and cancels it when a graceful shutdown begins.
-func cancelWhenShutDown(_ body: @escaping @Sendable () async -> Void) async {
-  await cancelWhenGracefulShutdown(body)
-}

@@ -44,8 +44,7 @@ def bin_folder() -> str:
         folder = os.path.join(os.path.dirname(found.origin), "pginstall", "bin")
         if os.path.isdir(folder):
             return folder
-    print("PostgreSQL is not installed: skipped")
-    sys.exit(0)
+    sys.exit("PostgreSQL is not installed: run make setup")
 
 
 class Node:
