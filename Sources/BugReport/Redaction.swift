@@ -4,9 +4,10 @@ import Foundation
 /// also hidden wherever else it occurs.
 package struct Redaction: Sendable {
   private static let mark = "(hidden)"
-  /// Parts of the names whose values are hidden, unless the name says that it is a file.
+  /// Parts of the names whose values are hidden, unless the name says that it is a file. Kubernetes gives
+  /// every variable, secret or not, as `value`.
   private static let words = [
-    "pass", "secret", "token", "key", "credential", "user", "auth", "cookie",
+    "pass", "secret", "token", "key", "credential", "user", "auth", "cookie", "value",
   ]
   /// The length from which a hidden value is searched for. A shorter one would match everywhere.
   private static let shortestSecret = 6

@@ -9,7 +9,8 @@ struct RedactionTests {
     "url: https://ada:canary@example.com/a", "url: https://ada:a/b@canary@example.com",
     "CONFIGSYNC_NOTIFY_URL=https://example.com/hooks/canary", "url: https://example.com?k=canary",
     "url: https://example.com/hook?to=a@canary", "password: |\n  a: canary", "Cookie: canary",
-    "\u{feff}ETCD_ROOT_PASSWORD = canary",
+    "\u{feff}ETCD_ROOT_PASSWORD = canary", "- name: AWS_SECRET_ACCESS_KEY\n  value: canary",
+    "extraEnvVars: [{name: DSN, value: canary}]",
   ])
   func aSecretIsHidden(_ text: String) {
     var redaction = Redaction()

@@ -35,7 +35,8 @@ struct BugReportCommand: AsyncParsableCommand {
     guard !FileManager.default.fileExists(atPath: file) else {
       throw CommandFailure(.unknown, "\(file) is there already")
     }
-    let usual = BugReportCommand.usualSettings.filter(FileManager.default.fileExists)
+    // A file in a folder that this user may not read is listed as missing.
+    let usual = BugReportCommand.usualSettings.filter { access($0, F_OK) == 0 || errno != ENOENT }
     var report = Report()
     await report.addMachine(version: ConfigSync.versionText)
     report.addSettings(
