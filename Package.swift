@@ -79,7 +79,7 @@ var targets: [Target] = [
   systemLibrary("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
   .systemLibrary(
     name: "CJsonnet", path: "Sources/C/CJsonnet", providers: [.apt(["libjsonnet-dev"])]),
-  .systemLibrary(name: "CAllocator", path: "Sources/C/CAllocator"),
+  systemLibrary("CAllocator", pkgConfig: "jemalloc", apt: "libjemalloc-dev"),
   .systemLibrary(name: "CProcess", path: "Sources/C/CProcess"),
   .target(name: "CTOML", path: "Sources/C/CTOML"),
   .target(name: "CChecksum", path: "Sources/C/CChecksum"),

@@ -15,7 +15,7 @@ commit=$(git describe --always --dirty --abbrev=12 --exclude '*')
 printf 'const char configsync_commit[] = "%s";\n' "$commit" | clang -xc -c -fPIC -o "$work/commit.o" -
 Packaging/icu_data.py "$runtime/lib_FoundationICU.a" "$work/icu.o"
 
-libraries=(nghttp2 yaml sqlite3 z crypt)
+libraries=(nghttp2 yaml sqlite3 z crypt jemalloc)
 if [[ $(pkg-config --modversion libgit2) = 1.5.* ]]; then
   clang -c -fPIC -Wall -Werror -o "$work/offline.o" Packaging/libgit2_offline.c
   parts=$(Packaging/jsonnet-parts.sh)
@@ -25,8 +25,8 @@ else
   echo "release: this is not Debian 12, so the program needs this system's libgit2, libjsonnet and glibc" >&2
 fi
 for name in "${libraries[@]}"; do
-  archive=$(realpath -e "$(clang -print-file-name="lib$name.a")")
-  ln -s "$archive" "$work/static/"
+  archive=$(realpath -e "$(clang -print-file-name="lib${name/jemalloc/jemalloc_pic}.a")")
+  ln -s "$archive" "$work/static/lib$name.a"
 done
 
 # Other packages bring these along, and call little of them. From an archive the linker takes only the files in use.
@@ -48,6 +48,10 @@ swiftc -static-stdlib -use-ld=lld -no-toolchain-stdlib-rpath -o "$work/configsyn
   -Xclang-linker "-Wl,@$work/linker" "@$work/autolink" "${libraries[@]/#/-l}"
 for name in "${libraries[@]}"; do
   if readelf -d "$work/configsync" | grep "NEEDED.*lib${name}[-.]"; then exit 1; fi
+done
+# The libraries of C and C++ must use the program's allocator, since each side frees blocks of the other.
+for name in malloc calloc realloc free aligned_alloc posix_memalign memalign malloc_usable_size; do
+  nm -D --defined-only "$work/configsync" | grep -w $name >/dev/null
 done
 
 "$objcopy" --only-keep-debug --compress-debug-sections "$work/configsync" "$program.debug"

@@ -4,7 +4,7 @@
 set -euo pipefail
 
 libraries=(libgit2-dev libssl-dev libsqlite3-dev libnghttp2-dev libyaml-dev libjsonnet-dev
-  libtomlplusplus-dev libcrypt-dev zlib1g-dev)
+  libtomlplusplus-dev libcrypt-dev zlib1g-dev libjemalloc-dev)
 # git makes the demo's commits, ssh-keygen and gpgv verify signatures, which gnupg makes for tests; python3 finds
 # free ports and runs clients of PyPI; etcd-client (etcdctl 3.4), jq and jsonnet are for tests, h2load
 # of nghttp2-client for benchmarks, shellcheck for `make check`; iproute2 gives each page of the manual a network.

@@ -86,7 +86,7 @@ private final class StateWork: Sendable {
   }
 
   /// Returns freed memory to the system, if enough was written since the last time. The changes of a
-  /// large commit leave much of it, in places that the allocator does not return by itself.
+  /// large commit leave much of it, which the allocator would keep for a while.
   func releaseMemory() {
     guard writtenBytes.load(ordering: .relaxed) >= StateWork.releasedBytes else { return }
     writtenBytes.store(0, ordering: .relaxed)
