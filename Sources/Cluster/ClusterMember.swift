@@ -94,7 +94,9 @@ package final class ClusterMember: Sendable, TransportDelegate {
       salt: environment.logSalt)
     // Opened before the identity is written: the store refuses a state that was restored for
     // another cluster.
-    store = try KeyValueStore(directory: directory + "/state", cluster: configuration.clusterID)
+    store = try DiskRoom(of: directory).explaining {
+      try KeyValueStore(directory: directory + "/state", cluster: configuration.clusterID)
+    }
     try ClusterMember.identify(configuration, log: opened, on: environment.disk)
     let found = try ClusterMember.follow(store, opened)
     try store.recoverInstallation(logBase: found.base.index.rawValue)

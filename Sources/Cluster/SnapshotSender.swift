@@ -4,10 +4,12 @@ import Store
 import Synchronization
 
 /// Copies the state, and streams it to members that need entries which the log no longer holds.
-struct SnapshotSender: Sendable {
-  let member: ClusterMember
-  let transport: any Transport
+final class SnapshotSender: Sendable {
+  private let member: ClusterMember
+  private let transport: any Transport
   private let queue: any WorkQueue
+  /// True if the last copy failed. Raft asks again at each heartbeat, so only the first failure is logged.
+  private let hasFailed = Atomic(false)
 
   init(member: ClusterMember, transport: any Transport) {
     self.member = member
@@ -16,26 +18,27 @@ struct SnapshotSender: Sendable {
   }
 
   func send(to peer: MemberID, term: Term) {
-    let member = member
-    let transport = transport
-    queue.async {
+    queue.async { [self] in
       let path = member.store.outgoingPath(to: peer.rawValue)
       do {
         let state = try member.store.writeSnapshot(to: path)
         if member.versions.withLock({ $0.isFormer(peer) }) {
           try KeyValueStore.giveFormerFormat(to: path)
         }
+        hasFailed.store(false, ordering: .relaxed)
         let mark = SnapshotMark(
           index: LogIndex(state.appliedIndex), term: Term(state.appliedTerm))
         member.logger.info(
           "sending a snapshot", metadata: ["to": "\(peer)", "index": "\(mark.index)"])
         let snapshot = OutgoingSnapshot(to: peer, term: term, mark: mark, path: path)
-        transport.sendSnapshot(snapshot) { arrived in
+        transport.sendSnapshot(snapshot) { [member] arrived in
           member.store.removeSnapshot(at: path)
           member.inbox.post(.raft(.snapshotSent(to: peer, mark: arrived ? mark : nil)))
         }
       } catch {
-        member.logger.error("can't write a snapshot", metadata: ["error": "\(error)"])
+        if !hasFailed.exchange(true, ordering: .relaxed) {
+          member.logger.error("can't write a snapshot", metadata: ["error": "\(error)"])
+        }
         member.store.removeSnapshot(at: path)
         member.inbox.post(.raft(.snapshotSent(to: peer, mark: nil)))
       }

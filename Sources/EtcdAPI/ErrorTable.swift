@@ -132,6 +132,7 @@ extension GRPCStatus {
     case let error as StoreError: self.init(error)
     case let error as ClusterError: self.init(error)
     case let error as EncryptionError: self.init(error)
+    case is NoRoom: self.init(.failedPrecondition, "configsync: \(error)")
     case is CancellationError: self.init(.cancelled, "context canceled")
     default: self.init(.internalError, "etcdserver: the store can't be read")
     }

@@ -157,6 +157,7 @@ struct MaintenanceService: Sendable {
       if session.isStreamFromGo, try !base.member.store.hasFormerFormat() {
         try await base.member.readingWhole { store in
           defer { store.removeSnapshot(at: path + ".etcd") }
+          try store.checkRoomForRewrite()
           try EtcdExport.convert(path, to: path + ".etcd")
           try KeyValueStore.moveDurably(path + ".etcd", to: path)
         }

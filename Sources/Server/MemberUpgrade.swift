@@ -53,15 +53,27 @@ struct MemberUpgrade {
       try member.store.hasFormerFormat()
     else { return }
     let copy = member.configuration.dataDirectory + "/before-format-\(Schema.version).snapshot"
-    try await member.withSnapshotFile { path, _ in
-      try await member.readingWhole { store in
-        try SnapshotFile(path).appendHash()
-        try KeyValueStore.moveDurably(path, to: copy)
-        try store.migrate()
-      }
-    }
+    let isKept = try await keepCopy(at: copy)
+    try await member.readingWhole { try $0.migrate() }
     logger.notice(
       "a majority is upgraded: migrated the state",
-      metadata: ["format": "\(Schema.version)", "copy": "\(copy)"])
+      metadata: ["format": "\(Schema.version)", "copy": isKept ? "\(copy)" : "none"])
+  }
+
+  /// Copies the state for the former program. Returns false if it has encrypted values, which that
+  /// program would serve as clear text.
+  private func keepCopy(at copy: String) async throws -> Bool {
+    guard member.store.keyring == nil else { return false }
+    var isKept = false
+    try await member.withSnapshotFile { path, _ in
+      // The first secret may have come while the state was copied.
+      guard member.store.keyring == nil else { return }
+      try await member.readingWhole { _ in
+        try SnapshotFile(path).appendHash()
+        try KeyValueStore.moveDurably(path, to: copy)
+      }
+      isKept = true
+    }
+    return isKept
   }
 }

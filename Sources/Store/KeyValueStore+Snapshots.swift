@@ -28,8 +28,14 @@ extension KeyValueStore {
   }
 
   /// Writes a consistent copy of the whole state to a new file, and returns its position.
+  ///
+  /// - Throws: `NoRoom`; SQLite's error.
   package func writeSnapshot(to path: String) throws -> StorePosition {
     removeSnapshot(at: path)
+    try commit()
+    let room = DiskRoom(of: URL(fileURLWithPath: path).deletingLastPathComponent().path)
+    let size = try sizes().total
+    try room.check(copyOf: size)
     let copy = try DatabaseQueue(path: path)
     let file = try FileHandle(forReadingFrom: URL(fileURLWithPath: path))
     // In this order, since closing a descriptor of the file removes SQLite's locks. The copy is synced
@@ -38,7 +44,13 @@ extension KeyValueStore {
       try? copy.close()
       try? file.close()
     }
-    try newest.backup(to: copy) { try file.synchronize() }
+    try room.explaining {
+      try newest.backup(to: copy) {
+        try file.synchronize()
+        // Other copies may be under way.
+        try room.check(copyOf: size, written: Int64(file.seekToEnd()))
+      }
+    }
     try copy.writeWithoutTransaction { db in
       try db.execute(sql: "PRAGMA journal_mode = DELETE")
     }
@@ -56,7 +68,9 @@ extension KeyValueStore {
   }
 
   /// Removes a snapshot file that is no longer needed. If that fails, the next start removes it.
-  package func removeSnapshot(at path: String) { try? FileManager.default.removeItem(atPath: path) }
+  package func removeSnapshot(at path: String) {
+    for file in [path, path + "-journal"] { try? FileManager.default.removeItem(atPath: file) }
+  }
 
   /// Checks a received snapshot and keeps it durably until `installSnapshot`.
   ///

@@ -250,11 +250,12 @@ package final class KeyValueStore: Sendable {
   /// Returns free pages of the database to the file system. If this fails, the database stays as it
   /// was, because SQLite's VACUUM is a transaction.
   ///
-  /// - Throws: SQLite's error, for instance if the disk has no room for a second copy.
+  /// - Throws: `NoRoom`; SQLite's error.
   /// - Complexity: O(*n*) in the database; no entry is applied meanwhile.
   package func defragment() throws {
     let database = newest
-    try database.vacuum()
+    try checkRoomForRewrite()
+    try DiskRoom(of: directory.path).explaining(database.vacuum)
     // VACUUM has written a second copy of the database to the write-ahead log. If a reader still
     // uses that log, it keeps its size for the time being.
     try database.checkpoint(.truncate)

@@ -60,11 +60,21 @@ struct ImportScenarioTests {
   @Test(arguments: ["bugreport", "migration"])
   func alone(_ name: String) async throws { try await run("Install/" + name) }
 
+  @Test(
+    .enabled(
+      if: try execute("unshare", ["--mount", "mount", "-t", "tmpfs", "tmpfs", "/tmp"]).status == 0))
+  func aFullDisk() async throws { try await run("Install/room") }
+
   @Test(.enabled(if: pythonOfClient("kubernetes") != nil)) func pipelines() async throws {
     try await run("Install/pipelines")
   }
 
   @Test(.enabled(if: pythonOfClient("kubernetes") != nil && isInstalled("helm")))
+  func chart() async throws { try await run("Install/chart") }
+
+  @Test(
+    .enabled(if: pythonOfClient("kubernetes") != nil && isInstalled("helm")),
+    .enabled(if: try execute("unshare", ["-rnm", "true"]).status == 0))
   func kubernetes() async throws { try await run("Install/kubernetes") }
 
   @Test(

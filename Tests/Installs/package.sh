@@ -27,6 +27,8 @@ man configsync-snapshot-save | grep -e --format >/dev/null
 bash -c '. /usr/share/bash-completion/completions/configsync && complete -p configsync' >/dev/null
 configsync bugreport >/dev/null
 tar -xzOf configsync-report.tar.gz | grep 'member started' >/dev/null
+runuser -u nobody -- configsync bugreport /tmp/report.tar.gz | grep 'missing .*member.env' >/dev/null
+configsync --version | grep -E 'commit [0-9a-f]{12}' >/dev/null
 
 configsync put /by/hand kept >/dev/null
 member=$(systemctl show -P MainPID configsync)
@@ -39,6 +41,11 @@ systemctl start configsync
 test "$(configsync get /by/hand)" = kept
 dpkg --purge configsync >/dev/null
 for folder in /var/lib /var/cache /etc; do test ! -e $folder/configsync; done
+dpkg -i dist/*.deb >/dev/null
+mount --mkdir -t tmpfs tmpfs /var/lib/configsync/member
+touch /var/lib/configsync/member/data
+dpkg --purge configsync 2>&1 | grep 'stays' >/dev/null
+test -e /var/lib/configsync/member/data
 echo "both services ran; removing kept the data, and purging deleted them"
 
 bash Tests/CLITests/Install/pipelines.sh /project/dist/configsync-linux-* {4001..4008}

@@ -170,6 +170,8 @@ extension CommandFailure {
     case let error as TargetError:
       let isRefused = if case .refused = error { true } else { false }
       self.init(isRefused ? .no : .unknown, CommandFailure.advised("\(error)", user, certified))
+    case let error as CocoaError where error.code == .fileWriteOutOfSpace:
+      self.init(.unknown, "the file can't be written: its disk is full")
     default: self.init(.unknown, "\(error)")
     }
   }

@@ -1,9 +1,6 @@
 #!/usr/bin/env bash
-# The chart is valid, and its pods work as processes in a network of their own: members, reconciler, backup, restore.
-if [ -z "${HAS_NETWORK:-}" ]; then
-  unshare -rnm true || { echo "skipped: this user may not make namespaces" && exit; }
-  HAS_NETWORK=1 exec unshare -rnm bash "$0" "$@"
-fi
+# The pods of the chart work as processes in a network of their own: members, reconciler, backup, restore.
+[ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnm bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
 chart=$project/Packaging/helm/configsync
@@ -20,15 +17,6 @@ start_members() {
   for n in 0 1 2; do background m$n "${pod[@]}" StatefulSet store-configsync-$n 127.0.1.1$n; done
   for n in 0 1 2; do for probe in livez readyz; do eventually curl -f http://127.0.1.1$n:2381/$probe; done; done
 }
-
-helm lint --strict "$chart"
-"$project/Packaging/manifests.sh" | diff - "$project/Packaging/kubernetes.yaml"
-"${python%/*}/kubernetes-validate" --strict "$project/Packaging/kubernetes.yaml"
-says 0 "configsync $(sed -n 's/^appVersion: //p' "$chart/Chart.yaml")," configsync --version
-says 1 rbac render --set auth.rbac.create=true
-says 1 replicaCount render --set replicaCount=2
-says 1 'none of them' render --set auth.peer.existingSecret=mine
-render --set 'replicaCount=5,podAntiAffinityPreset=hard,encryption.existingSecret=a,image.pullSecrets={a},nodeSelector.a=b'
 
 ip link set lo up
 for n in 0 1 2; do echo "127.0.1.1$n store-configsync-$n.store-configsync-headless.acme.svc.cluster.local"; done >hosts

@@ -14,7 +14,7 @@ start() {
     CREATE TABLE current AS SELECT key, id FROM history; PRAGMA user_version = 6'
   CONFIGSYNC_ENDPOINTS=http://127.0.0.1:${ports[$1 + 3]}
   background "m$1" "$program" server "${own[@]}" --listen-peer-urls "http://127.0.0.1:${ports[$1]}" \
-    --listen-client-urls "$CONFIGSYNC_ENDPOINTS"
+    --listen-client-urls "$CONFIGSYNC_ENDPOINTS" "${@:2}"
 }
 serve_plain
 configsync put /a 1
@@ -32,3 +32,15 @@ for name in m1 m2; do
   says 0 'keys       1' configsync snapshot status $name/before-format-7.snapshot
 done
 eventually has /a 1
+
+# The former program would serve encrypted values as clear text, so it gets no copy of them.
+stop m1 && stop m2 && rm -r m1 m2 backup "$work"/m[12].log
+CONFIGSYNC_ENDPOINTS=http://127.0.0.1:${ports[0]}
+serve
+configsync put /private/a 2
+configsync snapshot save backup
+stop server
+for n in 1 2; do start $n --encryption-config "$work/encryption.yaml"; done
+logs m1 'migrated the state'
+test ! -e m1/before-format-7.snapshot
+eventually has /private/a 2

@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# A copy of the state that does not fit is refused before it fills the member's disk.
+[ -n "${HAS_MOUNTS:-}" ] || HAS_MOUNTS=1 exec unshare --mount bash "$0" "$@"
+# shellcheck source=Tests/CLITests/scenario.sh
+source "${0%/*}/../scenario.sh"
+mkdir "$work/data"
+mount -t tmpfs -o size=200m,mode=700 tmpfs "$work/data"
+trap 'umount -l "$work/data"; finish' EXIT
+leave() { mount -o "remount,size=$(($(df -k --output=used "$work/data" | tail -n 1) + $1 * 1024))k" "$work/data"; } # MIB
+
+serve_plain
+for n in {1..8}; do head -c 1000000 /dev/zero | etcdctl put "/large/$n" >/dev/null; done
+configsync snapshot save first
+leave 10
+full='no room for a copy of its state'
+says 1 "$full" configsync snapshot save second
+# One copy fits now. Defragmenting and etcd's format take more.
+leave 20
+says 1 "$full" configsync defrag
+says 0 "$full" bash -c '! etcdctl snapshot save second'
+configsync put /a 1
+says 0 '9 keys' configsync snapshot save second
+eventually bash -c "! ls '$work'/data/state/outgoing*"
+
+mkdir small
+mount -t tmpfs -o size=1m tmpfs small
+says 2 'its disk is full' configsync snapshot save small/third
+same "$(ls -A small)" ''
+umount small
