@@ -28,6 +28,8 @@ for name in "${libraries[@]}"; do
   archive=$(realpath -e "$(clang -print-file-name="lib${name/jemalloc/jemalloc_pic}.a")")
   ln -s "$archive" "$work/static/lib$name.a"
 done
+# The linker hides the symbols of archives, so the object with `malloc` is linked by itself.
+(cd "$work" && ar x static/libjemalloc.a jemalloc.pic.o)
 
 # Other packages bring these along, and call little of them. From an archive the linker takes only the files in use.
 sparse='/(Algorithms|AsyncAlgorithms|Configuration|ContainersPreview|NIOExtras|OrderedCollections|RealModule)\.build/'
