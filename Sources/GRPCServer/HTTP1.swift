@@ -59,8 +59,10 @@ package struct HTTPResponseWriter: Sendable {
     var headers = headers
     headers.replaceOrAdd(name: "content-length", value: String(body.count))
     try await send(.head(status, headers))
-    if !body.isEmpty { try await send(.body(body)) }
-    try await send(.end)
+    guard !body.isEmpty else { return try await send(.end) }
+    try await send(.body(body))
+    // The client has the whole answer now, and may leave at once. An error would undo a lock that it holds.
+    try? await send(.end)
   }
 
   /// Starts a response. `piece` then sends parts of its body, each at once, and `end` completes it.

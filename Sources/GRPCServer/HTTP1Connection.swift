@@ -156,7 +156,8 @@ final class HTTP1Connection: ChannelInboundHandler, RemovableChannelHandler {
         if closes { channel.close(promise: nil) }
       }
     }
-    if context.channel.isWritable {
+    // If the write has closed the connection, nothing would resume a writer that waits.
+    if context.channel.isWritable || self.context == nil {
       continuation.resume()
     } else {
       writers.append(continuation)

@@ -1,9 +1,18 @@
+import NIOHTTP1
 import Synchronization
 import Testing
 
 @testable import GRPCServer
 
 struct UndeliveredAnswerTests {
+  @Test func aClientThatLeavesBehindTheBodyHasItsAnswer() async throws {
+    let writer = HTTPResponseWriter { part in
+      if case .end = part { throw GRPCStatus(.cancelled, "the client has gone") }
+    }
+    try await writer.respond(.ok, [:], [1])
+    await #expect(throws: GRPCStatus.self) { try await writer.respond(.ok, [:], []) }
+  }
+
   @Test func whatIsLostIsUndoneOnce() {
     let undone = Mutex(0)
     let answer = UndeliveredAnswer()
