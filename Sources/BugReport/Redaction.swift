@@ -4,26 +4,32 @@ import Foundation
 /// also hidden wherever else it occurs.
 package struct Redaction: Sendable {
   private static let mark = "(hidden)"
-  /// Parts of the names whose values are hidden, unless the name says that it is a file. Kubernetes gives
-  /// every variable, secret or not, as `value`.
+  /// Parts of the names whose values are hidden, unless the name says that it is a file.
   private static let words = [
-    "pass", "secret", "token", "key", "credential", "user", "auth", "cookie", "value",
+    "pass", "secret", "token", "key", "credential", "user", "auth", "cookie",
   ]
   /// The length from which a hidden value is searched for. A shorter one would match everywhere.
   private static let shortestSecret = 6
 
   private var secrets: Set<String> = []
+  /// True if the last setting was hidden. Kubernetes gives a variable as a `name` and then a `value`.
+  private var hasHiddenLast = false
 
   package init() {}
 
   /// Returns a line for a setting.
   package mutating func setting(_ name: String, _ separator: String, _ value: String) -> String {
     let (lowered, value) = (name.lowercased(), value.trimmingCharacters(in: .whitespaces))
-    let isSecret = Redaction.words.contains(where: lowered.contains) && !lowered.hasSuffix("file")
+    let isVariable = lowered.hasSuffix("value")
+    let isSecret =
+      Redaction.words.contains(where: lowered.contains) && !lowered.hasSuffix("file")
+      || isVariable && hasHiddenLast
     // A value may hold further settings: flags, or YAML on one line.
     let holdsSecret =
-      !lowered.hasSuffix("file") && Redaction.words.contains(where: value.lowercased().contains)
-    guard !value.isEmpty, isSecret || holdsSecret else { return name + separator + value }
+      !lowered.hasSuffix("file")
+      && (Redaction.words + ["value"]).contains(where: value.lowercased().contains)
+    hasHiddenLast = !value.isEmpty && (isSecret || holdsSecret || isVariable)
+    guard hasHiddenLast else { return name + separator + value }
     secrets.formUnion(
       value.matches(of: /--(?:password[ =]|user[ =][^\s:]*:)([^\s"']+)/).map { String($0.1) })
     if isSecret {
@@ -60,8 +66,25 @@ package struct Redaction: Sendable {
     let known = secrets.filter { $0.count >= Redaction.shortestSecret }
       .sorted { ($0.count, $0) > ($1.count, $1) }
     let cleaned = known.reduce(text) { $0.replacingOccurrences(of: $1, with: Redaction.mark) }
-    let parts = cleaned.components(separatedBy: "://")
+    let lines = cleaned.components(separatedBy: "\n").map(Redaction.withoutPasswords)
+    let parts = lines.joined(separator: "\n").components(separatedBy: "://")
     return (parts.prefix(1) + parts.dropFirst().map(Redaction.afterScheme)).joined(separator: "://")
+  }
+
+  /// Hides the passwords that a line of a log names as such: in flags, headers and fields.
+  private static func withoutPasswords(_ line: String) -> String {
+    // The pattern is too slow for every line of a long log.
+    let lowered = line.lowercased()
+    guard
+      ["password", "--user", "authorization", "token", "secret"].contains(where: lowered.contains)
+    else { return line }
+    let named =
+      #/
+      (?i)( --password\s | --user[\s=][^\s:]*: | authorization:\s*
+        | (?:password|token|secret|authorization)(?:=|":\s*) )
+      (?:(?:basic|bearer)\s)? (?: "(?:[^"\\]|\\.)*" | '[^']*' | \S+ )
+      /#
+    return line.replacing(named) { "\($0.1)\(mark)" }
   }
 
   private static func afterScheme(_ text: String) -> String {

@@ -17,7 +17,8 @@ extension ImportedRepository {
     guard let entries = try? JSONDecoder().decode([Entry].self, from: Data(bytes)) else {
       throw ImportError(
         description:
-          "the file is not from 'consul kv export': a list in JSON, with 'key' and 'value' in base64"
+          "the file is not from 'consul kv export': a list in JSON, with 'key' and 'value' in base64. "
+          + "For .env and .properties files name their folder; 'snapshot restore' takes a backup of etcd"
       )
     }
     // Consul marks a folder by an empty key with a slash at its end.

@@ -40,7 +40,7 @@ extension ImportedRepository {
       // A raw file can't be sealed.
       let hasLines =
         leaf.value.dropLast().contains(UInt8(ascii: "\n"))
-        && !ImportedRepository.mayBeSecret(leaf.key)
+        && !ImportedRepository.mayBeSecret(leaf.key, leaf.value)
       if folders.contains(leaf.key) {
         omit(leaf.key, "it has a value, and keys below it")
       } else if leaf.names.count >= CompilerLimits.depth {

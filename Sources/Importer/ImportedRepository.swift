@@ -27,12 +27,18 @@ package struct ImportedRepository: Sendable {
   /// The keys that the files must give; nil if they were copied.
   var expected: [ConfigPath: [UInt8]]?
 
-  /// Returns true if the name of a key suggests a secret.
-  package static func mayBeSecret(_ key: ConfigPath) -> Bool {
+  /// Returns true if the name of a key suggests a secret, or if its value is a private key or a URL with a password.
+  package static func mayBeSecret(_ key: ConfigPath, _ value: [UInt8]) -> Bool {
     let words = [
       "pass", "pwd", "secret", "token", "credential", "private", "apikey", "_key", "-key", ".key",
     ]
-    return words.contains(where: key.text.lowercased().contains)
+    if words.contains(where: key.text.lowercased().contains) { return true }
+    let text = String(decoding: value, as: UTF8.self)
+    if text.contains("PRIVATE KEY") || text.contains("AGE-SECRET-KEY-") { return true }
+    return text.components(separatedBy: "://").dropFirst().contains { rest in
+      let address = rest.prefix { $0 != "/" && !$0.isWhitespace }
+      return address.lastIndex(of: "@").map { address[..<$0].contains(":") } == true
+    }
   }
 
   /// Returns all files.

@@ -18,6 +18,24 @@ struct RedactionTests {
     #expect(!redaction.text(settings).contains("canary"))
   }
 
+  @Test func onlyASecretVariableIsHiddenInLogs() {
+    var redaction = Redaction()
+    let text = redaction.settings(
+      "- name: LEVEL\n  value: warning\n- name: A_TOKEN\n  value: canary")
+    #expect(!text.contains("warning"))
+    #expect(redaction.text("warning about canary") == "warning about (hidden)")
+  }
+
+  @Test(arguments: [
+    "ran --user root:canary", "ran --password 'a canary'", #"{"Password": "a \" canary"}"#,
+    "Authorization: Basic canary", "sent access_token=canary\r",
+  ])
+  func aNamedPasswordIsHiddenInLogs(_ line: String) {
+    let text = Redaction().text("before\n\(line)\ninvalid auth token: retrying")
+    #expect(!text.contains("canary"))
+    #expect(text.hasPrefix("before\n") && text.hasSuffix("invalid auth token: retrying"))
+  }
+
   @Test func otherSettingsStay() {
     let text = """
       CONFIGSYNC_INITIAL_CLUSTER=a=http://10.0.0.1:2380,b=http://10.0.0.2:2380

@@ -43,7 +43,7 @@ struct ImportCommand: AsyncParsableCommand {
   private struct Answer: Encodable {
     var keys: Int
     var leftOut: [ImportedRepository.Omission]
-    /// Keys whose names suggest a secret.
+    /// Keys whose names or values suggest a secret.
     var suspected: [String]
   }
 
@@ -80,11 +80,16 @@ struct ImportCommand: AsyncParsableCommand {
             printableLine(
               "\(place): \(finding.code.rawValue), which diagnostics.md of the manual explains"))
         }
+        if compilation.diagnostics.contains(where: { $0.code == .envSyntax }) {
+          printError(
+            "hint: _.env is your .env. In a value, $ begins a variable, and $$ is a dollar")
+        }
         throw CommandFailure(.no, "the repository would be invalid; nothing is written")
       }
       try imported.verify(keys)
       try write(tree)
-      let suspected = keys.items.map(\.key).filter(ImportedRepository.mayBeSecret).map(\.text)
+      let suspected = keys.items.filter { ImportedRepository.mayBeSecret($0.key, $0.value.value) }
+        .map(\.key.text)
       try show(Answer(keys: keys.count, leftOut: imported.omissions, suspected: suspected))
     } catch let error as ImportError {
       throw CommandFailure(.no, printableLine(error.description))

@@ -13,22 +13,29 @@ same "$(keys consul)" '{"/app/db/password":"x","/app/empty":""}'
 iconv -t UTF-16 export.json >windows.json
 configsync import --from windows.json --prefix /app windows
 same "$(keys windows)" "$(keys consul)"
+jq -n '{"tls/a.pem": "-----BEGIN PRIVATE KEY-----\nx\n", db: "postgres://u:pw@db/x", web: "https://a:1/@b"}
+  | to_entries | map(.value |= @base64)' >values.json
+same "$(configsync import --from values.json values -o json | jq -c .suspected)" '["/db","/tls/a.pem"]'
+test -e values/config/tls.yaml
 says 2 'is not empty' configsync import --from export.json consul
 says 1 'nothing to import' configsync import --from export.json --prefix /none/ never
 says 2 missing.json configsync import --from missing.json never
 
 mkdir -p old/web
-printf 'PORT=80 # comment\r\n' >old/web/.env
+printf 'PORT=80 # comment\r\nM="a\r\nb"\r\n' >old/web/.env
 echo 'PORT=443' >old/web/.env.production
 echo 'db.port=5432' >old/app.properties
 echo notes >old/README
 configsync import --from old --prefix /p/ files
-same "$(keys files)" '{"/p/app/db/port":"5432","/p/web/PORT":"80","/p/web/production/PORT":"443"}'
+same "$(keys files)" '{"/p/app/db/port":"5432","/p/web/M":"a\nb","/p/web/PORT":"80","/p/web/production/PORT":"443"}'
 says 1 'not from' configsync import --from old/README never
 touch old/.env.example old/.hidden.env
 ln -s web old/link
-same "$(configsync import --from old partly -o json | jq -c '[.keys, .leftOut[].name]')" '[3,".env.example",".hidden.env","link"]'
+same "$(configsync import --from old partly -o json | jq -c '[.keys, .leftOut[].name]')" '[4,".env.example",".hidden.env","link"]'
 echo 'db=canary' >>old/app.properties
+# shellcheck disable=SC2016  # The dollar is part of the password.
+echo 'PIN=a$canary' >old/.env
+says 1 'begins a variable' configsync import --from old never
 says 1 'config/app.properties:' configsync import --from old never
 test ! -e never
 says 1 '' grep canary commands.log

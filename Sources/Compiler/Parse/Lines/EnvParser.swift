@@ -128,7 +128,8 @@ struct EnvParser {
         at += 2
         continue
       }
-      bytes.append(byte)
+      // A value is the same with the line ends of Windows.
+      if !text.bytes[at...].starts(with: [0x0d, 0x0a]) { bytes.append(byte) }
       at += 1
     }
     guard byte == quote else {
