@@ -91,8 +91,8 @@ def main() -> int:
         print(__doc__, file=sys.stderr)
         return 2
     if subprocess.run([*unshare(), "true"], capture_output=True, check=False).returncode != 0:
-        print("skipped: this user may not make namespaces (unshare(1))")
-        return 0
+        print("this user may not make namespaces (unshare(1))", file=sys.stderr)
+        return 2
     program = Path(sys.argv[1]).resolve()
     failed = [page for page in sys.argv[2:] if not run(program, Path(page))]
     for page in failed:

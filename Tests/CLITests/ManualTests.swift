@@ -22,7 +22,8 @@ struct ManualTests {
   }
 
   /// Runs the examples of each page in order, as `Scripts/manual.py` describes.
-  @Test(arguments: try pages()) func everyExampleWorks(page: String) async throws {
+  @Test(.enabled(if: mayMakeNamespaces), arguments: try pages())
+  func everyExampleWorks(page: String) async throws {
     let (status, output) = try await executeOnThread(
       "python3",
       [Self.script("manual.py"), configsyncProgram, Self.root.appendingPathComponent(page).path])

@@ -5,9 +5,17 @@ import Testing
 /// Test with Patroni, which keeps its state in etcd. The member has its own process: in a process
 /// with other tests an answer may take five seconds, after which Patroni gives up.
 struct PatroniTests {
+  /// Returns true if Patroni is installed where its user can read it. PostgreSQL does not run as root.
+  private static func isUsable() throws -> Bool {
+    guard let python = pythonOfClient("patroni") else { return false }
+    let nobody = ["--reuid=nobody", "--regid=nogroup", "--clear-groups"]
+    return try getuid() != 0
+      || execute("setpriv", nobody + [python, "-I", "-c", "import patroni"]).status == 0
+  }
+
   /// Patroni makes one of two PostgreSQL servers the primary, and the other when the primary is
   /// killed.
-  @Test(.enabled(if: pythonOfClient("patroni") != nil), arguments: [false, true])
+  @Test(.enabled(if: try PatroniTests.isUsable()), arguments: [false, true])
   func patroniFailsOver(overTLS: Bool) async throws {
     let python = try #require(pythonOfClient("patroni"))
     let script = repository.appendingPathComponent("Tests/ServerTests/Fixtures/patroni_failover.py")

@@ -7,6 +7,9 @@ private let tools = ["clients/secrets/bin", "vault/bin", "traefik/bin", "helm/bi
   repository.path + "/.build-etcd/" + $0
 }
 
+/// True if this user may give a process a network and mounts of its own.
+let mayMakeNamespaces = (try? execute("unshare", ["-rnm", "true"]))?.status == 0
+
 private func isInstalled(_ program: String) -> Bool {
   tools.contains { FileManager.default.fileExists(atPath: "\($0)/\(program)") }
 }
@@ -74,7 +77,7 @@ struct ImportScenarioTests {
 
   @Test(
     .enabled(if: pythonOfClient("kubernetes") != nil && isInstalled("helm")),
-    .enabled(if: try execute("unshare", ["-rnm", "true"]).status == 0))
+    .enabled(if: mayMakeNamespaces))
   func kubernetes() async throws { try await run("Install/kubernetes") }
 
   @Test(

@@ -189,20 +189,7 @@ def unprivileged_account() -> pwd.struct_passwd | None:
     """Returns the account that Patroni needs if this script runs as root."""
     if os.getuid() != 0:
         return None
-    account = pwd.getpwnam("nobody")
-    try:
-        subprocess.run(
-            [sys.executable, "-c", "import patroni"],
-            user=account.pw_uid,
-            group=account.pw_gid,
-            cwd="/",
-            capture_output=True,
-            check=True,
-        )
-    except (PermissionError, subprocess.CalledProcessError):
-        print("the user nobody can't read Patroni where it is installed: skipped")
-        sys.exit(0)
-    return account
+    return pwd.getpwnam("nobody")
 
 
 def fail_over(first: Node, second: Node) -> None:
