@@ -4,10 +4,11 @@
 Loads keys with values of 256 bytes, opens watches of one of them over 100 streams, and then puts
 that key. Prints the resident memory of each server as the kernel reports it, how long after the put
 the watches get their events, and the time from a start with all keys to the first answer.
+The figures are medians of the rounds, with the smallest and the largest ratio.
 
 If this Python has no grpcio, the script starts again with one that `make setup` has installed.
 
-usage: Benchmarks/scale.py [--keys N] [--watches N] [--puts N]
+usage: Benchmarks/scale.py [--keys N] [--watches N] [--puts N] [--rounds N]
 """
 
 import argparse
@@ -175,13 +176,20 @@ def main() -> None:
     parser.add_argument("--keys", type=int, default=1_000_000)
     parser.add_argument("--watches", type=int, default=10_000)
     parser.add_argument("--puts", type=int, default=10)
+    parser.add_argument("--rounds", type=int, default=5)
     options = parser.parse_args()
-    theirs = measure("etcd", [etcd_program()], options)
-    ours = measure("configsync", [PROGRAM, "server"], options)
+    commands = {"etcd": [etcd_program()], "configsync": [PROGRAM, "server"]}
+    rounds = [
+        [measure(name, command, options) for name, command in commands.items()]
+        for _ in range(options.rounds)
+    ]
     print(f"{options.keys} keys of 256 B, {options.watches} watches over {STREAMS} streams")
-    print(f"{'':<28}{'etcd':>10}{'configsync':>12}{'ratio':>8}")
-    for what, value in theirs.items():
-        print(f"{what:<28}{value:>10.1f}{ours[what]:>12.1f}{ours[what] / value:>8.2f}")
+    print(f"{'':<28}{'etcd':>10}{'configsync':>12}{'ratio':>8}   spread")
+    for what in rounds[0][0]:
+        theirs, ours = (statistics.median(pair[side][what] for pair in rounds) for side in (0, 1))
+        ratios = [pair[1][what] / pair[0][what] for pair in rounds]
+        spread = f"{min(ratios):.2f} to {max(ratios):.2f}"
+        print(f"{what:<28}{theirs:>10.1f}{ours:>12.1f}{statistics.median(ratios):>8.2f}   {spread}")
 
 
 if __name__ == "__main__":
