@@ -8,8 +8,9 @@ final class SnapshotSender: Sendable {
   private let member: ClusterMember
   private let transport: any Transport
   private let queue: any WorkQueue
-  /// True if the last copy failed. Raft asks again at each heartbeat, so only the first failure is logged.
-  private let hasFailed = Atomic(false)
+  /// The term in which the last copy for a member has failed. Raft asks again at each heartbeat, so only the first
+  /// failure is logged.
+  private let failures = Mutex<[MemberID: Term]>([:])
 
   init(member: ClusterMember, transport: any Transport) {
     self.member = member
@@ -25,7 +26,7 @@ final class SnapshotSender: Sendable {
         if member.versions.withLock({ $0.isFormer(peer) }) {
           try KeyValueStore.giveFormerFormat(to: path)
         }
-        hasFailed.store(false, ordering: .relaxed)
+        failures.withLock { $0[peer] = nil }
         let mark = SnapshotMark(
           index: LogIndex(state.appliedIndex), term: Term(state.appliedTerm))
         member.logger.info(
@@ -36,7 +37,7 @@ final class SnapshotSender: Sendable {
           member.inbox.post(.raft(.snapshotSent(to: peer, mark: arrived ? mark : nil)))
         }
       } catch {
-        if !hasFailed.exchange(true, ordering: .relaxed) {
+        if failures.withLock({ $0.updateValue(term, forKey: peer) }) != term {
           member.logger.error("can't write a snapshot", metadata: ["error": "\(error)"])
         }
         member.store.removeSnapshot(at: path)

@@ -1,12 +1,12 @@
 import CAllocator
 
-/// A member's settings of jemalloc, which replaces the C library's allocator in the whole program.
+/// The settings of jemalloc, which replaces the C library's allocator in the whole program.
 ///
-/// The results of `mallctl` are ignored: a refusal leaves unused memory with the member for longer.
-enum AllocatorSettings {
+/// The results of `mallctl` are ignored: a refusal leaves unused memory with the process for longer.
+package enum AllocatorSettings {
   /// Starts the threads that return unused memory to the system after ten seconds. Without them an idle
-  /// member would keep it.
-  static func apply() {
+  /// process would keep it.
+  package static func apply() {
     var isEnabled = true
     mallctl("background_thread", nil, nil, &isEnabled, MemoryLayout<Bool>.size)
   }

@@ -44,7 +44,7 @@ package struct ConfigSyncServer: Sendable {
   package func run(beside: @escaping @Sendable (RunningMember) async -> Void = { _ in })
     async throws
   {
-    AllocatorSettings.apply()
+    try options.checkIsNotOfEtcd()
     try ForcedCluster(options: options, logger: logger).prepare()
     let identities = try MemberIdentities(options, logger: logger)
     let configuration = try await options.clusterConfiguration(as: identities.peers)

@@ -4,6 +4,15 @@ import EtcdBackup
 import Foundation
 import Store
 
+/// A disk without room for the working copy of a snapshot. The snapshot itself may be sound.
+package struct NoRoomForCopy: Error, CustomStringConvertible {
+  package let description: String
+
+  init(in folder: URL) {
+    description = "the disk of \(folder.path) has no room for a working copy of the snapshot"
+  }
+}
+
 /// A snapshot file as a client has saved it: the state database or a database of etcd, then its SHA-256 (32 bytes).
 package struct SnapshotFile: Sendable {
   private static let hashBytes: UInt64 = 32
@@ -37,7 +46,7 @@ package struct SnapshotFile: Sendable {
 
   /// Checks the hash and the database, and returns facts about the content.
   ///
-  /// - Throws: `OptionsError` if the file can't be used.
+  /// - Throws: `OptionsError` if the file can't be used; `NoRoomForCopy`.
   package func inspect() throws -> Summary {
     try withDatabase { Summary(try KeyValueStore.inspectSnapshot($0)) }
   }
@@ -46,7 +55,7 @@ package struct SnapshotFile: Sendable {
   ///
   /// - Parameter skipped: revisions that the new cluster skips, at most `mostSkipped`; see
   ///   `KeyValueStore.restoreSnapshot`.
-  /// - Throws: `OptionsError`; no file is left behind then.
+  /// - Throws: `OptionsError` or `NoRoomForCopy`; no file is left behind then.
   package func restore(_ options: ServerOptions, skipping skipped: Int64 = 0) throws -> Summary {
     let configuration = try options.foundedConfiguration()
     let directory = configuration.dataDirectory
@@ -115,9 +124,10 @@ package struct SnapshotFile: Sendable {
   /// Makes a private folder for copies. By default it is beside the snapshot, whose file system is
   /// likely to have room.
   private func makeScratch(in folder: URL?) throws -> URL {
-    guard FileManager.default.isReadableFile(atPath: path) else {
-      throw OptionsError("\(path) can't be read")
+    guard access(path, R_OK) == 0 else {
+      throw OptionsError("\(path) can't be read: \(String(cString: strerror(errno)))")
     }
+    if access(path + "/.", F_OK) == 0 { throw OptionsError("\(path) is a folder, and no snapshot") }
     let folder = folder ?? URL(fileURLWithPath: path).deletingLastPathComponent()
     let scratch = folder.appendingPathComponent(".configsync-\(UUID().uuidString)")
     guard mkdir(scratch.path, 0o700) == 0 else {
@@ -145,9 +155,11 @@ package struct SnapshotFile: Sendable {
     let scratch = try makeScratch(in: folder)
     defer { try? FileManager.default.removeItem(at: scratch) }
     do {
-      return try body(database(in: scratch))
+      return try DiskRoom(of: scratch.path).explaining { try body(database(in: scratch)) }
     } catch let error as OptionsError {
       throw error
+    } catch  where error is NoRoom || (error as? CocoaError)?.code == .fileWriteOutOfSpace {
+      throw NoRoomForCopy(in: scratch.deletingLastPathComponent())
     } catch {
       throw OptionsError("\(path) can't be used: \(error)")
     }
@@ -163,7 +175,7 @@ package struct SnapshotFile: Sendable {
       let advice =
         EtcdImport.recognizes(path)
         ? ". It is cut off, or a copy from etcd's data directory: take one with 'etcdctl snapshot save'"
-        : ""
+        : ". It is cut off, compressed, or another kind of file"
       throw OptionsError("\(path) is no snapshot: its hash is missing\(advice)")
     }
     try file.seek(toOffset: 0)

@@ -40,7 +40,9 @@ package struct DiskRoom {
     } catch let error as DatabaseError {
       let isFull = error.resultCode == .SQLITE_IOERR && freeBytes ?? .max < 1 << 20
       guard isFull || error.resultCode == .SQLITE_FULL else { throw error }
-      throw NoRoom(description: "the disk of \(folder) is full: make room, and try again")
+      throw NoRoom(
+        description: "the disk of \(folder) or of temporary files is full: make room, and try again"
+      )
     }
   }
 }

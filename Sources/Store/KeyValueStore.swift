@@ -40,7 +40,8 @@ package final class KeyValueStore: Sendable {
       throw StateDatabaseError(
         "it belongs to cluster \(String(state.cluster, radix: 16)), not "
           + String(cluster, radix: 16)
-          + ". Check --data-dir, --initial-cluster and --initial-cluster-token")
+          + ". Check --data-dir, --initial-cluster, --initial-cluster-token and --initial-advertise-peer-urls"
+      )
     }
     try opened.withWriter(Schema.verify)
     // The database is changed last, so that one that is refused stays as it is.
@@ -171,7 +172,7 @@ package final class KeyValueStore: Sendable {
   package func checkpointIfDue() throws { try newest.checkpointIfDue() }
 
   /// True if applying a small put now would wait for no disk and for no other thread.
-  package var isOpen: Bool { newestState.keys.missingValues == 0 && !newest.isBehind }
+  package var isOpen: Bool { newestState.keys.missingValues == 0 && newest.hasRoom }
 
   /// The approximate size of the changes that the database does not have yet.
   package var pendingBytes: Int { newest.pendingBytes }

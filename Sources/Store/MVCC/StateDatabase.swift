@@ -72,6 +72,9 @@ final class StateDatabase: Sendable {
   /// True if so many changes wait that the next ones must wait for `catchUp`.
   var isBehind: Bool { pendingBytes > StateDatabase.behindBytes }
 
+  /// True if a small change can't make the database fall behind.
+  var hasRoom: Bool { pendingBytes <= StateDatabase.behindBytes / 2 }
+
   /// Waits until the writer has finished its current work. The caller writes the pending changes only if they
   /// are at their limit: if another thread does it, the caller can prepare the next ones meanwhile.
   func catchUp() throws {

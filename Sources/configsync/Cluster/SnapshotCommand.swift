@@ -75,7 +75,10 @@ struct SnapshotCommand: AsyncParsableCommand {
         FileManager.default.createFile(
           atPath: partial, contents: nil, attributes: [.posixPermissions: 0o600]),
         let target = FileHandle(forWritingAtPath: partial)
-      else { throw CommandFailure(.unknown, "\(partial) can't be written") }
+      else {
+        throw CommandFailure(
+          .unknown, "\(partial) can't be written: \(String(cString: strerror(errno)))")
+      }
       do {
         let writing = Mutex((file: target, bytes: 0))
         try await cluster.withClient { client in
@@ -100,7 +103,7 @@ struct SnapshotCommand: AsyncParsableCommand {
         }
       } catch {
         try? FileManager.default.removeItem(atPath: partial)
-        throw error
+        throw CommandFailure(error, user: nil)
       }
     }
   }
@@ -209,7 +212,9 @@ private struct SnapshotAnswer: Encodable {
   }
 }
 
-/// Runs `body` and turns any error into exit code 1: a damaged file is an answer, not a failure.
+/// Runs `body` and turns an error into exit code 1: a damaged file is an answer. A full disk is none.
 private func checking<Value>(_ body: () throws -> Value) throws -> Value {
-  do { return try body() } catch { throw CommandFailure(.no, "\(error)") }
+  do { return try body() } catch {
+    throw CommandFailure(error is NoRoomForCopy ? .unknown : .no, "\(error)")
+  }
 }

@@ -1,5 +1,6 @@
 import Console
 import Logging
+import Server
 import ServiceLifecycle
 import UnixSignals
 
@@ -13,6 +14,7 @@ struct BodyService: Service {
 func runService(
   _ logger: Logger, more: [UnixSignal] = [], _ body: @escaping @Sendable () async throws -> Void
 ) async throws {
+  AllocatorSettings.apply()
   let group = ServiceGroup(
     configuration: ServiceGroupConfiguration(
       services: [

@@ -15,7 +15,7 @@ leave 10
 full='no room for a copy of its state'
 says 1 "$full" configsync snapshot save second
 # One copy fits now. Defragmenting and etcd's format take more.
-leave 20
+leave 26
 says 1 "$full" configsync defrag
 says 0 "$full" bash -c '! etcdctl snapshot save second'
 configsync put /a 1
@@ -26,4 +26,12 @@ mkdir small
 mount -t tmpfs -o size=1m tmpfs small
 says 2 'its disk is full' configsync snapshot save small/third
 same "$(ls -A small)" ''
+# The backup fits, and its check does not.
+mount -o remount,size=12m small
+says 2 'no room for a working copy' configsync snapshot save small/third
+cp first small
+says 2 'no room for a working copy' configsync snapshot status small/first
+says 2 'no room for a working copy' configsync snapshot restore first --data-dir small/restored
+same "$(ls -A small)" first
+says 2 'No such file' configsync snapshot save none/third
 umount small
