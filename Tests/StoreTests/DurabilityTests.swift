@@ -78,7 +78,8 @@ struct DurabilityTests {
     for number in 0..<70 {
       try store.put(Key("k\(number)"), megabyte)
       #expect(store.store.pendingBytes <= 32 << 20)
-      #expect(store.store.isOpen == (store.store.pendingBytes <= 16 << 20))
+      // A put waits above 16 MiB. The store closes at half of that, so no small put crosses the limit.
+      #expect(store.store.isOpen == (store.store.pendingBytes <= 8 << 20))
     }
     #expect(store.store.pendingBytes < 10 << 20)
     try store.store.checkKeys(.withValues)
