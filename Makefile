@@ -66,6 +66,7 @@ check:
 demo: build
 	@Scripts/demo.sh
 
+# The console comes last: a slow machine misses its budgets, and that ends the run.
 bench: setup
 	@Scripts/setup-bench.sh
 	$(RELEASE) --product configsync
@@ -77,8 +78,8 @@ bench: setup
 	@Benchmarks/scale.py
 	@Benchmarks/compile.py
 	@Benchmarks/latency.py
-	@.build-etcd/clients/browser/bin/python Benchmarks/console.py
 	@Benchmarks/reload.py
+	@.build-etcd/clients/browser/bin/python Benchmarks/console.py
 
 # 32 readers of the Swift library under the thread sanitizer, while the leader is killed every five seconds.
 readers: setup release
