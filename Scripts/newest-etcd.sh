@@ -5,10 +5,12 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 home=$PWD/.build-etcd/newest
 if [ ! -x "$home/usr/bin/etcd" ] || [ ! -x "$home/usr/bin/etcdctl" ]; then
-  mkdir -p "$home/lists/partial" "$home/sources"
-  awk 'BEGIN { RS = "" } NR == 1' /etc/apt/sources.list.d/debian.sources \
-    | sed -E 's/^Suites:.*/Suites: sid/' > "$home/sources/sid.sources"
-  options=(-oDir::Etc::SourceList=/dev/null "-oDir::Etc::SourceParts=$home/sources"
+  mkdir -p "$home/lists/partial"
+  # Asks apt for this machine's mirror, since its sources can be in either of two formats.
+  # shellcheck disable=SC2016  # apt-get replaces $(REPO_URI).
+  mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' 'Created-By: Packages' | grep '/debian/$' | sed -n 1p)
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror sid main" > "$home/sid.list"
+  options=("-oDir::Etc::SourceList=$home/sid.list" -oDir::Etc::SourceParts=/dev/null
     "-oDir::State::Lists=$home/lists")
   apt-get "${options[@]}" update -qq > /dev/null
   (cd "$home" && apt-get "${options[@]}" download -qq etcd-server etcd-client > /dev/null 2>&1)
