@@ -8,7 +8,12 @@ private let tools = ["clients/secrets/bin", "vault/bin", "traefik/bin", "helm/bi
 }
 
 /// True if this user may give a process a network and mounts of its own.
-let mayMakeNamespaces = (try? execute("unshare", ["-rnm", "true"]))?.status == 0
+private let mayMakeNamespaces = (try? execute("unshare", ["-rnm", "true"]))?.status == 0
+
+extension Trait where Self == ConditionTrait {
+  /// Skips a test that needs a network and mounts of its own where this user can't have them.
+  static var needsNamespaces: Self { .enabled(if: mayMakeNamespaces, "'unshare -rnm' fails here") }
+}
 
 private func isInstalled(_ program: String) -> Bool {
   tools.contains { FileManager.default.fileExists(atPath: "\($0)/\(program)") }
@@ -77,7 +82,7 @@ struct ImportScenarioTests {
 
   @Test(
     .enabled(if: pythonOfClient("kubernetes") != nil && isInstalled("helm")),
-    .enabled(if: mayMakeNamespaces))
+    .needsNamespaces)
   func kubernetes() async throws { try await run("Install/kubernetes") }
 
   @Test(
