@@ -22,7 +22,7 @@ setup:
 
 build:
 	@Scripts/setup.sh --build
-	swift build --product configsync
+	Scripts/with-precompiled.sh swift build --product configsync
 
 # The program as it is to be installed, in dist/.
 release:
@@ -54,7 +54,7 @@ upgrade: setup release
 # Swift Testing starts all tests at once by default, and their servers then wait for minutes for a processor.
 test: export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH ?= $(shell echo $$((3 * $$(nproc))))
 test: setup check
-	swift test
+	Scripts/with-precompiled.sh swift test
 
 # Build and tests on another release of Debian: `make debian RELEASE_NAME=trixie`. Needs root.
 debian:

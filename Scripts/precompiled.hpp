@@ -1,0 +1,10 @@
+// The headers of C++ that most files of BoringSSL include. `with-precompiled.sh` compiles them once for all files.
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <iterator>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <type_traits>
+#include <utility>
