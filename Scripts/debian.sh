@@ -19,10 +19,10 @@ if [ ! -e "$folder/ready" ]; then
   mkdir -p "$folder"
   rm -rf --one-file-system "$root"
   packages=$(Scripts/setup.sh --packages | paste -sd,)
-  # Takes the packages from this machine's mirror. Without policy-rc.d Debian would start each server that it installs.
-  # shellcheck disable=SC2016  # apt-get replaces $(REPO_URI), and the shell of the hook replaces $1.
-  apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | sort -u | grep -v security | head -n 1 \
-    | sed "s|.*|deb & $release main|" \
+  mirror=$(Scripts/debian-mirror.sh)
+  # Without policy-rc.d Debian would start each server that it installs.
+  # shellcheck disable=SC2016  # The shell of the hook replaces $1.
+  echo "deb $mirror $release main" \
     | mmdebstrap --variant=apt \
       --include="ca-certificates,clang,binutils,make,pkg-config,libc6-dev,libstdc++-14-dev,libncurses6,libxml2,libedit2,libcurl4t64,$packages" \
       --setup-hook='mkdir -p "$1/usr/sbin"; printf "#!/bin/sh\nexit 101\n" >"$1/usr/sbin/policy-rc.d"; chmod 755 "$1/usr/sbin/policy-rc.d"' \

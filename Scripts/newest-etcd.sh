@@ -6,9 +6,7 @@ cd "$(dirname "$0")/.."
 home=$PWD/.build-etcd/newest
 if [ ! -x "$home/usr/bin/etcd" ] || [ ! -x "$home/usr/bin/etcdctl" ]; then
   mkdir -p "$home/lists/partial"
-  # Asks apt for this machine's mirror, since its sources can be in either of two formats.
-  # shellcheck disable=SC2016  # apt-get replaces $(REPO_URI).
-  mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' 'Created-By: Packages' | grep '/debian/$' | sed -n 1p)
+  mirror=$(Scripts/debian-mirror.sh)
   echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror sid main" > "$home/sid.list"
   options=("-oDir::Etc::SourceList=$home/sid.list" -oDir::Etc::SourceParts=/dev/null
     "-oDir::State::Lists=$home/lists")

@@ -104,7 +104,7 @@ python_client browser playwright==1.66.1 axe-playwright-python==0.1.8 'pyjwt[cry
 
 python_client kubernetes kubernetes-validate==1.37.0 pyyaml
 
-Scripts/newest-etcd.sh >/dev/null 2>&1 || echo "the newest etcd could not be unpacked: tests against it are skipped" >&2
+Scripts/newest-etcd.sh >/dev/null 2>&1 || echo "the newest etcd could not be unpacked (Scripts/newest-etcd.sh says why): tests against it are skipped" >&2
 
 # Programs that neither Debian nor PyPI has.
 for package in vault traefik kubernetes-helm; do
