@@ -1,6 +1,6 @@
 # The commands of the project. `make test` and `make demo` set up what they need themselves.
 SHELL := /bin/bash
-SWIFT_FILES = $(shell git ls-files -co --exclude-standard '*.swift' | grep -v '^Sources/EtcdProtos/')
+SWIFT_FILES = $(shell git ls-files -co --exclude-standard '*.swift' | grep -v '^Sources/Shared/EtcdProtos/')
 # Swift's own libraries are linked in: the program runs where there is no Swift, and calls to them take no detour.
 # With a section for each function, and with none kept for being public, the linker can drop those that nothing calls.
 RELEASE := swift build -c release --static-swift-stdlib \
@@ -48,7 +48,7 @@ installs: package image
 
 # Replaces three members of the first release under writes. FORMER=PROGRAM saves building it.
 upgrade: setup release
-	@Benchmarks/upgrade.py $(FORMER)
+	@Tests/Benchmarks/upgrade.py $(FORMER)
 
 # ONLY=Raft tests one module and what it needs.
 # Swift Testing starts all tests at once by default, and their servers then wait for minutes for a processor.
@@ -72,19 +72,19 @@ bench: setup
 	$(RELEASE) --product configsync
 	$(RELEASE) --product compile-bench
 	$(RELEASE) --product reload-bench
-	@Benchmarks/configuration.py
-	@Benchmarks/security.py
-	@Benchmarks/encryption.py
-	@Benchmarks/scale.py
-	@Benchmarks/compile.py
-	@Benchmarks/latency.py
-	@Benchmarks/reload.py
-	@.build-etcd/clients/browser/bin/python Benchmarks/console.py
+	@Tests/Benchmarks/configuration.py
+	@Tests/Benchmarks/security.py
+	@Tests/Benchmarks/encryption.py
+	@Tests/Benchmarks/scale.py
+	@Tests/Benchmarks/compile.py
+	@Tests/Benchmarks/latency.py
+	@Tests/Benchmarks/reload.py
+	@.build-etcd/clients/browser/bin/python Tests/Benchmarks/console.py
 
 # 32 readers of the Swift library under the thread sanitizer, while the leader is killed every five seconds.
 readers: setup release
 	swift build --sanitize thread --scratch-path .build-threads --product reload-bench
-	@Benchmarks/reload.py --kill-leaders 60 --clients-program .build-threads/debug/reload-bench
+	@Tests/Benchmarks/reload.py --kill-leaders 60 --clients-program .build-threads/debug/reload-bench
 
 # The Swift library as another package gets it, and its documentation.
 library:
@@ -118,8 +118,8 @@ mutants: setup
 
 format:
 	@swift format -i --configuration .swift-format $(SWIFT_FILES)
-	@.build-check/bin/ruff format --quiet .
-	@cd Web && ../.build-check/bin/biome check --write --linter-enabled=false . >/dev/null
+	@.build-check/bin/ruff format --config Scripts/pyproject.toml --quiet .
+	@cd Sources/Console/Web && ../../../.build-check/bin/biome check --write --linter-enabled=false . >/dev/null
 
 protos:
-	protos/generate.sh
+	Sources/Shared/protos/generate.sh

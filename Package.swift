@@ -1,4 +1,5 @@
 // swift-tools-version: 6.2
+import Foundation
 import PackageDescription
 
 /// Settings of every hand-written Swift target.
@@ -11,22 +12,37 @@ let strict: [SwiftSetting] = [
   .treatAllWarnings(as: .error),
 ]
 
+/// The directory that holds a target. Documentation/ARCHITECTURE.md describes each.
+enum Group: String {
+  case member = "Sources/Member"
+  case config = "Sources/Config"
+  case client = "Sources/Client"
+  case console = "Sources/Console"
+  case shared = "Sources/Shared"
+  case tests = "Tests"
+}
+
 /// Returns a target and its tests. Only the tests depend on `testing`.
 func module(
-  _ name: String, _ dependencies: [Target.Dependency] = [], testing: [Target.Dependency] = []
+  _ name: String, in group: Group, _ dependencies: [Target.Dependency] = [],
+  testing: [Target.Dependency] = []
 ) -> [Target] {
-  [
-    .target(name: name, dependencies: dependencies, swiftSettings: strict),
+  let fixtures: String = "\(Context.packageDirectory)/Tests/\(name)Tests/Fixtures"
+  return [
+    .target(
+      name: name, dependencies: dependencies, path: "\(group.rawValue)/\(name)",
+      swiftSettings: strict),
     .testTarget(
       name: name + "Tests",
       dependencies: dependencies + testing + [.target(name: name), "TestSupport"],
-      exclude: ["Fixtures"], swiftSettings: strict),
+      exclude: FileManager.default.fileExists(atPath: fixtures) ? ["Fixtures"] : [],
+      swiftSettings: strict),
   ]
 }
 
 func systemLibrary(_ name: String, pkgConfig: String, apt: String) -> Target {
   .systemLibrary(
-    name: name, path: "Sources/C/\(name)", pkgConfig: pkgConfig, providers: [.apt([apt])])
+    name: name, path: "Sources/Shared/C/\(name)", pkgConfig: pkgConfig, providers: [.apt([apt])])
 }
 
 let asyncHTTPClient = Target.Dependency.product(
@@ -78,77 +94,84 @@ var targets: [Target] = [
   systemLibrary("CCrypt", pkgConfig: "libxcrypt", apt: "libcrypt-dev"),
   systemLibrary("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
   .systemLibrary(
-    name: "CJsonnet", path: "Sources/C/CJsonnet", providers: [.apt(["libjsonnet-dev"])]),
+    name: "CJsonnet", path: "Sources/Shared/C/CJsonnet", providers: [.apt(["libjsonnet-dev"])]),
   systemLibrary("CAllocator", pkgConfig: "jemalloc", apt: "libjemalloc-dev"),
-  .systemLibrary(name: "CProcess", path: "Sources/C/CProcess"),
-  .target(name: "CTOML", path: "Sources/C/CTOML"),
-  .target(name: "CChecksum", path: "Sources/C/CChecksum"),
-  .target(name: "CSearch", path: "Sources/C/CSearch"),
-  .target(name: "CWebFiles", path: "Sources/C/CWebFiles"),
-  .target(name: "CBuildID", path: "Sources/C/CBuildID"),
+  .systemLibrary(name: "CProcess", path: "Sources/Shared/C/CProcess"),
+  .target(name: "CTOML", path: "Sources/Shared/C/CTOML"),
+  .target(name: "CChecksum", path: "Sources/Shared/C/CChecksum"),
+  .target(name: "CSearch", path: "Sources/Shared/C/CSearch"),
+  .target(name: "CWebFiles", path: "Sources/Shared/C/CWebFiles"),
+  .target(name: "CBuildID", path: "Sources/Shared/C/CBuildID"),
   .target(
-    name: "TestSupport",
+    name: "TestSupport", path: "Tests/TestSupport",
     exclude: [
       "Remotes/fault_proxy.py", "Remotes/forge.py", "Remotes/server_process.py",
     ],
     swiftSettings: strict),
   .target(
     name: "EtcdProtos", dependencies: [protobuf, grpcCore, grpcProtobuf],
+    path: "Sources/Shared/EtcdProtos",
     swiftSettings: [.swiftLanguageMode(.v6)]),
 ]
 
 // Layer 0: pure.
-targets += module("BinaryCoding", ["CChecksum", "CSearch"])
-targets += module("Raft", [deque])
-targets += module("ConfigModel", ["BinaryCoding"])
-targets += module("Sealing", ["ConfigModel", crypto])
-targets += module("MetricsText")
-targets += module("JSONSchema", ["ConfigModel"], testing: ["Compiler"])
-targets += module("Jsonnet", ["CJsonnet"])
+targets += module("BinaryCoding", in: .shared, ["CChecksum", "CSearch"])
+targets += module("Raft", in: .member, [deque])
+targets += module("ConfigModel", in: .config, ["BinaryCoding"])
+targets += module("Sealing", in: .config, ["ConfigModel", crypto])
+targets += module("MetricsText", in: .shared)
+targets += module("JSONSchema", in: .config, ["ConfigModel"], testing: ["Compiler"])
+targets += module("Jsonnet", in: .config, ["CJsonnet"])
 targets += module(
-  "Compiler", ["BinaryCoding", "ConfigModel", "JSONSchema", "Jsonnet", "CYAML", "CTOML"])
+  "Compiler", in: .config,
+  ["BinaryCoding", "ConfigModel", "JSONSchema", "Jsonnet", "CYAML", "CTOML"])
 
 // Layer 1: storage.
-targets += module("RaftLog", ["BinaryCoding", "Raft"])
-targets += module("Store", ["BinaryCoding", deque, grdb, sqlite])
+targets += module("RaftLog", in: .member, ["BinaryCoding", "Raft"])
+targets += module("Store", in: .member, ["BinaryCoding", deque, grdb, sqlite])
 targets += module(
-  "CacheStorage", ["BinaryCoding", "CBuildID", "Compiler", grdb],
+  "CacheStorage", in: .config, ["BinaryCoding", "CBuildID", "Compiler", grdb],
   testing: ["ConfigModel", "Jsonnet"])
 
 // Layer 2: shell.
-targets += module("Cluster", ["BinaryCoding", "Raft", "RaftLog", "Store", heap, logging])
-targets += module("Importer", ["Compiler", "ConfigModel"])
-targets += module("Reconciler", ["Compiler", "ConfigModel"], testing: [ordered])
+targets += module(
+  "Cluster", in: .member, ["BinaryCoding", "Raft", "RaftLog", "Store", heap, logging])
+targets += module("Importer", in: .config, ["Compiler", "ConfigModel"])
+targets += module("Reconciler", in: .config, ["Compiler", "ConfigModel"], testing: [ordered])
 
 // Layer 3: edge.
-targets += module("EtcdBackup", ["BinaryCoding", "EtcdProtos", "Store", protobuf])
-targets += module("KeyServices", [asyncHTTPClient, crypto, nioCore, nioHTTP1, nioSSL])
-targets += module("Encryption", ["BinaryCoding", "KeyServices", "Store", crypto])
-targets += module("Identity", [asn1, crypto, nioCore, nioSSL, nioTLS, x509], testing: [nioPosix])
+targets += module("EtcdBackup", in: .member, ["BinaryCoding", "EtcdProtos", "Store", protobuf])
+targets += module("KeyServices", in: .shared, [asyncHTTPClient, crypto, nioCore, nioHTTP1, nioSSL])
+targets += module("Encryption", in: .member, ["BinaryCoding", "KeyServices", "Store", crypto])
 targets += module(
-  "GRPCServer", ["CNGHTTP2", "CZlib", "Identity", nioCore, nioHTTP1, nioPosix, nioWebSocket])
+  "Identity", in: .shared, [asn1, crypto, nioCore, nioSSL, nioTLS, x509], testing: [nioPosix])
 targets += module(
-  "EtcdAPI",
+  "GRPCServer", in: .shared,
+  ["CNGHTTP2", "CZlib", "Identity", nioCore, nioHTTP1, nioPosix, nioWebSocket])
+targets += module(
+  "EtcdAPI", in: .member,
   [
     "CCrypt", "Cluster", "Encryption", "KeyServices", "Store", "EtcdProtos", "GRPCServer",
     "EtcdBackup", "Identity", crypto, jwt, protobuf,
   ])
 targets += module(
-  "Gateway", ["EtcdAPI", "EtcdProtos", "GRPCServer", "MetricsText", nioHTTP1, protobuf])
+  "Gateway", in: .member,
+  ["EtcdAPI", "EtcdProtos", "GRPCServer", "MetricsText", nioHTTP1, protobuf])
 targets += module(
-  "PeerTransport", ["BinaryCoding", "Cluster", "Identity", "Raft", logging, nioCore, nioPosix],
+  "PeerTransport", in: .member,
+  ["BinaryCoding", "Cluster", "Identity", "Raft", logging, nioCore, nioPosix],
   testing: [nioEmbedded])
 targets += module(
-  "ConfigSyncClient",
+  "ConfigSyncClient", in: .client,
   [
     "ConfigModel", "EtcdProtos", "Identity", atomics, crypto, protobuf, grpcCore, grpcProtobuf,
     grpcTransport, lifecycle, logging, metrics, nioCore, nioLocks,
   ], testing: [metricsTesting])
 targets += module(
-  "ConfigSyncProvider", ["ConfigSyncClient", configuration, lifecycle],
+  "ConfigSyncProvider", in: .client, ["ConfigSyncClient", configuration, lifecycle],
   testing: [configurationTesting])
 targets += module(
-  "GitSource",
+  "GitSource", in: .config,
   [
     "ConfigModel", "CLibGit2", asyncHTTPClient, crypto, nioCore, nioHTTP1, nioSSL, subprocess,
     systemPackage,
@@ -156,26 +179,26 @@ targets += module(
 
 // Layer 4: assemble.
 targets += module(
-  "BugReport",
+  "BugReport", in: .console,
   [
     "ConfigSyncClient", "Identity", asyncHTTPClient, nioCore, nioHTTP1, nioSSL, subprocess,
     systemPackage,
   ])
 targets += module(
-  "Sidecar",
+  "Sidecar", in: .client,
   [
     "CProcess", "ConfigModel", "ConfigSyncClient", "EtcdProtos", "GRPCServer", "Identity",
     "JSONSchema", mustache, protobuf, signals,
   ])
 targets += module(
-  "Daemon",
+  "Daemon", in: .config,
   [
     "Compiler", "ConfigModel", "ConfigSyncClient", "GRPCServer", "GitSource", "Identity",
     "MetricsText",
     "KeyServices", "Reconciler", "Sealing", lifecycle, logging, nioHTTP1,
   ])
 targets += module(
-  "Server",
+  "Server", in: .member,
   [
     "Cluster", "EtcdAPI", "GRPCServer", "Gateway", "Identity", "MetricsText", "PeerTransport",
     "Raft",
@@ -189,18 +212,18 @@ targets += module(
   ])
 
 targets += module(
-  "Console",
+  "Console", in: .console,
   [
     "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
     "GRPCServer",
     "GitSource", "Identity", "KeyServices", "Reconciler", crypto, logging, nioHTTP1,
   ])
 targets += module(
-  "MemberConsole",
+  "MemberConsole", in: .console,
   ["BinaryCoding", "Cluster", "Console", "EtcdAPI", "GRPCServer", "Raft", "Server", "Store"])
 
 targets += module(
-  "Simulator",
+  "Simulator", in: .tests,
   [
     "BinaryCoding", "Cluster", "ConfigModel", "Raft", "RaftLog", "Reconciler", "Store", logging,
   ])
@@ -208,7 +231,8 @@ targets += module(
 // Layer 5: run.
 targets += [
   .executableTarget(
-    name: "simulate", dependencies: ["Simulator", argumentParser], swiftSettings: strict),
+    name: "simulate", dependencies: ["Simulator", argumentParser], path: "Tests/simulate",
+    swiftSettings: strict),
   .executableTarget(
     name: "configsync",
     dependencies: [
@@ -221,10 +245,10 @@ targets += [
   .executableTarget(
     name: "compile-bench",
     dependencies: ["CacheStorage", "Compiler", "ConfigModel", "GitSource"],
-    path: "Benchmarks/CompileBench", swiftSettings: strict),
+    path: "Tests/Benchmarks/CompileBench", swiftSettings: strict),
   .executableTarget(
     name: "reload-bench", dependencies: ["ConfigSyncClient", logging],
-    path: "Benchmarks/ReloadBench", swiftSettings: strict),
+    path: "Tests/Benchmarks/ReloadBench", swiftSettings: strict),
   .executableTarget(
     name: "limits-example", dependencies: ["ConfigSyncClient", hummingbird],
     path: "Examples/hummingbird", swiftSettings: strict),
@@ -245,19 +269,21 @@ let fuzzed: [Target.Dependency] = [
 targets.append(
   Context.environment["FUZZ"] != nil
     ? .executableTarget(
-      name: "fuzz", dependencies: fuzzed, path: "Fuzzing", exclude: ["FuzzingTests.swift"],
+      name: "fuzz", dependencies: fuzzed, path: "Tests/Fuzzing", exclude: ["FuzzingTests.swift"],
       swiftSettings: strict + [.unsafeFlags(["-parse-as-library"])])
     : .testTarget(
-      name: "FuzzingTests", dependencies: fuzzed + ["TestSupport"], path: "Fuzzing",
+      name: "FuzzingTests", dependencies: fuzzed + ["TestSupport"], path: "Tests/Fuzzing",
       swiftSettings: strict))
 
 // `ONLY=Raft swift test` builds only this module, its tests and their dependencies.
 if let only = Context.environment["ONLY"] {
   var wanted: Set<String> = [only, only + "Tests"]
-  for target in targets.reversed() where wanted.contains(target.name) {
-    for dependency in target.dependencies {
+  var pending: [String] = wanted.sorted()
+  while let next = pending.popLast() {
+    for dependency in targets.first(where: { $0.name == next })?.dependencies ?? [] {
       switch dependency {
-      case .byNameItem(let name, _), .targetItem(let name, _): wanted.insert(name)
+      case .byNameItem(let name, _), .targetItem(let name, _):
+        if wanted.insert(name).inserted { pending.append(name) }
       default: break
       }
     }

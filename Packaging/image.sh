@@ -18,7 +18,8 @@ buildah commit --quiet --rm "$base" base >/dev/null
 
 name=localhost/configsync:$version
 buildah bud --quiet --isolation chroot --format docker --pull-never --build-arg BASE=localhost/base \
-  --build-arg "TARGETARCH=$architecture" --label "org.opencontainers.image.version=$version" -t "$name" . >/dev/null
+  --build-arg "TARGETARCH=$architecture" --label "org.opencontainers.image.version=$version" -t "$name" \
+  -f Packaging/Dockerfile . >/dev/null
 file=dist/configsync_${version}_$architecture
 rm -f "$file".{oci,docker}.tar
 buildah push --quiet "$name" "oci-archive:$file.oci.tar:$name"

@@ -15,26 +15,26 @@ done
 swift format lint --strict --configuration .swift-format "$@"
 
 mapfile -t python < <(git ls-files -co --exclude-standard '*.py')
-"$ruff" check --quiet "${python[@]}"
-"$ruff" format --check --quiet "${python[@]}" || {
+"$ruff" check --config Scripts/pyproject.toml --quiet "${python[@]}"
+"$ruff" format --config Scripts/pyproject.toml --check --quiet "${python[@]}" || {
   echo "check: the format of Python code is wrong: run 'make format'" >&2
   exit 1
 }
-"$mypy" --no-error-summary "${python[@]}"
+"$mypy" --config-file Scripts/pyproject.toml --no-error-summary "${python[@]}"
 
-(cd Web && tsc -p jsconfig.json && ../.build-check/bin/biome check --error-on-warnings .)
+(cd Sources/Console/Web && tsc -p jsconfig.json && ../../../.build-check/bin/biome check --error-on-warnings .)
 
 mapfile -t shell < <(git ls-files -co --exclude-standard '*.sh' .ci/run 'Packaging/debian/p*')
 shellcheck "${shell[@]}"
 
-if command -v protoc >/dev/null && [ "${CHECK_PROTOS:-}" = 1 ]; then protos/generate.sh --check; fi
-for proto in protos/*.proto; do
-  generated=Sources/EtcdProtos/$(basename "$proto" .proto).pb.swift
+if command -v protoc >/dev/null && [ "${CHECK_PROTOS:-}" = 1 ]; then Sources/Shared/protos/generate.sh --check; fi
+for proto in Sources/Shared/protos/*.proto; do
+  generated=Sources/Shared/EtcdProtos/$(basename "$proto" .proto).pb.swift
   hash=$(sha256sum "$proto" | cut -d' ' -f1)
-  grep -q "$hash" protos/generated.sha256 || {
+  grep -q "$hash" Sources/Shared/protos/generated.sha256 || {
     echo "$proto has changed since $generated was made: run 'make protos' and commit." >&2
     exit 1
   }
 done
-sha256sum --quiet -c protos/generated.sha256
+sha256sum --quiet -c Sources/Shared/protos/generated.sha256
 echo "check: format, Python, console, shell scripts and generated code are right"

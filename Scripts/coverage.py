@@ -39,7 +39,7 @@ def measure(target: str) -> list[File]:
     output = subprocess.check_output(command, cwd=ROOT, env=environment, text=True)
     with open(output.strip().split("\n")[-1]) as report:
         files: list[File] = json.load(report)["data"][0]["files"]
-    folder = os.path.join(ROOT, "Sources", target) + os.sep
+    folder = os.path.join(ROOT, "Sources", "Member", target) + os.sep
     return [file for file in files if file["filename"].startswith(folder)]
 
 
@@ -56,7 +56,7 @@ def missed(file: File) -> list[int]:
 
 def print_file(file: File) -> None:
     """Prints how many lines of a file the tests run."""
-    name = os.path.relpath(file["filename"], os.path.join(ROOT, "Sources"))
+    name = os.path.relpath(file["filename"], os.path.join(ROOT, "Sources", "Member"))
     lines = file["summary"]["lines"]
     percent = 100 * lines["covered"] / max(1, lines["count"])
     print(f"{name:48} {lines['covered']:5} of {lines['count']:5} lines {percent:6.1f} %")

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs each fuzzer of Fuzzing/ for SECONDS_EACH seconds, two at a time: ends non-zero if one finds something.
+# Runs each fuzzer of Tests/Fuzzing/ for SECONDS_EACH seconds, two at a time: ends non-zero if one finds something.
 #
 # usage: Scripts/fuzz.sh [TARGET...]
 set -euo pipefail

@@ -26,16 +26,16 @@ let package = Package(
   ])
 END
 # The program is the example on the first page of the documentation.
-catalog=$project/Sources/ConfigSyncClient/ConfigSyncClient.docc
+catalog=$project/Sources/Client/ConfigSyncClient/ConfigSyncClient.docc
 awk '/^```/ { isCode = /swift/; next } isCode' "$catalog/ConfigSyncClient.md" >Sources/Server/main.swift
 mkdir graphs own
 swift build -Xswiftc -emit-symbol-graph -Xswiftc -emit-symbol-graph-dir -Xswiftc "$PWD/graphs"
 
-built=$(for folder in "$project"/Sources/*/; do
+built=$(for folder in "$project"/Sources/*/*/; do
   name=$(basename "$folder")
   [ ! -e ".build/debug/Modules/$name.swiftmodule" ] || grep -q "$PWD/Sources" ".build/debug/$name.build/sources" \
     || echo "$name"
-done | xargs)
+done | LC_ALL=C sort | xargs)
 echo "library: of this project the package has built $built"
 [ "$built" = "BinaryCoding ConfigModel ConfigSyncClient ConfigSyncProvider EtcdProtos Identity" ]
 

@@ -20,6 +20,8 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 TREE = os.path.join(ROOT, ".build-mutants", "tree")
 SCRATCH = os.path.join(ROOT, ".build-mutants", "build")
 REPORT = os.path.join(ROOT, ".build-mutants", "found.md")
+# Paths that the simulator is built from.
+BUILT = ("Package.swift", "Sources/", "Tests/Simulator/", "Tests/simulate/")
 # Limit for the search for one bug. A seed takes a fraction of a second, so a longer run hangs.
 SECONDS_PER_MUTANT = 900
 SWITCH = b"""import Glibc
@@ -81,7 +83,7 @@ def plant(mutants: list[Mutant]) -> None:
     texts = {}
     for path in files:
         source = os.path.join(ROOT, path)
-        if (path.startswith("Sources/") or path == "Package.swift") and os.path.exists(source):
+        if path.startswith(BUILT) and os.path.exists(source):
             with open(source, "rb") as file:
                 texts[path] = file.read()
     texts |= planted({mutant.file: texts[mutant.file].decode() for mutant in mutants}, mutants)
@@ -105,8 +107,8 @@ def planted(sources: dict[str, str], mutants: list[Mutant]) -> dict[str, bytes]:
         if mutant.also:
             place_beside(sources, mutant, number, mutants)
     texts = {path: text.encode() for path, text in sources.items()}
-    for target in {path.split("/")[1] for path in sources}:
-        texts[f"Sources/{target}/ActiveMutant.swift"] = SWITCH
+    for target in {"/".join(path.split("/")[:3]) for path in sources}:
+        texts[f"{target}/ActiveMutant.swift"] = SWITCH
     return texts
 
 
@@ -147,10 +149,11 @@ def write_tree(texts: dict[str, bytes]) -> None:
         if not is_same(target, content):
             with open(target, "wb") as file:
                 file.write(content)
-    for folder, _, names in os.walk(os.path.join(TREE, "Sources")):
+    for folder, _, names in os.walk(TREE):
         for name in names:
             source = os.path.join(folder, name)
-            if os.path.relpath(source, TREE) not in texts:
+            path = os.path.relpath(source, TREE)
+            if path.startswith(BUILT) and path not in texts:
                 os.remove(source)
 
 

@@ -8,7 +8,7 @@ is valid on every machine or on none.
 import pathlib
 
 DATABASE = pathlib.Path("/usr/share/zoneinfo/tzdata.zi")
-OUTPUT = pathlib.Path(__file__).parent.parent / "Sources/Compiler/Settings/TimeZoneNames.swift"
+OUTPUT = pathlib.Path(__file__).parent.parent / "Sources/Config/Compiler/Settings/TimeZoneNames.swift"
 COLUMNS = 105
 
 

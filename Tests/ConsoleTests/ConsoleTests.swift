@@ -6,11 +6,13 @@ import Testing
 
 struct ConsoleTests {
   @Test func theProgramHasTheFilesOfTheFolderWithinTheirBudget() throws {
-    let folder = URL(fileURLWithPath: #filePath).appending(path: "../../../Web").standardized.path
+    let folder = URL(fileURLWithPath: #filePath).appending(path: "../../../Sources/Console/Web")
+      .standardized.path
     let paths = try FileManager.default.subpathsOfDirectory(atPath: folder)
       .filter { $0.contains(/\.(html|css|js|svg)$/) }.map { "/" + $0 }
     #expect(
-      paths.sorted() == WebFile.all.keys.sorted(), "Sources/C/CWebFiles/files.c lists each file")
+      paths.sorted() == WebFile.all.keys.sorted(),
+      "Sources/Shared/C/CWebFiles/files.c lists each file")
     for path in paths {
       #expect(
         FileManager.default.contents(atPath: folder + path).map(Array.init)

@@ -121,7 +121,7 @@ import Testing
   private static func sources(in folder: String) throws -> [Source] {
     let base = root.appendingPathComponent(folder)
     let paths = try FileManager.default.subpathsOfDirectory(atPath: base.path).sorted()
-    return try paths.filter { $0.hasSuffix(".swift") && !$0.hasPrefix("EtcdProtos/") }.map { path in
+    return try paths.filter { $0.hasSuffix(".swift") && !$0.contains("EtcdProtos/") }.map { path in
       let text = try String(contentsOf: base.appendingPathComponent(path), encoding: .utf8)
       return Source(
         path: path, target: path.components(separatedBy: "/")[0],
@@ -129,9 +129,20 @@ import Testing
     }
   }
 
+  /// Returns the files of all targets but the tests. Each path begins with its target's name.
+  private static func targetSources() throws -> [Source] {
+    let groups: [String] = ["Client", "Config", "Console", "Member", "Shared"]
+    let grouped: [Source] = try groups.flatMap { try sources(in: "Sources/\($0)") }
+    let command: [Source] = try sources(in: "Sources").filter { !groups.contains($0.target) }
+    let support: [Source] = try sources(in: "Tests").filter {
+      ["Simulator", "TestSupport", "simulate"].contains($0.target)
+    }
+    return grouped + command + support
+  }
+
   @Test func targetsImportOnlyWhatTheyMay() throws {
     var targets: Set<String> = []
-    for source in try Self.sources(in: "Sources") {
+    for source in try Self.targetSources() {
       targets.insert(source.target)
       let allowed = try #require(Self.imports[source.target], "no list for \(source.target)")
       for line in source.lines {
@@ -151,7 +162,7 @@ import Testing
   }
 
   @Test func filesAndFunctionsKeepTheirSize() throws {
-    for source in try Self.sources(in: "Sources") {
+    for source in try Self.targetSources() {
       // The last newline begins no line of its own.
       #expect(source.lines.count - 1 <= Self.fileLines, "\(source.path) is too long")
       var start: Int?
@@ -177,7 +188,7 @@ import Testing
   }
 
   @Test func namesSayWhatThingsAre() throws {
-    for source in try Self.sources(in: "Sources") {
+    for source in try Self.targetSources() {
       for (number, line) in source.lines.enumerated() {
         guard
           let match = line.firstMatch(of: /(?:struct|class|enum|actor|protocol|typealias) (\w+)/)
@@ -207,7 +218,7 @@ import Testing
   /// STYLE.md, 7.1: a comment that begins with such a word leaves out the thing's own noun.
   @Test func docCommentsNameTheirThing() throws {
     let vague = /^ *\/\/\/ (What|Who|Whoever|Those|One|Of|Nobody|Somebody)\b/
-    for folder in ["Sources", "Tests", "Benchmarks", "Fuzzing"] {
+    for folder in ["Sources", "Tests"] {
       for source in try Self.sources(in: folder) {
         for (number, line) in source.lines.enumerated() where line.contains(vague) {
           let isFirst =
@@ -220,7 +231,7 @@ import Testing
   }
 
   @Test func uncheckedSendabilityIsExplained() throws {
-    for source in try Self.sources(in: "Sources") {
+    for source in try Self.targetSources() {
       for (number, line) in source.lines.enumerated() where line.contains("@unchecked Sendable") {
         let before = source.lines[max(0, number - 2)..<number]
         #expect(

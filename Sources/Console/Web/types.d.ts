@@ -1,0 +1,163 @@
+// The answers of /console/v1/, as Sources/Console/Console/Answers writes them, and the parts of a page.
+
+type Value = string | null | { sealed?: true; bytes?: number; text?: string };
+type Counts = { added: number; changed: number; removed: number };
+type Place = { file: string; line: number; value?: Value; role?: string };
+type Finding = Place & {
+  message: string;
+  hint?: string;
+  column: number;
+  endColumn?: number;
+  lines?: { number: number; text: string }[];
+};
+type Commit = {
+  result: 'applied' | 'refused' | 'waiting' | 'restored' | 'hand' | 'unknown';
+  subject: string;
+  revision?: number;
+  commit?: string;
+  source?: string;
+  author?: string;
+  time?: string;
+  body?: string;
+  counts?: Counts;
+  folder?: string;
+  revertedBy?: string;
+  findings?: Finding[];
+  findingCount?: number;
+  forge?: string;
+  files?: string;
+};
+type CommitList = {
+  commits: Commit[];
+  next?: number;
+  totals: Record<string, number>;
+  sources: string[];
+  authors: string[];
+};
+type Change = { key: string; kind: keyof Counts; old: Value; new: Value; place?: Place };
+type ChangedFolder = { path: string; counts: Counts; example: Change };
+type ChangeList = {
+  total: number;
+  counts: Counts;
+  under: string;
+  rows?: Change[];
+  folders?: ChangedFolder[];
+  folderCount?: number;
+  next?: number;
+  files?: string;
+  again?: number;
+  problem?: string;
+  proposal?: string;
+  commits?: Commit[];
+  findings?: Finding[];
+};
+type KeyRow = { path: string; keys?: number; value?: Value; commit?: Commit };
+type KeyList = { total: number; rows: KeyRow[]; next?: string };
+type Version = { commit: Commit; value: Value; old?: Value };
+type KeyPage = {
+  value: Value;
+  live: Value;
+  history: Version[];
+  next?: number;
+  source?: string;
+  place?: Place;
+  files?: string;
+};
+type Matches = { total: number; isWhole: boolean; keys: KeyRow[]; commits: Commit[] };
+type Consumer = {
+  instance: string;
+  prefix: string;
+  state: 'rejected' | 'behind' | 'running';
+  accepted?: { revision: number; since: string };
+  rejected?: number;
+  reason?: string;
+};
+type Member = {
+  name: string;
+  address: string;
+  role: 'leader' | 'follower' | 'learner';
+  appliedIndex?: number;
+  databaseBytes?: number;
+  upSeconds?: number;
+  answerMs?: number;
+  alarms: string[];
+};
+type Quorum = { up: number; of: number; needed: number; writable: boolean };
+type Source = {
+  name: string;
+  prefix: string;
+  state: string;
+  head?: Commit;
+  keys: number;
+  waiting: number;
+  daemon?: string;
+  committed?: string;
+  url?: string;
+  hasRepository: boolean;
+  opensPullRequests: boolean;
+};
+type Attention = {
+  kind: string;
+  source?: string;
+  since?: string;
+  message?: string;
+  commit?: Commit;
+  keys?: { key: string; live: Value; committed?: Value; by?: string }[];
+  consumers?: Consumer[];
+  count?: number;
+};
+type Pulse = { revision: number; rights: string; states: string };
+type Status = {
+  cluster: string;
+  version: string;
+  user?: string;
+  now: string;
+  revision: number;
+  keys: number;
+  root: string;
+  health: { members: Member[]; quorum: Quorum; compacted?: number; quotaBytes?: number };
+  attention: Attention[];
+  attentionCount: number;
+  sources: Source[];
+  sourceCount: number;
+  hidesSources: boolean;
+  pulse: Pulse;
+};
+
+/** The answer of each endpoint that reads. */
+type Answers = {
+  session: { hasIssuer: boolean };
+  status: Status;
+  commits: CommitList;
+  [commit: `commits/${string}`]: { commit: Commit; older?: Commit; newer?: Commit };
+  changes: ChangeList;
+  keys: KeyList;
+  blame: KeyList;
+  key: KeyPage;
+  origins: { origins: Place[]; files?: string };
+  search: Matches;
+  consumers: { totals: Record<string, number>; consumers: Consumer[] };
+  branches: { source: string; names: string[]; problem?: string };
+};
+type Query = Record<string, string | number>;
+
+type Child = Node | string | false | null | undefined | Child[];
+type Props = {
+  [Name in keyof HTMLElementEventMap as `on${Name}`]?: (event: HTMLElementEventMap[Name]) => unknown;
+} & Record<string, unknown>;
+/** The element that a name like `input.wide` stands for. */
+type Built<Name> = Name extends `${infer Tag}.${string}`
+  ? Built<Tag>
+  : Name extends keyof HTMLElementTagNameMap
+    ? HTMLElementTagNameMap[Name]
+    : HTMLElement;
+
+type Visit = {
+  /** The variable part of the address. */
+  part: string;
+  query: URLSearchParams;
+  status: Status;
+  /** Draws a part of the page, and again whenever the store changes. */
+  live: (draw: (status: Status) => Child | Promise<Child>) => Promise<HTMLElement>;
+};
+type Page = (visit: Visit) => Promise<Child>;
