@@ -8,7 +8,8 @@ is valid on every machine or on none.
 import pathlib
 
 DATABASE = pathlib.Path("/usr/share/zoneinfo/tzdata.zi")
-OUTPUT = pathlib.Path(__file__).parent.parent / "Sources/Config/Compiler/Settings/TimeZoneNames.swift"
+ROOT = pathlib.Path(__file__).parent.parent
+OUTPUT = ROOT / "Sources/Config/Compiler/Settings/TimeZoneNames.swift"
 COLUMNS = 105
 
 
