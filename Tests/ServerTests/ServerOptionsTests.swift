@@ -1,4 +1,5 @@
 import Cluster
+import EtcdAPI
 import Testing
 
 @testable import Server
@@ -22,6 +23,20 @@ struct ServerOptionsTests {
     var other = options("a")
     other.initialClusterToken = "another"
     #expect(try other.foundedConfiguration().clusterID != a.clusterID)
+  }
+
+  @Test(arguments: ["9223372036854775807", "10000000000", "2562048h", "0", "-5"])
+  func aProgressIntervalOutOfRangeIsRefused(interval: String) {
+    var options: ServerOptions = options("a")
+    options.watchProgressInterval = interval
+    #expect(throws: OptionsError.self) { _ = try options.serviceOptions }
+  }
+
+  @Test(arguments: ["600", "+600", "10m"])
+  func aProgressIntervalIsADurationOrSeconds(interval: String) throws {
+    var options: ServerOptions = options("a")
+    options.watchProgressInterval = interval
+    #expect(try options.serviceOptions.progressInterval == .seconds(600))
   }
 
   @Test func settingsThatCantWorkAreRefused() {

@@ -159,12 +159,13 @@ extension ServerOptions {
       } catch {
         throw OptionsError("\(error)")
       }
-      let interval =
-        Int(watchProgressInterval).map { Duration.seconds($0) }
-        ?? Duration(goText: watchProgressInterval)
+      // A plain number goes through the parser too, which bounds it.
+      let interval: Duration? = Duration(
+        goText: Int(watchProgressInterval).map { "\($0)s" } ?? watchProgressInterval)
       guard let interval, interval > .zero else {
         throw OptionsError(
-          "--watch-progress-notify-interval is a time like 10m, or a number of seconds")
+          "--watch-progress-notify-interval must be a duration like 10m or a number of seconds, "
+            + "above 0 and below 100 years")
       }
       // etcd has the same lower bound.
       options.progressInterval = max(interval, .milliseconds(100))
