@@ -120,6 +120,7 @@ targets += module("Raft", in: .member, [deque])
 targets += module("ConfigModel", in: .config, ["BinaryCoding"])
 targets += module("Sealing", in: .config, ["ConfigModel", crypto])
 targets += module("MetricsText", in: .shared)
+targets += module("HostSystem", in: .shared)
 targets += module("JSONSchema", in: .config, ["ConfigModel"], testing: ["Compiler"])
 targets += module("Jsonnet", in: .config, ["CJsonnet"])
 targets += module(
@@ -164,8 +165,8 @@ targets += module(
 targets += module(
   "ConfigSyncClient", in: .client,
   [
-    "ConfigModel", "EtcdProtos", "Identity", atomics, crypto, protobuf, grpcCore, grpcProtobuf,
-    grpcTransport, lifecycle, logging, metrics, nioCore, nioLocks,
+    "ConfigModel", "EtcdProtos", "HostSystem", "Identity", atomics, crypto, protobuf, grpcCore,
+    grpcProtobuf, grpcTransport, lifecycle, logging, metrics, nioCore, nioLocks,
   ], testing: [metricsTesting])
 targets += module(
   "ConfigSyncProvider", in: .client, ["ConfigSyncClient", configuration, lifecycle],

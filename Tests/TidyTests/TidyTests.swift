@@ -36,6 +36,7 @@ import Testing
     "ConfigModel": ["BinaryCoding", "Foundation"],
     "Sealing": ["ConfigModel", "Crypto", "Foundation"],
     "MetricsText": ["Foundation"],
+    "HostSystem": ["Glibc"],
     "JSONSchema": ["ConfigModel", "Foundation"],
     "Jsonnet": ["CJsonnet", "Glibc"],
     "Compiler": [
@@ -56,7 +57,7 @@ import Testing
     "ConfigSyncClient": [
       "EtcdProtos", "Foundation", "GRPCCore", "GRPCNIOTransportHTTP2", "GRPCProtobuf", "Identity",
       "NIOCore", "SwiftProtobuf", "Atomics", "ConfigModel", "CoreFoundation", "CoreMetrics",
-      "NIOConcurrencyHelpers",
+      "HostSystem", "NIOConcurrencyHelpers",
       "Crypto", "Logging", "ServiceLifecycle",
     ],
     "ConfigSyncProvider": ["ConfigSyncClient", "Configuration", "Foundation", "ServiceLifecycle"],
