@@ -14,7 +14,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs upgrade test debian check demo bench simulate search mutants fuzz coverage readers library format protos
+.PHONY: setup build release package image installs upgrade test scenario debian check demo bench simulate search mutants fuzz coverage readers library format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -55,6 +55,11 @@ upgrade: setup release
 test: export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH ?= $(shell echo $$((3 * $$(nproc))))
 test: setup check
 	Scripts/with-precompiled.sh swift test
+
+# One CLI scenario, without building the test targets: `make scenario NAME=Consumers/exec`.
+scenario: setup build
+	@Scripts/scenario.sh '$(NAME)'
+	@echo '$(NAME) passed'
 
 # Build and tests on another release of Debian: `make debian RELEASE_NAME=trixie`. Needs root.
 debian:

@@ -2,11 +2,6 @@ import Foundation
 import TestSupport
 import Testing
 
-/// Folders with the programs that `make setup` has installed for scenarios.
-private let tools = ["clients/secrets/bin", "vault/bin", "traefik/bin", "helm/bin"].map {
-  repository.path + "/.build-etcd/" + $0
-}
-
 /// True if this user may give a process a network and mounts of its own.
 private let mayMakeNamespaces = (try? execute("unshare", ["-rnm", "true"]))?.status == 0
 
@@ -16,16 +11,14 @@ extension Trait where Self == ConditionTrait {
 }
 
 private func isInstalled(_ program: String) -> Bool {
-  tools.contains { FileManager.default.fileExists(atPath: "\($0)/\(program)") }
+  FileManager.default.fileExists(atPath: "\(repository.path)/.build-etcd/\(program)/bin/\(program)")
 }
 
 /// Runs a script that uses the program as its users do. `scenario.sh` prepares each.
 private func run(_ scenario: String) async throws {
-  let path = (tools + [ProcessInfo.processInfo.environment["PATH"] ?? "", "/usr/sbin"]).joined(
-    separator: ":")
-  let script = repository.path + "/Tests/CLITests/\(scenario).sh"
   let (status, output) = try await executeOnThread(
-    "env", ["PATH=\(path)", "bash", script, configsyncProgram] + freePorts(8).map(String.init))
+    repository.path + "/Scripts/scenario.sh",
+    [scenario, configsyncProgram] + freePorts(8).map(String.init))
   #expect(status == 0, "\(output.suffix(4000))")
 }
 
