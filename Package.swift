@@ -118,6 +118,7 @@ var targets: [Target] = [
 targets += module("BinaryCoding", in: .shared, ["CChecksum", "CSearch"])
 targets += module("Raft", in: .member, [deque])
 targets += module("ConfigModel", in: .config, ["BinaryCoding"])
+targets += module("StoreModel", in: .client, ["ConfigModel"])
 targets += module("Sealing", in: .config, ["ConfigModel", crypto])
 targets += module("MetricsText", in: .shared)
 targets += module("HostSystem", in: .shared)
@@ -138,7 +139,8 @@ targets += module(
 targets += module(
   "Cluster", in: .member, ["BinaryCoding", "Raft", "RaftLog", "Store", heap, logging])
 targets += module("Importer", in: .config, ["Compiler", "ConfigModel"])
-targets += module("Reconciler", in: .config, ["Compiler", "ConfigModel"], testing: [ordered])
+targets += module(
+  "Reconciler", in: .config, ["Compiler", "ConfigModel", "StoreModel"], testing: [ordered])
 
 // Layer 3: edge.
 targets += module("EtcdBackup", in: .member, ["BinaryCoding", "EtcdProtos", "Store", protobuf])
@@ -165,7 +167,8 @@ targets += module(
 targets += module(
   "ConfigSyncClient", in: .client,
   [
-    "ConfigModel", "EtcdProtos", "HostSystem", "Identity", atomics, crypto, protobuf, grpcCore,
+    "ConfigModel", "EtcdProtos", "HostSystem", "Identity", "StoreModel", atomics, crypto, protobuf,
+    grpcCore,
     grpcProtobuf, grpcTransport, lifecycle, logging, metrics, nioCore, nioLocks,
   ], testing: [metricsTesting])
 targets += module(
@@ -189,14 +192,14 @@ targets += module(
   "Sidecar", in: .client,
   [
     "CProcess", "ConfigModel", "ConfigSyncClient", "EtcdProtos", "GRPCServer", "Identity",
-    "JSONSchema", mustache, protobuf, signals,
+    "JSONSchema", "StoreModel", mustache, protobuf, signals,
   ])
 targets += module(
   "Daemon", in: .config,
   [
     "Compiler", "ConfigModel", "ConfigSyncClient", "GRPCServer", "GitSource", "Identity",
     "MetricsText",
-    "KeyServices", "Reconciler", "Sealing", lifecycle, logging, nioHTTP1,
+    "KeyServices", "Reconciler", "Sealing", "StoreModel", lifecycle, logging, nioHTTP1,
   ])
 targets += module(
   "Server", in: .member,
@@ -217,16 +220,20 @@ targets += module(
   [
     "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
     "GRPCServer",
-    "GitSource", "Identity", "KeyServices", "Reconciler", crypto, logging, nioHTTP1,
+    "GitSource", "Identity", "KeyServices", "Reconciler", "StoreModel", crypto, logging, nioHTTP1,
   ])
 targets += module(
   "MemberConsole", in: .console,
-  ["BinaryCoding", "Cluster", "Console", "EtcdAPI", "GRPCServer", "Raft", "Server", "Store"])
+  [
+    "BinaryCoding", "Cluster", "Console", "EtcdAPI", "GRPCServer", "Raft", "Server", "Store",
+    "StoreModel",
+  ])
 
 targets += module(
   "Simulator", in: .tests,
   [
-    "BinaryCoding", "Cluster", "ConfigModel", "Raft", "RaftLog", "Reconciler", "Store", logging,
+    "BinaryCoding", "Cluster", "ConfigModel", "Raft", "RaftLog", "Reconciler", "Store",
+    "StoreModel", logging,
   ])
 
 // Layer 5: run.
@@ -239,7 +246,8 @@ targets += [
     dependencies: [
       "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "GitSource",
       "CProcess", "Encryption", "Identity", "Jsonnet", "KeyServices", "Reconciler", "Sealing",
-      "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", argumentParser,
+      "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "StoreModel",
+      argumentParser,
       lifecycle, logging, signals,
     ],
     swiftSettings: strict),
