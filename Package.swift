@@ -263,7 +263,7 @@ targets += [
     path: "Examples/hummingbird", swiftSettings: strict),
   .testTarget(
     name: "CLITests", dependencies: ["configsync", "ConfigSyncClient", "Identity", "TestSupport"],
-    exclude: ["Console", "Consumers", "Import", "Install", "Secrets", "scenario.sh"],
+    exclude: ["Console", "Consumers", "Failover", "Import", "Install", "Secrets", "scenario.sh"],
     swiftSettings: strict),
   .testTarget(name: "TidyTests", dependencies: ["TestSupport"], swiftSettings: strict),
 ]

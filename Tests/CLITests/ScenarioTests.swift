@@ -49,6 +49,13 @@ private func run(_ scenario: String) async throws {
   }
 }
 
+@Suite(.serialized) struct FailoverScenarioTests {
+  @Test func refusals() async throws { try await run("Failover/refusals") }
+
+  @Test(.needsNamespaces, arguments: ["addresses", "silence"])
+  func withThreeMembers(_ name: String) async throws { try await run("Failover/" + name) }
+}
+
 struct ImportScenarioTests {
   @Test func fromFilesAndAMember() async throws { try await run("Import/files") }
 

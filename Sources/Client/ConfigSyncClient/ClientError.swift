@@ -1,9 +1,9 @@
-import GRPCCore
+public import StoreModel
 
 /// Failure of a request to the cluster.
 public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
   public enum Kind: Hashable, Sendable {
-    /// The endpoint could not be reached, or the connection broke during a read.
+    /// No endpoint could serve the request at present. It had no effect, and may be retried.
     case unreachable
     /// The request may or may not have taken effect.
     case unknownOutcome
@@ -12,46 +12,31 @@ public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
   }
 
   public var kind: Kind
+  /// The reason for the failure. Compare this instead of searching `description`, which may change.
+  public var cause: FailureCause
   public var description: String
   /// Oldest revision that can still be read, if the request asked for an older one.
   public var compactRevision: Int64?
 
-  /// End of the description if the outcome of a write is unknown.
-  static let doubt = ", and what was asked may still take effect"
-
-  init(_ kind: Kind, _ description: String, compactRevision: Int64? = nil) {
+  init(
+    _ kind: Kind, _ description: String, cause: FailureCause = .other, compactRevision: Int64? = nil
+  ) {
     self.kind = kind
+    self.cause = cause
     self.description = description
     self.compactRevision = compactRevision
   }
+}
 
-  init(_ error: RPCError, endpoint: String) {
-    switch error.code {
-    case _ where error.isBrokenConnection:
-      // The transport reports this both for connections that could not be made and for streams that
-      // broke.
-      self.init(.unreachable, "\(endpoint) can't be reached")
-    case .unavailable where error.message.contains("data differs from the others'"):
-      // A fenced member refuses a request before it does anything, so another endpoint may take it.
-      self.init(.unreachable, "\(endpoint): \(error.message)")
-    case .failedPrecondition where error.message.contains("the master key is unavailable"):
-      // The member has done nothing, and another one may have its master key.
-      self.init(.unreachable, "\(endpoint): \(error.message)")
-    case .unimplemented where error.message.contains("configsync.v1.Secrets"):
-      self.init(
-        .refused,
-        "\(endpoint) has no master key and holds no keys: it is etcd, or an older configsync")
-    case .unknown where error.message.contains("the request was carried out"):
-      self.init(.unknownOutcome, "\(endpoint): \(error.message)")
-    case .unavailable where error.message.contains("not supported for learner"):
-      self.init(.refused, "\(endpoint): \(error.message)")
-    case .unavailable, .deadlineExceeded, .cancelled:
-      self.init(
-        .unknownOutcome,
-        "\(endpoint): \(error.isOfCluster ? error.message : "no answer in time"): the cluster may have no "
-          + "quorum" + ClientError.doubt)
-    default: self.init(.refused, "\(endpoint): \(error.message)")
-    }
+extension StoreFailure {
+  package init(_ error: ClientError) {
+    let kind: Kind =
+      switch error.kind {
+      case .unreachable: .unavailable
+      case .unknownOutcome: .unknownOutcome
+      case .refused: .refused
+      }
+    self.init(kind: kind, cause: error.cause, description: error.description)
   }
 }
 
@@ -59,12 +44,4 @@ public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
 /// connection.
 struct CallerError: Error {
   var cause: any Error
-}
-
-extension RPCError {
-  /// True if the cluster itself has answered with this error.
-  var isOfCluster: Bool { message.hasPrefix("etcdserver:") }
-
-  /// True if there was no connection, or if it broke before the answer.
-  var isBrokenConnection: Bool { code == .unavailable && !isOfCluster }
 }

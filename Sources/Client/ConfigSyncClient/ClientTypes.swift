@@ -1,3 +1,5 @@
+import StoreModel
+
 /// A key with its value and its revisions.
 public struct ClientItem: Hashable, Sendable {
   public var key: [UInt8]
@@ -29,18 +31,14 @@ public enum ClientRange: Hashable, Sendable {
   case key([UInt8])
   case prefix([UInt8])
 
-  var wire: (key: [UInt8], end: [UInt8]) {
+  var span: KeySpan {
     switch self {
-    case .key(let key): return (key, [])
-    case .prefix(let prefix):
-      guard !prefix.isEmpty else { return ([0], [0]) }
-      var end = prefix
-      while let last = end.popLast() {
-        if last < 0xff { return (prefix, end + [last + 1]) }
-      }
-      return (prefix, [0])
+    case .key(let key): KeySpan(key: key)
+    case .prefix(let prefix): KeySpan(prefix: prefix)
     }
   }
+
+  var wire: (key: [UInt8], end: [UInt8]) { (span.wireKey, span.wireEnd) }
 }
 
 /// Consistency of a read. A linearizable read sees every write that ended before it; a serializable

@@ -40,7 +40,7 @@ extension ConfigClient {
     request.authRevision = authRevision
     request.changes = changes.map(Configsync_V1_AccessChange.init)
     let message = request
-    return try await once { connection in
+    return try await once { [self] connection in
       do {
         let client = Configsync_V1_Configuration.Client(wrapping: connection.client)
         let response = try await client.publish(message, options: options)

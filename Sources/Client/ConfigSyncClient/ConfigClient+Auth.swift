@@ -37,18 +37,18 @@ extension ConfigClient {
   /// Switches authentication, and with it all permissions, on or off.
   public func setAuth(enabled: Bool) async throws {
     if enabled {
-      let _: Etcdserverpb_AuthEnableResponse = try await once { connection in
+      let _: Etcdserverpb_AuthEnableResponse = try await once { [self] connection in
         try await auth(connection).authEnable(.init(), options: options)
       }
     } else {
-      let _: Etcdserverpb_AuthDisableResponse = try await once { connection in
+      let _: Etcdserverpb_AuthDisableResponse = try await once { [self] connection in
         try await auth(connection).authDisable(.init(), options: options)
       }
     }
   }
 
   public func authStatus() async throws -> (isEnabled: Bool, revision: UInt64) {
-    let response: Etcdserverpb_AuthStatusResponse = try await repeatable { connection in
+    let response: Etcdserverpb_AuthStatusResponse = try await repeatable { [self] connection in
       try await auth(connection).authStatus(.init(), options: options)
     }
     return (response.enabled, response.authRevision)
@@ -72,13 +72,13 @@ extension ConfigClient {
     request.password = password ?? ""
     request.options.noPassword = password == nil
     let message = request
-    let _: Etcdserverpb_AuthUserAddResponse = try await once { connection in
+    let _: Etcdserverpb_AuthUserAddResponse = try await once { [self] connection in
       try await auth(connection).userAdd(message, options: options)
     }
   }
 
   public func deleteUser(_ name: String) async throws {
-    let _: Etcdserverpb_AuthUserDeleteResponse = try await once { connection in
+    let _: Etcdserverpb_AuthUserDeleteResponse = try await once { [self] connection in
       try await auth(connection).userDelete(.with { $0.name = name }, options: options)
     }
   }
@@ -88,14 +88,14 @@ extension ConfigClient {
       $0.name = name
       $0.password = password
     }
-    let _: Etcdserverpb_AuthUserChangePasswordResponse = try await once { connection in
+    let _: Etcdserverpb_AuthUserChangePasswordResponse = try await once { [self] connection in
       try await auth(connection).userChangePassword(request, options: options)
     }
   }
 
   /// Returns the names of all users, ascending.
   public func users() async throws -> [String] {
-    let response: Etcdserverpb_AuthUserListResponse = try await repeatable { connection in
+    let response: Etcdserverpb_AuthUserListResponse = try await repeatable { [self] connection in
       try await auth(connection).userList(.init(), options: options)
     }
     return response.users
@@ -103,7 +103,7 @@ extension ConfigClient {
 
   /// Returns the names of the user's roles, ascending.
   public func roles(of user: String) async throws -> [String] {
-    let response: Etcdserverpb_AuthUserGetResponse = try await repeatable { connection in
+    let response: Etcdserverpb_AuthUserGetResponse = try await repeatable { [self] connection in
       try await auth(connection).userGet(.with { $0.name = user }, options: options)
     }
     return response.roles
@@ -114,7 +114,7 @@ extension ConfigClient {
       $0.user = user
       $0.role = role
     }
-    let _: Etcdserverpb_AuthUserGrantRoleResponse = try await once { connection in
+    let _: Etcdserverpb_AuthUserGrantRoleResponse = try await once { [self] connection in
       try await auth(connection).userGrantRole(request, options: options)
     }
   }
@@ -124,7 +124,7 @@ extension ConfigClient {
       $0.name = user
       $0.role = role
     }
-    let _: Etcdserverpb_AuthUserRevokeRoleResponse = try await once { connection in
+    let _: Etcdserverpb_AuthUserRevokeRoleResponse = try await once { [self] connection in
       try await auth(connection).userRevokeRole(request, options: options)
     }
   }
@@ -132,20 +132,20 @@ extension ConfigClient {
   // MARK: - Roles
 
   public func addRole(_ name: String) async throws {
-    let _: Etcdserverpb_AuthRoleAddResponse = try await once { connection in
+    let _: Etcdserverpb_AuthRoleAddResponse = try await once { [self] connection in
       try await auth(connection).roleAdd(.with { $0.name = name }, options: options)
     }
   }
 
   public func deleteRole(_ name: String) async throws {
-    let _: Etcdserverpb_AuthRoleDeleteResponse = try await once { connection in
+    let _: Etcdserverpb_AuthRoleDeleteResponse = try await once { [self] connection in
       try await auth(connection).roleDelete(.with { $0.role = name }, options: options)
     }
   }
 
   /// Returns the names of all roles, ascending.
   public func roles() async throws -> [String] {
-    let response: Etcdserverpb_AuthRoleListResponse = try await repeatable { connection in
+    let response: Etcdserverpb_AuthRoleListResponse = try await repeatable { [self] connection in
       try await auth(connection).roleList(.init(), options: options)
     }
     return response.roles
@@ -153,7 +153,7 @@ extension ConfigClient {
 
   /// Returns the permissions of a role, ascending by range.
   public func permissions(of role: String) async throws -> [ClientPermission] {
-    let response: Etcdserverpb_AuthRoleGetResponse = try await repeatable { connection in
+    let response: Etcdserverpb_AuthRoleGetResponse = try await repeatable { [self] connection in
       try await auth(connection).roleGet(.with { $0.role = role }, options: options)
     }
     return response.perm.map(ClientPermission.init)
@@ -161,7 +161,7 @@ extension ConfigClient {
 
   public func grant(_ permission: ClientPermission, to role: String) async throws {
     let request = Etcdserverpb_AuthRoleGrantPermissionRequest(permission, to: role)
-    let _: Etcdserverpb_AuthRoleGrantPermissionResponse = try await once { connection in
+    let _: Etcdserverpb_AuthRoleGrantPermissionResponse = try await once { [self] connection in
       try await auth(connection).roleGrantPermission(request, options: options)
     }
   }
@@ -173,7 +173,7 @@ extension ConfigClient {
   /// Takes the permission for a range from a role, whatever it allows.
   func revoke(_ permission: ClientPermission, from role: String) async throws {
     let request = Etcdserverpb_AuthRoleRevokePermissionRequest(permission, from: role)
-    let _: Etcdserverpb_AuthRoleRevokePermissionResponse = try await once { connection in
+    let _: Etcdserverpb_AuthRoleRevokePermissionResponse = try await once { [self] connection in
       try await auth(connection).roleRevokePermission(request, options: options)
     }
   }

@@ -18,7 +18,7 @@ extension ConfigClient {
           .with { ($0.key, $0.modRevision) = (Data(version.key), version.revision) }
         }
       }
-      let response: Configsync_V1_AuthorsResponse? = try await repeatable { connection in
+      let response: Configsync_V1_AuthorsResponse? = try await repeatable { [self] connection in
         do {
           let client = Configsync_V1_Configuration.Client(wrapping: connection.client)
           return try await client.authors(request, options: options)

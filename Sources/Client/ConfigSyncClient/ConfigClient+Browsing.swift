@@ -1,7 +1,6 @@
 import EtcdProtos
 import Foundation
 import GRPCCore
-import Synchronization
 
 /// A read of the keys from `start` to before `end` at one member, with encrypted values as `(sealed)`.
 package struct ClientPage: Sendable {
@@ -21,7 +20,8 @@ package struct ClientPage: Sendable {
   }
 
   package func read(by client: ConfigClient) async throws -> ClientRangeResult {
-    let response: Etcdserverpb_RangeResponse = try await client.repeatable { connection in
+    let response: Etcdserverpb_RangeResponse = try await client.send(policy: .localRead) {
+      connection in
       try await Etcdserverpb_KV.Client(wrapping: connection.client)
         .range(request, metadata: ClientSecrets.hidden.metadata, options: client.options)
     }
@@ -34,10 +34,6 @@ package struct ClientPage: Sendable {
 extension ConfigClient {
   /// Returns a client that reads as another user over the same connections. It must not watch.
   package func acting(as credentials: ClientCredentials?) -> ConfigClient {
-    let other = ConfigClient(
-      connections, login: Login(credentials, timeout: timeout), timeout: timeout)
-    // Its first read is then repeated like any other if the stream breaks.
-    other.hasAnswered.withLock { $0 = hasAnswered.withLock { $0 } }
-    return other
+    ConfigClient(pool: pool, login: Login(credentials, timeout: timeout), timeout: timeout)
   }
 }

@@ -1,6 +1,7 @@
 import EtcdProtos
 import Foundation
 import GRPCCore
+import StoreModel
 import SwiftProtobuf
 
 /// A member's hash of the store at a revision. Members with the same content have the same hash.
@@ -14,36 +15,41 @@ public struct ClientHash: Hashable, Sendable {
 
 /// Requests that each endpoint answers for itself.
 extension ConfigClient {
-  /// Calls `body` for each endpoint, one after the other, in their order.
-  func each<Value: Sendable>(
-    _ body: (Connection) async throws -> Value
-  ) async -> [(endpoint: String, result: Result<Value, ClientError>)] {
-    var results: [(endpoint: String, result: Result<Value, ClientError>)] = []
-    for connection in connections {
-      do {
-        try await login.ensure(on: connection)
-        results.append((connection.endpoint, .success(try await body(connection))))
-      } catch {
-        let failure = ConfigClient.translate(error, connection)
-        results.append((connection.endpoint, .failure(failure)))
-      }
-    }
-    return results
-  }
-
   /// Measures how long a linearizable read takes at each endpoint.
   public func readTimes() async -> [(endpoint: String, result: Result<Duration, ClientError>)] {
-    await each { connection in
-      let client = Etcdserverpb_KV.Client(wrapping: connection.client)
-      let clock = ContinuousClock()
-      let start = clock.now
+    let times: [(endpoint: String, result: Result<Duration, ClientError>)] = await each {
+      [self] connection in
       do {
-        _ = try await client.range(.with { $0.key = Data("health".utf8) }, options: options)
-      } catch let error as RPCError where error.code == .permissionDenied {
-        // A member that refuses the read for lack of permission is healthy, too.
+        return try await timeRead(on: connection, metadata: .requiringLeader, limit: timeout)
+      } catch let error as RPCError where error.failureCause == .noLeader {
+        // A member that has just started learns of the leader in a moment.
+        let time: Duration? = try? await timeRead(on: connection, metadata: [:], limit: graceTime)
+        guard let time else { throw error }
+        return time
       }
-      return start.duration(to: clock.now)
     }
+    let causes: [FailureCause?] = times.map {
+      if case .failure(let failure) = $0.result { failure.cause } else { nil }
+    }
+    guard causes.contains(.noLeader), !causes.contains(nil) else { return times }
+    // No member has a leader, so the reads wait for the election.
+    return await each { [self] in try await timeRead(on: $0, metadata: [:], limit: timeout) }
+  }
+
+  private func timeRead(
+    on connection: Connection, metadata: Metadata, limit: Duration
+  ) async throws -> Duration {
+    var limited: CallOptions = options
+    limited.timeout = limit
+    let client = Etcdserverpb_KV.Client(wrapping: connection.client)
+    let start: ContinuousClock.Instant = .now
+    do {
+      _ = try await client.range(
+        .with { $0.key = Data("health".utf8) }, metadata: metadata, options: limited)
+    } catch let error as RPCError where error.code == .permissionDenied {
+      // A member that refuses the read for lack of permission is healthy, too.
+    }
+    return start.duration(to: .now)
   }
 
   /// Returns the hash of each endpoint's store.
@@ -52,7 +58,7 @@ extension ConfigClient {
   public func hashes(
     at revision: Int64
   ) async -> [(endpoint: String, result: Result<ClientHash, ClientError>)] {
-    await each { connection in
+    await each { [self] connection in
       let client = Etcdserverpb_Maintenance.Client(wrapping: connection.client)
       let response = try await client.hashKV(
         .with { $0.revision = revision }, options: options)

@@ -2,6 +2,7 @@ import EtcdProtos
 import Foundation
 import GRPCCore
 import SwiftProtobuf
+import Synchronization
 
 /// A lease with its remaining time and its keys.
 public struct ClientLease: Hashable, Sendable {
@@ -19,7 +20,7 @@ extension ConfigClient {
   /// - Parameter seconds: time that the lease lives without a renewal.
   /// - Returns: the id of the lease, and the granted seconds, which may be more.
   public func grantLease(seconds: Int64) async throws -> (id: Int64, seconds: Int64) {
-    let response: Etcdserverpb_LeaseGrantResponse = try await once { connection in
+    let response: Etcdserverpb_LeaseGrantResponse = try await once { [self] connection in
       try await leases(connection).leaseGrant(.with { $0.ttl = seconds }, options: options)
     }
     return (response.id, response.ttl)
@@ -27,14 +28,14 @@ extension ConfigClient {
 
   /// Ends a lease, and deletes its keys.
   public func revokeLease(_ id: Int64) async throws {
-    let _: Etcdserverpb_LeaseRevokeResponse = try await once { connection in
+    let _: Etcdserverpb_LeaseRevokeResponse = try await once { [self] connection in
       try await leases(connection).leaseRevoke(.with { $0.id = id }, options: options)
     }
   }
 
   /// The ids of all leases, ascending.
   public func leases() async throws -> [Int64] {
-    let response: Etcdserverpb_LeaseLeasesResponse = try await repeatable { connection in
+    let response: Etcdserverpb_LeaseLeasesResponse = try await repeatable { [self] connection in
       try await leases(connection).leaseLeases(.init(), options: options)
     }
     return response.leases.map(\.id)
@@ -46,7 +47,7 @@ extension ConfigClient {
       $0.id = id
       $0.keys = true
     }
-    let response: Etcdserverpb_LeaseTimeToLiveResponse = try await repeatable { connection in
+    let response: Etcdserverpb_LeaseTimeToLiveResponse = try await repeatable { [self] connection in
       try await leases(connection).leaseTimeToLive(request, options: options)
     }
     guard response.ttl >= 0 else { return nil }
@@ -59,7 +60,7 @@ extension ConfigClient {
   ///
   /// - Returns: the seconds that the lease has from now on; nil if there is no such lease.
   public func renewLease(_ id: Int64) async throws -> Int64? {
-    try await repeatable { connection in
+    try await repeatable { [self] connection in
       try await leases(connection).leaseKeepAlive(options: options) { writer in
         try await writer.write(.with { $0.id = id })
       } onResponse: { response in
@@ -99,7 +100,7 @@ extension ConfigClient {
       ]
       $0.failure = [.with { $0.requestRange = .with { $0.key = Data(key) } }]
     }
-    let response: Etcdserverpb_TxnResponse = try await once { connection in
+    let response: Etcdserverpb_TxnResponse = try await once { [self] connection in
       let client = Etcdserverpb_KV.Client(wrapping: connection.client)
       return try await client.txn(request, options: options)
     }
@@ -122,11 +123,40 @@ extension ConfigClient {
       $0.name = Data(name.utf8)
       $0.lease = lease
     }
-    let response: V3lockpb_LockResponse = try await repeatable { connection in
-      try await V3lockpb_Lock.Client(wrapping: connection.client).lock(
+    let place: [UInt8] = Array("\(name)/\(String(lease, radix: 16))".utf8)
+    let heldSince: Int64? = try await range(.key(place)).items.first?.createRevision
+    let isRetry: Atomic<Bool> = Atomic(false)
+    let response: V3lockpb_LockResponse = try await repeatable { [self] connection in
+      if isRetry.exchange(true, ordering: .relaxed) {
+        try await leaveQueue(place, unlessCreatedAt: heldSince, on: connection)
+      }
+      return try await V3lockpb_Lock.Client(wrapping: connection.client).lock(
         request, options: unlimited)
     }
     return [UInt8](response.key)
+  }
+
+  /// Deletes the key that an interrupted request for a lock has left in the queue.
+  ///
+  /// The member that had the request deletes that key once it notices, perhaps after the retry has
+  /// got the lock. The retry therefore needs a key with another create revision.
+  private func leaveQueue(
+    _ key: [UInt8], unlessCreatedAt kept: Int64?, on connection: Connection
+  ) async throws {
+    let client = Etcdserverpb_KV.Client(wrapping: connection.client)
+    let found: Etcdserverpb_RangeResponse = try await client.range(
+      .with { $0.key = Data(key) }, options: options)
+    guard let created: Int64 = found.kvs.first?.createRevision, created != kept else { return }
+    var request: Etcdserverpb_TxnRequest = Etcdserverpb_TxnRequest()
+    request.compare = [
+      .with {
+        $0.key = Data(key)
+        $0.target = .create
+        $0.createRevision = created
+      }
+    ]
+    request.success = [.with { $0.requestDeleteRange.key = Data(key) }]
+    _ = try await client.txn(request, options: options)
   }
 
   private func leases(

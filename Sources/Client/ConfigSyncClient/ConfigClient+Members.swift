@@ -3,7 +3,7 @@ import GRPCCore
 
 extension ConfigClient {
   public func members() async throws -> [ClientMember] {
-    let response: Etcdserverpb_MemberListResponse = try await repeatable { connection in
+    let response: Etcdserverpb_MemberListResponse = try await repeatable { [self] connection in
       let client = Etcdserverpb_Cluster.Client(wrapping: connection.client)
       return try await client.memberList(
         Etcdserverpb_MemberListRequest(), options: options)
@@ -21,7 +21,7 @@ extension ConfigClient {
     request.peerUrls = peerURLs
     request.isLearner = role == .learner
     let message = request
-    let response: Etcdserverpb_MemberAddResponse = try await once { connection in
+    let response: Etcdserverpb_MemberAddResponse = try await once { [self] connection in
       let client = Etcdserverpb_Cluster.Client(wrapping: connection.client)
       return try await client.memberAdd(message, options: options)
     }
@@ -35,7 +35,7 @@ extension ConfigClient {
     var request = Etcdserverpb_MemberRemoveRequest()
     request.id = id
     let message = request
-    let response: Etcdserverpb_MemberRemoveResponse = try await once { connection in
+    let response: Etcdserverpb_MemberRemoveResponse = try await once { [self] connection in
       let client = Etcdserverpb_Cluster.Client(wrapping: connection.client)
       return try await client.memberRemove(message, options: options)
     }
@@ -50,7 +50,7 @@ extension ConfigClient {
     request.id = id
     request.peerUrls = peerURLs
     let message = request
-    let response: Etcdserverpb_MemberUpdateResponse = try await once { connection in
+    let response: Etcdserverpb_MemberUpdateResponse = try await once { [self] connection in
       let client = Etcdserverpb_Cluster.Client(wrapping: connection.client)
       return try await client.memberUpdate(message, options: options)
     }
@@ -64,7 +64,7 @@ extension ConfigClient {
     var request = Etcdserverpb_MemberPromoteRequest()
     request.id = id
     let message = request
-    let response: Etcdserverpb_MemberPromoteResponse = try await once { connection in
+    let response: Etcdserverpb_MemberPromoteResponse = try await once { [self] connection in
       let client = Etcdserverpb_Cluster.Client(wrapping: connection.client)
       return try await client.memberPromote(message, options: options)
     }
@@ -79,7 +79,7 @@ extension ConfigClient {
     var request = Configsync_V1_ReplaceRequest()
     (request.oldID, request.newID) = (old, new)
     let message = request
-    let isDone = try await once { connection in
+    let isDone = try await once { [self] connection in
       do {
         let client = Configsync_V1_Members.Client(wrapping: connection.client)
         _ = try await client.replace(message, options: options)
@@ -102,37 +102,35 @@ extension ConfigClient {
   public func moveLeader(to target: UInt64) async throws -> UInt64 {
     var request = Etcdserverpb_MoveLeaderRequest()
     request.targetID = target
-    for (connection, status) in zip(connections, await statuses()) {
-      guard case .success(let found) = status.status, found.leader == found.member else { continue }
+    let message: Etcdserverpb_MoveLeaderRequest = request
+    for (connection, status) in await respondingMembers() where status.leader == status.member {
       let client = Etcdserverpb_Maintenance.Client(wrapping: connection.client)
       do {
-        try await login.ensure(on: connection)
-        _ = try await client.moveLeader(request, options: options)
+        _ = try await client.moveLeader(message, options: options)
       } catch {
-        throw ConfigClient.translate(error, connection)
+        throw RequestPolicy.write.interpret(
+          ClientError(error, on: connection), wasSent: true, to: connection.endpoint)
       }
-      return found.member
+      return status.member
     }
     throw ClientError(.refused, "none of the endpoints is the leader: give them all")
   }
 
   /// Returns the status of each endpoint, or the error if it reports none.
   public func statuses() async -> [EndpointStatus] {
-    var statuses: [EndpointStatus] = []
-    for connection in connections {
-      let client = Etcdserverpb_Maintenance.Client(wrapping: connection.client)
-      do {
-        try await login.ensure(on: connection)
-        let response = try await client.status(
-          Etcdserverpb_StatusRequest(), options: options)
-        statuses.append(
-          EndpointStatus(endpoint: connection.endpoint, status: .success(ClientStatus(response))))
-      } catch {
-        let failure = ConfigClient.translate(error, connection)
-        statuses.append(EndpointStatus(endpoint: connection.endpoint, status: .failure(failure)))
-      }
-    }
-    return statuses
+    await each { try await self.status(on: $0) }
+      .map { EndpointStatus(endpoint: $0.endpoint, status: $0.result) }
+  }
+
+  /// Returns the status of each endpoint that reports one, with the connection to it.
+  func respondingMembers() async -> [(connection: Connection, status: ClientStatus)] {
+    await each { (connection: $0, status: try await self.status(on: $0)) }
+      .compactMap { try? $0.result.get() }
+  }
+
+  private func status(on connection: Connection) async throws -> ClientStatus {
+    let client = Etcdserverpb_Maintenance.Client(wrapping: connection.client)
+    return ClientStatus(try await client.status(Etcdserverpb_StatusRequest(), options: options))
   }
 }
 

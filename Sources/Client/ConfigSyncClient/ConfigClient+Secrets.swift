@@ -1,6 +1,7 @@
 import EtcdProtos
 import Foundation
 import GRPCCore
+import StoreModel
 import SwiftProtobuf
 
 /// The form in which a read gets the values that the store keeps encrypted. A real etcd has none.
@@ -55,12 +56,12 @@ extension ConfigClient {
       $0.publication.changes = access?.changes.map(Configsync_V1_AccessChange.init) ?? []
       $0.secretKeys = secretKeys.map { Data($0) }
     }
-    return try await once { connection in
+    return try await once { [self] connection in
       do {
         let response = try await connection.secrets.commit(request, options: options)
         return response.succeeded ? .applied(revision: response.header.revision) : .fenced
       } catch let error as RPCError
-        where error.code == .unimplemented || error.message.contains("has no master key")
+        where error.failureCause == .unsupported || error.failureCause == .noMasterKey
       {
         return .unsupported
       }
@@ -74,13 +75,16 @@ extension ConfigClient {
 
   /// Lets the cluster draw a new data key, wrapped by the master keys in one member's settings.
   public func rotateKeyring() async throws -> ClientKeyring {
-    try await once { try await ClientKeyring($0.secrets.rotate(.init(), options: options)) }
+    try await once { [self] in try await ClientKeyring($0.secrets.rotate(.init(), options: options))
+    }
   }
 
   /// Replaces a keyring whose master keys are lost. No value that was encrypted before can be read again.
   public func giveUpKeyring() async throws -> ClientKeyring {
     let request = Configsync_V1_RotateRequest.with { $0.givesUpLost = true }
-    return try await once { try await ClientKeyring($0.secrets.rotate(request, options: options)) }
+    return try await once { [self] in
+      try await ClientKeyring($0.secrets.rotate(request, options: options))
+    }
   }
 
   /// The treatment of the private keys that a cluster already holds for a source.
@@ -91,12 +95,12 @@ extension ConfigClient {
     let request = Configsync_V1_HoldRequest.with {
       ($0.source, $0.keys, $0.replaces) = (source, keys, former == .dropped)
     }
-    _ = try await once { try await $0.secrets.hold(request, options: options) }
+    _ = try await once { [self] in try await $0.secrets.hold(request, options: options) }
   }
 
   /// Returns the private keys that the cluster holds for a source. A real etcd holds none.
   public func heldKeys(of source: String) async throws -> [String] {
-    try await repeatable { connection in
+    try await repeatable { [self] connection in
       do {
         return try await connection.secrets.held(.with { $0.source = source }, options: options)
           .keys

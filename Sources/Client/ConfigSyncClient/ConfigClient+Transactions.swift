@@ -63,7 +63,7 @@ extension ConfigClient {
     request.success = success.map(Etcdserverpb_RequestOp.init)
     request.failure = failure.map(Etcdserverpb_RequestOp.init)
     let message = request
-    let response: Etcdserverpb_TxnResponse = try await once { connection in
+    let response: Etcdserverpb_TxnResponse = try await once { [self] connection in
       let client = Etcdserverpb_KV.Client(wrapping: connection.client)
       return try await client.txn(message, options: options)
     }

@@ -3,6 +3,7 @@ import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import GRPCProtobuf
+import StoreModel
 import Synchronization
 
 /// User name and password of a client, or the file of a token that an issuer renews.
@@ -49,10 +50,16 @@ final class Login: Sendable {
     state.withLock { if case .token(let token) = $0 { token } else { nil } }
   }
 
+  /// True if the next request must first exchange the password for a token.
+  var needsCluster: Bool {
+    guard let credentials, credentials.tokenFile == nil else { return false }
+    return state.withLock { if case .unknown = $0 { true } else { false } }
+  }
+
   /// Gets a token unless there is one or none is needed.
   ///
   /// - Throws: `RPCError`, for instance if the password is wrong.
-  func ensure(on connection: Connection) async throws {
+  func ensure(on connection: Connection, metadata: Metadata = [:]) async throws {
     guard let credentials, state.withLock({ if case .unknown = $0 { true } else { false } }) else {
       return
     }
@@ -71,38 +78,30 @@ final class Login: Sendable {
     var options = CallOptions.defaults
     options.timeout = timeout
     do {
-      let token = try await client.authenticate(request, options: options).token
+      // A login does not count as sending the request that needs it.
+      let token: String = try await RequestProgress.$current.withValue(nil) {
+        try await client.authenticate(request, metadata: metadata, options: options).token
+      }
       state.withLock { $0 = .token(token) }
-    } catch let error as RPCError where error.message.hasSuffix("authentication is not enabled") {
+    } catch let error as RPCError where error.failureCause == .authDisabled {
       state.withLock { $0 = .needless }
     }
   }
 
-  /// Forgets the token if `message` says that the cluster no longer knows it, or requires one by
+  /// Forgets the token if `failure` says that the cluster no longer knows it, or requires one by
   /// now.
   ///
   /// - Returns: true if the request may be repeated after a new login.
-  func isStale(_ message: String) -> Bool {
-    guard credentials != nil else { return false }
-    let isKnown = ["invalid auth token", "user name is empty", "revision of auth store is old"]
-      .contains(where: message.contains)
-    if isKnown { state.withLock { $0 = .unknown } }
-    return isKnown
+  func discardToken(after failure: ClientError) -> Bool {
+    guard credentials != nil, failure.kind == .refused,
+      failure.cause == .invalidToken || failure.cause == .unauthenticated
+    else { return false }
+    state.withLock { $0 = .unknown }
+    return true
   }
 }
 
-/// Progress of a request that may change the store.
-final class RequestProgress: Sendable {
-  /// The progress of the request that the current task sends; nil if nobody needs to know it.
-  @TaskLocal static var current: RequestProgress?
-
-  private let began = Atomic(false)
-  /// True if a member may have got the request.
-  var mayHaveArrived: Bool { began.load(ordering: .relaxed) }
-  func begin() { began.store(true, ordering: .relaxed) }
-}
-
-/// Adds the token to the metadata of each call, and notes when the call's message is written.
+/// Adds the token and `hasleader` to the metadata of a call, and notes when a write is sent.
 struct CallInterceptor: ClientInterceptor {
   let login: Login
 
@@ -114,10 +113,13 @@ struct CallInterceptor: ClientInterceptor {
       -> StreamingClientResponse<Output>
   ) async throws -> StreamingClientResponse<Output> {
     var request = request
-    if let progress = RequestProgress.current {
+    if RequestProgress.current?.requiresLeader == true {
+      request.metadata.replaceOrAddString("true", forKey: "hasleader")
+    }
+    if let progress = RequestProgress.current, progress.isWrite {
       // gRPC calls the producer only once there is a connection for the call.
       request.producer = { [producer = request.producer] writer in
-        progress.begin()
+        try progress.pin()
         try await producer(writer)
       }
     }

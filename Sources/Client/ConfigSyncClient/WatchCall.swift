@@ -3,6 +3,7 @@ import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import GRPCProtobuf
+import StoreModel
 import Synchronization
 
 /// Position at which a watch continues after its stream has broken.
@@ -59,6 +60,7 @@ struct WatchCall: Sendable {
     var options = CallOptions.defaults
     options.maxResponseMessageBytes = ConfigClient.messageBytes
     let (cursor, last, endpoint) = (cursor, last, connection.endpoint)
+    let attempt: RequestProgress? = RequestProgress.current
     let client = Etcdserverpb_Watch.Client(wrapping: connection.client)
     // A member without a leader never gets new changes, so it must refuse a watch for them. Past
     // changes can be read from any member.
@@ -93,6 +95,9 @@ struct WatchCall: Sendable {
         }
         if WatchCall.isProgress(message) { cursor.delivered(message.header.revision) }
         for batch in WatchCall.batches(message.events) {
+          // Leaving the member cancels this task, which must not interrupt `body`.
+          try attempt?.pin()
+          defer { attempt?.unpin() }
           cursor.delivered(batch.revision)
           let goesOn: Bool
           do { goesOn = try await body(batch) } catch { throw CallerError(cause: error) }
@@ -134,8 +139,10 @@ struct WatchCall: Sendable {
     message.compactRevision > 0
       ? ClientError(
         .refused, "the history before revision \(message.compactRevision) has been compacted",
-        compactRevision: message.compactRevision)
-      : ClientError(.refused, "the watch was cancelled: \(reason(message))")
+        cause: .compacted, compactRevision: message.compactRevision)
+      : ClientError(
+        .refused, "the watch was cancelled: \(reason(message))",
+        cause: FailureCause(message: reason(message)))
   }
 
   /// Returns the reason without its prefix: etcd sends a status as Go prints it.

@@ -21,6 +21,10 @@ struct SnapshotCommand: AsyncParsableCommand {
       discussion: """
         The file appears once it is whole and synced.
 
+        The member is one that is provably up to date. If the cluster has lost quorum,
+        the most advanced member that responds is saved, with a warning that its state
+        may be stale.
+
         Examples:
           configsync snapshot save backup.snapshot
           configsync snapshot save --format etcd backup.db
@@ -81,8 +85,8 @@ struct SnapshotCommand: AsyncParsableCommand {
       }
       do {
         let writing = Mutex((file: target, bytes: 0))
-        try await cluster.withClient { client in
-          try await client.snapshot { blob in
+        let freshness: SnapshotFreshness = try await cluster.withClient { client in
+          let freshness: SnapshotFreshness = try await client.snapshotReportingFreshness { blob in
             try writing.withLock { target in
               try target.file.write(contentsOf: Data(blob))
               let before = target.bytes / Save.shownBytes
@@ -92,13 +96,22 @@ struct SnapshotCommand: AsyncParsableCommand {
             }
           }
           if format == .etcd { try await convert(partial, by: client) }
+          return freshness
         }
         ProgressLine.clear()
         try target.synchronize()
         try target.close()
         let facts = try SnapshotFile(partial).inspect()
         try FileManager.default.moveItem(atPath: partial, toPath: path)
-        try form.show(SnapshotAnswer(path, facts)) {
+        var answer: SnapshotAnswer = SnapshotAnswer(path, facts)
+        if case .possiblyStale(let endpoint, let reason) = freshness {
+          answer.mayBeStale = true
+          printError(
+            "warning: this snapshot may be stale: \(endpoint) could not confirm with a quorum that it is up to "
+              + "date (\(reason)). If other members are running, save again with all of them in --endpoints"
+          )
+        }
+        try form.show(answer) {
           print("saved \(path): revision \(facts.revision), \(facts.keys) keys")
         }
       } catch {
@@ -201,6 +214,8 @@ private struct SnapshotAnswer: Encodable {
   var keys: Int
   var bytes: Int64
   var cluster: String
+  /// True if the saved member could not prove that it was up to date; otherwise absent.
+  var mayBeStale: Bool?
 
   init(_ path: String, _ facts: SnapshotFile.Summary) {
     self.path = path

@@ -1,6 +1,7 @@
 import ConfigModel
 import Logging
 import NIOConcurrencyHelpers
+import StoreModel
 
 /// Keeps the record of a consumer in the store, under a lease. Its failures never hold up a reload.
 final class RecordPublisher: Sendable {
@@ -44,7 +45,7 @@ final class RecordPublisher: Sendable {
       } catch {
         guard !Task.isCancelled else { return }
         failures += 1
-        let isDenied = "\(error)".contains("permission denied")
+        let isDenied = (error as? ClientError)?.cause == .permissionDenied
         if !hasWarned, isDenied || failures >= ConsumerLimits.failuresUntilAlert {
           warn(error)
           hasWarned = true

@@ -1,6 +1,7 @@
 import BinaryCoding
 import ConfigModel
 import ConfigSyncClient
+import StoreModel
 
 /// A reader that needs only range requests. A watch would tell changes at less cost, but etcd does not say
 /// reliably when it has told all.
@@ -96,11 +97,11 @@ struct EtcdReader: StoreReader {
   static func translating<Value>(_ body: () async throws -> Value) async throws -> Value {
     do {
       return try await body()
-    } catch let error as ClientError where error.description.contains("has been compacted") {
+    } catch let error as ClientError where error.cause == .compacted {
       throw ConsoleError.compacted
-    } catch let error as ClientError where error.description.contains("authentication failed") {
+    } catch let error as ClientError where error.cause == .wrongPassword {
       throw ConsoleError.wrongPassword
-    } catch let error as ClientError where error.description.contains("user name is empty") {
+    } catch let error as ClientError where error.cause == .unauthenticated {
       throw ConsoleError.signIn
     }
   }

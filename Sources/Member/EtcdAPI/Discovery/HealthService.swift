@@ -7,7 +7,8 @@ import SwiftProtobuf
 /// ([health checking](https://github.com/grpc/grpc/blob/master/doc/health-checking.md)).
 ///
 /// A member serves unless it is fenced, because its state differs from that of the other members.
-/// As with etcd, it needs no leader for that.
+/// As with etcd, it needs no leader for that, unless a check carries `hasleader`. Clients use such
+/// a check to pick a member that can serve a write.
 struct HealthService: Sendable {
   private typealias Response = Grpc_Health_V1_HealthCheckResponse
 
@@ -19,12 +20,13 @@ struct HealthService: Sendable {
     let known = Set(services.serviceNames + ["grpc.health.v1.Health", ""])
     services.add(
       "/grpc.health.v1.Health/Check",
-      .unary { _, bytes in
+      .unary { call, bytes in
         do {
           let request: Grpc_Health_V1_HealthCheckRequest = try ServiceBase.decode(bytes)
           guard known.contains(request.service) else {
             throw GRPCStatus(.notFound, "unknown service")
           }
+          if call.metadata["hasleader"] == "true" { try await confirmQuorum() }
           return .success(try response(status).serializedBytes())
         } catch {
           return .failure(GRPCStatus(error))
@@ -40,6 +42,15 @@ struct HealthService: Sendable {
           return GRPCStatus(error)
         }
       })
+  }
+
+  /// Throws unless this member is a voter whose leader still has a quorum. A partitioned member
+  /// knows a leader until its election timeout, so that alone proves nothing.
+  private func confirmQuorum() async throws {
+    if member.isFenced { throw GRPCStatus.fenced }
+    if member.isLearner { throw GRPCStatus.notSupportedForLearner }
+    if member.status.leader == 0 { throw GRPCStatus.noLeader }
+    try await member.readBarrier()
   }
 
   /// Sends the status at once and after each change. Checks for changes every election timeout,

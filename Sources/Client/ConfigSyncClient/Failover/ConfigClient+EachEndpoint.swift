@@ -1,0 +1,125 @@
+import GRPCCore
+import StoreModel
+
+extension ConfigClient {
+  /// Share of the timeout for which an endpoint is awaited after another has responded.
+  private static let graceDivisor: Int = 12
+  /// Number of grace times for which endpoints are awaited if none responds.
+  private static let gracesWithoutResponse: Int = 4
+
+  private enum Contact: Sendable {
+    case ended(endpoint: Int, EndpointSearch.Outcome)
+    /// The time is up for the given endpoints.
+    case expired(Set<Int>)
+  }
+
+  /// Time to wait for an endpoint that lags behind the others; below a second by default.
+  var graceTime: Duration { max(FailoverLimits.grace, timeout / ConfigClient.graceDivisor) }
+
+  /// Calls `body` for each endpoint that responds, one after the other, in their order.
+  func each<Value: Sendable>(
+    _ body: Call<Value>
+  ) async -> [(endpoint: String, result: Result<Value, ClientError>)] {
+    await RequestProgress.$current.withValue(nil) {
+      await Login.$current.withValue(login) {
+        let contacts: [Result<Connection, ClientError>] = await contactAll()
+        let loginFailure: ClientError? = await logIn(at: contacts.compactMap { try? $0.get() })
+        var results: [(endpoint: String, result: Result<Value, ClientError>)] = []
+        for (url, contact) in zip(pool.endpoints, contacts) {
+          switch contact {
+          case .failure(let failure): results.append((url.text, .failure(failure)))
+          case .success(let connection):
+            results.append((url.text, await query(connection, loginFailure: loginFailure, body)))
+          }
+        }
+        return results
+      }
+    }
+  }
+
+  private func query<Value: Sendable>(
+    _ connection: Connection, loginFailure: ClientError?, _ body: Call<Value>
+  ) async -> Result<Value, ClientError> {
+    if let loginFailure, loginFailure.kind == .refused { return .failure(loginFailure) }
+    do {
+      // A member reports its status without a login, which helps most when there is no quorum.
+      guard loginFailure == nil else { return .success(try await body(connection)) }
+      return .success(try await callLoggedIn(on: connection, body))
+    } catch {
+      let failure: ClientError = ClientError(error, on: connection)
+      return .failure(failure.cause == .unauthenticated ? loginFailure ?? failure : failure)
+    }
+  }
+
+  /// Logs in at the first member that can do so, which a learner can't.
+  ///
+  /// - Returns: the failure; nil if the client is logged in or needs no login.
+  private func logIn(at connections: [Connection]) async -> ClientError? {
+    var failures: [ClientError] = []
+    for connection in connections {
+      do {
+        try await login.ensure(on: connection, metadata: .requiringLeader)
+        return nil
+      } catch {
+        let failure: ClientError = ClientError(error, on: connection)
+        if failure.kind == .refused { return failure }
+        failures.append(failure)
+      }
+    }
+    return failures.isEmpty ? nil : .mostRelevant(of: failures)
+  }
+
+  /// Probes all endpoints at once, and returns a connection or a failure for each.
+  private func contactAll() async -> [Result<Connection, ClientError>] {
+    let all: Set<Int> = Set(pool.endpoints.indices)
+    let timeLimit: Duration = min(timeout, graceTime * ConfigClient.gracesWithoutResponse)
+    var contacts: [Result<Connection, ClientError>] = pool.endpoints.map {
+      .failure(.noResponse(from: $0.text))
+    }
+    var pending: Set<Int> = all
+    var expired: Set<Int> = []
+    var hasResponse: Bool = false
+    await withTaskGroup(of: Contact.self) { group in
+      defer { group.cancelAll() }
+      for endpoint in pool.endpoints.indices {
+        group.addTask { [pool] in
+          var search: EndpointSearch = EndpointSearch(
+            pool: pool, requirement: .responsive, timeLimit: timeLimit)
+          search.endpoints = [endpoint]
+          return .ended(endpoint: endpoint, await search.run())
+        }
+      }
+      while !pending.isSubset(of: expired), let contact: Contact = await group.next() {
+        switch contact {
+        case .expired(let endpoints): expired.formUnion(endpoints)
+        case .ended(let endpoint, .failed(let failures)):
+          pending.remove(endpoint)
+          contacts[endpoint] = .failure(.mostRelevant(of: failures))
+        case .ended(let endpoint, .found(let connection)),
+          .ended(let endpoint, .leaderless(let connection)):
+          pending.remove(endpoint)
+          contacts[endpoint] = .success(connection)
+          guard !exchange(&hasResponse, with: true) else { continue }
+          let limits: [(Duration, Set<Int>)] = [
+            (FailoverLimits.repeatedGrace, pool.silentEndpoints), (graceTime, all),
+          ]
+          for (limit, endpoints) in limits {
+            group.addTask {
+              // A cancelled sleep ends the wait early, as it should.
+              try? await Task.sleep(for: limit)
+              return .expired(endpoints)
+            }
+          }
+        }
+      }
+    }
+    pool.silentEndpoints = pending
+    // Later requests then do not begin with an endpoint that has just been found silent.
+    if pool.preferred.map({ pending.contains($0.target.endpoint) }) ?? true,
+      let first: Connection = contacts.lazy.compactMap({ try? $0.get() }).first
+    {
+      pool.prefer(first)
+    }
+    return contacts
+  }
+}
