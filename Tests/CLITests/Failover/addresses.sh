@@ -20,6 +20,7 @@ all_have_the_last_commit() {
   eventually grep -q "\b$limit\$" "$work/watch.log"
 }
 
+# shellcheck disable=SC2119 # The members need no further flags.
 start_cluster
 mkdir production
 raise_limit
