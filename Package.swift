@@ -133,7 +133,7 @@ targets += module("RaftLog", in: .member, ["BinaryCoding", "Raft"])
 targets += module("Store", in: .member, ["BinaryCoding", deque, grdb, sqlite])
 targets += module(
   "CacheStorage", in: .config, ["BinaryCoding", "CBuildID", "Compiler", grdb],
-  testing: ["ConfigModel", "Jsonnet"])
+  testing: ["ConfigModel"])
 
 // Layer 2: shell.
 targets += module(
@@ -252,6 +252,9 @@ targets += [
     ],
     swiftSettings: strict),
   .executableTarget(
+    name: "jsonnet-worker", dependencies: ["CAllocator", "Jsonnet"], path: "Tests/jsonnet-worker",
+    swiftSettings: strict),
+  .executableTarget(
     name: "compile-bench",
     dependencies: ["CacheStorage", "Compiler", "ConfigModel", "GitSource"],
     path: "Tests/Benchmarks/CompileBench", swiftSettings: strict),
@@ -289,6 +292,10 @@ if let only = Context.environment["ONLY"] {
   var wanted: Set<String> = [only, only + "Tests"]
   var pending: [String] = wanted.sorted()
   while let next = pending.popLast() {
+    // Tests evaluate Jsonnet in a separate process.
+    if next == "Jsonnet", wanted.insert("jsonnet-worker").inserted {
+      pending.append("jsonnet-worker")
+    }
     for dependency in targets.first(where: { $0.name == next })?.dependencies ?? [] {
       switch dependency {
       case .byNameItem(let name, _), .targetItem(let name, _):

@@ -3,7 +3,6 @@ import Compiler
 import ConfigModel
 import Foundation
 import GRDB
-import Jsonnet
 import TestSupport
 import Testing
 
@@ -193,26 +192,23 @@ struct CacheDirectoryTests {
   }
 
   @Test func theProgramHasOneIdentity() throws {
-    // A program without build ids has no identity, and then no cache either.
-    guard let identity = ProgramIdentity.current() else { return }
+    let identity = try #require(ProgramIdentity.current(), "a loaded library has no build id")
     #expect(ProgramIdentity.current() == identity)
     #expect(identity.split(separator: " ").allSatisfy { $0.count >= 16 })
   }
 
   /// A second process neither reads nor evaluates files whose content is stored.
   @Test func storedFilesAreNotRead() throws {
-    var files = [
+    let files = [
       "p/a.yaml":
         "a:\n  b: 1\n  c: [x, 1.50, null, {d: true}]\n  d: ${./b} and $${/x}\n  e: null\n",
       "p/b.json": #"{"$schema": "../schema.json", "é": "x", "n": 12345678901234567890.10}"#,
       "p/c.toml": "x = 1979-05-27\n[t]\ny = [{z = 'a'}]\n", "p/d.yml": "",
       "p/e.yaml": "# yaml-language-server: $schema=../any.json\n",
       "base/a.yaml": "a: {b: 2, f: 3}\n",
+      "p/f.jsonnet": "(import 'g.libsonnet') + {a: std.range(1, 3)}",
+      "p/g.libsonnet": "{g: {h: 'i'}}",
     ]
-    if JsonnetEvaluator.isAvailable {
-      files["p/f.jsonnet"] = "(import 'g.libsonnet') + {a: std.range(1, 3)}"
-      files["p/g.libsonnet"] = "{g: {h: 'i'}}"
-    }
     let always = [
       "schema.json": #"{"required": ["n"]}"#, "any.json": "{}",
       "configsync.yaml":

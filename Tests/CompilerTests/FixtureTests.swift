@@ -1,7 +1,6 @@
 import Compiler
 import ConfigModel
 import Foundation
-import Jsonnet
 import TestSupport
 import Testing
 
@@ -10,14 +9,7 @@ import Testing
 struct FixtureTests {
   @Test func everyRepositoryGivesWhatItsFixtureSays() throws {
     var (count, errors) = (0, 0)
-    let needsEvaluator = ["jsonnet.txt", "policies.txt"]
     for script in try Script.all(beside: #filePath) {
-      // `configsync`, which evaluates Jsonnet, is missing if only this module was built.
-      let isEvaluated = needsEvaluator.contains(script.url.lastPathComponent)
-      if isEvaluated, !JsonnetEvaluator.isAvailable {
-        print("\(script.url.lastPathComponent): configsync is not beside the tests")
-        continue
-      }
       // The other fixtures expect keys or errors, but no warnings or notes.
       let isComplete = script.url.lastPathComponent == "warnings.txt"
       let found = script.cases.map { FixtureTests.describe($0.files, allFindings: isComplete) }

@@ -1,6 +1,5 @@
 import Compiler
 import ConfigModel
-import Jsonnet
 import Synchronization
 import TestSupport
 import Testing
@@ -166,9 +165,7 @@ import Testing
     ],
   ]
 
-  @Test(
-    .enabled(if: JsonnetEvaluator.isAvailable, "configsync is not beside the tests"),
-    arguments: 0..<3)
+  @Test(arguments: 0..<3)
   func aCacheKnowsWhatDependsOnWhat(seed: UInt64) {
     var random = SeededRandomNumbers(seed: seed)
     let cache = CompileCache()
@@ -234,7 +231,7 @@ import Testing
 
   /// A tree with errors updates the cache. The next tree is compiled from the last valid one, which
   /// had another import.
-  @Test(.enabled(if: JsonnetEvaluator.isAvailable, "configsync is not beside the tests"))
+  @Test
   func anImportThatCameWithAnErrorCountsOnceThatIsMended() {
     let cache = CompileCache()
     var files = [

@@ -1,5 +1,4 @@
 import ConfigModel
-import Jsonnet
 import Synchronization
 import Testing
 
@@ -38,7 +37,6 @@ struct UnreadableTests {
   ]
 
   @Test(
-    .enabled(if: JsonnetEvaluator.isAvailable, "configsync is not beside the tests"),
     arguments: [
       "configsync.yaml", "c/p/a.yaml", "c/p/s.yaml", "c/base/a.yaml", "c/p/t.yaml", "c/p/j.jsonnet",
       "lib.libsonnet", "s/a.json", "s/b.json", "s/t.json", "s/other.json", "policies/a.jsonnet",

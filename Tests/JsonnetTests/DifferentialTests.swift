@@ -13,7 +13,7 @@ import Testing
   ]
   private static let program = "/usr/bin/jsonnet"
   private static var isThere: Bool {
-    FileManager.default.isExecutableFile(atPath: program) && JsonnetEvaluator.isAvailable
+    FileManager.default.isExecutableFile(atPath: program)
   }
 
   /// Cases whose errors have no fixed place: a stack overflow is noticed earlier or later,
@@ -97,7 +97,7 @@ import Testing
       ? "STATIC ERROR: \(text): \(message)" : "RUNTIME ERROR: \(message) @ \(text)"
   }
 
-  @Test(.enabled(if: DifferentialTests.isThere, "the jsonnet program or configsync is not here"))
+  @Test(.enabled(if: DifferentialTests.isThere, "jsonnet is not installed: run make setup"))
   func everyProgramIsJudgedAlike() throws {
     var count = 0
     for script in try Script.all(beside: #filePath) {
@@ -124,7 +124,7 @@ import Testing
     #expect(count >= 100)
   }
 
-  @Test(.enabled(if: JsonnetEvaluator.isAvailable, "configsync is not beside the tests"))
+  @Test
   func programsThatAreEvaluatedTogetherGiveWhatTheyGiveAlone() throws {
     for script in try Script.all(beside: #filePath) {
       // Each program in a folder of its own, all in one call.

@@ -11,7 +11,6 @@ struct EvaluatorTests {
   }
 
   @Test(
-    .enabled(if: JsonnetEvaluator.isAvailable, "configsync is not beside the tests"),
     arguments: [
       ("local f(x) = f(x + 1); f(0)", JsonnetFailure.Kind.runtime),
       ("std.foldl(function(x, y) x + x, std.range(1, 60), 'aaaaaaaa')", .limit),
@@ -24,7 +23,7 @@ struct EvaluatorTests {
     #expect(failure(source)?.kind == kind)
   }
 
-  @Test(.enabled(if: JsonnetEvaluator.isAvailable, "configsync is not beside the tests"))
+  @Test
   func nestingThatBreaksTheParserEndsTheEvaluatorAlone() {
     let count = 300_000
     let source = String(repeating: "[", count: count) + String(repeating: "]", count: count)
@@ -32,7 +31,7 @@ struct EvaluatorTests {
     #expect(failure("1") == nil)
   }
 
-  @Test(.enabled(if: JsonnetEvaluator.isAvailable, "configsync is not beside the tests"))
+  @Test
   func oneThatFailsDoesNotHarmTheOthers() throws {
     let sources = [
       "1", "error 'x'", "[1, 2]", "std.parseYaml('a: +1')", "\"],[\\\"\"", "function(x=2) x",
@@ -58,7 +57,7 @@ struct EvaluatorTests {
 
   /// Two programs that share an import are not evaluated together: the second would need less
   /// stack.
-  @Test(.enabled(if: JsonnetEvaluator.isAvailable, "configsync is not beside the tests"))
+  @Test
   func whatIsEvaluatedBesideAProgramChangesNothing() {
     let files = [
       "lib": "local f(n) = if n == 0 then 0 else 1 + f(n - 1); local v = f(400); {x: v}",

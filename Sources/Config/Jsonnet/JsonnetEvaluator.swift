@@ -12,10 +12,6 @@ public struct JsonnetEvaluator {
     self.load = load
   }
 
-  /// True if an evaluator can be started: from this program, or from `configsync` in the same
-  /// folder.
-  public static var isAvailable: Bool { WorkerProcess.program() != nil }
-
   /// Returns the results in the order of the programs.
   ///
   /// An evaluation takes about 20 ms whatever its size, because libjsonnet reads its own standard

@@ -57,7 +57,7 @@ final class WorkerProcess {
     guard name.hasSuffix(".xctest") || others.contains(String(name)) else {
       return "/proc/self/exe"
     }
-    let sibling = own[...slash] + "configsync"
+    let sibling = own[...slash] + (name.hasSuffix(".xctest") ? "jsonnet-worker" : "configsync")
     return access(String(sibling), X_OK) == 0 ? String(sibling) : nil
   }
 
