@@ -50,11 +50,17 @@ installs: package image
 upgrade: setup release
 	@Tests/Benchmarks/upgrade.py $(FORMER)
 
-# ONLY=Raft tests one module and what it needs.
+# ONLY=Raft tests one module and what it needs. With CI=true, a skipped test fails the run unless it is listed.
 # Swift Testing starts all tests at once by default, and their servers then wait for minutes for a processor.
 test: export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH ?= $(shell echo $$((3 * $$(nproc))))
 test: setup check
+ifeq ($(CI),true)
+	@rm -f .build/test-events.jsonl
+	Scripts/with-precompiled.sh swift test --event-stream-output-path .build/test-events.jsonl
+	@Scripts/skips.py .build/test-events.jsonl Tests/allowed-skips.txt
+else
 	Scripts/with-precompiled.sh swift test
+endif
 
 # One CLI scenario, without building the test targets: `make scenario NAME=Consumers/exec`.
 scenario: setup build

@@ -191,12 +191,12 @@ import Testing
   }
 
   /// In a container the program is process 1, and so the parent of its Jsonnet evaluator.
-  @Test func jsonnetIsEvaluatedInAContainer() throws {
+  @Test(
+    .enabled(
+      if: try execute("unshare", ["--pid", "--fork", "--mount-proc", "true"]).status == 0,
+      "this user may not create a PID namespace"))
+  func jsonnetIsEvaluatedInAContainer() throws {
     let own = ["--pid", "--fork", "--mount-proc"]
-    guard try execute("unshare", own + ["true"]).status == 0 else {
-      print("unshare: this user may not make a namespace")
-      return
-    }
     let git = try GitFixture()
     try git.write(["a.jsonnet": "{ x: 1 + 1 }\n"])
     let built = try execute("unshare", own + [configsyncProgram, "build", "--repo", git.path])

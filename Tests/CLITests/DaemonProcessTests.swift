@@ -7,9 +7,7 @@ import Testing
 /// Tests of daemon processes on a real history: one that is killed repeatedly, and two that
 /// compete.
 struct DaemonProcessTests {
-  private static let bundle = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-    .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-    .appendingPathComponent("shared/data/kubernetes-org.bundle").path
+  private static let bundle = ExternalSuite.kubernetesHistory.url.path
 
   private static let source = Array("/.configsync/sources/default/".utf8)
   fileprivate static let commits = source + Array("commits/".utf8)
@@ -26,8 +24,6 @@ struct DaemonProcessTests {
     guard let answer, answer.status == 0 else { return nil }
     return answer.output.trimmingCharacters(in: .whitespacesAndNewlines)
   }()
-
-  private static var stores: [Store] { etcd == nil ? [.configsync] : Store.allCases }
 
   /// A clone of the history, with a store to reconcile it into.
   private final class Scene: Sendable {
@@ -50,12 +46,13 @@ struct DaemonProcessTests {
         "git", ["-C", clone, "rev-list", "--first-parent", "--max-count=\(count)", "HEAD"])
       commits = listed.output.split(separator: "\n").map(String.init).reversed()
       try #require(commits.count == count)
-      guard store == .etcd, let program = DaemonProcessTests.etcd else {
+      guard store == .etcd else {
         (etcd, endpoint) = (nil, cluster.client("a"))
         try cluster.start("a")
         try await cluster.command("member", "list")
         return
       }
+      let program = try #require(DaemonProcessTests.etcd, "etcd is not installed: run make setup")
       let ports = try freePorts(2)
       let urls = ports.map { "http://127.0.0.1:\($0)" }
       endpoint = urls[0]
@@ -158,8 +155,7 @@ struct DaemonProcessTests {
   }
 
   @Test(
-    .enabled(if: FileManager.default.fileExists(atPath: bundle), "the real history is not here"),
-    .timeLimit(.minutes(10)), arguments: stores)
+    .needs(.kubernetesHistory), .timeLimit(.minutes(10)), arguments: Store.allCases)
   func aDaemonThatIsKilledAgainAndAgainAppliesEachCommitOnce(store: Store) async throws {
     let scene = try await Scene(500, in: store)
     var random = SeededRandomNumbers(seed: 500)
@@ -172,8 +168,7 @@ struct DaemonProcessTests {
   }
 
   @Test(
-    .enabled(if: FileManager.default.fileExists(atPath: bundle), "the real history is not here"),
-    .timeLimit(.minutes(10)), arguments: stores)
+    .needs(.kubernetesHistory), .timeLimit(.minutes(10)), arguments: Store.allCases)
   func twoDaemonsThatFightApplyEachCommitOnce(store: Store) async throws {
     let scene = try await Scene(200, in: store)
     let daemons = try ["one", "two"].map { try scene.daemon($0) }
@@ -184,8 +179,7 @@ struct DaemonProcessTests {
   }
 
   @Test(
-    .enabled(if: FileManager.default.fileExists(atPath: bundle), "the real history is not here"),
-    .timeLimit(.minutes(10)), arguments: stores)
+    .needs(.kubernetesHistory), .timeLimit(.minutes(10)), arguments: Store.allCases)
   func oneDaemonRestsUntilTheOtherDies(store: Store) async throws {
     let scene = try await Scene(60, in: store)
     let first = try scene.daemon("first", lease: 10)

@@ -1,14 +1,13 @@
 import ConfigModel
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Compiler
 
-/// Runs the cases of yaml-test-suite if it is found beside the project.
+/// Runs the cases of yaml-test-suite.
 struct YAMLSuiteTests {
-  private static let suite = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-    .appendingPathComponent("../../../shared/data/yaml-test-suite").standardized
-  private static let isThere = FileManager.default.fileExists(atPath: suite.path)
+  private static let suite = ExternalSuite.yaml.url
 
   private struct Case {
     var name: String
@@ -105,7 +104,7 @@ struct YAMLSuiteTests {
     return isEqual(value, expected) ? nil : .other
   }
 
-  @Test(.enabled(if: YAMLSuiteTests.isThere, "yaml-test-suite is not here"))
+  @Test(.needs(.yaml))
   func everyCaseGivesItsJSONOrIsRefusedByName() throws {
     let cases = try Self.cases()
     #expect(cases.count > 300)

@@ -6,10 +6,9 @@ import Testing
 @testable import Compiler
 @testable import JSONSchema
 
-/// The official JSON-Schema-Test-Suite. Its tests run only if a copy lies beside the project.
+/// The official JSON-Schema-Test-Suite.
 struct SchemaSuiteTests {
-  private static let suite = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-    .appendingPathComponent("../../../shared/data/json-schema-test-suite").standardized
+  private static let suite = ExternalSuite.jsonSchema.url
 
   /// Files of the suite whose tests may fail, with the reason.
   private static let excused = [
@@ -94,10 +93,8 @@ struct SchemaSuiteTests {
     return tally
   }
 
-  private static let isThere = FileManager.default.fileExists(atPath: suite.path)
-
   @Test(
-    .enabled(if: SchemaSuiteTests.isThere, "the test suite of JSON Schema is not here"),
+    .needs(.jsonSchema),
     arguments: [
       ("draft2020-12", "https://json-schema.org/draft/2020-12/schema", 1299),
       ("draft7", "http://json-schema.org/draft-07/schema#", 927),
@@ -109,7 +106,7 @@ struct SchemaSuiteTests {
   }
 
   @Test(
-    .enabled(if: SchemaSuiteTests.isThere, "the test suite of JSON Schema is not here"),
+    .needs(.jsonSchema),
     arguments: [
       ("draft2020-12/optional", "https://json-schema.org/draft/2020-12/schema"),
       ("draft2020-12/optional/format", "https://json-schema.org/draft/2020-12/schema"),

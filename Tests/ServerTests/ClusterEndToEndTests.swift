@@ -87,14 +87,10 @@ struct ClusterEndToEndTests {
     }
   }
 
-  /// Bundle with the history of a real organisation, if it lies beside the checkout.
-  private static let bundle = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-    .appendingPathComponent("../../../shared/data/kubernetes-org.bundle").standardized.path
+  /// Bundle with the history of a real organisation.
+  private static let bundle = ExternalSuite.kubernetesHistory.url.path
 
-  @Test(
-    .enabled(
-      if: FileManager.default.fileExists(atPath: bundle),
-      "shared/data/kubernetes-org.bundle is not beside the checkout"))
+  @Test(.needs(.kubernetesHistory))
   func aRealHistoryEndsEqualOnEveryMember() async throws {
     let folder = try TemporaryFolder()
     let clone = folder.path + "/clone"
