@@ -202,6 +202,8 @@ targets += module(
     "KeyServices", "Reconciler", "Sealing", "StoreModel", lifecycle, logging, nioHTTP1,
   ])
 targets += module(
+  "ServerSettings", in: .member, ["Compiler", "ConfigModel", "Encryption", "KeyServices"])
+targets += module(
   "Server", in: .member,
   [
     "Cluster", "EtcdAPI", "GRPCServer", "Gateway", "Identity", "MetricsText", "PeerTransport",
@@ -247,6 +249,7 @@ targets += [
       "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "GitSource",
       "CProcess", "Encryption", "Identity", "Jsonnet", "KeyServices", "Reconciler", "Sealing",
       "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "StoreModel",
+      "ServerSettings",
       argumentParser,
       lifecycle, logging, signals,
     ],

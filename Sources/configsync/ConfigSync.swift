@@ -3,10 +3,12 @@ import CacheStorage
 import Compiler
 import ConfigModel
 import ConfigSyncClient
+import Daemon
 import Foundation
 import Jsonnet
 import KeyServices
 import Server
+import ServerSettings
 import Sidecar
 
 /// The `configsync` program. Each subcommand has its own file.
@@ -102,6 +104,12 @@ struct ConfigSync: AsyncParsableCommand {
     } catch let error as ProgramError {
       printError("configsync: \(printableLine(error.description))")
       Foundation.exit(error.status)
+    } catch let error as CheckoutError {
+      printError("configsync: \(error)")
+      Foundation.exit((error.kind == .invalid ? CommandFailure.Kind.no : .unknown).rawValue)
+    } catch let error as ServerSettingsError {
+      printError("configsync: \(error)")
+      Foundation.exit(CommandFailure.Kind.unknown.rawValue)
     } catch  where error is EditableFile.Problem || error is ConfigRejection {
       printError("configsync: \(printableLine("\(error)"))")
       Foundation.exit(CommandFailure.Kind.no.rawValue)

@@ -77,12 +77,12 @@ import Testing
       "Identity", "Logging", "MetricsText", "PeerTransport", "Raft", "RaftLog", "ServiceLifecycle",
       "Store",
     ],
+    "ServerSettings": ["Compiler", "ConfigModel", "Encryption", "Foundation", "KeyServices"],
     "configsync": [
       "ArgumentParser", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
       "Foundation", "GitSource", "Identity", "Jsonnet", "Logging", "Reconciler", "Server",
       "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar", "Importer",
-      "BugReport", "Console", "MemberConsole",
-      "UnixSignals", "StoreModel",
+      "BugReport", "Console", "MemberConsole", "UnixSignals", "StoreModel", "ServerSettings",
     ],
     "Console": [
       "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel", "ConfigSyncClient", "Crypto",

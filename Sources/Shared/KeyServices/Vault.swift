@@ -84,3 +84,12 @@ package struct Vault: Hashable, Sendable {
     return answer.data
   }
 }
+
+extension Vault {
+  /// Creates a client from the fields `address`, `tokenFile` and `caFile` of a file.
+  package init(_ fields: [String: String]) {
+    self.init(
+      address: fields["address"] ?? "", tokenFile: fields["tokenFile"] ?? "",
+      authoritiesFile: fields["caFile"])
+  }
+}

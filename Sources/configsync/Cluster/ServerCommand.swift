@@ -6,6 +6,7 @@ import Identity
 import Logging
 import MemberConsole
 import Server
+import ServerSettings
 
 struct ServerCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,3 +1,4 @@
+import Compiler
 import ConfigModel
 import Foundation
 
@@ -59,32 +60,9 @@ func printKeys(_ items: [(key: String, value: [UInt8])]) {
   print(String(decoding: document, as: UTF8.self))
 }
 
-/// Returns bytes as text for a terminal. Control characters, except newline and tab, become U+FFFD.
-func printable(_ bytes: [UInt8]) -> String {
-  guard let text = String(validating: bytes, as: UTF8.self) else {
-    return "(\(bytes.count) bytes, not text)"
-  }
-  return text.unicodeScalars.map { scalar in
-    scalar == "\n" || scalar == "\t" ? String(scalar) : printable(scalar)
-  }.joined()
-}
-
-/// Returns text for one line of a terminal. Newlines are replaced too, so that a name can't imitate
-/// a line of its own.
-func printableLine(_ text: String) -> String {
-  text.unicodeScalars.map(printable).joined()
-}
-
-private func printable(_ scalar: UnicodeScalar) -> String {
-  let isCommand =
-    scalar.value < 0x20 || (0x7f...0x9f).contains(scalar.value)
-    || (0x202a...0x202e).contains(scalar.value) || (0x2066...0x2069).contains(scalar.value)
-  return isCommand ? "\u{fffd}" : String(scalar)
-}
-
-func printableLine(_ bytes: [UInt8]) -> String {
-  String(validating: bytes, as: UTF8.self).map(printableLine) ?? printable(bytes)
-}
+func printable(_ bytes: [UInt8]) -> String { TerminalText.lines(bytes) }
+func printableLine(_ text: String) -> String { TerminalText.line(text) }
+func printableLine(_ bytes: [UInt8]) -> String { TerminalText.line(bytes) }
 
 /// Returns a value for a list of keys: its first line, and how many lines there are.
 func firstLine(of value: [UInt8]) -> String {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Compiler
 import ConfigModel
+import Daemon
 import Foundation
 import Sidecar
 
@@ -41,6 +42,7 @@ struct BuildCommand: AsyncParsableCommand {
     let judged = try await ProgressLine.counting(cache) {
       try await JudgedTree(at: rev, of: repository, cache)
     }
+    judged.noteMissingParent()
     let (tree, compilation) = (judged.tree, judged.compilation)
     guard let keySpace = compilation.keySpace else {
       printError(render(compilation, of: tree, color.style(of: STDERR_FILENO)))

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Compiler
 import ConfigModel
+import Daemon
 import GitSource
 
 struct RollbackCommand: AsyncParsableCommand {
@@ -88,9 +89,10 @@ struct RollbackCommand: AsyncParsableCommand {
   private func judge(_ commit: CommitID) async throws {
     let compilation: Compilation
     do {
-      compilation = try await JudgedTree(
-        of: commit.text, in: try repository.open(), CompileCache()
-      ).compilation
+      let judged: JudgedTree = try await JudgedTree(
+        of: commit.text, in: try repository.open(), CompileCache())
+      judged.noteMissingParent()
+      compilation = judged.compilation
     } catch {
       // The commit is written even if it can't be checked: the operator may be handling an
       // incident.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Compiler
 import ConfigModel
+import Daemon
 import Foundation
 import GitSource
 
@@ -66,6 +67,7 @@ struct ValidateCommand: AsyncParsableCommand {
     let judged = try await ProgressLine.counting(cache) {
       try await JudgedTree(at: rev, of: repository, since: base, trusting: trust.signers, cache)
     }
+    judged.noteMissingParent()
     let review = TreeReview(
       of: judged.tree, judged.compilation.settings, judged.compilation.keySpace)
     let compilation = reviewed(judged.compilation, review)

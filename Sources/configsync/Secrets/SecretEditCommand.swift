@@ -25,7 +25,7 @@ struct SecretEditCommand: ParsableCommand {
   @OptionGroup var keys: SecretKeyOptions
 
   func run() throws {
-    let folder = try SealingFolder(repository)
+    let folder = try SealingFolder(repository.open())
     let (original, recipients) = (try folder.read(file, absence: .isEmpty), try folder.publicKeys())
     try original.checkIsPublished()
     guard !original.isOfSOPS else {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Compiler
 import ConfigModel
+import Daemon
 import Foundation
 import KeyServices
 import Sealing
@@ -62,7 +63,7 @@ struct SecretKeygenCommand: ParsableCommand {
   }
 
   func run() throws {
-    let folder = try SealingFolder(repository)
+    let folder = try SealingFolder(repository.open())
     guard replace || !FileManager.default.fileExists(atPath: folder.publicKeyFile) else {
       throw CommandFailure(
         .no, "the repository has keys in \(KeyFile.publicName) already: --replace makes new ones")

@@ -24,7 +24,7 @@ struct SecretOpenCommand: AsyncParsableCommand {
   @OptionGroup var keys: SecretKeyOptions
 
   func run() async throws {
-    let file = try SealingFolder(repository).read(file)
+    let file = try SealingFolder(repository.open()).read(file)
     let wanted = path.map(file.keys)
     var opener = SecretOpener(try keys.settings())
     var opened: [[String]: Plaintext] = [:]

@@ -21,7 +21,7 @@ struct SecretRebindCommand: AsyncParsableCommand {
   @OptionGroup var keys: SecretKeyOptions
 
   func run() async throws {
-    let folder = try SealingFolder(repository)
+    let folder = try SealingFolder(repository.open())
     let recipients = try folder.publicKeys()
     var opener = SecretOpener(try keys.settings())
     for name in files {

@@ -24,7 +24,7 @@ struct SecretRotateCommand: AsyncParsableCommand {
   var noCommit = false
 
   func run() async throws {
-    let folder = try SealingFolder(repository)
+    let folder = try SealingFolder(repository.open())
     let (recipients, keys) = (try folder.publicKeys(), try keys.settings().privateKeys())
     let committed = noCommit ? nil : try await folder.repository.tree(at: "HEAD")
     var files: [(path: String, bytes: [UInt8])] = []

@@ -1,6 +1,7 @@
 public import ArgumentParser
 import Compiler
 public import ConfigModel
+import Daemon
 import Foundation
 import KeyServices
 import Sealing
@@ -40,7 +41,7 @@ struct SecretSealCommand: ParsableCommand {
   var prints = false
 
   func run() throws {
-    let folder = try SealingFolder(repository)
+    let folder = try SealingFolder(repository.open())
     let recipients = try folder.publicKeys()
     let target = prints ? nil : try folder.read(file, absence: .isEmpty)
     let keys =

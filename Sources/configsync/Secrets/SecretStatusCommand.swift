@@ -33,7 +33,7 @@ struct SecretStatusCommand: AsyncParsableCommand {
   @OptionGroup var form: OutputOptions
 
   func run() async throws {
-    let folder = try SealingFolder(repository)
+    let folder = try SealingFolder(repository.open())
     let compilation = compileValues(folder.tree)
     guard let keySpace = compilation.keySpace else {
       printError(render(compilation, of: folder.tree, .plain))

@@ -89,15 +89,10 @@ public struct HumanRenderer {
   /// Returns a text with control characters replaced. They could send commands to the terminal, or
   /// reorder the text.
   static func visible(_ text: String) -> String {
-    guard text.unicodeScalars.contains(where: isControl) else { return text }
+    guard text.unicodeScalars.contains(where: TerminalText.isControl) else { return text }
     return text.unicodeScalars.map { scalar in
-      scalar == "\t" ? " " : isControl(scalar) ? "\u{fffd}" : String(scalar)
+      scalar == "\t" ? " " : TerminalText.isControl(scalar) ? "\u{fffd}" : String(scalar)
     }.joined()
-  }
-
-  private static func isControl(_ scalar: UnicodeScalar) -> Bool {
-    scalar.value < 0x20 || (0x7f...0x9f).contains(scalar.value)
-      || (0x202a...0x202e).contains(scalar.value) || (0x2066...0x2069).contains(scalar.value)
   }
 
   private func bold(_ text: String) -> String {

@@ -31,12 +31,3 @@ extension DaemonFileReader {
     return settings
   }
 }
-
-extension Vault {
-  /// Creates a client from the fields `address`, `tokenFile` and `caFile` of a file.
-  package init(_ fields: [String: String]) {
-    self.init(
-      address: fields["address"] ?? "", tokenFile: fields["tokenFile"] ?? "",
-      authoritiesFile: fields["caFile"])
-  }
-}

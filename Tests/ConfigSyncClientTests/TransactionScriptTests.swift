@@ -1,8 +1,6 @@
 import ConfigSyncClient
 import Testing
 
-@testable import configsync
-
 struct TransactionScriptTests {
   private func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
 

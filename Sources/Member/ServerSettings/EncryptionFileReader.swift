@@ -1,19 +1,18 @@
 import Compiler
-import ConfigModel
-import Daemon
-import Encryption
+package import ConfigModel
+package import Encryption
 import Foundation
 import KeyServices
 
 /// A reader of `--encryption-config`. The cluster half knows no YAML, so the command reads it for the member.
-struct EncryptionFileReader: SettingsFileReader {
-  var diagnostics: [Diagnostic]
+package struct EncryptionFileReader: SettingsFileReader {
+  package var diagnostics: [Diagnostic]
   /// The folder from which relative paths count.
   private let folder: URL
   private let variables = ProcessInfo.processInfo.environment
 
-  /// - Throws: `CommandFailure` with all errors. It quotes no line, since one may hold a key by mistake.
-  static func read(_ path: String) throws -> EncryptionSettings {
+  /// - Throws: `ServerSettingsError` with all errors. It quotes no line, since one may hold a key by mistake.
+  package static func read(_ path: String) throws -> EncryptionSettings {
     let (value, found) = readYAML(Array(try PrivateFile.read(path).utf8), named: path)
     var reader = EncryptionFileReader(
       diagnostics: found, folder: URL(fileURLWithPath: path).deletingLastPathComponent())
@@ -23,7 +22,7 @@ struct EncryptionFileReader: SettingsFileReader {
     let errors = reader.diagnostics.sortedByPlace().map { found in
       "\(path):\(found.span.start.line): \(found.message)\(found.hint.map { " (\($0))" } ?? "")"
     }
-    throw CommandFailure(.unknown, errors.joined(separator: "; "))
+    throw ServerSettingsError(errors.joined(separator: "; "))
   }
 
   private mutating func settings(_ value: ConfigValue) -> EncryptionSettings {

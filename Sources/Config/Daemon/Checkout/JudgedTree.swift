@@ -1,18 +1,19 @@
-import Compiler
-import ConfigModel
-import Daemon
-import GitSource
+package import Compiler
+package import ConfigModel
+package import GitSource
 import Reconciler
 
 /// The files of a revision or of the working tree, and whether the reconciler would take them.
-struct JudgedTree {
-  var tree: SourceTree
-  var compilation: Compilation
+package struct JudgedTree {
+  package var tree: SourceTree
+  package var compilation: Compilation
+  /// True if a shallow clone lacks the parent commit, so owners, policies and protected keys were not checked.
+  package private(set) var lacksParent: Bool = false
 
-  /// - Throws: `CommandFailure` if the compiler reached no result.
+  /// - Throws: `CheckoutError` if the compiler reached no result.
   private init(_ tree: SourceTree, _ compilation: Compilation) throws {
     if let finding = compilation.unknown {
-      throw CommandFailure(.unknown, finding.message + (finding.hint.map { "; \($0)" } ?? ""))
+      throw CheckoutError(.unknown, finding.message + (finding.hint.map { "; \($0)" } ?? ""))
     }
     self.tree = tree
     self.compilation = compilation
@@ -20,7 +21,7 @@ struct JudgedTree {
 
   /// Compiles the working tree, and compares it with the newest commit. Owners are not checked,
   /// since nobody has committed it yet.
-  init(workingTreeOf repository: GitRepository, _ cache: CompileCache) async throws {
+  package init(workingTreeOf repository: GitRepository, _ cache: CompileCache) async throws {
     do {
       let head = try JudgedTree.head(of: repository)
       // Git would commit the files that a sparse checkout leaves out.
@@ -36,7 +37,7 @@ struct JudgedTree {
       }
       try self.init(tree, compile(tree, after: history, cache: cache))
     } catch let error as GitError {
-      throw CommandFailure(.unknown, "\(error)")
+      throw CheckoutError(.unknown, "\(error)")
     }
   }
 
@@ -45,7 +46,7 @@ struct JudgedTree {
   /// - Parameters:
   ///   - base: the commit that the store holds; nil for the newest earlier one that compiles.
   ///   - signers: the keys that may sign commits.
-  init(
+  package init(
     of revision: String, in repository: GitRepository, since base: String? = nil,
     trusting signers: TrustedSigners = .init(), _ cache: CompileCache
   ) async throws {
@@ -56,13 +57,14 @@ struct JudgedTree {
       let live = try base.map { try repository.resolve($0) }
       let cut = try repository.shallowCommits()
       if let live, !cut.isEmpty, try !repository.isAncestor(live, of: tip) {
-        throw CommandFailure(
+        throw CheckoutError(
           .unknown,
           "the clone has not all commits between \(live.short) and \(tip.short): 'git fetch --deepen 50' fetches more"
         )
       }
       if live == nil, cut.contains(tip), try JudgedTree.isFirstHere(tip, in: repository) {
         try self.init(tree, try JudgedTree.compileAlone(tree, cache))
+        lacksParent = compilation.keySpace != nil
         return
       }
       let review = CommitReview(
@@ -70,18 +72,18 @@ struct JudgedTree {
       try self.init(tree, try await review.judge(tip, after: live))
     } catch let error as GitError {
       guard case .unknownRevision = error, (try? repository.shallowCommits().isEmpty) == false
-      else { throw CommandFailure(.unknown, "\(error)") }
-      throw CommandFailure(
+      else { throw CheckoutError(.unknown, "\(error)") }
+      throw CheckoutError(
         .unknown, "\(error): the clone has not all commits; 'git fetch --deepen 50' fetches more")
-    } catch let failure as CommandFailure {
+    } catch let failure as CheckoutError {
       throw failure
     } catch {
-      throw CommandFailure(.unknown, "\(error)")
+      throw CheckoutError(.unknown, "\(error)")
     }
   }
 
   /// Judges a revision, or the working tree if the revision is nil.
-  init(
+  package init(
     at revision: String?, of repository: GitRepository, since base: String? = nil,
     trusting signers: TrustedSigners = .init(), _ cache: CompileCache
   ) async throws {
@@ -103,7 +105,7 @@ struct JudgedTree {
 
   /// Compiles a commit whose earlier commits are missing.
   ///
-  /// - Throws: `CommandFailure` if the commits before it decide whether it is valid.
+  /// - Throws: `CheckoutError` if the commits before it decide whether it is valid.
   private static func compileAlone(
     _ tree: SourceTree, _ cache: CompileCache
   ) throws -> Compilation {
@@ -111,14 +113,11 @@ struct JudgedTree {
     guard let keySpace = compilation.keySpace else { return compilation }
     // Whether an empty configuration deletes everything depends on the commit before, too.
     guard !compilation.settings.needsHistory, keySpace.count > 0 else {
-      throw CommandFailure(
+      throw CheckoutError(
         .unknown,
         "the commits before are not in this clone, and decide whether this one is valid: 'git fetch --unshallow' "
           + "fetches them")
     }
-    printError(
-      "configsync: note: the commit before is not in this clone: whether its owners, policies and protected keys "
-        + "allow the change was not asked ('git fetch --deepen 1' fetches it)")
     return compilation
   }
 

@@ -1,37 +1,36 @@
-import Compiler
-import ConfigModel
-import Daemon
-import Foundation
-import GitSource
+package import Compiler
+package import ConfigModel
+package import Foundation
+package import GitSource
 import KeyServices
 import Reconciler
-import Sealing
+package import Sealing
 
 /// The working tree of a repository, for the commands that seal and open its values.
-struct SealingFolder {
-  let repository: GitRepository
-  let tree: SourceTree
-  let settings: Settings
+package struct SealingFolder {
+  package let repository: GitRepository
+  package let tree: SourceTree
+  package let settings: Settings
   private let top: URL
 
-  init(_ options: RepositoryOptions) throws {
-    repository = try options.open()
+  package init(_ repository: GitRepository) throws {
+    self.repository = repository
     guard let folder = repository.workingDirectory else {
-      throw CommandFailure(.unknown, "the repository is bare: secrets are sealed in a clone")
+      throw CheckoutError(.unknown, "the repository is bare: secrets are sealed in a clone")
     }
     top = URL(fileURLWithPath: folder).resolvingSymlinksInPath()
     tree = try repository.workingTree()
     guard let settings = readSettings(tree) else {
-      throw CommandFailure(.no, "configsync.yaml is invalid: 'configsync validate' says why")
+      throw CheckoutError(.invalid, "configsync.yaml is invalid: 'configsync validate' says why")
     }
     self.settings = settings
   }
 
-  var publicKeyFile: String { top.appendingPathComponent(KeyFile.publicName).path }
+  package var publicKeyFile: String { top.appendingPathComponent(KeyFile.publicName).path }
 
-  func publicKeys() throws -> [PublicSealingKey] {
+  package func publicKeys() throws -> [PublicSealingKey] {
     guard FileManager.default.fileExists(atPath: publicKeyFile) else {
-      throw CommandFailure(
+      throw CheckoutError(
         .unknown,
         "the repository has no \(KeyFile.publicName): 'configsync secret keygen' writes it")
     }
@@ -39,7 +38,7 @@ struct SealingFolder {
   }
 
   /// Returns the path of a file from the top of the repository; nil if it lies outside.
-  func inside(_ file: URL) -> String? {
+  package func inside(_ file: URL) -> String? {
     let folder = file.deletingLastPathComponent().resolvingSymlinksInPath()
     let names = folder.appendingPathComponent(file.lastPathComponent).resolvingSymlinksInPath()
       .pathComponents
@@ -48,43 +47,43 @@ struct SealingFolder {
   }
 
   /// Returns the path of a file that the user names from the current folder, or else from the repository's top.
-  func path(of name: String) throws -> String {
+  package func path(of name: String) throws -> String {
     guard
       let path = inside(URL(fileURLWithPath: name))
         ?? (name.hasPrefix("/") ? nil : inside(top.appendingPathComponent(name)))
-    else { throw CommandFailure(.unknown, "'\(name)' is not in the repository \(top.path)") }
+    else { throw CheckoutError(.unknown, "'\(name)' is not in the repository \(top.path)") }
     return path
   }
 
-  enum Absence { case isError, isEmpty }
+  package enum Absence { case isError, isEmpty }
 
-  func read(_ name: String, absence: Absence = .isError) throws -> EditableFile {
+  package func read(_ name: String, absence: Absence = .isError) throws -> EditableFile {
     let path = try path(of: name)
     let url = top.appendingPathComponent(path)
     let exists = FileManager.default.fileExists(atPath: url.path)
     guard exists || absence == .isEmpty else {
-      throw CommandFailure(.unknown, "there is no file '\(name)'")
+      throw CheckoutError(.unknown, "there is no file '\(name)'")
     }
     guard let data = exists ? FileManager.default.contents(atPath: url.path) : Data() else {
-      throw CommandFailure(.unknown, "'\(name)' can't be read")
+      throw CheckoutError(.unknown, "'\(name)' can't be read")
     }
     return try EditableFile(path, bytes: [UInt8](data), settings: settings)
   }
 
   /// Replaces a file at once.
-  func write(_ bytes: [UInt8], to path: String) throws {
+  package func write(_ bytes: [UInt8], to path: String) throws {
     let url = top.appendingPathComponent(path)
     do {
       try FileManager.default.createDirectory(
         at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
       try Data(bytes).write(to: url, options: .atomic)
     } catch {
-      throw CommandFailure(.unknown, "can't write '\(path)': \(error.localizedDescription)")
+      throw CheckoutError(.unknown, "can't write '\(path)': \(error.localizedDescription)")
     }
   }
 
   /// Returns the files that have a text, with their bytes.
-  func files(with mark: String) throws -> [(path: String, bytes: [UInt8])] {
+  package func files(with mark: String) throws -> [(path: String, bytes: [UInt8])] {
     try tree.files.filter { $0.kind == .file && $0.byteCount <= CompilerLimits.fileBytes }
       .compactMap { file in
         let data = Data(try file.bytes())
@@ -95,16 +94,19 @@ struct SealingFolder {
 
 extension SecretOpener {
   /// Opens the secret of a leaf, wherever it was sealed.
-  mutating func open(_ leaf: EditableFile.Leaf, of file: EditableFile) async throws -> Plaintext {
+  package mutating func open(_ leaf: EditableFile.Leaf, of file: EditableFile) async throws
+    -> Plaintext
+  {
     let place = "'\(leaf.name)' in \(file.path)"
     guard let secret = leaf.secret else {
-      throw CommandFailure(.no, "\(place) is no secret, or is damaged")
+      throw CheckoutError(.invalid, "\(place) is no secret, or is damaged")
     }
     do {
       return try await open(secret).value
     } catch let failure as SecretFailure {
-      throw CommandFailure(
-        failure.kind == .unavailable ? .unknown : .no, printableLine("\(place): \(failure)"))
+      throw CheckoutError(
+        failure.kind == .unavailable ? .unknown : .invalid,
+        TerminalText.line("\(place): \(failure)"))
     }
   }
 }

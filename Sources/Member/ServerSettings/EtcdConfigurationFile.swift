@@ -19,17 +19,17 @@ enum EtcdConfigurationFile {
 
   /// Returns the settings of the file as arguments.
   ///
-  /// - Throws: `CommandFailure` for a syntax error or an unknown setting.
+  /// - Throws: `ServerSettingsError` for a syntax error or an unknown setting.
   static func arguments(of bytes: [UInt8], named path: String) throws -> [String] {
     let found = readYAML(bytes, named: path)
     if let problem = found.diagnostics.first(where: { $0.severity == .error }) {
-      throw CommandFailure(
-        .unknown, "\(printableLine(path)):\(problem.span.start.line): \(problem.message)")
+      throw ServerSettingsError(
+        "\(TerminalText.line(path)):\(problem.span.start.line): \(problem.message)")
     }
     guard let value = found.value else { return [] }
     guard case .map(let members) = value.content else {
       if case .null = value.content { return [] }
-      throw CommandFailure(.unknown, "\(printableLine(path)) is a map of etcd's settings")
+      throw ServerSettingsError("\(TerminalText.line(path)) is a map of etcd's settings")
     }
     var arguments: [String] = []
     for member in members {
@@ -52,10 +52,9 @@ enum EtcdConfigurationFile {
   ) throws {
     guard EtcdFlag.named(name) != nil else {
       // etcd ignores an unknown setting. Here it is an error, so that a typing mistake is noticed.
-      throw CommandFailure(
-        .unknown,
-        "\(printableLine(path)):\(member.keySpan.start.line): etcd has no setting "
-          + "'\(printableLine(member.key))'")
+      throw ServerSettingsError(
+        "\(TerminalText.line(path)):\(member.keySpan.start.line): etcd has no setting "
+          + "'\(TerminalText.line(member.key))'")
     }
     guard let text = try text(of: member.value, name) else { return }
     arguments.append("--\(name)=\(text)")
@@ -78,7 +77,7 @@ enum EtcdConfigurationFile {
     case .sequence(let items):
       return try items.compactMap { try text(of: $0, name) }.joined(separator: ",")
     case .map, .secret:
-      throw CommandFailure(.unknown, "etcd's setting '\(name)' is no map")
+      throw ServerSettingsError("etcd's setting '\(name)' is no map")
     }
   }
 }

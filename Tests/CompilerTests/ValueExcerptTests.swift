@@ -1,6 +1,6 @@
 import Testing
 
-@testable import configsync
+@testable import Compiler
 
 struct ValueExcerptTests {
   private func excerpt(_ old: String, _ new: String) -> [String] {

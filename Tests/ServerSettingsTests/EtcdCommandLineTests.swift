@@ -1,7 +1,5 @@
-import ConfigModel
+import ServerSettings
 import Testing
-
-@testable import configsync
 
 /// Tests of flags, variables and configuration files that were written for etcd.
 struct EtcdCommandLineTests {
@@ -40,7 +38,7 @@ struct EtcdCommandLineTests {
     ["--pre-vote=yes"], ["--logger"], ["--discovery-srv", "example.com"],
   ])
   func whatWouldNotBeDoneIsRefused(written: [String]) {
-    #expect(throws: CommandFailure.self) { try arguments(written) }
+    #expect(throws: ServerSettingsError.self) { try arguments(written) }
   }
 
   @Test func variablesCountWhereNothingElseIsSaid() throws {
@@ -79,7 +77,7 @@ struct EtcdCommandLineTests {
       ("client-transport-security: {client-cert-file: x}", "--cert-file"), ("nmae: x", "f.yml:1"),
       ("[1]", "map"), ("a: [", "f.yml:1"),
     ] {
-      let failure = #expect(throws: CommandFailure.self) {
+      let failure = #expect(throws: ServerSettingsError.self) {
         try arguments([], ["ETCD_CONFIG_FILE": "f.yml"], file: file)
       }
       #expect(

@@ -1,14 +1,14 @@
 /// Excerpts of two values around their first difference, for people. Short values are shown whole.
-struct ValueExcerpt: Equatable {
+package struct ValueExcerpt: Equatable {
   /// Limit of an excerpt, in characters.
   static let shownCharacters = 100
   /// Characters that an excerpt shows before the first difference.
   private static let lead = 30
 
-  var old: String
-  var new: String
+  package var old: String
+  package var new: String
 
-  init(_ old: [UInt8], _ new: [UInt8]) {
+  package init(_ old: [UInt8], _ new: [UInt8]) {
     guard let before = String(validating: old, as: UTF8.self),
       let after = String(validating: new, as: UTF8.self), old != new
     else {
@@ -35,8 +35,8 @@ struct ValueExcerpt: Equatable {
   }
 
   /// Returns the beginning of a value, at most `shownCharacters` long.
-  static func beginning(_ value: [UInt8]) -> String {
-    let text = printableLine(value)
+  package static func beginning(_ value: [UInt8]) -> String {
+    let text = TerminalText.line(value)
     return text.count > shownCharacters ? text.prefix(shownCharacters - 1) + "…" : text
   }
 
@@ -44,7 +44,7 @@ struct ValueExcerpt: Equatable {
     var lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     // The newline at the end of the last line does not begin another line.
     if lines.count > 1, lines.last?.isEmpty == true { lines.removeLast() }
-    return lines.map { printableLine(String($0)) }
+    return lines.map { TerminalText.line(String($0)) }
   }
 
   /// Returns both texts, cut from `lead` characters before the first difference if one is longer

@@ -1,22 +1,20 @@
-import ConfigSyncClient
-
 /// A transaction in the text form of `etcdctl txn`. Its three parts are separated by empty lines:
 /// compares, operations if all compares hold, operations otherwise.
-struct TransactionScript: Hashable {
-  var compares: [ClientCompare] = []
-  var success: [ClientOperation] = []
-  var failure: [ClientOperation] = []
+package struct TransactionScript: Hashable {
+  package var compares: [ClientCompare] = []
+  package var success: [ClientOperation] = []
+  package var failure: [ClientOperation] = []
 
-  struct Problem: Error, CustomStringConvertible {
-    var line: Int
-    var reason: String
-    var description: String { "line \(line): \(reason)" }
+  package struct Problem: Error, CustomStringConvertible {
+    package var line: Int
+    package var reason: String
+    package var description: String { "line \(line): \(reason)" }
   }
 
   /// Parses the text of a transaction.
   ///
   /// - Throws: `Problem` with the first line that is wrong.
-  init(_ text: String) throws {
+  package init(_ text: String) throws {
     var part = 0
     let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
     for (index, line) in lines.enumerated() {

@@ -1,17 +1,16 @@
-import ConfigModel
+import Compiler
 import Foundation
-import Synchronization
 
 /// Command line of `configsync server`, translated from flags and variables written for etcd.
 ///
 /// An etcd flag that has no effect in this server is removed, with a notice. A flag that asks for
 /// an unsupported feature, such as TLS, is an error: a member must not silently serve in clear
 /// text.
-struct EtcdCommandLine {
+package struct EtcdCommandLine {
   /// Arguments for the parser of `configsync server`.
-  private(set) var arguments: [String] = []
+  package private(set) var arguments: [String] = []
   /// Messages for the log, one for each flag or variable that is ignored.
-  private(set) var notices: [String] = []
+  package private(set) var notices: [String] = []
   /// Given flags that etcd and this server share, by this server's names.
   private var given: Set<String> = []
 
@@ -20,8 +19,8 @@ struct EtcdCommandLine {
   ///   - environment: its `ETCD_…` variables are used if neither the flag nor `CONFIGSYNC_…` is
   ///     set.
   ///   - load: returns the content of the file at a path.
-  /// - Throws: `CommandFailure` for an unsupported or invalid setting.
-  init(
+  /// - Throws: `ServerSettingsError` for an unsupported or invalid setting.
+  package init(
     _ written: [String], environment: [String: String] = [:],
     load: (String) throws -> [UInt8] = EtcdCommandLine.content
   ) throws {
@@ -59,11 +58,11 @@ struct EtcdCommandLine {
     return FileManager.default.fileExists(atPath: directory) ? directory : nil
   }
 
-  private static func content(of path: String) throws -> [UInt8] {
+  package static func content(of path: String) throws -> [UInt8] {
     do {
       return Array(try Data(contentsOf: URL(fileURLWithPath: path)))
     } catch {
-      throw CommandFailure(.unknown, "--config-file: '\(printableLine(path))' can't be read")
+      throw ServerSettingsError("--config-file: '\(TerminalText.line(path))' can't be read")
     }
   }
 
@@ -107,7 +106,7 @@ struct EtcdCommandLine {
       var value = inline
       if value == nil, flag.form == .value {
         guard let next = rest.popFirst() else {
-          throw CommandFailure(.unknown, "--\(name) has no value")
+          throw ServerSettingsError("--\(name) has no value")
         }
         value = next
       }
@@ -136,8 +135,8 @@ struct EtcdCommandLine {
     case .withoutEffect: notices.append("\(origin) has no effect here")
     case .unsupported(_, let harmless, let reason):
       guard harmless.contains(value) else {
-        throw CommandFailure(
-          .unknown, "\(origin) asks for what would not be done: \(reason). Leave it out")
+        throw ServerSettingsError(
+          "\(origin) asks for what would not be done: \(reason). Leave it out")
       }
     }
   }
@@ -146,7 +145,7 @@ struct EtcdCommandLine {
     // Go's `strconv.ParseBool` accepts exactly these words.
     if ["1", "t", "T", "TRUE", "true", "True"].contains(text) { return true }
     if ["0", "f", "F", "FALSE", "false", "False"].contains(text) { return false }
-    throw CommandFailure(.unknown, "\(origin): '\(printableLine(text))' is neither true nor false")
+    throw ServerSettingsError("\(origin): '\(TerminalText.line(text))' is neither true nor false")
   }
 
   /// Returns the value in this program's words where etcd uses others.
@@ -163,12 +162,4 @@ struct EtcdCommandLine {
     default: return value
     }
   }
-}
-
-/// Notices about ignored etcd settings. They are found before the server has a logger.
-enum EtcdNotices {
-  private static let found = Mutex<[String]>([])
-
-  static func keep(_ notices: [String]) { found.withLock { $0 = notices } }
-  static var all: [String] { found.withLock { $0 } }
 }

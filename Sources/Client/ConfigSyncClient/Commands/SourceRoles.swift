@@ -1,0 +1,108 @@
+import ConfigModel
+
+/// The least-privilege roles that `auth init` creates for one source, and their users.
+package struct SourceRoles: Sendable {
+  /// A role, its permissions, and the users who get it.
+  package struct Grant: Sendable {
+    package var role: String
+    package var permissions: [ClientPermission]
+    package var users: [String]
+  }
+
+  private let source: String
+  private let prefix: String
+  package var admin: [String] = []
+  package var reconciler: [String] = []
+  package var `operator`: [String] = []
+  /// Entries of the form USER=PREFIX.
+  package var reader: [String] = []
+  /// Entries of the form USER=PREFIX.
+  package var consumer: [String] = []
+
+  /// - Parameter prefix: the prefix of the source's keys, ending in `/`.
+  package init(source: String, prefix: String) {
+    self.source = source
+    self.prefix = prefix
+  }
+
+  /// Creates the users and roles that are missing. Existing ones keep their permissions.
+  ///
+  /// - Returns: the users of every role in the store.
+  package func apply(with client: ConfigClient) async throws -> [String: [String]] {
+    let grants: [Grant] = grants()
+    let (users, roles) = (Set(try await client.users()), Set(try await client.roles()))
+    for user in Set(["root"] + grants.flatMap(\.users)).subtracting(users).sorted() {
+      try await client.addUser(user, password: nil)
+    }
+    for grant in grants {
+      if !roles.contains(grant.role), grant.role != "root" {
+        try await client.addRole(grant.role)
+      }
+      for permission in grant.permissions { try await client.grant(permission, to: grant.role) }
+      for user in grant.users where try await !client.roles(of: user).contains(grant.role) {
+        try await client.giveRole(grant.role, to: user)
+      }
+    }
+    // Users who have got a role before are shown, too.
+    var holders: [String: [String]] = [:]
+    for user in try await client.users().sorted() {
+      for role in try await client.roles(of: user) { holders[role, default: []].append(user) }
+    }
+    return holders
+  }
+
+  package func grants() -> [Grant] {
+    func all(_ kind: ClientPermission.Kind, _ prefix: String) -> ClientPermission {
+      ClientPermission(kind, .prefix(Array(prefix.utf8)))
+    }
+    func one(_ key: String) -> ClientPermission {
+      ClientPermission(.readWrite, .key(Array(key.utf8)))
+    }
+    var grants = [
+      Grant(role: "root", permissions: [], users: ["root"] + admin),
+      // Wider permissions no longer open the program's own records.
+      Grant(
+        role: "configsync-protected",
+        permissions: [ClientPermission(.write, .prefix(Array(ReservedKeys.prefix.utf8)))],
+        users: []),
+      Grant(
+        role: "reconciler-\(source)",
+        permissions: [
+          all(.readWrite, prefix), all(.readWrite, ReservedKeys.source(source)),
+          all(.read, ReservedKeys.sources),
+        ] + (prefix == "/" ? [] : [one(String(prefix.dropLast()))]), users: reconciler),
+      Grant(
+        role: "operator-\(source)",
+        permissions: [
+          all(.read, "/"), one(ReservedKeys.suspension(of: source)),
+          all(.readWrite, ReservedKeys.rejections(of: source)),
+        ], users: `operator`),
+    ]
+    for (prefix, users) in byPrefix(reader) {
+      grants.append(
+        Grant(role: "reader-\(prefix)", permissions: [all(.read, prefix)], users: users))
+    }
+    for (prefix, users) in byPrefix(consumer) {
+      let permissions = [all(.read, prefix), all(.write, ReservedKeys.consumers(of: prefix))]
+      grants.append(Grant(role: "consumer-\(prefix)", permissions: permissions, users: users))
+    }
+    return grants
+  }
+
+  /// Groups texts of the form USER=PREFIX.
+  private func byPrefix(_ texts: [String]) -> [(prefix: String, users: [String])] {
+    let readers = texts.compactMap { text -> (user: String, prefix: String)? in
+      text.lastRange(of: "=/").map { sign in
+        (String(text[..<sign.lowerBound]), "/" + text[sign.upperBound...])
+      }
+    }
+    return Dictionary(grouping: readers, by: \.prefix).sorted { $0.key < $1.key }.map {
+      ($0, $1.map(\.user))
+    }
+  }
+}
+
+extension String {
+  /// Returns the last place of a text.
+  fileprivate func lastRange(of text: String) -> Range<String.Index>? { ranges(of: text).last }
+}

@@ -1,0 +1,44 @@
+import ConfigSyncClient
+import Testing
+
+struct SourceRolesTests {
+  private func permissions(of role: String, in roles: SourceRoles) throws -> [ClientPermission] {
+    try #require(roles.grants().first { $0.role == role }).permissions
+  }
+
+  private func prefix(_ text: String) -> ClientRange { .prefix(Array(text.utf8)) }
+
+  @Test func aReconcilerWritesOnlyItsOwnSource() throws {
+    let roles: SourceRoles = SourceRoles(source: "shop", prefix: "/shop/")
+    let expected: [ClientPermission] = [
+      ClientPermission(.readWrite, prefix("/shop/")),
+      ClientPermission(.readWrite, prefix("/.configsync/sources/shop/")),
+      ClientPermission(.read, prefix("/.configsync/sources/")),
+      ClientPermission(.readWrite, .key(Array("/shop".utf8))),
+    ]
+    #expect(try permissions(of: "reconciler-shop", in: roles) == expected)
+  }
+
+  @Test func anOperatorWritesOnlySuspensionsAndRejections() throws {
+    let roles: SourceRoles = SourceRoles(source: "shop", prefix: "/")
+    let written: [String] = try permissions(of: "operator-shop", in: roles)
+      .filter { $0.kind != .read }.map { String(decoding: $0.key, as: UTF8.self) }
+    #expect(
+      written == ["/.configsync/sources/shop/suspension", "/.configsync/sources/shop/rejected/"])
+  }
+
+  @Test func usersOfOnePrefixShareARole() throws {
+    var roles: SourceRoles = SourceRoles(source: "shop", prefix: "/")
+    roles.admin = ["ada"]
+    roles.reader = ["web=/b/", "CN=/api=/a/", "batch=/b/"]
+    roles.consumer = ["cart=/a/"]
+    let assigned: [String] = roles.grants().filter { !$0.users.isEmpty }
+      .map { "\($0.role): \($0.users.joined(separator: " "))" }
+    #expect(
+      assigned == [
+        "root: root ada", "reader-/a/: CN=/api", "reader-/b/: web batch", "consumer-/a/: cart",
+      ])
+    #expect(try permissions(of: "reader-/a/", in: roles) == [.init(.read, prefix("/a/"))])
+    #expect(try permissions(of: "consumer-/a/", in: roles).map(\.kind) == [.read, .write])
+  }
+}
