@@ -14,7 +14,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs upgrade test scenario debian check demo bench simulate search mutants fuzz coverage readers library format protos
+.PHONY: setup build release package image installs upgrade test scenario debian check demo bench simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -100,6 +100,12 @@ readers: setup release
 # The Swift library as another package gets it, and its documentation.
 library:
 	@Scripts/library.sh
+
+# Fails if the library's public API has a breaking change since the last release.
+api:
+	@Scripts/setup.sh --build
+	Scripts/with-precompiled.sh swift build --target ConfigSyncProvider
+	@Scripts/api.py
 
 # SEEDS=2000 FIRST=1: simulated clusters under faults; a failing seed says how to replay it.
 SEEDS ?= 200
