@@ -116,17 +116,18 @@ var targets: [Target] = [
 
 // Layer 0: pure.
 targets += module("BinaryCoding", in: .shared, ["CChecksum", "CSearch"])
+targets += module("TextCoding", in: .shared)
 targets += module("Raft", in: .member, [deque])
-targets += module("ConfigModel", in: .config, ["BinaryCoding"])
+targets += module("ConfigModel", in: .config, ["TextCoding", "BinaryCoding"])
 targets += module("StoreModel", in: .client, ["ConfigModel"])
-targets += module("Sealing", in: .config, ["ConfigModel", crypto])
+targets += module("Sealing", in: .config, ["TextCoding", "ConfigModel", crypto])
 targets += module("MetricsText", in: .shared)
 targets += module("HostSystem", in: .shared)
 targets += module("JSONSchema", in: .config, ["ConfigModel"], testing: ["Compiler"])
 targets += module("Jsonnet", in: .config, ["CJsonnet"])
 targets += module(
   "Compiler", in: .config,
-  ["BinaryCoding", "ConfigModel", "JSONSchema", "Jsonnet", "CYAML", "CTOML"])
+  ["TextCoding", "BinaryCoding", "ConfigModel", "JSONSchema", "Jsonnet", "CYAML", "CTOML"])
 
 // Layer 1: storage.
 targets += module("RaftLog", in: .member, ["BinaryCoding", "Raft"])
@@ -154,7 +155,8 @@ targets += module(
 targets += module(
   "EtcdAPI", in: .member,
   [
-    "CCrypt", "Cluster", "Encryption", "KeyServices", "Store", "EtcdProtos", "GRPCServer",
+    "TextCoding", "CCrypt", "Cluster", "Encryption", "KeyServices", "Store", "EtcdProtos",
+    "GRPCServer",
     "EtcdBackup", "Identity", crypto, jwt, protobuf,
   ])
 targets += module(
@@ -167,7 +169,8 @@ targets += module(
 targets += module(
   "ConfigSyncClient", in: .client,
   [
-    "ConfigModel", "EtcdProtos", "HostSystem", "Identity", "StoreModel", atomics, crypto, protobuf,
+    "TextCoding", "ConfigModel", "EtcdProtos", "HostSystem", "Identity", "StoreModel", atomics,
+    crypto, protobuf,
     grpcCore,
     grpcProtobuf, grpcTransport, lifecycle, logging, metrics, nioCore, nioLocks,
   ], testing: [metricsTesting])
@@ -197,7 +200,8 @@ targets += module(
 targets += module(
   "Daemon", in: .config,
   [
-    "Compiler", "ConfigModel", "ConfigSyncClient", "GRPCServer", "GitSource", "Identity",
+    "TextCoding", "Compiler", "ConfigModel", "ConfigSyncClient", "GRPCServer", "GitSource",
+    "Identity",
     "MetricsText",
     "KeyServices", "Reconciler", "Sealing", "StoreModel", lifecycle, logging, nioHTTP1,
   ])
@@ -220,7 +224,8 @@ targets += module(
 targets += module(
   "Console", in: .console,
   [
-    "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
+    "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
+    "ConfigSyncClient", "Daemon",
     "GRPCServer",
     "GitSource", "Identity", "KeyServices", "Reconciler", "StoreModel", crypto, logging, nioHTTP1,
   ])
@@ -246,7 +251,8 @@ targets += [
   .executableTarget(
     name: "configsync",
     dependencies: [
-      "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "GitSource",
+      "TextCoding", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
+      "GitSource",
       "CProcess", "Encryption", "Identity", "Jsonnet", "KeyServices", "Reconciler", "Sealing",
       "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "StoreModel",
       "ServerSettings",

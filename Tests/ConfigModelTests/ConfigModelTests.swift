@@ -37,15 +37,4 @@ struct ConfigModelTests {
       String(decoding: bytes, as: UTF8.self).contains("\"counts\":{\"deletes\":1,\"keys\":3"))
     #expect(CommitID("xyz") == nil)
   }
-
-  @Test func durationsAreReadWithAndWithoutUnits() {
-    let expected: [(String, Duration?)] = [
-      ("500ms", .milliseconds(500)), ("30s", .seconds(30)), ("1.5m", .seconds(90)),
-      ("1h30m", .seconds(5400)), ("2", .seconds(2)), ("0.5", .milliseconds(500)), ("", nil),
-      ("-1", nil), ("-1s", nil), ("s", nil), ("1d", nil), ("1s ", nil), ("nan", nil), ("inf", nil),
-      ("1e30", nil),
-    ]
-    for (text, duration) in expected { #expect(Duration(text: text) == duration, "'\(text)'") }
-    #expect(Duration(text: "100", unit: .milliseconds(1)) == .milliseconds(100))
-  }
 }

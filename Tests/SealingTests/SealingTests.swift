@@ -2,6 +2,7 @@ import ConfigModel
 import Foundation
 import TestSupport
 import Testing
+import TextCoding
 
 @testable import Sealing
 

@@ -11,6 +11,7 @@ import Testing
   /// entry is a decision: add it to ARCHITECTURE.md too.
   private static let imports: [String: Set<String>] = [
     "BinaryCoding": ["CChecksum", "CSearch"],
+    "TextCoding": ["Foundation"],
     "Raft": ["DequeModule"],
     "RaftLog": ["BinaryCoding", "Glibc", "Raft"],
     "Store": ["BinaryCoding", "Dispatch", "Foundation", "GRDB", "GRDBSQLite"],
@@ -27,21 +28,23 @@ import Testing
       "SwiftProtobuf",
     ],
     "EtcdAPI": [
-      "CCrypt", "Cluster", "Crypto", "Dispatch", "EtcdProtos", "Foundation", "GRPCServer",
+      "TextCoding", "CCrypt", "Cluster", "Crypto", "Dispatch", "EtcdProtos", "Foundation",
+      "GRPCServer",
       "Encryption", "EtcdBackup", "Identity", "JWTKit", "KeyServices", "Store", "SwiftProtobuf",
     ],
     "Identity": ["Crypto", "Foundation", "NIOCore", "NIOSSL", "NIOTLS", "SwiftASN1", "X509"],
     "KeyServices": ["AsyncHTTPClient", "Crypto", "Foundation", "NIOCore", "NIOHTTP1", "NIOSSL"],
     "Encryption": ["BinaryCoding", "Crypto", "Foundation", "KeyServices", "Store"],
-    "ConfigModel": ["BinaryCoding", "Foundation"],
+    "ConfigModel": ["TextCoding", "BinaryCoding", "Foundation"],
     "StoreModel": ["ConfigModel"],
-    "Sealing": ["ConfigModel", "Crypto", "Foundation"],
+    "Sealing": ["TextCoding", "ConfigModel", "Crypto", "Foundation"],
     "MetricsText": ["Foundation"],
     "HostSystem": ["Glibc"],
     "JSONSchema": ["ConfigModel", "Foundation"],
     "Jsonnet": ["CJsonnet", "Glibc"],
     "Compiler": [
-      "BinaryCoding", "CTOML", "CYAML", "ConfigModel", "Dispatch", "JSONSchema", "Jsonnet",
+      "TextCoding", "BinaryCoding", "CTOML", "CYAML", "ConfigModel", "Dispatch", "JSONSchema",
+      "Jsonnet",
     ],
     "CacheStorage": ["BinaryCoding", "CBuildID", "Compiler", "Foundation", "GRDB", "Glibc"],
     "GitSource": [
@@ -56,7 +59,8 @@ import Testing
     "Importer": ["Compiler", "ConfigModel", "Foundation"],
     "Reconciler": ["Compiler", "ConfigModel", "StoreModel"],
     "ConfigSyncClient": [
-      "EtcdProtos", "Foundation", "GRPCCore", "GRPCNIOTransportHTTP2", "GRPCProtobuf", "Identity",
+      "TextCoding", "EtcdProtos", "Foundation", "GRPCCore", "GRPCNIOTransportHTTP2", "GRPCProtobuf",
+      "Identity",
       "NIOCore", "SwiftProtobuf", "Atomics", "ConfigModel", "CoreFoundation", "CoreMetrics",
       "HostSystem", "NIOConcurrencyHelpers",
       "Crypto", "Logging", "ServiceLifecycle", "StoreModel",
@@ -67,7 +71,8 @@ import Testing
       "Identity", "JSONSchema", "Mustache", "SwiftProtobuf", "UnixSignals", "StoreModel",
     ],
     "Daemon": [
-      "Compiler", "ConfigModel", "ConfigSyncClient", "Foundation", "GRPCServer", "GitSource",
+      "TextCoding", "Compiler", "ConfigModel", "ConfigSyncClient", "Foundation", "GRPCServer",
+      "GitSource",
       "Identity", "KeyServices", "Logging", "MetricsText", "NIOHTTP1", "Reconciler", "Sealing",
       "ServiceLifecycle", "StoreModel",
     ],
@@ -79,13 +84,15 @@ import Testing
     ],
     "ServerSettings": ["Compiler", "ConfigModel", "Encryption", "Foundation", "KeyServices"],
     "configsync": [
-      "ArgumentParser", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
+      "TextCoding", "ArgumentParser", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient",
+      "Daemon",
       "Foundation", "GitSource", "Identity", "Jsonnet", "Logging", "Reconciler", "Server",
       "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar", "Importer",
       "BugReport", "Console", "MemberConsole", "UnixSignals", "StoreModel", "ServerSettings",
     ],
     "Console": [
-      "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel", "ConfigSyncClient", "Crypto",
+      "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
+      "ConfigSyncClient", "Crypto",
       "Daemon", "Foundation",
       "GRPCServer", "GitSource", "Identity", "KeyServices", "Logging", "NIOHTTP1", "Reconciler",
       "StoreModel",

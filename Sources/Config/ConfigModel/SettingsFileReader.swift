@@ -1,3 +1,5 @@
+import TextCoding
+
 /// A reader of an operator's file that reports all errors, not only the first.
 package protocol SettingsFileReader {
   var diagnostics: [Diagnostic] { get set }

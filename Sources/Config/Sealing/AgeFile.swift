@@ -1,6 +1,7 @@
 import ConfigModel
 import Crypto
 import Foundation
+import TextCoding
 
 /// An armored file of age (c2sp.org/age) with recipients for X25519 and a payload of one chunk, as SOPS
 /// stores its data key.

@@ -1,5 +1,5 @@
 import ArgumentParser
-import ConfigModel
+import TextCoding
 
 /// A duration on the command line. A plain number counts seconds.
 struct TimeSpan: Hashable, Sendable, LosslessStringConvertible, ExpressibleByArgument {

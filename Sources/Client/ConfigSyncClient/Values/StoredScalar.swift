@@ -1,5 +1,6 @@
 import ConfigModel
 import Foundation
+import TextCoding
 
 /// A type that is read from one value, in the way in which people write it in configuration files.
 protocol StoredScalar {

@@ -1,4 +1,5 @@
 import ConfigModel
+import TextCoding
 
 /// The fields that SOPS adds to a file, by their paths: `age/0/enc`.
 struct SOPSMetadata {

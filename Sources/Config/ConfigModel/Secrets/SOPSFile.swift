@@ -1,3 +1,5 @@
+import TextCoding
+
 /// The parts of a file of SOPS that are needed to open its values and to verify its checksum.
 public struct SOPSFile: Hashable, Sendable {
   /// The file's data key, encrypted for one recipient.

@@ -8,6 +8,7 @@
 
 import BinaryCoding
 import Foundation
+import TextCoding
 
 /// The place for which a value was sealed. The value opens nowhere else.
 public struct SecretBinding: Hashable, Sendable, CustomStringConvertible {

@@ -1,3 +1,5 @@
+import TextCoding
+
 /// A secret as a repository has it: encrypted, or as a reference to another store. It holds no plaintext.
 public enum Secret: Hashable, Sendable {
   case sealed(SealedValue)

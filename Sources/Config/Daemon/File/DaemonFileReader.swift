@@ -3,6 +3,7 @@ public import ConfigModel
 import GitSource
 import Identity
 import Reconciler
+import TextCoding
 
 /// A reader of the reconciler's configuration file that reports all errors, not only the first.
 public struct DaemonFileReader: SettingsFileReader {

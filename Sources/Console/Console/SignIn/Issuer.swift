@@ -1,5 +1,6 @@
 import Foundation
 import KeyServices
+import TextCoding
 
 /// The code flow of OpenID Connect with PKCE (RFC 7636). The browser keeps the verifier in a cookie, and state
 /// and nonce are hashes of it, so an unfinished sign-in costs the server no memory. The store checks the token.
@@ -79,9 +80,7 @@ package struct Issuer: Sendable {
   }
 
   private static func nonce(in token: String) -> String? {
-    let text = (token.split(separator: ".").dropFirst().first ?? "").replacing("-", with: "+")
-      .replacing("_", with: "/")
-    return Data(base64Encoded: text + String(repeating: "=", count: -text.utf8.count & 3))
+    Base64.decodeLeniently(token.split(separator: ".").dropFirst().first ?? "")
       .flatMap { try? JSONDecoder().decode(Claims.self, from: $0).nonce }
   }
 

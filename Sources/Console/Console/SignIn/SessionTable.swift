@@ -1,5 +1,6 @@
 import Crypto
 import Foundation
+import TextCoding
 
 /// The sessions of a console. They are in its memory alone, and end with its process.
 struct SessionTable<Access: Sendable>: Sendable {
@@ -36,8 +37,7 @@ extension String {
   static func randomSecret() -> String { String(base64URL: SymmetricKey(size: .bits256)) }
 
   init(base64URL bytes: some ContiguousBytes) {
-    self = bytes.withUnsafeBytes { Data($0) }.base64EncodedString()
-      .replacing("+", with: "-").replacing("/", with: "_").replacing("=", with: "")
+    self = bytes.withUnsafeBytes { Base64.url.encode($0) }
   }
 
   /// The SHA-256 in base64url.

@@ -4,6 +4,7 @@ import GRPCServer
 import JWTKit
 import Store
 import Synchronization
+import TextCoding
 
 /// The OpenID Connect issuer whose tokens a member accepts. The names are those of Kubernetes' flags.
 package struct IssuerSetting: Hashable, Sendable {
@@ -120,9 +121,7 @@ struct IssuerTokens: TokenScheme {
     static func unverified(_ token: String) -> Claims? {
       let parts = token.split(separator: ".", omittingEmptySubsequences: false)
       guard parts.count == 3 else { return nil }
-      var text = parts[1].replacing("-", with: "+").replacing("_", with: "/")
-      text += String(repeating: "=", count: (4 - text.utf8.count % 4) % 4)
-      return Data(base64Encoded: String(text)).flatMap {
+      return Base64.decodeLeniently(parts[1]).flatMap {
         try? JSONDecoder().decode(Claims.self, from: $0)
       }
     }

@@ -2,6 +2,7 @@ import Cluster
 import Crypto
 import Foundation
 import Store
+import TextCoding
 
 /// A way to issue tokens at a login and to identify callers by them (`--auth-token`).
 protocol TokenScheme: Sendable {
@@ -27,8 +28,7 @@ struct SimpleTokens: TokenScheme {
   var needsPassword: Bool { true }
 
   func issue(to user: AuthName, provenAt revision: UInt64) async throws -> String {
-    let token = SymmetricKey(size: .bits256).withUnsafeBytes { Data($0) }.base64EncodedString()
-      .replacing("+", with: "-").replacing("/", with: "_").replacing("=", with: "")
+    let token = SymmetricKey(size: .bits256).withUnsafeBytes { Base64.url.encode($0) }
     let admission = AuthChange.admit(
       user, provenAt: revision, token: SimpleTokens.digest(of: token),
       issuedAt: Int64(Date().timeIntervalSince1970))
