@@ -184,9 +184,7 @@ public final class ConfigClient: Sendable {
   ) async throws {
     let cursor = WatchCursor(start)
     let wasOpened: Atomic<Bool> = Atomic(false)
-    var backoff: Backoff = Backoff(
-      initial: FailoverLimits.watchPauses.lowerBound, maximum: FailoverLimits.watchPauses.upperBound
-    )
+    var backoff: Backoff = FailoverLimits.watchBackoff
     // Any member can deliver past changes.
     let policy: RequestPolicy = last == .max ? RequestPolicy(repetition: .always) : .localRead
     while !Task.isCancelled {
@@ -213,6 +211,9 @@ public final class ConfigClient: Sendable {
         // A token may expire while a watch is open. If a new one is refused too, the credentials are bad.
         let isRenewable: Bool = hasWorked && login.discardToken(after: failure)
         if failure.kind == .refused, !isRenewable { throw failure }
+        // If TLS has never worked, a certificate or the CA is wrong, and retrying would hide that.
+        if hasWorked { pool.hasServed = true }
+        if failure.cause == .tlsFailed, !pool.hasServed { throw failure }
         if hasWorked { backoff.reset() }
         try await backoff.wait()
       }

@@ -14,6 +14,9 @@ for size in 1 2 3; do
   [ $size != 1 ] || configsync apply --repo .
 done
 configsync apply --repo .
+says 0 voter configsync member list
+configsync put /large "$(seq 1000)"
+configsync endpoint status
 configsync wait --revision "$(git rev-parse HEAD)"
 has /app/key40 3
 stop server

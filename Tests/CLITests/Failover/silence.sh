@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A frozen member holds up neither commands nor consumers, a name stands for all of its addresses while TLS verifies the
 # name, and a snapshot without quorum comes with a warning.
+# shellcheck disable=SC2016 # Another shell expands the variables in single quotes.
 # shellcheck source=Tests/CLITests/Failover/members.sh
 . "$(dirname "$0")/members.sh"
 
@@ -11,6 +12,7 @@ CONFIGSYNC_ENDPOINTS=$(url 0),$(url 1),$(url 2)
 export CONFIGSYNC_CACERT=$work/pki/ca.pem
 start_cluster --cert-file "$work/pki/m.pem" --key-file "$work/pki/m.key"
 says 2 'certificate is for' configsync get /app/size --endpoints "https://${addresses[0]}:2379"
+says 2 'certificate is for' timeout 120 "$program" watch /app/size --endpoints "https://${addresses[0]}:2379"
 says 2 'does not resolve' configsync get /app/size --endpoints https://none.test:2379
 
 configsync put /app/size 0
@@ -37,6 +39,23 @@ for n in 0 1 2; do
 done
 same "$(grep -c '[ab][012]$' "$work/watch.log")" 6
 ends keeper 143 TERM
+
+# A request for a lock leaves a frozen member. When that member wakes, it must not delete the new holder's key.
+queued() { same "$(configsync get --prefix /job/ | wc -l)" "$1"; }
+hold='echo $$ >"$0.pid"; exec sleep infinity'
+background first "$program" lock /job --endpoints "$(url 1)" -- sh -c "$hold" "$work/first"
+eventually test -s "$work/first.pid"
+background second "$program" lock /job --ttl 60s -- sh -c "$hold" "$work/second"
+eventually queued 2
+kill -STOP "${pids[m0]}"
+kill -KILL "$(cat "$work/first.pid")"
+eventually test -s "$work/second.pid"
+kill -CONT "${pids[m0]}"
+serves 0
+configsync put /settled 1 --endpoints "$(url 0)"
+queued 1
+kill -KILL "$(cat "$work/second.pid")"
+ends second 137
 
 stop m0
 stop m1

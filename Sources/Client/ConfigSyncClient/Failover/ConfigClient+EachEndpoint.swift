@@ -1,4 +1,5 @@
 import GRPCCore
+import HostSystem
 import StoreModel
 
 extension ConfigClient {
@@ -24,16 +25,32 @@ extension ConfigClient {
       await Login.$current.withValue(login) {
         let contacts: [Result<Connection, ClientError>] = await contactAll()
         let loginFailure: ClientError? = await logIn(at: contacts.compactMap { try? $0.get() })
+        let deadline: ContinuousClock.Instant = .now + timeout
         var results: [(endpoint: String, result: Result<Value, ClientError>)] = []
         for (url, contact) in zip(pool.endpoints, contacts) {
           switch contact {
           case .failure(let failure): results.append((url.text, .failure(failure)))
           case .success(let connection):
-            results.append((url.text, await query(connection, loginFailure: loginFailure, body)))
+            let result: Result<Value, ClientError> = await retryingOverload(until: deadline) {
+              await query(connection, loginFailure: loginFailure, body)
+            }
+            results.append((url.text, result))
           }
         }
         return results
       }
+    }
+  }
+
+  private func retryingOverload<Value>(
+    until deadline: ContinuousClock.Instant, _ attempt: () async -> Result<Value, ClientError>
+  ) async -> Result<Value, ClientError> {
+    var backoff: Backoff = FailoverLimits.retryBackoff
+    while true {
+      let result: Result<Value, ClientError> = await attempt()
+      guard case .failure(let failure) = result, failure.cause == .overloaded, .now < deadline,
+        (try? await backoff.wait()) != nil
+      else { return result }
     }
   }
 

@@ -1,3 +1,5 @@
+import HostSystem
+
 /// The timing of failover. A silent endpoint costs a request at most `probeInterval` plus
 /// `headStart`, which must stay below one second.
 enum FailoverLimits {
@@ -20,7 +22,8 @@ enum FailoverLimits {
   /// Time that a snapshot waits for a leader before it settles for a member without one.
   static let electionTime: Duration = .seconds(3)
   /// Pauses between rounds over all endpoints.
-  static let retryPauses: ClosedRange<Duration> = .milliseconds(100)...(.milliseconds(500))
+  static let retryBackoff: Backoff = Backoff(
+    initial: .milliseconds(100), maximum: .milliseconds(500))
   /// Pauses before a watch is opened again.
-  static let watchPauses: ClosedRange<Duration> = .milliseconds(100)...(.seconds(2))
+  static let watchBackoff: Backoff = Backoff(initial: .milliseconds(100), maximum: .seconds(2))
 }

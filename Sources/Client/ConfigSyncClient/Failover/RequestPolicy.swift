@@ -71,8 +71,7 @@ struct RetrySchedule {
   private var failures: [ClientError] = []
   private var rounds: Int = 0
   private var firstRoundEnd: Duration?
-  private var backoff: Backoff = Backoff(
-    initial: FailoverLimits.retryPauses.lowerBound, maximum: FailoverLimits.retryPauses.upperBound)
+  private var backoff: Backoff = FailoverLimits.retryBackoff
 
   init(policy: RequestPolicy, timeout: Duration) {
     timeLimit = min(policy.timeLimit ?? timeout, timeout)
