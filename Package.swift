@@ -120,6 +120,7 @@ targets += module("TextCoding", in: .shared)
 targets += module("Raft", in: .member, [deque])
 targets += module("ConfigModel", in: .config, ["TextCoding", "BinaryCoding"])
 targets += module("StoreModel", in: .client, ["ConfigModel"])
+targets += module("Records", in: .client, ["ConfigModel", "StoreModel"])
 targets += module("Sealing", in: .config, ["TextCoding", "ConfigModel", crypto])
 targets += module("MetricsText", in: .shared)
 targets += module("HostSystem", in: .shared)
@@ -141,7 +142,8 @@ targets += module(
   "Cluster", in: .member, ["BinaryCoding", "Raft", "RaftLog", "Store", heap, logging])
 targets += module("Importer", in: .config, ["Compiler", "ConfigModel"])
 targets += module(
-  "Reconciler", in: .config, ["Compiler", "ConfigModel", "StoreModel"], testing: [ordered])
+  "Reconciler", in: .config, ["Compiler", "ConfigModel", "Records", "StoreModel"],
+  testing: [ordered])
 
 // Layer 3: edge.
 targets += module("EtcdBackup", in: .member, ["BinaryCoding", "EtcdProtos", "Store", protobuf])
@@ -195,7 +197,7 @@ targets += module(
   "Sidecar", in: .client,
   [
     "CProcess", "ConfigModel", "ConfigSyncClient", "EtcdProtos", "GRPCServer", "Identity",
-    "JSONSchema", "StoreModel", mustache, protobuf, signals,
+    "JSONSchema", "Records", "StoreModel", mustache, protobuf, signals,
   ])
 targets += module(
   "Daemon", in: .config,
@@ -203,7 +205,7 @@ targets += module(
     "TextCoding", "Compiler", "ConfigModel", "ConfigSyncClient", "GRPCServer", "GitSource",
     "Identity",
     "MetricsText",
-    "KeyServices", "Reconciler", "Sealing", "StoreModel", lifecycle, logging, nioHTTP1,
+    "KeyServices", "Reconciler", "Sealing", "Records", "StoreModel", lifecycle, logging, nioHTTP1,
   ])
 targets += module(
   "ServerSettings", in: .member, ["Compiler", "ConfigModel", "Encryption", "KeyServices"])
@@ -227,13 +229,14 @@ targets += module(
     "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
     "ConfigSyncClient", "Daemon",
     "GRPCServer",
-    "GitSource", "Identity", "KeyServices", "Reconciler", "StoreModel", crypto, logging, nioHTTP1,
+    "GitSource", "Identity", "KeyServices", "Reconciler", "Records", "StoreModel", crypto, logging,
+    nioHTTP1,
   ])
 targets += module(
   "MemberConsole", in: .console,
   [
     "BinaryCoding", "Cluster", "Console", "EtcdAPI", "GRPCServer", "Raft", "Server", "Store",
-    "StoreModel",
+    "Records", "StoreModel",
   ])
 
 targets += module(
@@ -254,7 +257,8 @@ targets += [
       "TextCoding", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
       "GitSource",
       "CProcess", "Encryption", "Identity", "Jsonnet", "KeyServices", "Reconciler", "Sealing",
-      "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "StoreModel",
+      "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "Records",
+      "StoreModel",
       "ServerSettings",
       argumentParser,
       lifecycle, logging, signals,
@@ -275,7 +279,9 @@ targets += [
     path: "Examples/hummingbird", swiftSettings: strict),
   .testTarget(
     name: "CLITests", dependencies: ["configsync", "ConfigSyncClient", "Identity", "TestSupport"],
-    exclude: ["Console", "Consumers", "Failover", "Import", "Install", "Secrets", "scenario.sh"],
+    exclude: [
+      "Console", "Consumers", "Failover", "Health", "Import", "Install", "Secrets", "scenario.sh",
+    ],
     swiftSettings: strict),
   .testTarget(name: "TidyTests", dependencies: ["TestSupport"], swiftSettings: strict),
 ]

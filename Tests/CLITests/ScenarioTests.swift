@@ -56,6 +56,11 @@ private func run(_ scenario: String) async throws {
   func withThreeMembers(_ name: String) async throws { try await run("Failover/" + name) }
 }
 
+@Suite(.serialized) struct HealthScenarioTests {
+  @Test(arguments: ["members", "records"])
+  func alone(_ name: String) async throws { try await run("Health/" + name) }
+}
+
 struct ImportScenarioTests {
   @Test func fromFilesAndAMember() async throws { try await run("Import/files") }
 

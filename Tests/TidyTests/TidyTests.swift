@@ -37,6 +37,7 @@ import Testing
     "Encryption": ["BinaryCoding", "Crypto", "Foundation", "KeyServices", "Store"],
     "ConfigModel": ["TextCoding", "BinaryCoding", "Foundation"],
     "StoreModel": ["ConfigModel"],
+    "Records": ["ConfigModel", "StoreModel"],
     "Sealing": ["TextCoding", "ConfigModel", "Crypto", "Foundation"],
     "MetricsText": ["Foundation"],
     "HostSystem": ["Glibc"],
@@ -57,7 +58,7 @@ import Testing
       "NIOSSL", "Subprocess", "SystemPackage",
     ],
     "Importer": ["Compiler", "ConfigModel", "Foundation"],
-    "Reconciler": ["Compiler", "ConfigModel", "StoreModel"],
+    "Reconciler": ["Compiler", "ConfigModel", "Records", "StoreModel"],
     "ConfigSyncClient": [
       "TextCoding", "EtcdProtos", "Foundation", "GRPCCore", "GRPCNIOTransportHTTP2", "GRPCProtobuf",
       "Identity",
@@ -68,13 +69,13 @@ import Testing
     "ConfigSyncProvider": ["ConfigSyncClient", "Configuration", "Foundation", "ServiceLifecycle"],
     "Sidecar": [
       "CProcess", "ConfigModel", "ConfigSyncClient", "EtcdProtos", "Foundation", "GRPCServer",
-      "Identity", "JSONSchema", "Mustache", "SwiftProtobuf", "UnixSignals", "StoreModel",
+      "Identity", "JSONSchema", "Mustache", "SwiftProtobuf", "UnixSignals", "Records", "StoreModel",
     ],
     "Daemon": [
       "TextCoding", "Compiler", "ConfigModel", "ConfigSyncClient", "Foundation", "GRPCServer",
       "GitSource",
       "Identity", "KeyServices", "Logging", "MetricsText", "NIOHTTP1", "Reconciler", "Sealing",
-      "ServiceLifecycle", "StoreModel",
+      "ServiceLifecycle", "Records", "StoreModel",
     ],
     "Server": [
       "CAllocator", "Cluster", "Crypto", "Encryption", "EtcdAPI", "Foundation", "GRPCServer",
@@ -88,18 +89,19 @@ import Testing
       "Daemon",
       "Foundation", "GitSource", "Identity", "Jsonnet", "Logging", "Reconciler", "Server",
       "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar", "Importer",
-      "BugReport", "Console", "MemberConsole", "UnixSignals", "StoreModel", "ServerSettings",
+      "BugReport", "Console", "MemberConsole", "UnixSignals", "Records", "StoreModel",
+      "ServerSettings",
     ],
     "Console": [
       "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
       "ConfigSyncClient", "Crypto",
       "Daemon", "Foundation",
       "GRPCServer", "GitSource", "Identity", "KeyServices", "Logging", "NIOHTTP1", "Reconciler",
-      "StoreModel",
+      "Records", "StoreModel",
     ],
     "MemberConsole": [
       "BinaryCoding", "Cluster", "Console", "EtcdAPI", "GRPCServer", "Raft", "Server", "Store",
-      "StoreModel",
+      "Records", "StoreModel",
     ],
     "Simulator": [
       "BinaryCoding", "Cluster", "ConfigModel", "Foundation", "Logging", "Raft", "RaftLog",

@@ -1,4 +1,5 @@
 public import ConfigModel
+public import Records
 
 /// A source of configuration: a branch with a history of commits.
 public protocol ConfigSource: Sendable {
@@ -127,6 +128,10 @@ public protocol ConfigTarget: Sendable {
   /// Returns every key under a prefix, all as of one revision.
   func items(under prefix: [UInt8]) async throws -> [StoredItem]
   func item(_ key: [UInt8]) async throws -> StoredItem?
+  /// Returns the keys under a prefix without the reserved ones. The default reads those too.
+  func unreservedItems(under prefix: [UInt8]) async throws -> [StoredItem]
+  /// Returns some of the records of sources. The default reads their whole range.
+  func records(matching query: RecordQuery) async throws -> RecordPage
   func commit(_ transaction: TargetTransaction) async throws -> TargetOutcome
   /// Returns the users and roles; nil if the revision of the permissions is still `revision`.
   func access(unlessAt revision: UInt64?) async throws -> StoredAccess?

@@ -18,8 +18,10 @@ package enum ConsoleLimits {
   static let scannedKeys = 100_000
   /// The number of commits or revisions whose keys one request looks at. The next page goes on.
   static let scannedRevisions = 200
-  /// The number of records of sources, or of consumers, past which the console reports an error.
+  /// The number of records of consumers past which the console reports an error.
   static let records = 200_000
+  /// The number of records of sources that one request reads. The store's quota bounds their total.
+  static let recordPage: Int = 10_000
   /// The number of requests under way, of sign-ins, and of streams of events. A further one gets 503.
   static let requests = 64
   static let signIns = 16

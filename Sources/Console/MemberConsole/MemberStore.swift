@@ -3,6 +3,7 @@ package import Console
 import EtcdAPI
 package import GRPCServer
 import Raft
+import Records
 package import Server
 import Store
 
@@ -63,36 +64,45 @@ package struct MemberStore: ConsoleStore {
       view: view, hasKeyring: member.store.keyring != nil, isEncrypted: running.encrypts)
   }
 
-  package func health() async -> ClusterHealth {
+  package func health() async -> HealthTable {
     // A database that can't be read stops the member.
     let (known, alarms) = ((try? member.members()) ?? [], (try? member.store.alarms()) ?? [])
-    let rows = await withTaskGroup { group in
-      for stored in known { group.addTask { await row(of: stored, alarms) } }
-      return await group.reduce(into: []) { $0.append($1) }
+    let probes: [EndpointProbe] = await withTaskGroup(of: EndpointProbe?.self) { group in
+      for stored in known { group.addTask { await probe(stored, alarms: alarms) } }
+      return await group.reduce(into: []) { probes, probe in
+        if let probe { probes.append(probe) }
+      }
     }
-    var health = ClusterHealth(rows)
+    let status = member.status
+    let listed: [ListedMember] = known.map { stored in
+      ListedMember(
+        id: stored.id, name: stored.name, clientURLs: stored.clientURLs,
+        isLearner: status.isLearner(stored.id))
+    }
+    var health: HealthTable = HealthTable(ClusterHealth(members: listed, probes: probes))
     health.compacted = member.store.current.compactRevision.rawValue
     health.quotaBytes = member.configuration.limits.quotaBytes
     return health
   }
 
-  private func row(of stored: MemberDescription, _ alarms: [Alarm]) async -> ClusterHealth.Member {
-    let start = ContinuousClock.now
-    let report = await running.report(
-      of: Peer(id: MemberID(stored.id), name: stored.name, urls: stored.peerURLs))
+  /// Asks a member over the peer protocol. Its response names no leader, so this member's is used.
+  ///
+  /// - Returns: nil if the member does not respond.
+  private func probe(_ stored: MemberDescription, alarms: [Alarm]) async -> EndpointProbe? {
+    let start: ContinuousClock.Instant = .now
+    let peer: Peer = Peer(id: MemberID(stored.id), name: stored.name, urls: stored.peerURLs)
+    guard let response = await running.report(of: peer) else { return nil }
     let status = member.status
-    var row = ClusterHealth.Member(
-      stored.name.isEmpty ? String(stored.id, radix: 16) : stored.name,
-      at: stored.clientURLs.first ?? "",
-      as: status.isLearner(stored.id) ? .learner : status.leader == stored.id ? .leader : .follower)
-    (row.appliedIndex, row.databaseBytes, row.upSeconds) = (
-      report?.applied.rawValue, report?.databaseBytes, report?.upSeconds
-    )
-    row.answerMs = report.map { _ in start.duration(to: .now) / .milliseconds(1) }
-    row.alarms = alarms.filter { $0.member == stored.id }.map {
+    var report: MemberReport = MemberReport(
+      member: stored.id, leader: status.leader, term: status.term)
+    report.appliedIndex = response.applied.rawValue
+    report.databaseBytes = response.databaseBytes
+    report.upSeconds = response.upSeconds
+    report.responseTime = start.duration(to: .now)
+    report.errors = alarms.filter { $0.member == stored.id }.map {
       $0.kind == .noSpace
         ? "Its data are above the quota, so writes are refused" : "Its data differ from the others'"
     }
-    return row
+    return EndpointProbe(endpoint: String(stored.id, radix: 16), response: .report(report))
   }
 }

@@ -1,7 +1,7 @@
 import ArgumentParser
 import ConfigModel
 import ConfigSyncClient
-import Reconciler
+import Records
 
 struct BlameCommand: AsyncParsableCommand {
   private struct Row: Encodable {
@@ -26,7 +26,7 @@ struct BlameCommand: AsyncParsableCommand {
     let (items, byRevision, users) = try await cluster.withReadingClient { client in
       let items = try await client.range(.prefix(bytes), secrets: .hidden).items
         .filter { !$0.key.starts(with: Array(ReservedKeys.prefix.utf8)) }
-      let byRevision = try await client.records().commitsByRevision
+      let byRevision = try await client.records().commits(at: Set(items.map(\.modRevision)))
       let users = try await client.users(behind: items.map { ($0.key, $0.modRevision) }, byRevision)
       return (items, byRevision, users)
     }

@@ -1,6 +1,6 @@
 import ArgumentParser
 import ConfigSyncClient
-import Reconciler
+import Records
 
 struct HistoryCommand: AsyncParsableCommand {
   private struct Row: Encodable {
@@ -27,7 +27,8 @@ struct HistoryCommand: AsyncParsableCommand {
     let bytes = Array(key.utf8)
     let (events, byRevision, users) = try await cluster.withReadingClient { client in
       let events = try await client.knownHistory(of: .key(bytes))
-      let byRevision = try await client.records().commitsByRevision
+      let revisions: Set<Int64> = Set(events.map(\.modRevision))
+      let byRevision = try await client.records().commits(at: revisions)
       let users = try await client.users(
         behind: events.map { ($0.key, $0.modRevision) }, byRevision)
       return (events, byRevision, users)

@@ -1,7 +1,7 @@
 import ArgumentParser
 import ConfigModel
 import ConfigSyncClient
-import Reconciler
+import Records
 
 struct LogCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -23,21 +23,16 @@ struct LogCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    let (prefix, source) = (prefix, source)
-    let commits = try await cluster.withReadingClient { client in
-      var commits = try await client.records().commits
+    let log: CommitLog = try await cluster.withReadingClient { [prefix, source, limit] client in
       if let source {
-        commits.removeAll { $0.source != source }
-        if commits.isEmpty {
-          try await client.checkSource(source, or: "'configsync source list' names all")
-        }
+        try await client.checkSource(source, or: "'configsync source list' names all")
       }
-      guard let prefix else { return commits }
+      guard let prefix else { return try await client.records().latestCommits(limit, of: source) }
       let changes = try await client.knownHistory(of: .prefix(Array(prefix.utf8)))
       let revisions = Set(changes.map(\.modRevision))
-      return commits.filter { revisions.contains($0.revision) }
+      return try await client.records().latestCommits(limit, of: source, among: revisions)
     }
-    let shown = commits.prefix(max(0, limit))
+    let shown: [AppliedCommit] = log.commits
     try form.show(shown.map { PrintedCommit(revision: $0.revision, $0) }) {
       let rows = shown.map { commit in
         let printed = PrintedCommit(revision: commit.revision, commit)
@@ -46,7 +41,7 @@ struct LogCommand: AsyncParsableCommand {
           + ["+\(counts.puts) -\(counts.deletes)", printableLine(printed.subject ?? "")]
       }
       printTable(rows, coloring: 1, color.style())
-      if commits.count > shown.count { print("… and \(commits.count - shown.count) more") }
+      if log.total > shown.count { print("… and \(log.total - shown.count) more") }
     }
   }
 }

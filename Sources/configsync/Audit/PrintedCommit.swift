@@ -1,5 +1,5 @@
 import ConfigModel
-import Reconciler
+import Records
 
 /// A commit in the output of `log`, `history`, `blame` and `show`.
 struct PrintedCommit: Encodable {

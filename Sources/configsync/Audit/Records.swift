@@ -1,12 +1,12 @@
 import ConfigModel
 import ConfigSyncClient
 import Daemon
-import Reconciler
+import Records
 
 extension ConfigClient {
-  /// Reads the records of all sources. Damaged records are reported and left out.
-  func records(_ consistency: ClientConsistency = .linearizable) async throws -> SourceRecords {
-    try await SourceRecords(from: EtcdConfigTarget(self, reading: consistency)) { key in
+  /// Returns a reader of the records of all sources. Corrupt records are reported and skipped.
+  func records(_ consistency: ClientConsistency = .linearizable) -> RecordReader {
+    RecordReader(EtcdRecordStore(self, reading: consistency)) { key in
       printError("configsync: the record '\(printableLine(key))' can't be read")
     }
   }
@@ -29,7 +29,8 @@ extension ConfigClient {
   func event(at revision: Int64) async -> RecordedEvent? {
     let sources = ClientRange.prefix(Array(ReservedKeys.sources.utf8))
     guard let records = try? await range(sources, changedAt: revision).items else { return nil }
-    return SourceRecords(records.map(StoredItem.init)).event(at: revision)
+    return records.compactMap { try? StoredRecord($0).decoded() }.compactMap(RecordedEvent.init)
+      .first
   }
 
   /// Returns the revision that `name` stands for: a number, or the id of an applied commit.
@@ -40,9 +41,7 @@ extension ConfigClient {
       guard revision > 0 else { throw CommandFailure(.unknown, "revisions begin at 1") }
       return revision
     }
-    let found = try await records().commits.filter {
-      $0.record.facts.commit.text.hasPrefix(name)
-    }
+    let found = try await records().commits(startingWith: name)
     switch found.count {
     case 1: return found[0].revision
     case 0: throw CommandFailure(.no, "the store has applied no commit '\(name)'")

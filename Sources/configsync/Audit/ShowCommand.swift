@@ -1,7 +1,8 @@
 import ArgumentParser
 import ConfigModel
 import ConfigSyncClient
-import Reconciler
+import Records
+import StoreModel
 
 struct ShowCommand: AsyncParsableCommand {
   private struct Change: Encodable {
@@ -35,15 +36,8 @@ struct ShowCommand: AsyncParsableCommand {
   func run() async throws {
     let name = name
     let (shown, events) = try await cluster.withReadingClient { client in
-      let records = try await client.records()
-      let refusal = records.refusals.first { refusal in
-        name.count >= 7 && refusal.record.facts.commit.text.hasPrefix(name)
-      }
-      let isApplied = records.commits.contains { $0.record.facts.commit.text.hasPrefix(name) }
-      let revision =
-        if let refusal, !isApplied { refusal.revision } else {
-          try await client.revision(named: name)
-        }
+      let records: RecordReader = client.records()
+      let revision: Int64 = try await Self.revision(named: name, in: client)
       let now = try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision
       guard revision <= now, revision > 1 else {
         throw CommandFailure(.no, "there is no revision \(revision): the newest is \(now)")
@@ -56,21 +50,23 @@ struct ShowCommand: AsyncParsableCommand {
       }
       do {
         try await collect(below: "")
-      } catch let error as ClientError where error.description.contains("permission denied") {
+      } catch let error as ClientError where error.cause == .permissionDenied {
         // Few may read keys without a leading slash, and few have any.
         try await collect(below: "/")
       }
       let changes = collected.events.filter {
         !$0.key.starts(with: Array(ReservedKeys.prefix.utf8))
       }
-      let commit = records.commitsByRevision[revision]
+      let commits: [Int64: AppliedCommit] = try await records.commits(at: [revision])
+      let written: [SourceRecord] = try await records.records(writtenAt: revision)
+      let commit: AppliedCommit? = commits[revision]
       let users = try await client.users(
-        behind: changes.prefix(1).map { ($0.key, revision) }, records.commitsByRevision)
+        behind: changes.prefix(1).map { ($0.key, revision) }, commits)
       let shown = Shown(
         change: PrintedCommit(revision: revision, commit, by: users[revision]?.values.first),
         keys: changes.map(Self.change),
-        event: commit == nil ? records.event(at: revision) : nil,
-        access: records.accessChanges(at: revision))
+        event: commit == nil ? written.compactMap(RecordedEvent.init).first : nil,
+        access: written.compactMap(\.accessChanges).first ?? [])
       return (shown, changes)
     }
     try form.show(shown) {
@@ -89,6 +85,17 @@ struct ShowCommand: AsyncParsableCommand {
       for event in events { show(event) }
       for change in shown.access { print("  \(printableLine(change.text))") }
     }
+  }
+
+  /// Returns the revision of an applied commit, or else that of the record of a refused one.
+  private static func revision(named name: String, in client: ConfigClient) async throws -> Int64 {
+    let records: RecordReader = client.records()
+    if name.count >= 7, let refusal = try await records.refusals(startingWith: name).first,
+      try await records.commits(startingWith: name).isEmpty
+    {
+      return refusal.revision
+    }
+    return try await client.revision(named: name)
   }
 
   private static func change(_ event: ClientEvent) -> Change {

@@ -1,5 +1,7 @@
 import ArgumentParser
 import ConfigSyncClient
+import Daemon
+import Records
 
 struct EndpointCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -19,10 +21,30 @@ struct EndpointCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let results = try await cluster.withClientOfAllMembers { await $0.readTimes() }
+      let results = try await cluster.withClientOfAllMembers { await Self.readTimes(of: $0) }
       try EndpointReport(results, deciding: cluster.endpointCount).show(form) { time in
+        guard let time else {
+          return EndpointLine(text: "healthy learner", values: ["role": "learner"])
+        }
         let took = milliseconds(time)
         return EndpointLine(text: "healthy, a read took \(took) ms", values: ["readMs": took])
+      }
+    }
+
+    /// Returns the duration of a linearizable read at each endpoint; nil at a healthy learner, which
+    /// refuses such reads by design.
+    private static func readTimes(of client: ConfigClient) async
+      -> EndpointReport<Duration?>.Results
+    {
+      let reads: EndpointReport<Duration>.Results = await client.readTimes()
+      let hasFailure: Bool = reads.contains { (try? $0.result.get()) == nil }
+      // If the health is unknown, the errors of the reads are reported.
+      let health: ClusterHealth? = hasFailure ? try? await client.health(depth: .status) : nil
+      return reads.map { endpoint, result in
+        if let member = health?.member(at: endpoint), !member.isVoter, member.isHealthy {
+          return (endpoint, .success(nil))
+        }
+        return (endpoint, result.map(Optional.some))
       }
     }
   }
@@ -41,6 +63,7 @@ struct EndpointCommand: AsyncParsableCommand {
       var endpoint: String
       var member: String
       var isLeader: Bool
+      var isLearner: Bool
       var revision: Int64
       var term: UInt64
       var appliedIndex: UInt64
@@ -49,7 +72,12 @@ struct EndpointCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-      let statuses = try await cluster.withClientOfAllMembers { await $0.statuses() }
+      let (members, statuses) = try await cluster.withClientOfAllMembers { client in
+        // Each endpoint's status is useful even if the membership can't be read.
+        (try? await client.members(), await client.statuses())
+      }
+      let health: ClusterHealth = ClusterHealth(
+        members: (members ?? []).map(ListedMember.init), probes: statuses.map(EndpointProbe.init))
       var shown: [Shown] = []
       var failures: [ClientError] = []
       for (index, status) in statuses.enumerated() {
@@ -58,7 +86,9 @@ struct EndpointCommand: AsyncParsableCommand {
           shown.append(
             Shown(
               endpoint: status.endpoint, member: String(found.member, radix: 16),
-              isLeader: found.member == found.leader, revision: found.revision, term: found.term,
+              isLeader: found.member == found.leader,
+              isLearner: health.member(at: status.endpoint)?.role == .learner,
+              revision: found.revision, term: found.term,
               appliedIndex: found.appliedIndex, databaseBytes: found.databaseBytes,
               errors: found.errors))
         case .failure(let error) where index < cluster.endpointCount: failures.append(error)
@@ -70,7 +100,8 @@ struct EndpointCommand: AsyncParsableCommand {
           [["ENDPOINT", "MEMBER", "ROLE", "REVISION", "TERM", "INDEX", "BYTES", "ERRORS"]]
             + shown.map { status in
               [
-                status.endpoint, status.member, status.isLeader ? "leader" : "follower",
+                status.endpoint, status.member,
+                status.isLearner ? "learner" : status.isLeader ? "leader" : "follower",
                 "\(status.revision)", "\(status.term)", "\(status.appliedIndex)",
                 "\(status.databaseBytes)", status.errors.joined(separator: "; "),
               ]
@@ -108,27 +139,19 @@ struct EndpointCommand: AsyncParsableCommand {
           text: "\(result.hash)\(compaction)",
           values: ["hash": "\(result.hash)", "compactRevision": "\(result.compactRevision)"])
       }
-      if differ(results) { throw CommandFailure(.no, "the members differ") }
+      let found: [EndpointProbe.DataHash] = results.map { EndpointProbe.DataHash($0.result) }
+      if EndpointProbe.DataHash.differ(found) { throw CommandFailure(.no, "the members differ") }
     }
   }
 }
 
-typealias EndpointHashes = [(endpoint: String, result: Result<ClientHash, ClientError>)]
+private typealias EndpointHashes = [(endpoint: String, result: Result<ClientHash, ClientError>)]
 
 /// Returns the hash of each endpoint's data at one revision. If `revision` is 0, the newest
 /// revision that all endpoints have is used.
-func hashes(of client: ConfigClient, at revision: Int64) async -> EndpointHashes {
+private func hashes(of client: ConfigClient, at revision: Int64) async -> EndpointHashes {
   let newest = await client.statuses().compactMap { try? $0.status.get().revision }
   return await client.hashes(at: revision > 0 ? revision : newest.min() ?? 0)
-}
-
-/// Returns true if two members have different hashes. Only members that compacted at the same
-/// revision can be compared.
-func differ(_ results: EndpointHashes) -> Bool {
-  let found = results.compactMap { try? $0.result.get() }
-  return Dictionary(grouping: found, by: \.compactRevision).values.contains { hashes in
-    Set(hashes.map(\.hash)).count > 1
-  }
 }
 
 /// Returns a duration as a number of milliseconds with one decimal.

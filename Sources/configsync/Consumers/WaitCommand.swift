@@ -2,8 +2,9 @@ import ArgumentParser
 import Compiler
 import ConfigModel
 import ConfigSyncClient
-import Reconciler
+import Records
 import Sidecar
+import StoreModel
 import Synchronization
 
 struct WaitCommand: AsyncParsableCommand {
@@ -98,13 +99,12 @@ struct WaitCommand: AsyncParsableCommand {
         ? "expected \(counted(wanted, "consumer")) of \(consumers ?? ""), found \(rollout.readyInstances)"
         : "still waiting for \(counted(rollout.behind.count, "consumer"))"
       progress.obstacle.withLock { $0 = obstacle }
-      return !rollout.rejecting.isEmpty
-        || (rollout.behind.isEmpty && rollout.readyInstances >= wanted)
+      return rollout.isDecided(minimumInstances: wanted)
     } catch let error as ClientError where error.kind != .refused {
       try Task.checkCancellation()
       progress.obstacle.withLock { $0 = error.description }
       return false
-    } catch let error as ClientError where error.description.contains("permission denied") {
+    } catch let error as ClientError where error.cause == .permissionDenied {
       throw CommandFailure(
         .unknown, "this user must be able to read \(ReservedKeys.prefix) and the consumers' keys")
     }
@@ -112,38 +112,24 @@ struct WaitCommand: AsyncParsableCommand {
 
   /// Returns the revision; nil if the store does not have it yet.
   private func reached(_ client: ConfigClient) async throws -> Int64? {
-    let sources = ClientRange.prefix(Array(ReservedKeys.sources.utf8))
-    let found = try await client.range(sources, limit: mayBeCommit ? 0 : 1)
-    let records = found.items.compactMap { item in
-      RecordKey(item.key).map { (key: $0, at: item.modRevision) }
-    }
-    .filter { mayBeCommit && $0.key.item.hasPrefix(revision.lowercased()) }
-    if let applied = records.filter({ $0.key.kind == .commits }).map(\.at).max() {
-      try await checkStanding(applied, in: client.records())
+    let commit: Substring = revision.prefix(9)
+    switch mayBeCommit ? try await client.records().fate(ofCommit: revision) : .pending {
+    case .live(let applied): return applied
+    case .superseded(let applied):
+      printError("configsync: the store has later commits than \(commit)")
       return applied
-    }
-    if records.contains(where: { [.refused, .rejected].contains($0.key.kind) }) {
+    case .refused:
+      throw CommandFailure(.no, "the commit \(commit) was refused: 'configsync status' says why")
+    case .removed:
+      throw CommandFailure(.no, "a rewrite of the branch has removed the commit \(commit)")
+    case .stopped(let reason):
       throw CommandFailure(
-        .no, "the commit \(revision.prefix(9)) was refused: 'configsync status' says why")
+        .no, "the store has a later commit, and its source is stopped: \(printableLine(reason))")
+    case .pending:
+      guard let number = Int64(revision), String(number) == revision else { return nil }
+      let now: Int64 = try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision
+      return number <= now ? number : nil
     }
-    return Int64(revision).flatMap { $0 <= found.revision && String($0) == revision ? $0 : nil }
-  }
-
-  /// Checks that the newer commits of the store build on the commit that has made a revision.
-  private func checkStanding(_ applied: Int64, in records: SourceRecords) throws {
-    guard let commit = records.commitsByRevision[applied],
-      records.heads[commit.source]?.commit != commit.record.facts.commit
-    else { return }
-    if records.isRemoved(commit) {
-      throw CommandFailure(
-        .no, "a rewrite of the branch has removed the commit \(revision.prefix(9))")
-    }
-    if let state = records.states[commit.source], state.kind == .stopped {
-      throw CommandFailure(
-        .no,
-        "the store has a later commit, and its source is stopped: \(printableLine(state.message))")
-    }
-    printError("configsync: the store has later commits than \(revision.prefix(9))")
   }
 
   private func show(_ rollout: Rollout) {

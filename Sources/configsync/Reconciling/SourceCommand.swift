@@ -2,6 +2,7 @@ import ArgumentParser
 import ConfigSyncClient
 import Daemon
 import Reconciler
+import Records
 
 struct SourceCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -19,7 +20,7 @@ struct SourceCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let sources = try await cluster.withClient { try await $0.records().sources }
+      let sources = try await cluster.withClient { try await $0.records().sources() }
       try form.show(["sources": sources]) {
         for source in sources { print(printableLine(source)) }
       }

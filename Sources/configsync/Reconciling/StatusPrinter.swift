@@ -1,6 +1,6 @@
 import Compiler
 import ConfigModel
-import Reconciler
+import Records
 
 /// Prints the status of cluster and sources for people.
 struct StatusPrinter {
@@ -9,11 +9,7 @@ struct StatusPrinter {
   private func red(_ text: String) -> String { style.red(text) }
 
   func show(_ status: ClusterStatus, withMembers: Bool) {
-    print("CLUSTER  \(health(status))")
-    for member in status.members {
-      guard let error = member.error else { continue }
-      print(red("  \(printableLine("\(member.name ?? member.endpoint): \(error)"))"))
-    }
+    printHealth(status.cluster)
     if withMembers { printMembers(status.members) }
     print()
     if status.sources.isEmpty {
@@ -45,14 +41,14 @@ struct StatusPrinter {
         })
   }
 
-  private func health(_ status: ClusterStatus) -> String {
-    let healthy = status.members.count { $0.error == nil }
-    let count = "\(healthy) of \(status.members.count) members healthy"
-    guard status.isLed else { return red("\(count), no leader") }
-    let leader = status.members.first { $0.isLeader == true }
-    let revision = status.members.compactMap(\.revision).max() ?? 0
-    let line = "\(count), leader \(printableLine(leader?.name ?? "unknown")), revision \(revision)"
-    return healthy == status.members.count ? line : red(line)
+  private func printHealth(_ health: ClusterHealth) {
+    let leader: String =
+      health.hasLeader
+      ? "leader \(health.leader?.name ?? "unknown"), revision \(health.revision)" : "no leader"
+    let line: String = printableLine("\(health.countsText), \(leader)")
+    print("CLUSTER  \(health.isHealthy ? line : red(line))")
+    if health.members.count > 1 { print("         \(health.toleranceText)") }
+    for problem in health.problems { print(red("  \(printableLine(problem.message))")) }
   }
 
   private func printMembers(_ members: [ClusterStatus.Member]) {
@@ -62,7 +58,7 @@ struct StatusPrinter {
         + members.map { member in
           [
             member.endpoint, printableLine(member.name ?? member.member ?? "-"),
-            member.isLeader.map { $0 ? "leader" : "follower" } ?? "-",
+            member.role?.rawValue ?? "-",
             member.revision.map(String.init) ?? "-", member.term.map { String($0) } ?? "-",
           ]
         })

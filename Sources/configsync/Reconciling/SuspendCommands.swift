@@ -5,6 +5,7 @@ import Daemon
 import Foundation
 import GitSource
 import Reconciler
+import Records
 
 /// Flags that name a source, and the operator and reason to record.
 struct OperatorOptions: ParsableArguments {
@@ -114,7 +115,7 @@ extension ConfigClient {
   ///
   /// - Throws: `CommandFailure` with the most similar name.
   func checkSource(_ name: String, or way: String) async throws {
-    let known = try await records().sources
+    let known = try await records().sources()
     guard !known.contains(name) else { return }
     let near = Spelling.nearest(to: name, among: known).map { "did you mean '\($0)'? " } ?? ""
     throw CommandFailure(

@@ -2,7 +2,7 @@ import ArgumentParser
 import ConfigModel
 import ConfigSyncClient
 import Foundation
-import Reconciler
+import Records
 
 struct PutCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -36,17 +36,6 @@ struct PutCommand: AsyncParsableCommand {
           + "change the repository instead")
     }
     try form.show(["revision": revision]) { print("revision \(revision)") }
-  }
-}
-
-extension SourceRecords {
-  /// Returns the source whose prefix holds the key; nil if there is none.
-  fileprivate func owner(of key: [UInt8]) -> String? {
-    guard let text = String(validating: key, as: UTF8.self) else { return nil }
-    let (path, commits) = (ConfigPath(key: text), commitsByRevision)
-    return heads.first { _, head in
-      commits[head.revision].map { path.isInside($0.record.path) } ?? false
-    }?.key
   }
 }
 

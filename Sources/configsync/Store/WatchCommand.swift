@@ -2,7 +2,7 @@ import ArgumentParser
 import ConfigModel
 import ConfigSyncClient
 import Foundation
-import Reconciler
+import Records
 import Sidecar
 import Synchronization
 import UnixSignals

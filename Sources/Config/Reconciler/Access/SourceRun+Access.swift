@@ -1,5 +1,6 @@
 import Compiler
 import ConfigModel
+import Records
 
 extension SourceRun {
   /// Plans the changes of users and roles that a commit brings.
@@ -100,19 +101,22 @@ extension StateReader {
 
   /// Returns the access.yaml that the store follows; nil if there is none.
   func accessRecord() async throws -> AccessPolicy? {
-    try await target.item(Array(ReservedKeys.access(of: source).utf8)).map(StateReader.decode)
+    let key: String = ReservedKeys.access(of: source)
+    guard case .access(let policy)? = try await content(at: key) else { return nil }
+    return policy
   }
 
   /// Returns one of the roles that another source's access.yaml has made, and that source.
   ///
-  /// - Complexity: O(*n*) in all sources' records, if there are roles to look for.
+  /// - Complexity: O(*n*) in sources, if there are roles to look for.
   func owner(ofOneOf roles: Set<String>) async throws -> (role: String, source: String)? {
     guard !roles.isEmpty else { return nil }
-    for item in try await target.items(under: Array(ReservedKeys.sources.utf8)) {
-      guard let key = RecordKey(item.key), key.kind == .access, key.source != source,
-        let policy: AccessPolicy = try? ReservedKeys.decode(from: item.value)
+    for other in try await records.sources() where other != source {
+      guard
+        case .access(let policy)? = try await records.record(at: ReservedKeys.access(of: other))?
+          .content
       else { continue }
-      if let role = roles.intersection(policy.roles.keys).min() { return (role, key.source) }
+      if let role = roles.intersection(policy.roles.keys).min() { return (role, other) }
     }
     return nil
   }

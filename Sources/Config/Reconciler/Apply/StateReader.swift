@@ -1,16 +1,19 @@
 import ConfigModel
+import Records
 
 /// A reader of the records and keys that the store holds of one source.
 struct StateReader {
   let target: any ConfigTarget
   let source: String
 
+  var records: RecordReader { RecordReader(TargetRecords(target: target)) }
+
   /// Reads the state of the source. If the head has not moved since an earlier run, most of that
   /// run's state is used again.
   ///
   /// That includes the keys: changes by other clients are found only when all keys are compared.
   ///
-  /// - Complexity: O(1) plus rejections and corrections if the head has not moved; else as
+  /// - Complexity: O(1) plus rejections and new corrections if the head has not moved; else as
   ///   `read()`.
   func read(knowing known: ActualState?) async throws -> ActualState {
     guard var actual = known, actual.source == source, actual.head != nil,
@@ -19,18 +22,13 @@ struct StateReader {
     else { return try await read() }
     (actual.suspension, actual.suspensionRevision) = (nil, 0)
     actual.rejections = [:]
-    actual.corrections = []
-    // Corrections are read again: in a cluster restored from a backup, these revisions may be the
-    // work of other clients.
-    for revision in actual.corrected { actual.revisions[revision] = nil }
-    actual.corrected = []
-    var items = try await target.items(under: Array(ReservedKeys.rejections(of: source).utf8))
     // Corrections by another reconciler do not move the head.
-    items += try await target.items(under: Array(ReservedKeys.corrections(of: source).utf8))
+    try await updateCorrections(in: &actual)
+    var items = try await target.items(under: Array(ReservedKeys.rejections(of: source).utf8))
     if let item = try await target.item(Array(ReservedKeys.suspension(of: source).utf8)) {
       items.append(item)
     }
-    for item in items { try StateReader.take(item, &actual) }
+    for item in items { try StateReader.take(StoredRecord(item), &actual) }
     return actual
   }
 
@@ -38,16 +36,47 @@ struct StateReader {
   func read() async throws -> ActualState {
     var actual = ActualState(source: source)
     for record in try await target.items(under: Array(ReservedKeys.source(source).utf8)) {
-      try StateReader.take(record, &actual)
+      try StateReader.take(StoredRecord(record), &actual)
     }
     return actual
   }
 
-  static func decode<Record: Decodable>(_ item: StoredItem) throws -> Record {
+  /// Adds the corrections that were made since the last known one.
+  private func updateCorrections(in actual: inout ActualState) async throws {
+    var query: RecordQuery = RecordQuery(prefix: ReservedKeys.corrections(of: source))
+    let last: Int64? = actual.corrected.max()
+    query.minModRevision = last
+    let page: RecordPage = try await target.records(matching: query)
+    var added: [StoredRecord] = page.records.filter { $0.modRevision != last }
+    let isLastIntact: Bool = page.records.contains { record in
+      guard record.modRevision == last, case .correction(let found)? = try? record.decoded().content
+      else { return false }
+      return actual.corrections.contains(found)
+    }
+    if last != nil, !isLastIntact || page.count != actual.corrected.count + added.count {
+      // A correction was missed, or the cluster was restored from a backup: the known revisions may now
+      // be the work of other clients.
+      for revision in actual.corrected { actual.revisions[revision] = nil }
+      actual.corrected = []
+      actual.corrections = []
+      query.minModRevision = nil
+      added = try await target.records(matching: query).records
+    }
+    for record in added { try StateReader.take(record, &actual) }
+  }
+
+  /// Reads and decodes one record; nil if it does not exist.
+  ///
+  /// - Throws: `ReconcileError.record` if it is corrupt.
+  func content(at key: String) async throws -> SourceRecord.Content? {
+    try await target.item(Array(key.utf8)).map { try StateReader.content(of: StoredRecord($0)) }
+  }
+
+  private static func content(of record: StoredRecord) throws -> SourceRecord.Content {
     do {
-      return try ReservedKeys.decode(from: item.value)
+      return try record.decoded().content
     } catch {
-      throw ReconcileError.record(key: String(decoding: item.key, as: UTF8.self))
+      throw ReconcileError.record(key: error.key)
     }
   }
 
@@ -63,43 +92,43 @@ struct StateReader {
   }
 
   /// Adds one record to the state; ignores records of other kinds.
-  private static func take(_ item: StoredItem, _ actual: inout ActualState) throws {
-    guard let key = RecordKey(item.key) else { return }
+  private static func take(_ record: StoredRecord, _ actual: inout ActualState) throws {
+    guard let key = record.name else { return }
+    // Corrupt records of these kinds are tolerated, since an error would block all later commits.
     switch key.kind {
     case .head:
-      actual.head = CommitID(String(decoding: item.value, as: UTF8.self))
-      if actual.head != nil { actual.headRevision = item.modRevision }
-    case .suspension:
-      actual.suspension = try decode(item)
-      actual.suspensionRevision = item.modRevision
+      guard case .head(let commit)? = try? content(of: record) else { return }
+      actual.head = commit
+      actual.headRevision = record.modRevision
     case .state:
-      // The record only informs people. A damaged one is ignored, and replaced later.
-      actual.state = try? decode(item)
-      actual.stateRevision = item.modRevision
+      if case .state(let state)? = try? content(of: record) { actual.state = state }
+      actual.stateRevision = record.modRevision
     case .commits:
-      // A commit that was applied again has one record, which lists its earlier revisions: their
-      // keys still belong to the source. Other records need no decoding.
-      var revisions = [item.modRevision, item.createRevision]
-      if item.modRevision != item.createRevision {
-        // If the record is damaged, its two revisions must do. An error would block all later
-        // commits.
-        let record: CommitRecord? = try? decode(item)
-        revisions += record?.earlier ?? []
-      }
-      for revision in revisions { actual.revisions[revision] = CommitID(key.item) }
+      // The keys of a commit's earlier applications still belong to the source.
+      for revision in record.appliedRevisions { actual.revisions[revision] = CommitID(key.item) }
     case .refused:
-      if let commit = CommitID(key.item) { actual.refusals[commit] = item.modRevision }
-    case .rejected:
-      if let commit = CommitID(key.item) {
-        actual.rejections[commit] = try decode(item)
-      }
-    case .corrections:
-      let record: CorrectionRecord = try decode(item)
-      actual.revisions[item.modRevision] = record.commit
-      actual.corrected.insert(item.modRevision)
-      actual.corrections.append(record)
-    case .access: actual.access = try decode(item)
+      if let commit = CommitID(key.item) { actual.refusals[commit] = record.modRevision }
     case .lease, .ring: break
+    case .rejected where CommitID(key.item) == nil: break
+    case .access, .corrections, .rejected, .suspension:
+      take(try content(of: record), at: record.modRevision, into: &actual)
+    }
+  }
+
+  private static func take(
+    _ content: SourceRecord.Content, at revision: Int64, into actual: inout ActualState
+  ) {
+    switch content {
+    case .suspension(let suspension):
+      actual.suspension = suspension
+      actual.suspensionRevision = revision
+    case .rejection(let commit, let rejection): actual.rejections[commit] = rejection
+    case .correction(let correction):
+      actual.revisions[revision] = correction.commit
+      actual.corrected.insert(revision)
+      actual.corrections.append(correction)
+    case .access(let policy): actual.access = policy
+    case .commit, .head, .lease, .refusal, .ring, .state: break
     }
   }
 
@@ -113,10 +142,7 @@ struct StateReader {
   }
 
   func head() async throws -> (commit: CommitID, revision: Int64)? {
-    guard let item = try await target.item(Array(ReservedKeys.head(of: source).utf8)),
-      let commit = CommitID(String(decoding: item.value, as: UTF8.self))
-    else { return nil }
-    return (commit, item.modRevision)
+    try await records.head(of: source).map { ($0.commit, $0.revision) }
   }
 
   /// Returns the record of a commit of this source; nil if it was not applied.
@@ -125,8 +151,9 @@ struct StateReader {
   }
 
   private func record(of commit: CommitID, in source: String) async throws -> CommitRecord? {
-    let key = Array((ReservedKeys.commits(of: source) + commit.text).utf8)
-    return try await target.item(key).map(StateReader.decode)
+    let key: String = ReservedKeys.commits(of: source) + commit.text
+    guard case .commit(let record)? = try await content(at: key) else { return nil }
+    return record
   }
 
   /// Returns the prefix under which an applied commit published its keys.
@@ -138,9 +165,7 @@ struct StateReader {
     actual.prefixes.insert(prefix)
     // The keys read here may differ from the published ones.
     actual.published = nil
-    let reserved = Array(ReservedKeys.prefix.utf8)
-    for item in try await target.items(under: Array(prefix.inside.utf8))
-    where !item.key.starts(with: reserved) {
+    for item in try await target.unreservedItems(under: Array(prefix.inside.utf8)) {
       // A key that is not UTF-8 can't belong to a source.
       guard let text = String(validating: item.key, as: UTF8.self) else { continue }
       let path = ConfigPath(key: text)
@@ -155,12 +180,11 @@ struct StateReader {
 
   /// Returns the commit that the store holds of each source, by the source's name.
   ///
-  /// - Complexity: O(*n*) in all sources' records.
+  /// - Complexity: O(*n*) in sources.
   func heads() async throws -> [String: CommitID] {
     var heads: [String: CommitID] = [:]
-    for item in try await target.items(under: Array(ReservedKeys.sources.utf8)) {
-      guard let key = RecordKey(item.key), key.kind == .head else { continue }
-      heads[key.source] = CommitID(String(decoding: item.value, as: UTF8.self))
+    for name in try await records.sources() {
+      heads[name] = try await records.head(of: name)?.commit
     }
     return heads
   }

@@ -1,4 +1,6 @@
 import ConfigModel
+import Records
+import StoreModel
 import Synchronization
 
 /// A target that keeps writes in memory. Reads return the store's keys with these writes applied.
@@ -35,6 +37,12 @@ final class PlanningTarget: ConfigTarget {
     let item = try await store?.item(key)
     if let item { state.withLock { $0.original[key] = item } }
     return item
+  }
+
+  func records(matching query: RecordQuery) async throws -> RecordPage {
+    let isWritten: Bool = state.withLock { $0.written.keys.contains(where: query.span.contains) }
+    guard let store, !isWritten else { return try await filterInMemory(query) }
+    return try await store.records(matching: query)
   }
 
   func commit(_ transaction: TargetTransaction) async throws -> TargetOutcome {

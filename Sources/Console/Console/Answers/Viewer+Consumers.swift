@@ -1,4 +1,5 @@
 import ConfigModel
+import Records
 
 extension Viewer {
   struct ConsumerRow: Encodable {
@@ -49,10 +50,14 @@ extension Viewer {
     let concerned = Set(records.map(\.prefix)).filter { prefix in
       keys.contains { $0.starts(with: prefix.utf8) }
     }
+    let goal: Rollout.Goal = Rollout.Goal(changedAt: revision)
     let byState = Dictionary(grouping: records.filter { concerned.contains($0.prefix) }) {
       record -> ConsumerRow.State in
-      if record.accepted?.revision ?? 0 >= revision { return .running }
-      return record.rejected?.revision ?? 0 >= revision ? .rejected : .behind
+      switch goal.standing(of: record) {
+      case .ready: .running
+      case .rejecting: .rejected
+      case .behind: .behind
+      }
     }
     let rows = ConsumerRow.State.allCases.flatMap { state in
       (byState[state] ?? []).map { ConsumerRow($0, state) }

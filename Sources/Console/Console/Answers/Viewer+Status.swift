@@ -1,6 +1,7 @@
 import ConfigModel
 import Daemon
 import Foundation
+import Records
 
 extension Viewer {
   struct Status: Encodable {
@@ -12,7 +13,7 @@ extension Viewer {
     var keys: Int
     /// The folder that has all keys: `/`, or the empty text if a key begins otherwise.
     var root: String
-    var health: ClusterHealth
+    var health: HealthTable
     var attention: [Attention]
     var sources: [SourceRow]
     /// The numbers of all entries, of which the two lists may have only the first.
@@ -66,7 +67,7 @@ extension Viewer {
     var count: Int?
   }
 
-  func pulse(_ health: ClusterHealth) -> Pulse {
+  func pulse(_ health: HealthTable) -> Pulse {
     var states = Hasher()
     states.combine(sources.isEmpty ? 0 : ledger.changedAt)
     states.combine(sources.map { repositories[$0.name]?.known.recent.first?.commit })
@@ -76,7 +77,7 @@ extension Viewer {
   }
 
   /// Answers `status`.
-  func status(_ settings: ConsoleSettings, _ health: ClusterHealth) async throws -> Status {
+  func status(_ settings: ConsoleSettings, _ health: HealthTable) async throws -> Status {
     var (rows, attention) = ([SourceRow](), [Attention]())
     for source in sources {
       if rows.count < ConsoleLimits.rows { rows.append(try await row(of: source)) }

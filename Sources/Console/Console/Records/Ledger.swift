@@ -1,5 +1,5 @@
 import ConfigModel
-import Reconciler
+import Records
 
 /// The decoded records of all sources at one revision. All users share it, and `Viewer` decides which part
 /// each of them sees.
@@ -46,8 +46,7 @@ struct Ledger: Sendable {
   private(set) var revertedBy: [CommitID: CommitID] = [:]
   /// The keys and folders that have ever had a secret in clear text.
   private var clearSecrets: Set<KeyBytes> = []
-  private var decoded: [KeyBytes: Entry] = [:]
-  private var others: [KeyBytes: StoredItem] = [:]
+  private var decoded: [KeyBytes: SourceRecord] = [:]
 
   /// Reads the records that have changed.
   mutating func update(by reader: any StoreReader) async throws {
@@ -59,16 +58,10 @@ struct Ledger: Sendable {
       ? try? await reader.changes(in: Ledger.span, after: revision, through: reader.revision) : nil
     revision = reader.revision
     if changes?.isEmpty == true { return }
-    if changes == nil { (decoded, others) = ([:], [:]) }
-    for change in changes ?? [] { (decoded[change.key], others[change.key]) = (nil, nil) }
+    if changes == nil { decoded = [:] }
+    for change in changes ?? [] { decoded[change.key] = nil }
     for span in changes?.map({ KeySpan(key: $0.key) }) ?? [Ledger.span] {
-      for item in try await reader.items(in: span, at: revision, limit: ConsoleLimits.records + 1) {
-        take(item, from: reader)
-      }
-    }
-    guard decoded.count + others.count <= ConsoleLimits.records else {
-      throw ConsoleError(
-        .unavailable, "The store has more than \(ConsoleLimits.records) records of commits.")
+      try await read(span, by: reader)
     }
     changedAt = revision
     index()
@@ -88,36 +81,41 @@ struct Ledger: Sendable {
     sources.first { $0.head != nil && key.starts(with: $0.prefix.utf8) }
   }
 
+  private mutating func read(_ span: KeySpan, by reader: any StoreReader) async throws {
+    var rest: KeySpan = span
+    while true {
+      let page: [StoredKey] = try await reader.items(
+        in: rest, at: revision, limit: ConsoleLimits.recordPage)
+      for item in page { take(item, from: reader) }
+      guard page.count == ConsoleLimits.recordPage, let last = page.last else { return }
+      rest = KeySpan(from: last.key + [0], to: span.end)
+    }
+  }
+
   /// A damaged record is left out, as `configsync log` does.
   private mutating func take(_ item: StoredKey, from reader: any StoreReader) {
-    guard let key = RecordKey(item.key) else { return }
-    let bytes = item.content.bytes
-    var event: Entry.Event?
-    switch key.kind {
-    case .commits:
-      guard var record: CommitRecord = try? ReservedKeys.decode(from: bytes) else { return }
+    let stored: StoredRecord = StoredRecord(
+      key: item.key, value: item.content.bytes, createRevision: item.created,
+      modRevision: item.revision)
+    guard stored.name?.kind != .access, var found = try? stored.decoded() else { return }
+    if case .commit(var record) = found.content {
       clearSecrets.formUnion((record.changes?.clearSecrets ?? []).map { Array($0.utf8) })
       // An older record does not name its secrets, so any key of the source may be one.
       if record.secrets != nil, record.changes == nil, !reader.hasKeyring {
         clearSecrets.insert(Array(record.path.inside.utf8))
       }
       record.changes = record.changes.map { ChangesRecord(added: $0.added, folder: $0.folder) }
-      event = .applied(record)
-    case .refused: event = try? .refused(ReservedKeys.decode(from: bytes))
-    case .corrections: event = try? .restored(ReservedKeys.decode(from: bytes))
-    default:
-      others[item.key] = StoredItem(
-        key: item.key, value: bytes, createRevision: item.created, modRevision: item.revision)
+      found.content = .commit(record)
     }
-    decoded[item.key] = event.map { Entry(source: key.source, revision: item.revision, event: $0) }
+    decoded[item.key] = found
   }
 
   private mutating func index() {
     (byRevision, revertedBy) = ([:], [:])
-    for var entry in decoded.values {
-      for revision in [entry.revision] + (entry.applied?.earlier ?? []) {
-        entry.revision = revision
-        byRevision[revision] = entry
+    for record in decoded.values {
+      guard let event = Entry.Event(record.content) else { continue }
+      for revision in record.revisions {
+        byRevision[revision] = Entry(source: record.source, revision: revision, event: event)
       }
     }
     entries = byRevision.values.sorted { $0.revision > $1.revision }
@@ -127,20 +125,25 @@ struct Ledger: Sendable {
         revertedBy[undone] = facts.commit
       }
     }
-    let records = SourceRecords(Array(others.values))
-    let (heads, states, holders, rejections) = (
-      records.heads, records.states, records.leaseHolders, records.rejections
-    )
-    let refusals = Dictionary(grouping: entries.filter { $0.refusal != nil }, by: \.source)
-    sources = Set(heads.keys).union(states.keys).union(refusals.keys).sorted().map { name in
-      let open = refusals[name]?.first { entry in
-        entry.revision > heads[name]?.revision ?? 0
-          && entry.facts.flatMap { rejections[name]?.contains($0.commit) } != true
+    let bySource: [String: [SourceRecord]] = Dictionary(grouping: decoded.values, by: \.source)
+    sources = bySource.compactMap { SourceStatus(name: $0.key, records: $0.value) }
+      .sorted { $0.name < $1.name }
+      .map { status in
+        Source(
+          name: status.name, head: status.head.flatMap { byRevision[$0.revision] },
+          refused: status.openRefusals.first.flatMap { byRevision[$0.revision] },
+          state: status.state, daemon: status.reconciler)
       }
-      return Source(
-        name: name, head: heads[name].flatMap { byRevision[$0.revision] }, refused: open,
-        state: states[name],
-        daemon: holders[name])
+  }
+}
+
+extension Ledger.Entry.Event {
+  fileprivate init?(_ content: SourceRecord.Content) {
+    switch content {
+    case .commit(let record): self = .applied(record)
+    case .refusal(let record): self = .refused(record)
+    case .correction(let record): self = .restored(record)
+    default: return nil
     }
   }
 }

@@ -37,13 +37,13 @@ final class Routes: Sendable {
   private let entrance: Entrance
   private let repositories: [String: SourceRepository]
   private let ledger = Mutex(Ledger())
-  private let health: Mutex<ClusterHealth>
+  private let health: Mutex<HealthTable>
   private let lastVisit = Mutex(ContinuousClock.now)
   private let underWay = Mutex<[Kind: Int]>([:])
   private let isRunning = Atomic(true)
 
   init(
-    _ store: any ConsoleStore, _ settings: ConsoleSettings, health: ClusterHealth, logger: Logger
+    _ store: any ConsoleStore, _ settings: ConsoleSettings, health: HealthTable, logger: Logger
   ) {
     (self.store, self.settings, self.logger) = (store, settings, logger)
     self.health = Mutex(health)

@@ -13,7 +13,7 @@ package protocol ConsoleStore: Sendable {
   func signIn(_ proof: Proof, by request: HTTPRequest) async throws -> Access
   /// Returns a reader for the records of the sources, with the process's own rights.
   func recordReader() async throws -> any StoreReader
-  func health() async -> ClusterHealth
+  func health() async -> HealthTable
 }
 
 package enum Proof: Sendable {
@@ -81,46 +81,4 @@ package struct KeyChange: Sendable {
   }
 
   var kind: Kind { !existed ? .added : exists ? .changed : .removed }
-}
-
-package struct ClusterHealth: Sendable, Encodable {
-  package struct Member: Sendable, Encodable {
-    package enum Role: String, Sendable, Encodable { case leader, follower, learner }
-
-    package var name: String
-    var address: String
-    var role: Role
-    /// The applied index of the log; nil if the member does not answer.
-    package var appliedIndex: UInt64?
-    package var databaseBytes: Int64?
-    package var upSeconds: Int64?
-    package var answerMs: Double?
-    package var alarms: [String] = []
-
-    package init(_ name: String, at address: String, as role: Role) {
-      (self.name, self.address, self.role) = (name, address, role)
-    }
-  }
-
-  struct Quorum: Hashable, Encodable {
-    var up: Int
-    var of: Int
-    var needed: Int
-    var writable: Bool
-  }
-
-  var members: [Member]
-  var quorum: Quorum
-  /// The oldest revision and the limit of the data; nil if the store does not tell them.
-  package var compacted: Int64?
-  package var quotaBytes: Int64?
-
-  package init(_ members: [Member]) {
-    self.members = members.sorted { $0.name < $1.name }
-    let voters = members.filter { $0.role != .learner }
-    let (up, needed) = (voters.filter { $0.appliedIndex != nil }, voters.count / 2 + 1)
-    quorum = Quorum(
-      up: up.count, of: voters.count, needed: needed,
-      writable: up.count >= needed && up.contains { $0.role == .leader })
-  }
 }

@@ -1,7 +1,9 @@
 import ConfigModel
 package import ConfigSyncClient
+import Daemon
 package import GRPCServer
 package import Identity
+import Records
 import Synchronization
 
 /// A cluster behind the etcd API, as the reconciler reaches it. A user's reads carry the user's own token,
@@ -85,32 +87,25 @@ package final class EtcdStore: ConsoleStore {
     try await EtcdReader(client, user: nil, readable: .union([Ledger.span]))
   }
 
-  package func health() async -> ClusterHealth {
-    var statuses = await client.statuses().compactMap { try? $0.status.get() }
+  package func health() async -> HealthTable {
+    var probes: [EndpointProbe] = await client.statuses().map(EndpointProbe.init)
     // Without a majority the last list of members counts.
-    let isLed = statuses.contains { $0.leader != 0 }
+    let isLed: Bool = ClusterHealth(members: [], probes: probes).hasLeader
     lead.withLock { $0 = (!isLed, isLed ? .now : $0.seenAt) }
     if isLed, let listed = try? await client.members() {
       members.withLock { $0 = listed }
     }
-    var rows: [ClusterHealth.Member] = []
-    for member in members.withLock({ $0 }) {
-      let url = member.clientURLs.first ?? ""
-      if !statuses.contains(where: { $0.member == member.id }),
-        let more = try? await withConfigClient(
-          endpoints: [url], tls: tls, timeout: ConsoleLimits.healthPause,
-          { try await $0.statuses()[0].status.get() })
-      {
-        statuses.append(more)
-      }
-      let status = statuses.first { $0.member == member.id }
-      var row = ClusterHealth.Member(
-        member.name, at: url,
-        as: member.isLearner ? .learner : status?.leader == member.id ? .leader : .follower)
-      (row.appliedIndex, row.databaseBytes) = (status?.appliedIndex, status?.databaseBytes)
-      row.alarms = status?.errors ?? []
-      rows.append(row)
+    let listed: [ListedMember] = members.withLock { $0 }.map(ListedMember.init)
+    // A second probe of an endpoint must not be shadowed by the failure of the first.
+    probes.removeAll { $0.report == nil }
+    for member in listed where !probes.contains(where: { $0.report?.member == member.id }) {
+      guard let url = member.clientURLs.first else { continue }
+      // A member without a probe counts as unreachable.
+      let more: [EndpointStatus]? = try? await withConfigClient(
+        endpoints: [url], tls: tls, timeout: ConsoleLimits.healthPause
+      ) { await $0.statuses() }
+      probes += (more ?? []).map(EndpointProbe.init)
     }
-    return ClusterHealth(rows)
+    return HealthTable(ClusterHealth(members: listed, probes: probes))
   }
 }

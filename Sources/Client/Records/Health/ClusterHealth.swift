@@ -1,0 +1,106 @@
+/// The health of a cluster. `status`, `check`, `endpoint` and the console print this value.
+///
+/// Members are counted by id, not by endpoint. Only voters count toward quorum and fault tolerance.
+package struct ClusterHealth: Sendable {
+  /// Members in the order of their endpoints, followed by those that were not probed.
+  package let members: [MemberHealth]
+  /// Endpoints that represent no member: they failed, or belong to a removed member or another cluster.
+  package let strayEndpoints: [EndpointProbe]
+  /// The id of the leader in the latest term; nil if no member has a leader.
+  package let leaderID: UInt64?
+  /// The probes that a member of the cluster responded to.
+  let responses: [EndpointProbe]
+
+  /// - Parameter listed: the membership. If it is empty because it could not be read, every member that
+  ///   responded is assumed to be a voter.
+  package init(members listed: [ListedMember], probes: [EndpointProbe]) {
+    let probes: [EndpointProbe] = probes.uniqued(by: \.endpoint)
+    let listed: [ListedMember] = listed.isEmpty ? ClusterHealth.members(behind: probes) : listed
+    let ids: Set<UInt64> = Set(listed.map(\.id))
+    let responses: [EndpointProbe] = probes.filter { probe in
+      probe.report.map { ids.contains($0.member) } ?? false
+    }
+    let reports: [MemberReport] = responses.compactMap(\.report)
+    let leader: UInt64? = reports.filter { $0.leader != 0 }.max { $0.term < $1.term }?.leader
+    let alarms: [UInt64: [String]] = ClusterHealth.alarms(in: reports, members: ids)
+    let members: [MemberHealth] = listed.map { member in
+      let probe: EndpointProbe? =
+        responses.first { $0.report?.member == member.id }
+        ?? probes.first { $0.report == nil && member.clientURLs.contains($0.endpoint) }
+      return MemberHealth(member, probe: probe, leader: leader, alarms: alarms[member.id] ?? [])
+    }
+    func position(of member: MemberHealth) -> Int {
+      probes.firstIndex { $0.endpoint == member.endpoint } ?? probes.count
+    }
+    self.members = members.sorted { position(of: $0) < position(of: $1) }
+    self.responses = responses
+    leaderID = leader
+    strayEndpoints = probes.filter { probe in
+      if let report = probe.report { return !ids.contains(report.member) }
+      return !members.contains { $0.endpoint == probe.endpoint }
+    }
+  }
+
+  package var voters: [MemberHealth] { members.filter(\.isVoter) }
+  package var learners: [MemberHealth] { members.filter { !$0.isVoter } }
+  package var leader: MemberHealth? { members.first { $0.listing.id == leaderID } }
+  package var hasLeader: Bool { leaderID != nil }
+  package var isHealthy: Bool { problems.isEmpty }
+
+  /// The latest revision that a member reports.
+  package var revision: Int64 { members.compactMap(\.report?.revision).max() ?? 0 }
+
+  /// The number of voters that a write needs.
+  package var quorum: Int { voters.count / 2 + 1 }
+  package var respondingVoters: Int { voters.count { $0.report != nil } }
+  var activeVoters: Int { voters.count { $0.condition == .active } }
+
+  /// True if the leader responds and a quorum of voters is active.
+  package var hasQuorum: Bool { activeVoters >= quorum && leader?.report != nil }
+
+  /// The number of additional voters that can fail without a loss of quorum.
+  package var faultTolerance: Int { max(0, activeVoters - quorum) }
+
+  /// The revision at which to compare hashes: the latest that all active voters have; 0 if none is active.
+  package var commonRevision: Int64 {
+    voters.filter { $0.condition == .active }.compactMap(\.report?.revision).min() ?? 0
+  }
+
+  /// Returns the member that responded at an endpoint.
+  package func member(at endpoint: String) -> MemberHealth? {
+    let id: UInt64? = responses.first { $0.endpoint == endpoint }?.report?.member
+    return members.first { $0.listing.id == id }
+  }
+
+  private static func members(behind probes: [EndpointProbe]) -> [ListedMember] {
+    probes.compactMap { probe in
+      probe.report.map {
+        ListedMember(id: $0.member, name: "", clientURLs: [probe.endpoint], isLearner: false)
+      }
+    }.uniqued(by: \.id)
+  }
+
+  /// Assigns each alarm to the member that it names, or else to the member that reported it.
+  private static func alarms(in reports: [MemberReport], members: Set<UInt64>) -> [UInt64: [String]]
+  {
+    var alarms: [UInt64: [String]] = [:]
+    for report in reports {
+      // A missing leader is a condition of the member, not an alarm.
+      for error in report.errors where error != "etcdserver: no leader" {
+        let words: [Substring] = error.split(separator: " ")
+        let named: UInt64? = words.first.flatMap { UInt64($0.trimmingPrefix("memberID:")) }
+        let owner: UInt64 = named.flatMap { members.contains($0) ? $0 : nil } ?? report.member
+        alarms[owner, default: []].append(words.joined(separator: " "))
+      }
+    }
+    return alarms.mapValues { $0.uniqued(by: \.self) }
+  }
+}
+
+extension Array {
+  /// Returns the first element for each key, in the original order.
+  func uniqued<Key: Hashable>(by key: (Element) -> Key) -> [Element] {
+    var seen: Set<Key> = []
+    return filter { seen.insert(key($0)).inserted }
+  }
+}

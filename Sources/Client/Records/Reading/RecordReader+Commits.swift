@@ -1,0 +1,127 @@
+package import ConfigModel
+
+extension RecordReader {
+  /// Returns an applied commit of a source; nil if it was not applied.
+  package func commit(_ id: CommitID, of source: String) async throws -> AppliedCommit? {
+    try await record(at: ReservedKeys.commits(of: source) + id.text).flatMap(AppliedCommit.init)
+  }
+
+  /// Returns the applied commits whose ids begin with `prefix`, latest first.
+  package func commits(startingWith prefix: String) async throws -> [AppliedCommit] {
+    try await records(startingWith: prefix, in: ReservedKeys.commits).compactMap(AppliedCommit.init)
+  }
+
+  /// Returns the refused commits whose ids begin with `prefix`, latest first.
+  package func refusals(startingWith prefix: String) async throws -> [RefusedCommit] {
+    try await records(startingWith: prefix, in: ReservedKeys.refusals)
+      .compactMap(RefusedCommit.init)
+  }
+
+  /// Returns the latest applied commits, latest first, and the number of all applied commits.
+  ///
+  /// - Parameter source: nil for all sources.
+  package func latestCommits(_ limit: Int, of source: String?) async throws -> CommitLog {
+    if let source {
+      let found: (values: [AppliedCommit], count: Int) = try await latest(
+        limit, under: ReservedKeys.commits(of: source), pageSize: limit
+      ) { decode($0).flatMap(AppliedCommit.init) }
+      return CommitLog(found.values, total: found.count, limit: limit)
+    }
+    let logs: [CommitLog] = try await collectFromSources {
+      [try await latestCommits(limit, of: $0)]
+    }
+    return CommitLog(logs.flatMap(\.commits), total: logs.map(\.total).reduce(0, +), limit: limit)
+  }
+
+  /// Returns the latest of the commits that were last applied at one of `revisions`.
+  package func latestCommits(
+    _ limit: Int, of source: String?, among revisions: Set<Int64>
+  ) async throws -> CommitLog {
+    let found: [AppliedCommit] = try await records(explaining: revisions)
+      .compactMap(AppliedCommit.init)
+      .filter { revisions.contains($0.revision) && $0.source == source ?? $0.source }
+    return CommitLog(found, total: found.count, limit: limit)
+  }
+
+  /// Returns the commit that is responsible for each revision: the commit that was applied at it, or
+  /// whose values were restored at it. Revisions of other writers have no entry.
+  package func commits(at revisions: Set<Int64>) async throws -> [Int64: AppliedCommit] {
+    var found: [Int64: AppliedCommit] = [:]
+    var restored: [[String]: AppliedCommit] = [:]
+    for record in try await records(explaining: revisions) {
+      var commit: AppliedCommit? = AppliedCommit(record)
+      if case .correction(let correction) = record.content {
+        let name: [String] = [record.source, correction.commit.text]
+        if restored[name] == nil {
+          restored[name] = try await self.commit(correction.commit, of: record.source)
+        }
+        commit = restored[name]
+        // The restored values went live with the correction, not with the commit.
+        commit?.record.appliedAt = correction.time
+      }
+      for revision in record.revisions where revisions.contains(revision) {
+        found[revision] = commit
+      }
+    }
+    return found
+  }
+
+  /// Returns the records whose last write is `revision`.
+  package func records(writtenAt revision: Int64) async throws -> [SourceRecord] {
+    var query: RecordQuery = RecordQuery(prefix: ReservedKeys.sources)
+    query.minModRevision = revision
+    query.maxModRevision = revision
+    return decode(try await all(matching: query))
+  }
+
+  /// Returns the records of commits and corrections that explain one of `revisions`.
+  private func records(explaining revisions: Set<Int64>) async throws -> [SourceRecord] {
+    var found: [StoredRecord] = []
+    for range in RecordReader.ranges(covering: revisions) {
+      // A commit that was applied again has one record, whose first and last write enclose all its
+      // revisions.
+      var query: RecordQuery = RecordQuery(prefix: ReservedKeys.sources)
+      query.minModRevision = range.lowerBound
+      query.maxCreateRevision = range.upperBound
+      found += try await all(matching: query).filter { record in
+        switch record.name?.kind {
+        case .commits: record.appliedRevisions.contains(where: revisions.contains)
+        case .corrections: revisions.contains(record.modRevision)
+        default: false
+        }
+      }
+    }
+    return decode(found.uniqued(by: \.key))
+  }
+
+  /// Covers revisions with at most `RecordLimits.revisionRanges` ranges, split at the widest gaps.
+  static func ranges(covering revisions: Set<Int64>) -> [ClosedRange<Int64>] {
+    let sorted: [Int64] = revisions.sorted()
+    guard !sorted.isEmpty else { return [] }
+    func gap(before index: Int) -> Int64 { sorted[index] - sorted[index - 1] }
+    let splits: [Int] = sorted.indices.dropFirst().filter { gap(before: $0) > 1 }
+      .sorted { gap(before: $0) > gap(before: $1) }.prefix(RecordLimits.revisionRanges - 1).sorted()
+    return zip([0] + splits, splits + [sorted.count]).map { sorted[$0]...sorted[$1 - 1] }
+  }
+
+  private func records(
+    startingWith prefix: String, in directory: @escaping @Sendable (_ source: String) -> String
+  ) async throws -> [SourceRecord] {
+    try await collectFromSources { source in
+      decode(try await all(matching: RecordQuery(prefix: directory(source) + prefix)))
+    }.sorted { $0.revision > $1.revision }
+  }
+}
+
+/// The latest of some applied commits.
+package struct CommitLog: Sendable {
+  /// Latest first.
+  package let commits: [AppliedCommit]
+  /// The number of commits, including those beyond the limit.
+  package let total: Int
+
+  fileprivate init(_ commits: [AppliedCommit], total: Int, limit: Int) {
+    self.commits = Array(commits.sorted { $0.revision > $1.revision }.prefix(max(0, limit)))
+    self.total = total
+  }
+}

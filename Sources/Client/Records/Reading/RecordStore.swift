@@ -1,0 +1,74 @@
+package import StoreModel
+
+/// A store from which records are read.
+package protocol RecordStore: Sendable {
+  func records(matching query: RecordQuery) async throws -> RecordPage
+}
+
+/// A read of one key or of a page of a range. It maps to one range request of the etcd API.
+public struct RecordQuery: Hashable, Sendable {
+  package enum Order: Hashable, Sendable { case byKey, newestFirst }
+  package enum Content: Hashable, Sendable { case values, keys }
+
+  package var span: KeySpan
+  package var content: Content = .values
+  package var order: Order = .byKey
+  /// The maximum number of records, after filtering and sorting; nil for all.
+  package var limit: Int?
+  /// Inclusive bounds of the returned records' revisions; nil for no bound.
+  package var minModRevision: Int64?
+  package var maxModRevision: Int64?
+  package var maxCreateRevision: Int64?
+
+  package init(key: String) { span = KeySpan(key: Array(key.utf8)) }
+
+  package init(prefix: String) { span = KeySpan(prefix: prefix.utf8) }
+
+  /// Moves the start of the range, and keeps its end.
+  mutating func advance(to start: [UInt8]) { span = KeySpan(from: start, to: span.end) }
+
+  /// Evaluates the query in memory.
+  ///
+  /// - Parameter records: at least all records of the range, in any order.
+  package func page(of records: [StoredRecord]) -> RecordPage {
+    let inRange: [StoredRecord] = records.filter { span.contains($0.key) }
+    var found: [StoredRecord] = inRange.filter { record in
+      record.modRevision >= minModRevision ?? .min && record.modRevision <= maxModRevision ?? .max
+        && record.createRevision <= maxCreateRevision ?? .max
+    }
+    found.sort { $0.key.lexicographicallyPrecedes($1.key) }
+    if order == .newestFirst { found.sort { $0.modRevision > $1.modRevision } }
+    found = Array(found.prefix(limit ?? .max))
+    if content == .keys { for index in found.indices { found[index].value = [] } }
+    return RecordPage(records: found, count: inRange.count)
+  }
+
+  /// A prefix of all keys in the range.
+  package var commonPrefix: [UInt8] {
+    zip(span.start, span.end ?? []).prefix { $0.0 == $0.1 }.map(\.0)
+  }
+}
+
+/// The response to a `RecordQuery`.
+public struct RecordPage: Sendable {
+  package var records: [StoredRecord]
+  /// The number of keys in the range, regardless of the query's limit and bounds.
+  package var count: Int
+
+  package init(records: [StoredRecord], count: Int) {
+    self.records = records
+    self.count = count
+  }
+}
+
+/// Sizes of the requests that read records.
+enum RecordLimits {
+  /// The number of records in a page. Larger results take several requests.
+  static let page: Int = 5_000
+  /// The number of keys that one request for the names of sources reads.
+  static let namePage: Int = 16
+  /// The number of revision ranges in one lookup. Beyond it, the closest ranges are merged.
+  static let revisionRanges: Int = 16
+  /// The number of sources that are read concurrently.
+  static let concurrentSources: Int = 16
+}

@@ -1,0 +1,35 @@
+import ConfigModel
+public import Records
+
+/// The records in a reconciler's target.
+struct TargetRecords: RecordStore {
+  let target: any ConfigTarget
+
+  func records(matching query: RecordQuery) async throws -> RecordPage {
+    try await target.records(matching: query)
+  }
+}
+
+extension ConfigTarget {
+  public func unreservedItems(under prefix: [UInt8]) async throws -> [StoredItem] {
+    let reserved: [UInt8] = Array(ReservedKeys.prefix.utf8)
+    return try await items(under: prefix).filter { !$0.key.starts(with: reserved) }
+  }
+
+  /// Reads the whole range and filters it in memory.
+  public func records(matching query: RecordQuery) async throws -> RecordPage {
+    try await filterInMemory(query)
+  }
+
+  func filterInMemory(_ query: RecordQuery) async throws -> RecordPage {
+    query.page(of: try await items(under: query.commonPrefix).map(StoredRecord.init))
+  }
+}
+
+extension StoredRecord {
+  init(_ item: StoredItem) {
+    self.init(
+      key: item.key, value: item.value, createRevision: item.createRevision,
+      modRevision: item.modRevision)
+  }
+}

@@ -1,0 +1,40 @@
+import BinaryCoding
+import ConfigModel
+import Testing
+
+@testable import Console
+
+struct LedgerTests {
+  /// A store that has only some records, sorted by key.
+  private struct FixedReader: StoreReader {
+    let records: [StoredKey]
+    let user: String? = nil
+    let readable: KeySet = .union([Ledger.span])
+    let revision: Int64 = 2
+    let hasKeyring: Bool = false
+
+    func items(in span: KeySpan, at revision: Int64, limit: Int) -> [StoredKey] {
+      Array(records.filter { span.contains($0.key) }.prefix(limit))
+    }
+    func count(in span: KeySpan, at revision: Int64) -> Int {
+      records.count { span.contains($0.key) }
+    }
+    func encrypts(_ key: KeyBytes) -> Bool { false }
+    func changes(in span: KeySpan, after first: Int64, through last: Int64) -> [KeyChange] { [] }
+    func versions(of key: KeyBytes, at revision: Int64, limit: Int) -> [StoredKey] { [] }
+    func author(of key: KeyBytes, at revision: Int64) -> String? { nil }
+    func search(_ words: WordSearch, in span: KeySpan, limit: Int) -> [StoredKey]? { nil }
+  }
+
+  @Test func recordsBeyondTheFirstPageAreRead() async throws {
+    let names: [String] = (0...ConsoleLimits.recordPage).map { String(1_000_000 + $0) }
+    let commit: [UInt8] = Array(String(repeating: "a", count: 40).utf8)
+    let heads: [StoredKey] = names.map { name in
+      StoredKey(
+        Array(ReservedKeys.head(of: name).utf8), .bytes(commit), created: 2, revision: 2, lease: 0)
+    }
+    var ledger: Ledger = Ledger()
+    try await ledger.update(by: FixedReader(records: heads))
+    #expect(ledger.sources.map(\.name) == names)
+  }
+}
