@@ -19,8 +19,8 @@ from typing import Any, TypeAlias
 ROOT = Path(__file__).resolve().parent.parent
 BASELINES = ROOT / "Tests/API"
 PRODUCTS = ["ConfigSyncClient", "ConfigSyncProvider"]
-# Not a product: only those of its types count that the products' API refers to.
-DEPENDENCY = "Identity"
+# Modules that the products import publicly. Only the types that the products' API refers to count.
+DEPENDENCIES = ["Identity", "StoreModel"]
 
 # A declaration or a type in the digester's JSON.
 Node: TypeAlias = dict[str, Any]
@@ -48,9 +48,14 @@ def public_part(node: Node, hidden: set[str]) -> Node:
     return result
 
 
+def is_built(build: Path, module: str) -> bool:
+    """Returns true if the build directory has the module."""
+    return (build / f"Modules/{module}.swiftmodule").exists()
+
+
 def dump(build: Path, module: str, scratch: Path) -> Node:
     """Returns the public API of a module."""
-    if not (build / f"Modules/{module}.swiftmodule").exists():
+    if not is_built(build, module):
         sys.exit(f"api: {module} is not built in {build}")
     output = scratch / "dump.json"
     command = ["swift-api-digester", "-dump-sdk", "-module", module, "-o", str(output)]
@@ -90,6 +95,19 @@ def breaking_changes(old: Node, new: Node, scratch: Path) -> list[str]:
     return [line for line in lines if line.strip() and not line.startswith("/*")]
 
 
+def update(build: Path, scratch: Path) -> None:
+    """Rewrites the baselines. A dependency that the release does not have yet gets none."""
+    products = {module: dump(build, module, scratch) for module in PRODUCTS}
+    dependencies = {
+        module: referenced_part(dump(build, module, scratch), list(products.values()))
+        for module in DEPENDENCIES
+        if is_built(build, module)
+    }
+    for module, api in (products | dependencies).items():
+        text = json.dumps(api, separators=(",", ":"))
+        (BASELINES / f"{module}.json.gz").write_bytes(gzip.compress(text.encode(), mtime=0))
+
+
 def main() -> int:
     """Checks or updates every baseline, and returns 1 if there is a breaking change."""
     parser = argparse.ArgumentParser(description="Checks the library's API for breaking changes.")
@@ -98,17 +116,16 @@ def main() -> int:
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as name:
         scratch = Path(name)
-        apis = {module: dump(options.build, module, scratch) for module in [*PRODUCTS, DEPENDENCY]}
         if options.update:
-            apis[DEPENDENCY] = referenced_part(apis[DEPENDENCY], [apis[each] for each in PRODUCTS])
-            for module, api in apis.items():
-                text = json.dumps(api, separators=(",", ":"))
-                (BASELINES / f"{module}.json.gz").write_bytes(gzip.compress(text.encode(), mtime=0))
+            update(options.build, scratch)
             return 0
         changes: list[str] = []
-        for module, api in apis.items():
-            released = json.loads(gzip.decompress((BASELINES / f"{module}.json.gz").read_bytes()))
-            changes += [f"{module}: {line}" for line in breaking_changes(released, api, scratch)]
+        for module in PRODUCTS + DEPENDENCIES:
+            baseline = BASELINES / f"{module}.json.gz"
+            if module in PRODUCTS or baseline.exists():
+                released = json.loads(gzip.decompress(baseline.read_bytes()))
+                found = breaking_changes(released, dump(options.build, module, scratch), scratch)
+                changes += [f"{module}: {line}" for line in found]
     for change in changes:
         print(f"error: {change}")
     print(f"api: {len(changes)} breaking changes since the last release")
