@@ -166,7 +166,7 @@ targets += module(
   ["EtcdAPI", "EtcdProtos", "GRPCServer", "MetricsText", nioHTTP1, protobuf])
 targets += module(
   "PeerTransport", in: .member,
-  ["BinaryCoding", "Cluster", "Identity", "Raft", logging, nioCore, nioPosix],
+  ["BinaryCoding", "Cluster", "Identity", "Raft", "RaftLog", logging, nioCore, nioPosix],
   testing: [nioEmbedded])
 targets += module(
   "ConfigSyncClient", in: .client,
@@ -280,7 +280,8 @@ targets += [
   .testTarget(
     name: "CLITests", dependencies: ["configsync", "ConfigSyncClient", "Identity", "TestSupport"],
     exclude: [
-      "Console", "Consumers", "Failover", "Health", "Import", "Install", "Secrets", "scenario.sh",
+      "Console", "Consumers", "Failover", "Health", "Import", "Install", "Members", "Secrets",
+      "scenario.sh",
     ],
     swiftSettings: strict),
   .testTarget(name: "TidyTests", dependencies: ["TestSupport"], swiftSettings: strict),

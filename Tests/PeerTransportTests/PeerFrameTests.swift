@@ -1,6 +1,7 @@
 import BinaryCoding
 import Cluster
 import Raft
+import RaftLog
 import Testing
 
 @testable import PeerTransport
@@ -48,6 +49,26 @@ struct PeerFrameTests {
 
   private static func message(_ body: Message.Body) -> Message {
     Message(from: MemberID(1), to: MemberID(2), term: Term(3), body: body)
+  }
+
+  @Test(arguments: [Membership.unknown, Membership(voters: [MemberID(2)], learners: [MemberID(3)])])
+  func claimsAndTestimoniesReadBack(membership: Membership) throws {
+    let directories: [MemberID: DirectoryID] = [MemberID(2): DirectoryID(9), MemberID(3): .unknown]
+    let hello = PeerFrame.Hello(cluster: 1, from: MemberID(2), to: MemberID(3), urls: [])
+    var claim = DirectoryClaim(
+      from: hello.from, to: hello.to, isPending: true, directories: directories)
+    let testimony = Testimony(
+      verdict: .otherHistory, isPending: false,
+      state: WitnessState(
+        isBlank: true, term: Term(4), lastIndex: LogIndex(5), membership: membership),
+      directories: directories)
+    for frame in [PeerFrame.claim(hello, claim), .testimony(testimony)] {
+      #expect(try PeerFrame(decoding: Array(frame.encoded()[4...])) == frame)
+    }
+    claim.directories[hello.from] = nil
+    #expect(throws: DecodingFailure.self) {
+      try PeerFrame(decoding: Array(PeerFrame.claim(hello, claim).encoded()[4...]))
+    }
   }
 
   @Test func everyFrameReadsBack() throws {

@@ -120,6 +120,7 @@ private final class Nobody: TransportDelegate {
   func received(_ messages: [Message]) {}
   func received(_ message: LeaseMessage) {}
   func unreachable(_ member: MemberID) {}
+  func received(_ claim: DirectoryClaim, respond: @escaping @Sendable (Testimony) -> Void) {}
   func wasRemoved() {}
   func selfReport() -> PeerReport { PeerReport(format: 0) }
   func roster() -> [Peer] { [] }

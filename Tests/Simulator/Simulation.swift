@@ -125,6 +125,13 @@ private struct Run {
         await operators.run()
       }
     }
+    if world.options.has(.wipes) {
+      let losses = LostDiskWorkload(world)
+      Task(executorPreference: world.executor) {
+        var losses = losses
+        await losses.run()
+      }
+    }
     guard world.options.hasReconciler else { return }
     let workload = ReconcilerWorkload(world)
     reconciler = workload

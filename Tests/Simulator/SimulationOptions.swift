@@ -8,6 +8,8 @@ package enum Fault: String, CaseIterable, Sendable {
   case membership, joint, transfer
   /// Crashes and partitions happen while a membership change is in progress.
   case ambush
+  /// A member's disk is wiped, and the member restarts with its old settings.
+  case wipes
 }
 
 /// Settings of one seed, which are drawn from the seed and printed with it (swarm testing: Groce et
@@ -67,7 +69,9 @@ package struct SimulationOptions: Hashable, Sendable {
   /// are none, since the limit is for failures of the cluster.
   package var walks: Int
 
-  package init(seed: UInt64, without: Set<Fault> = [], eventLimit: Int = .max) {
+  package init(
+    seed: UInt64, with: Set<Fault> = [], without: Set<Fault> = [], eventLimit: Int = .max
+  ) {
     var random = SeededRandom(seed: seed, purpose: "options")
     self.seed = seed
     // Each seed has about half of the classes, so that no class always hides what another would
@@ -110,7 +114,10 @@ package struct SimulationOptions: Hashable, Sendable {
     compactEveryMilliseconds = random.happens(permille: 500) ? random.spread(100, 3000) : 0
     self.eventLimit = eventLimit
     walks = eventLimit == .max ? RandomWalk.walksPerSeed : 0
+    faults.formUnion(with)
     faults.subtract(without)
+    // A smaller cluster does not survive the loss of a disk.
+    if with.contains(.wipes) { founders = max(founders, 3) }
   }
 
   /// Largest batch that a log writes twice (`SegmentLimits.copiedBytes`): none, a small one, or

@@ -29,6 +29,19 @@ struct SimulationTests {
     #expect(try await run(3, events: 100).events == 100)
   }
 
+  @Test func aWipedMemberIsRefusedAndReplaced() async throws {
+    let folder = try TemporaryFolder()
+    var options = SimulationOptions(
+      seed: 1, with: [.wipes], without: Set(Fault.allCases).subtracting([.wipes]))
+    options.walks = 0
+    let result: SimulationResult = await onThread { [options, path = folder.path] in
+      Simulation(options).run(in: path + "/world")
+    }
+    #expect(result.failure == nil)
+    #expect(result.coverage["refused directories", default: 0] > 0)
+    #expect(result.coverage["recoveries"] == result.coverage["wiped disks"])
+  }
+
   @Test func everyFaultIsDrawnBySomeSeed() {
     let drawn = (1...40).reduce(into: Set<Fault>()) { all, seed in
       all.formUnion(SimulationOptions(seed: UInt64(seed)).faults)

@@ -18,7 +18,7 @@ import Testing
     "Cluster": ["Dispatch", "Glibc", "HeapModule", "Logging", "Raft", "RaftLog", "Store"],
     "PeerTransport": [
       "BinaryCoding", "Cluster", "Dispatch", "Foundation", "Identity", "Logging", "NIOCore",
-      "NIOPosix", "Raft",
+      "NIOPosix", "Raft", "RaftLog",
     ],
     "GRPCServer": [
       "CNGHTTP2", "CZlib", "Glibc", "Identity", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOWebSocket",

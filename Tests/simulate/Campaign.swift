@@ -38,6 +38,7 @@ struct WorkerProcess {
   var first: UInt64
   var count: UInt64
   var stride: UInt64
+  var with: Set<Fault>
   var without: Set<Fault>
   var events: Int
 
@@ -54,6 +55,7 @@ struct WorkerProcess {
     process.executableURL = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath()
     process.arguments = [
       "worker", "--first", "\(first)", "--seeds", "\(count)", "--stride", "\(stride)",
+      "--with", with.map(\.rawValue).sorted().joined(separator: ","),
       "--without", without.map(\.rawValue).sorted().joined(separator: ","),
       "--events", "\(events)",
     ]
@@ -135,6 +137,7 @@ struct Campaign {
   var count: UInt64
   var jobs: Int
   var twice: UInt64
+  var with: Set<Fault>
   var without: Set<Fault>
   var events: Int
   var maximumFailures: Int
@@ -162,7 +165,8 @@ struct Campaign {
     let end = self.first + count
     while next < end {
       let worker = WorkerProcess(
-        first: next, count: (end - next + stride - 1) / stride, stride: stride, without: without,
+        first: next, count: (end - next + stride - 1) / stride, stride: stride, with: with,
+        without: without,
         events: events)
       let death = supervise(worker, outcome) { report in
         next = report.seed + stride
@@ -213,7 +217,7 @@ struct Campaign {
     let repeats = twice > 0 && report.seed % twice == 0 && report.failure == nil
     if repeats {
       let again = WorkerProcess(
-        first: report.seed, count: 1, stride: 1, without: without, events: events)
+        first: report.seed, count: 1, stride: 1, with: with, without: without, events: events)
       var trace: String?
       let death = supervise(again, outcome) { found in
         trace = found.trace
@@ -239,6 +243,7 @@ struct Campaign {
 /// events.
 struct Shrinking {
   var seed: UInt64
+  var with: Set<Fault>
   var without: Set<Fault>
   var events: Int
 
@@ -251,7 +256,8 @@ struct Shrinking {
       return (reason.text, "simulate walk --first \(seed) --number \(walk)")
     }
     for fault in Fault.allCases where !without.contains(fault) {
-      guard SimulationOptions(seed: seed, without: without).faults.contains(fault) else { continue }
+      guard SimulationOptions(seed: seed, with: with, without: without).faults.contains(fault)
+      else { continue }
       if let found = failure(without.union([fault]), events) {
         without.insert(fault)
         reason = found
@@ -269,7 +275,7 @@ struct Shrinking {
   private func failure(_ without: Set<Fault>, _ events: Int) -> (text: String, events: Int)? {
     var found: (text: String, events: Int)?
     let worker = WorkerProcess(
-      first: seed, count: 1, stride: 1, without: without, events: events)
+      first: seed, count: 1, stride: 1, with: with, without: without, events: events)
     let death = worker.run { report in
       if let failure = report.failure { found = (failure, report.events) }
       return true
@@ -280,6 +286,9 @@ struct Shrinking {
   private func command(_ without: Set<Fault>, _ events: Int) -> String {
     var command = "simulate --first \(seed) --seeds 1 --twice 0"
     let names = without.map(\.rawValue).sorted().joined(separator: ",")
+    if !with.isEmpty {
+      command += " --with \(with.map(\.rawValue).sorted().joined(separator: ","))"
+    }
     if !names.isEmpty { command += " --without \(names)" }
     if events != .max { command += " --events \(events)" }
     return command

@@ -26,15 +26,21 @@ struct SeedArguments: ParsableArguments {
   @Option(help: "How many seeds.")
   var seeds: UInt64 = 100
 
+  @Option(help: "Fault classes that every seed has, comma-separated.")
+  var with: String = ""
+
   @Option(help: "Fault classes to switch off, comma-separated.")
   var without = ""
 
   @Option(help: "Events after which a seed stops.")
   var events = Int.max
 
-  func faults() throws -> Set<Fault> {
+  func faults() throws -> Set<Fault> { try faults(named: without) }
+  func forcedFaults() throws -> Set<Fault> { try faults(named: with) }
+
+  private func faults(named names: String) throws -> Set<Fault> {
     Set(
-      try without.split(separator: ",").map { name in
+      try names.split(separator: ",").map { name in
         guard let fault = Fault(rawValue: String(name)) else {
           let known = Fault.allCases.map(\.rawValue).joined(separator: ", ")
           throw ValidationError("no fault is named '\(name)': \(known)")
@@ -66,20 +72,24 @@ struct Seeds: ParsableCommand {
 
   func run() throws {
     let faults = try arguments.faults()
+    let forced: Set<Fault> = try arguments.forcedFaults()
     let campaign = Campaign(
       first: arguments.first, count: arguments.seeds, jobs: max(1, jobs), twice: twice,
-      without: faults, events: arguments.events, maximumFailures: max(1, failures),
+      with: forced, without: faults, events: arguments.events, maximumFailures: max(1, failures),
       isVerbose: verbose)
     let outcome = campaign.run()
     print(outcome.summary)
     guard let failed = outcome.failures.first else { return }
     for failure in outcome.failures {
       print("\nseed \(failure.seed) fails: \(failure.reason)")
-      print("  \(SimulationOptions(seed: failure.seed, without: faults).description)")
+      let options = SimulationOptions(seed: failure.seed, with: forced, without: faults)
+      print("  \(options.description)")
     }
     if !noShrinking {
       print("\nmaking seed \(failed.seed) smaller ...")
-      let small = Shrinking(seed: failed.seed, without: faults, events: arguments.events).run()
+      let small = Shrinking(
+        seed: failed.seed, with: forced, without: faults, events: arguments.events
+      ).run()
       print("  \(small.reason)\n  replay: \(small.command)")
     }
     throw ExitCode(1)
@@ -99,6 +109,7 @@ struct Worker: ParsableCommand {
 
   func run() throws {
     let faults = try arguments.faults()
+    let forced: Set<Fault> = try arguments.forcedFaults()
     let parent = getppid()
     for number in 0..<arguments.seeds {
       // If the parent process has ended, no process reads the output.
@@ -106,7 +117,7 @@ struct Worker: ParsableCommand {
       let seed = arguments.first + number * stride
       say("begin \(seed)")
       let options = SimulationOptions(
-        seed: seed, without: faults, eventLimit: arguments.events)
+        seed: seed, with: forced, without: faults, eventLimit: arguments.events)
       let folder = Worker.memory + "/configsync-simulate-\(getpid())-\(seed)"
       let result = Simulation(options).run(in: folder)
       let coverage = result.coverage.sorted { $0.key < $1.key }

@@ -36,6 +36,7 @@ package struct ClusterConfiguration: Sendable {
   package var autoCompaction: AutoCompaction?
   /// Interval at which the leader has the members' states compared; nil for never.
   package var integrityInterval: Duration? = .seconds(3600)
+  package var bootstrapRule: BootstrapRule = .quorum
   package var limits = ClusterLimits()
 
   /// Creates the configuration of a member that founds a cluster. `founders` includes this member.

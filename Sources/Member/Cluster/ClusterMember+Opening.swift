@@ -5,11 +5,11 @@ import Store
 
 /// Checks of the data directory when a member opens it.
 extension ClusterMember {
-  /// Writes the member's identity to the data directory.
+  /// Checks that the directory still has its log, and begins the log of a new directory.
   ///
   /// - Throws: `StartError` if the directory has an identity but no log: the member has forgotten
   ///   its votes, and must not start again under the same id.
-  static func identify(
+  static func begin(
     _ configuration: ClusterConfiguration, log: (log: SegmentedLog, recovered: RecoveredLog),
     on disk: any Disk
   ) throws {
@@ -17,13 +17,12 @@ extension ClusterMember {
     let isKnown = try DirectoryIdentity.read(in: directory, disk: disk) != nil
     if isKnown, log.recovered.isNew {
       throw StartError(
-        "\(directory) has no log any more, so this member has forgotten what it promised to others. "
-          + "Nothing was changed. Remove the member from the cluster ('configsync member remove'), "
-          + "add it anew ('configsync member add'), and start it in an empty --data-dir")
+        "\(directory) has lost its log. Member '\(configuration.name)' must not vote under its old "
+          + "identity, because acknowledged writes could be lost. Nothing was changed. Move the "
+          + "directory away, run 'configsync member recover \(configuration.name)' against the "
+          + "other members, then start this member again")
     }
     if log.recovered.damage == nil { try log.log.begin() }
-    let ids = LogIdentity(cluster: configuration.clusterID, member: configuration.id)
-    try DirectoryIdentity(ids: ids, name: configuration.name).keep(in: directory, disk: disk)
   }
 
   /// Returns the recovered log. If the cluster starts from a restored state and the log is empty,

@@ -6,7 +6,8 @@ import Synchronization
 
 extension ClusterMember {
   /// Runs the member until the task is cancelled; may be called once.
-  package func run(transport: some Transport) async {
+  package func run(transport ungated: some Transport) async {
+    let transport = GatedTransport(base: ungated, admission: admission)
     let applier = Applier(store: store, hub: hub, environment: environment) { [self] report in
       take(report)
     }
@@ -23,7 +24,7 @@ extension ClusterMember {
       member: self, recovered: recovered, transport: transport, writer: writer, applier: applier)
     let executor = environment.executor
     await withTaskGroup(of: Void.self) { group in
-      group.addTask(executorPreference: executor) { await self.tick() }
+      group.addTask(executorPreference: executor) { await self.tick(transport: transport) }
       group.addTask(executorPreference: executor) { await self.publishAttributes() }
       if let mode = configuration.autoCompaction {
         group.addTask(executorPreference: executor) { await self.compactByItself(mode) }
@@ -43,6 +44,7 @@ extension ClusterMember {
     phase.withLock { $0 = .stopped }
     writer.finish()
     applier.finish()
+    admission.finish()
   }
 
   private func makeWriter(
@@ -124,8 +126,9 @@ extension ClusterMember {
     if changesMembers || commands.isEmpty { inbox.post(event) } else { inbox.leave(event) }
   }
 
-  private func tick() async {
+  private func tick(transport: some Transport) async {
     while !Task.isCancelled {
+      admission.tick(state: witnessState, transport: transport)
       // If the sleep is cancelled, the loop ends at its next check.
       try? await environment.clock.sleep(for: configuration.heartbeatInterval)
       let late = waiters.withLock { $0.advance() }

@@ -22,6 +22,16 @@ package struct MemberStatus: Hashable, Sendable {
   var databaseBytes: Int64 = 0
 }
 
+extension MemberStatus {
+  /// Creates the status of a member that has just opened its log.
+  init(_ recovered: RaftRecovery) {
+    self.init()
+    appliedIndex = recovered.applied
+    lastIndex = recovered.entries.last?.index ?? recovered.base.index
+    leadership.term = recovered.hardState.term
+  }
+}
+
 /// A member of the cluster: the loop that drives `RaftNode`, and the requests of clients.
 ///
 /// The loop never waits for a disk. The log and the state machine have a thread each; small jobs
@@ -65,6 +75,9 @@ package final class ClusterMember: Sendable, TransportDelegate {
   let leaseQuestions: Slots
   /// Reads of the whole database that are under way.
   let wholeReads: Slots
+  let admission: AdmissionKeeper
+  /// Term of the log at the start if the log was blank; nil otherwise.
+  let blankTerm: Term?
   let failStop: @Sendable (any Error) -> Void
   let removed: @Sendable () -> Void
 
@@ -74,7 +87,7 @@ package final class ClusterMember: Sendable, TransportDelegate {
   ///   - failStop: called when the log or the state database fails. It must end the process, since
   ///     the member can't promise anything any more.
   ///   - removed: called, maybe more than once, when this member learns that it was removed from
-  ///     the cluster.
+  ///     the cluster, or that the other members refuse its data directory (`refusal`).
   package init(
     _ configuration: ClusterConfiguration, environment: ClusterEnvironment = .machine(),
     logger: Logger, failStop: @escaping @Sendable (any Error) -> Void,
@@ -97,7 +110,7 @@ package final class ClusterMember: Sendable, TransportDelegate {
     store = try DiskRoom(of: directory).explaining {
       try KeyValueStore(directory: directory + "/state", cluster: configuration.clusterID)
     }
-    try ClusterMember.identify(configuration, log: opened, on: environment.disk)
+    try ClusterMember.begin(configuration, log: opened, on: environment.disk)
     let found = try ClusterMember.follow(store, opened)
     try store.recoverInstallation(logBase: found.base.index.rawValue)
     if !configuration.founders.isEmpty { try ClusterMember.found(configuration, in: store) }
@@ -116,16 +129,17 @@ package final class ClusterMember: Sendable, TransportDelegate {
     waiters = Mutex(
       Waiters(firstRead: names.next(), proposalBytes: configuration.limits.proposalBytes))
     numbers = MemberNumbers(member: configuration.id.rawValue, names)
+    admission = try AdmissionKeeper(
+      configuration, log: recovered, newID: DirectoryID(numbers.nextRandom()),
+      environment: environment, logger: logger, failStop: failStop, refused: removed)
+    blankTerm = recovered.isBlank ? recovered.hardState.term : nil
     leaseClock = Mutex(
       LeaseClock(
         checkpointInterval: configuration.leaseCheckpointInterval,
         electionTimeout: configuration.electionTimeout))
     tokens = Mutex(TokenTable(lifetime: configuration.tokenTicks))
     lastIndexAtStart = recovered.entries.last?.index ?? recovered.base.index
-    var status = MemberStatus()
-    status.appliedIndex = recovered.applied
-    status.lastIndex = lastIndexAtStart
-    status.leadership.term = recovered.hardState.term
+    var status = MemberStatus(recovered)
     status.isFenced = try store.isFenced(configuration.id.rawValue)
     status.databaseBytes = try store.sizes().used
     published = Mutex(status)
@@ -200,9 +214,11 @@ package final class ClusterMember: Sendable, TransportDelegate {
   // MARK: - Deliveries of the transport
 
   package func received(_ messages: [Message]) {
+    let events: [LoopEvent] = messages.compactMap { message in
+      admission.accepts(from: message.from) ? .raft(.received(message)) : nil
+    }
     // A full inbox loses messages, as the network may. Raft sends them again.
-    _ = inbox.offer(
-      messages.map { .raft(.received($0)) }, mayWait: environment.runsCallerJobs())
+    if !events.isEmpty { _ = inbox.offer(events, mayWait: environment.runsCallerJobs()) }
   }
 
   package func unreachable(_ member: MemberID) {
@@ -235,7 +251,7 @@ package final class ClusterMember: Sendable, TransportDelegate {
       }
       accepted(membership != nil)
     }
-    guard let running else { return accepted(false) }
+    guard let running, admission.accepts(from: member) else { return accepted(false) }
     running.applier.submit(job)
   }
 }

@@ -9,6 +9,9 @@ package protocol Transport: Sendable {
   /// Sends a question or an answer about a lease, under the same conditions.
   func send(_ message: LeaseMessage)
 
+  /// Sends a claim to its witness. `completion` is called once, within a bounded time.
+  func send(_ claim: DirectoryClaim, completion: @escaping @Sendable (ClaimResponse) -> Void)
+
   /// Runs `work`, which must not block, once the messages sent before are on their way.
   func afterSending(_ work: @escaping @Sendable () -> Void)
 
@@ -53,6 +56,8 @@ package protocol TransportDelegate: AnyObject, Sendable {
   /// write and sync a small entry there.
   func received(_ messages: [Message])
   func received(_ message: LeaseMessage)
+  /// Handles a member's claim to its data directory. `respond` is called at most once.
+  func received(_ claim: DirectoryClaim, respond: @escaping @Sendable (Testimony) -> Void)
   func unreachable(_ member: MemberID)
   /// Called if another member reports that this one was removed for good.
   func wasRemoved()

@@ -35,6 +35,22 @@ package func inquireReport(of peer: Peer, as identity: TLSIdentity?) async -> Pe
   }
 }
 
+/// Sends a claim to the member at `address`. One of an earlier release is asked for its roster.
+func present(
+  _ claim: DirectoryClaim, after hello: PeerFrame.Hello, at address: PeerAddress,
+  as identity: TLSIdentity?
+) async -> ClaimResponse {
+  // The link to the same member logs why it is unreachable or refuses this one.
+  switch try? await ask(.claim(hello, claim), at: address, as: identity) {
+  case .testimony(let testimony): return .testimony(testimony)
+  case .refused(PeerFrame.Hello.versionRefusal):
+    let roster: ClusterRoster? = try? await inquire(at: address, as: identity)
+    guard let roster, roster.cluster == hello.cluster else { return .unreachable }
+    return .earlierRelease(roster: roster.peers)
+  default: return .unreachable
+  }
+}
+
 /// Sends a frame on a new connection, and returns the first one that comes back.
 private func ask(_ question: PeerFrame, at address: PeerAddress, as identity: TLSIdentity?)
   async throws -> PeerFrame

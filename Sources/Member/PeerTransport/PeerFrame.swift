@@ -10,6 +10,10 @@
 // A member that wants to join sends an inquiry instead of the hello, and is answered with the
 // roster. An inquiry with another magic asks for the member's report about itself;
 // the first release refuses it as one of another version. A frame that breaks these rules closes the connection.
+//
+// A member with a new data directory sends a claim: an inquiry with a third magic, the fields of a
+// hello, and the body in ClaimCoding.swift. The response is a testimony. Releases without claims
+// refuse it as an inquiry of another version.
 
 import BinaryCoding
 import Cluster
@@ -67,7 +71,10 @@ enum PeerFrame: Hashable {
   case lease(LeaseMessage)
   case reportInquiry
   case report(PeerReport)
+  case claim(Hello, DirectoryClaim)
+  case testimony(Testimony)
 
+  static let claimMagic: UInt64 = 0x314d_4941_4c43_5343  // "CSCLAIM1"
   static let reportMagic: UInt64 = 0x5452_4f50_4552_5343  // "CSREPORT"
 
   struct Hello: Hashable {
@@ -93,14 +100,25 @@ enum PeerFrame: Hashable {
   func encoded() -> [UInt8] {
     var writer = ByteWriter(reservingCapacity: 256)
     writer.write(UInt32(0))
+    write(to: &writer)
+    writer.patch(UInt32(writer.count - 4), at: 0)
+    return writer.bytes
+  }
+
+  private func write(to writer: inout ByteWriter) {
     switch self {
     case .hello(let hello):
       writer.write(UInt8(1))
       writer.write(Hello.magic)
-      writer.write(hello.cluster)
-      writer.write(hello.from.rawValue)
-      writer.write(hello.to.rawValue)
-      writer.write(hello.urls)
+      writer.write(hello)
+    case .claim(let hello, let claim):
+      writer.write(UInt8(8))
+      writer.write(PeerFrame.claimMagic)
+      writer.write(hello)
+      writer.write(claim)
+    case .testimony(let testimony):
+      writer.write(UInt8(13))
+      writer.write(testimony)
     case .messages(let messages):
       writer.write(UInt8(2))
       writer.write(UInt32(messages.count))
@@ -139,8 +157,6 @@ enum PeerFrame: Hashable {
       writer.write(UInt8(11))
       writer.write(message)
     }
-    writer.patch(UInt32(writer.count - 4), at: 0)
-    return writer.bytes
   }
 
   /// Decodes a frame from its kind and body, without the length.
@@ -149,10 +165,7 @@ enum PeerFrame: Hashable {
     switch try reader.readByte() {
     case 1:
       try reader.expectMagic()
-      self = .hello(
-        Hello(
-          cluster: try reader.read(UInt64.self), from: MemberID(try reader.read(UInt64.self)),
-          to: MemberID(try reader.read(UInt64.self)), urls: try reader.readURLs()))
+      self = .hello(try reader.readHello())
     case 2:
       var messages: [Message] = []
       for _ in 0..<(try reader.readCount(minimumSize: 25)) {
@@ -171,12 +184,16 @@ enum PeerFrame: Hashable {
       switch try reader.read(UInt64.self) {
       case Hello.magic: self = .inquiry
       case PeerFrame.reportMagic: self = .reportInquiry
+      case PeerFrame.claimMagic:
+        let hello: Hello = try reader.readHello()
+        self = .claim(hello, try reader.readClaim(after: hello))
       default: throw Hello.otherVersion
       }
     case 9: self = .roster(try reader.readRoster())
     case 10: self = .removed
     case 11: self = .lease(try reader.readLeaseMessage())
     case 12: self = .report(try reader.readReport())
+    case 13: self = .testimony(try reader.readTestimony())
     default: throw DecodingFailure("an unknown kind of frame")
     }
     try reader.expectEnd()

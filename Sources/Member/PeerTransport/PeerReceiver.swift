@@ -102,6 +102,8 @@ final class PeerReceiver: ChannelInboundHandler {
     if case .open(let from) = state { traffic.received(bytes.take(), from: from) }
     switch (state, frame) {
     case (.expectsHello, .hello(let hello)): greet(hello, context: context)
+    case (.expectsHello, .claim(let hello, let claim)):
+      witness(claim, after: hello, context: context)
     case (.expectsHello, .reportInquiry): reply(.report(delegate.selfReport()), context: context)
     case (.expectsHello, .inquiry):
       let roster = PeerFrame.Roster(cluster: cluster, peers: delegate.roster())
@@ -166,6 +168,19 @@ final class PeerReceiver: ChannelInboundHandler {
     // An unknown member is accepted, since it may have been added while this member was away.
     register.introduce(Peer(id: hello.from, name: "", urls: hello.urls))
     state = .open(from: hello.from)
+  }
+
+  /// Responds to a claim. Its sender must pass the same checks as one that sends Raft messages.
+  private func witness(
+    _ claim: DirectoryClaim, after hello: PeerFrame.Hello, context: ChannelHandlerContext
+  ) {
+    greet(hello, context: context)
+    guard case .open = state else { return }
+    state = .closed
+    delegate.received(claim) { [channel = context.channel] testimony in
+      channel.writeAndFlush(ByteBuffer(bytes: PeerFrame.testimony(testimony).encoded()))
+        .whenComplete { _ in channel.close(promise: nil) }
+    }
   }
 
   private func refuse(_ problem: String, context: ChannelHandlerContext) {

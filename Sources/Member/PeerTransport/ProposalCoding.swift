@@ -11,6 +11,13 @@ extension ByteWriter {
     for url in urls { write(url) }
   }
 
+  mutating func write(_ hello: PeerFrame.Hello) {
+    write(hello.cluster)
+    write(hello.from.rawValue)
+    write(hello.to.rawValue)
+    write(hello.urls)
+  }
+
   mutating func write(_ report: PeerReport) {
     write(UInt32(report.format))
     write(report.applied.rawValue)
@@ -91,6 +98,12 @@ extension ByteReader {
     report.applied = LogIndex(try read(UInt64.self))
     (report.databaseBytes, report.upSeconds) = try (read(Int64.self), read(Int64.self))
     return report
+  }
+
+  mutating func readHello() throws(DecodingFailure) -> PeerFrame.Hello {
+    PeerFrame.Hello(
+      cluster: try read(UInt64.self), from: try readMember(), to: try readMember(),
+      urls: try readURLs())
   }
 
   mutating func readURLs() throws(DecodingFailure) -> [String] {

@@ -107,6 +107,19 @@ package final class TCPTransport: Transport {
     register.link(to: message.to)?.send(.lease(message))
   }
 
+  package func send(
+    _ claim: DirectoryClaim, completion: @escaping @Sendable (ClaimResponse) -> Void
+  ) {
+    guard let link = register.link(to: claim.to) else { return completion(.unreachable) }
+    let hello = PeerFrame.Hello(
+      cluster: configuration.clusterID, from: claim.from, to: claim.to,
+      urls: configuration.peerURLs)
+    // The task ends with the inquiry's timeout at the latest.
+    Task { [identity, address = link.address] in
+      completion(await present(claim, after: hello, at: address, as: identity))
+    }
+  }
+
   package func membersChanged(_ members: [Peer], removed: Set<MemberID>) {
     register.update(members, removed: removed)
     traffic.keep(only: Set(members.map(\.id)))

@@ -1,5 +1,3 @@
-import BinaryCoding
-import Glibc
 import Raft
 
 /// Cluster and member that a data directory belongs to, in the file `identity`. A member keeps the
@@ -9,6 +7,13 @@ import Raft
 /// `name TEXT`, and `crc HEX`, the CRC-32C of the lines before. It is written once, after the first
 /// segment of the log. So if a directory has an identity but no log, the log was lost.
 package struct DirectoryIdentity: Hashable, Sendable {
+  /// Whether the member may use its id yet. The raw value is the name of the file.
+  package enum Stage: String, Sendable {
+    /// The directory is new, and has never voted or acknowledged an entry.
+    case pending = "identity.pending"
+    case admitted = "identity"
+  }
+
   package var ids: LogIdentity
   package var name: String
 
@@ -17,7 +22,6 @@ package struct DirectoryIdentity: Hashable, Sendable {
     self.name = name
   }
 
-  private static let file = "/identity"
   private static let title = "configsync identity 1"
 
   /// Returns the identity of `directory`; nil if it has none yet or does not exist.
@@ -25,19 +29,12 @@ package struct DirectoryIdentity: Hashable, Sendable {
   /// - Throws: `.damaged` if the content of the file is invalid, `.io` if the directory or the file
   ///   can't be read.
   package static func read(
-    in directory: String, disk: any Disk = FileDisk()
+    in directory: String, disk: any Disk = FileDisk(), as stage: Stage = .admitted
   ) throws(LogError) -> DirectoryIdentity? {
-    let path = directory + file
-    let names: [String]
-    do throws(LogError) {
-      names = try disk.names(in: directory)
-    } catch .io(_, _, ENOENT) {
-      return nil
-    }
-    guard names.contains("identity") else { return nil }
-    let bytes = try disk.open(path, .existing).readAll()
-    guard let found = DirectoryIdentity(text: String(decoding: bytes, as: UTF8.self)) else {
-      throw .damaged(path: path, offset: 0, reason: "it names no member")
+    guard let text = try disk.text(of: stage.rawValue, in: directory) else { return nil }
+    guard let found = DirectoryIdentity(text: text) else {
+      throw .damaged(
+        path: directory + "/" + stage.rawValue, offset: 0, reason: "it names no member")
     }
     return found
   }
@@ -45,19 +42,19 @@ package struct DirectoryIdentity: Hashable, Sendable {
   /// Writes the identity to `directory`, unless it is there already.
   ///
   /// - Throws: `.foreign` if the directory belongs to another member or cluster.
-  package func keep(in directory: String, disk: any Disk) throws(LogError) {
-    if let found = try DirectoryIdentity.read(in: directory, disk: disk) {
+  package func keep(
+    in directory: String, disk: any Disk, as stage: Stage = .admitted
+  ) throws(LogError) {
+    if let found = try DirectoryIdentity.read(in: directory, disk: disk, as: stage) {
       guard found.ids == ids else {
         throw .foreign(path: directory, found: found.ids, expected: ids)
       }
       return
     }
-    let path = directory + DirectoryIdentity.file
-    if try disk.names(in: directory).contains("identity.new") { try disk.remove(path + ".new") }
-    let created = try disk.open(path + ".new", .new)
-    try created.write(Array(text.utf8)[...], at: 0)
-    try created.sync()
-    try disk.rename(path + ".new", to: path)
+    guard stage == .admitted,
+      try DirectoryIdentity.read(in: directory, disk: disk, as: .pending) == self
+    else { return try disk.replace(stage.rawValue, in: directory, with: text) }
+    try disk.rename(directory + "/" + Stage.pending.rawValue, to: directory + "/" + stage.rawValue)
     try disk.syncDirectory(directory)
   }
 
@@ -71,9 +68,7 @@ package struct DirectoryIdentity: Hashable, Sendable {
     """
   }
 
-  private var text: String {
-    lines + "crc \(String(crc32c(Array(lines.utf8)[...]), radix: 16))\n"
-  }
+  private var text: String { withChecksum(lines) }
 
   private init?(text: String) {
     let fields = text.split(separator: "\n").map { $0.split(separator: " ", maxSplits: 1) }

@@ -98,7 +98,18 @@ package struct ConfigSyncServer: Sendable {
     try await listener.shutDown()
     try await watched?.shutDown()
     try await transport.shutDown()
-    if wasRemoved { throw RemovedError(directory: configuration.dataDirectory) }
+    if wasRemoved { throw ConfigSyncServer.exclusion(of: member) }
+  }
+
+  /// Returns the reason why the other members don't accept this one.
+  private static func exclusion(of member: ClusterMember) -> any Error {
+    if let refusal = member.refusal { return refusal }
+    guard member.isPending else {
+      return RemovedError(directory: member.configuration.dataDirectory)
+    }
+    return OptionsError(
+      "the cluster has removed this member's previous id. After 'configsync member recover' or "
+        + "'member add', start the member again: it then joins under its new id")
   }
 
   private static func end(_ tasks: [Task<Void, Never>]) async {
@@ -261,7 +272,8 @@ package struct ConfigSyncServer: Sendable {
 package struct RemovedError: Error, CustomStringConvertible {
   package var directory: String
   package var description: String {
-    "this member was removed from its cluster for good. Nobody needs \(directory) any more; to bring "
-      + "a member back, add a new one ('configsync member add') and start it in an empty --data-dir"
+    "this member was removed from its cluster for good, so the data in \(directory) is obsolete. To "
+      + "rejoin, move that directory away, run 'configsync member add' (unless 'member recover' has "
+      + "been run already), and start the member again"
   }
 }

@@ -16,7 +16,7 @@ import Store
 /// - `forced` is complete. Each start moves its parts into place until all are there.
 /// - `former-cluster` holds the replaced parts until the operator removes it.
 struct ForcedCluster {
-  private static let parts = ["identity", "log", "state"]
+  private static let parts = ["identity", "log", "state", DirectoryRegistry.file]
 
   let options: ServerOptions
   let logger: Logger

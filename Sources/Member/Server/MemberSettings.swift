@@ -9,18 +9,21 @@ extension ServerOptions {
   /// Returns the configuration of this member. A data directory that was used before decides which
   /// member it is; else the settings name the cluster that it founds or joins.
   ///
+  /// The checks here only give an early, clear error. Whether a new directory may vote is decided
+  /// by its admission, which does not depend on who is reachable at the start.
+  ///
   /// - Parameter identity: this member's certificate, to ask others over TLS.
-  /// - Throws: `OptionsError`, or `LogError` if the directory can't be read.
+  /// - Throws: `OptionsError`, `StartError`, or `LogError` if the directory can't be read.
   func clusterConfiguration(as identity: TLSIdentity? = nil) async throws -> ClusterConfiguration {
     if let known = try DirectoryIdentity.read(in: dataDirectory) {
       return try restarting(as: known)
     }
+    if let pending = try DirectoryIdentity.read(in: dataDirectory, as: .pending) {
+      return try await resuming(as: pending, identity: identity)
+    }
     switch initialClusterState {
-    case .new:
-      let founded = try foundedConfiguration()
-      try await checkIsNew(founded, identity)
-      return founded
-    case .existing: return try await joiningConfiguration(identity)
+    case .new: return try await founding(identity: identity)
+    case .existing: return try await joining(identity: identity)
     }
   }
 
@@ -48,37 +51,78 @@ extension ServerOptions {
         clientURLs: advertisedClientURLs, dataDirectory: dataDirectory))
   }
 
-  /// Checks that the cluster does not know this founder as a member that has started.
+  /// Returns the configuration of a member whose directory was never admitted. If the member has
+  /// been given a new id since, the directory starts over.
+  private func resuming(
+    as pending: DirectoryIdentity, identity: TLSIdentity?
+  ) async throws -> ClusterConfiguration {
+    let previous: ClusterConfiguration = try restarting(as: pending)
+    let survey: ClusterSurvey = try await survey(identity: identity)
+    guard let vacancy = survey.vacancy(expecting: pending.ids.cluster),
+      !vacancy.roster.peers.contains(where: { $0.id == pending.ids.member })
+    else { return previous }
+    let configuration: ClusterConfiguration = try filling(vacancy)
+    try PendingDirectory(path: dataDirectory).clear()
+    return configuration
+  }
+
+  /// Returns the configuration of a founder, or of its successor if the founder was replaced.
   ///
-  /// Such a member has lost its data: it would vote twice, and lacks entries that it has
-  /// acknowledged. Founders that can't be reached are ignored, since the cluster may only be about
-  /// to begin.
-  ///
-  /// - Throws: `OptionsError`, or `RemovedError` if the cluster has removed this member.
-  private func checkIsNew(
-    _ founded: ClusterConfiguration, _ identity: TLSIdentity?
-  ) async throws {
-    let addresses = founded.founders.filter { $0.id != founded.id }
-      .flatMap(\.urls).compactMap(PeerAddress.init(url:))
-    let rosters = await withTaskGroup(of: ClusterRoster?.self) { group in
-      for address in addresses { group.addTask { try? await inquire(at: address, as: identity) } }
-      var found: [ClusterRoster] = []
-      for await roster in group { if let roster { found.append(roster) } }
-      return found
-    }
+  /// - Throws: `OptionsError`, `StartError` or `RemovedError` if a member that responds shows that
+  ///   this is not the founder's first start.
+  private func founding(identity: TLSIdentity?) async throws -> ClusterConfiguration {
+    let founded: ClusterConfiguration = try foundedConfiguration()
+    let survey: ClusterSurvey = try await survey(identity: identity)
     // A restored snapshot may found a new cluster at the addresses of the former one.
-    let isRestored = FileManager.default.fileExists(atPath: dataDirectory + "/state")
-    for roster in rosters where !roster.peers.isEmpty {
-      guard roster.cluster == founded.clusterID else {
-        if isRestored { continue }
-        throw belongsToAnother(roster.cluster)
-      }
-      guard let own = roster.peers.first(where: { $0.id == founded.id }) else {
-        throw RemovedError(directory: dataDirectory)
-      }
-      // The cluster knows a member's name only once the member has started.
-      guard own.name.isEmpty else { throw hasForgotten }
+    let isRestored: Bool = FileManager.default.fileExists(atPath: dataDirectory + "/state")
+    if let vacancy = survey.vacancy(expecting: founded.clusterID), vacancy.id != founded.id,
+      vacancy.roster.cluster == founded.clusterID || !isRestored
+    {
+      let configuration: ClusterConfiguration = try filling(vacancy)
+      if isRestored { try PendingDirectory(path: dataDirectory).clearRestoredState() }
+      return configuration
     }
+    for roster in survey.rosters where !roster.peers.isEmpty {
+      let isSameCluster: Bool = roster.cluster == founded.clusterID
+      guard isSameCluster || !isRestored else { continue }
+      let own: Peer? = survey.member(in: roster) ?? roster.peers.first { $0.id == founded.id }
+      // The cluster knows a member's name only once the member has started.
+      if let own, !own.name.isEmpty { throw lostData(of: own) }
+      guard isSameCluster else { throw belongsToAnother(roster.cluster) }
+      guard own != nil else { throw notAMember }
+    }
+    return founded
+  }
+
+  /// Returns the configuration of a member that joins a running cluster, under the id that
+  /// `configsync member add` or `member recover` gave it.
+  ///
+  /// - Throws: `OptionsError` if no member knows that id; `StartError` if it has been used.
+  private func joining(identity: TLSIdentity?) async throws -> ClusterConfiguration {
+    let survey: ClusterSurvey = try await survey(identity: identity)
+    if let vacancy = survey.vacancy() { return try filling(vacancy) }
+    if let own = survey.rosters.compactMap(survey.member).first { throw lostData(of: own) }
+    if survey.rosters.contains(where: { !$0.peers.isEmpty }) { throw notAMember }
+    let reasons: String =
+      survey.problems.isEmpty
+      ? "--initial-cluster names no other running member" : survey.problems.joined(separator: "; ")
+    throw OptionsError(
+      "can't join the existing cluster, because none of its members responded: \(reasons)")
+  }
+
+  private func survey(identity: TLSIdentity?) async throws -> ClusterSurvey {
+    let (stated, own) = try statedMembers()
+    return await ClusterSurvey(
+      of: stated.filter { $0.id != own.id }, ownURLs: own.urls, identity: identity)
+  }
+
+  private func filling(_ vacancy: ClusterSurvey.Vacancy) throws -> ClusterConfiguration {
+    try complete(
+      ClusterConfiguration(
+        clusterID: vacancy.roster.cluster, id: vacancy.id, name: name,
+        contacts: vacancy.roster.peers.filter { $0.id != vacancy.id },
+        peerURLs: try statedMembers().own.urls, clientURLs: advertisedClientURLs,
+        dataDirectory: dataDirectory))
   }
 
   /// Returns the error for a founder whose settings name members of another cluster.
@@ -93,51 +137,14 @@ extension ServerOptions {
         + "check --initial-cluster and --initial-cluster-token")
   }
 
-  private var hasForgotten: OptionsError {
-    OptionsError(
-      "the cluster knows '\(name)' as a member that has started, and \(dataDirectory) holds nothing "
-        + "of it: it has forgotten what it promised to others. Nothing was changed. Bring its data "
-        + "directory back; or remove the member from the cluster ('configsync member remove'), add "
-        + "it anew ('configsync member add'), and start it in an empty --data-dir with "
-        + "--initial-cluster-state existing")
+  private func lostData(of member: Peer) -> StartError {
+    .lostData(name: member.name, id: member.id, directory: dataDirectory)
   }
 
-  /// Returns the configuration of a member that joins a running cluster.
-  ///
-  /// The members of `--initial-cluster` tell the cluster's id, and the id that `configsync member
-  /// add` gave to this member.
-  ///
-  /// - Throws: `OptionsError` if no member tells them, or if this member has started before.
-  private func joiningConfiguration(_ identity: TLSIdentity?) async throws -> ClusterConfiguration {
-    let (stated, own) = try statedMembers()
-    var problems: [String] = []
-    for contact in stated where contact.id != own.id {
-      for url in contact.urls {
-        guard let address = PeerAddress(url: url) else { continue }
-        do {
-          let roster = try await inquire(at: address, as: identity)
-          let member = roster.peers.first { !Set($0.urls).isDisjoint(with: own.urls) }
-          guard let member else {
-            problems.append("\(contact.name) knows no member at \(own.urls.joined(separator: ","))")
-            continue
-          }
-          guard member.name.isEmpty else { throw hasForgotten }
-          return try complete(
-            ClusterConfiguration(
-              clusterID: roster.cluster, id: member.id, name: name,
-              contacts: roster.peers.filter { $0.id != member.id }, peerURLs: own.urls,
-              clientURLs: advertisedClientURLs, dataDirectory: dataDirectory))
-        } catch let error as OptionsError {
-          throw error
-        } catch {
-          problems.append("\(contact.name) at \(url): \(error)")
-        }
-      }
-    }
-    let reasons =
-      problems.isEmpty ? "--initial-cluster names no other" : problems.joined(separator: "; ")
-    throw OptionsError(
-      "no member of the existing cluster has told who it is: \(reasons). A member is added with "
-        + "'configsync member add' before it starts")
+  private var notAMember: OptionsError {
+    OptionsError(
+      "the cluster has no member '\(name)' at this peer URL: it was removed, or has not been added "
+        + "yet. Nothing was changed. Run 'configsync member add \(name) --peer-urls "
+        + "\(advertisedPeerURLs.joined(separator: ","))', then start this member again")
   }
 }

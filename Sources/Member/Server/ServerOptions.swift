@@ -25,6 +25,8 @@ package struct ServerOptions: Sendable {
   /// Makes a member whose cluster has lost its majority begin a new one alone, with all of its
   /// data.
   package var forceNewCluster = false
+  /// The founders that must be running to bootstrap a cluster: `quorum` or `all`.
+  package var bootstrapRequires: String = "quorum"
   package var snapshotCount: UInt64 = 10_000
   package var heartbeatMilliseconds = 100
   package var electionMilliseconds = 1000
@@ -229,7 +231,7 @@ extension ServerOptions {
     }
   }
 
-  private var advertised: [String] {
+  var advertisedPeerURLs: [String] {
     initialAdvertisePeerURLs.isEmpty ? listenPeerURLs : initialAdvertisePeerURLs
   }
 
@@ -239,7 +241,7 @@ extension ServerOptions {
   func statedMembers() throws -> (all: [Peer], own: Peer) {
     let setting =
       initialCluster.isEmpty
-      ? advertised.map { "\(name)=\($0)" }.joined(separator: ",") : initialCluster
+      ? advertisedPeerURLs.map { "\(name)=\($0)" }.joined(separator: ",") : initialCluster
     guard !name.isEmpty, !name.unicodeScalars.contains(where: { $0.value < 0x20 }) else {
       throw OptionsError("--name is a text of one line, and not empty")
     }
@@ -249,10 +251,10 @@ extension ServerOptions {
         "--initial-cluster names \(peers.map(\.name).joined(separator: ", ")), but this member's "
           + "--name is '\(name)'")
     }
-    guard Set(own.urls) == Set(advertised) else {
+    guard Set(own.urls) == Set(advertisedPeerURLs) else {
       throw OptionsError(
         "--initial-cluster says \(own.urls.joined(separator: ",")) for '\(name)', "
-          + "--initial-advertise-peer-urls says \(advertised.joined(separator: ","))")
+          + "--initial-advertise-peer-urls says \(advertisedPeerURLs.joined(separator: ","))")
     }
     return (peers, own)
   }
@@ -287,7 +289,11 @@ extension ServerOptions {
     guard authTokenTTL > 0, authTokenTTL <= mostSeconds else {
       throw OptionsError("--auth-token-ttl is a number of seconds, at most \(mostSeconds)")
     }
+    guard let rule = BootstrapRule(rawValue: bootstrapRequires) else {
+      throw OptionsError("--bootstrap-requires is 'quorum' or 'all'")
+    }
     var configuration = configuration
+    configuration.bootstrapRule = rule
     let most = ClusterLimits().commandBytes
     guard (1 << 10...most).contains(maxRequestBytes) else {
       throw OptionsError("--max-request-bytes is a number from 1024 to \(most)")

@@ -51,6 +51,13 @@ struct ServerCommand: AsyncParsableCommand {
   @Option(help: "'new', or 'existing' for a member that was added to a running cluster.")
   var initialClusterState = environment("INITIAL_CLUSTER_STATE", "new")
 
+  @Option(
+    help: """
+      The members of --initial-cluster that must be running to bootstrap a new cluster: 'quorum' or \
+      'all'. With 'all', members that lose their disks at the same time can't bootstrap an empty cluster.
+      """)
+  var bootstrapRequires: String = environment("BOOTSTRAP_REQUIRES", "quorum")
+
   @Flag(
     help: """
       Begin a new cluster with this member and its data, after the majority is lost for good. The other \
@@ -138,6 +145,7 @@ struct ServerCommand: AsyncParsableCommand {
     }
     options.initialClusterState = state
     options.forceNewCluster = forceNewCluster
+    options.bootstrapRequires = bootstrapRequires
     options.snapshotCount = snapshotCount
     options.quotaBackendBytes = quotaBackendBytes
     options.watchProgressInterval = watchProgressNotifyInterval

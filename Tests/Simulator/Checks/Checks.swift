@@ -27,6 +27,7 @@ final class Checks: @unchecked Sendable {
   private(set) var nodes: [MemberID: RaftNode] = [:]
   /// Log indices of membership changes that were reported to the world before they were committed.
   private var pending: Set<LogIndex> = []
+  private var highestCommit: LogIndex = .zero
   /// Times at which the clock of any member leapt.
   var leaps: [VirtualTime] = []
   /// Number of times that each event worth a test has happened. A simulation that tests nothing
@@ -44,6 +45,9 @@ final class Checks: @unchecked Sendable {
   var leader: MemberID? {
     seen.values.filter(\.isLeader).max { $0.term < $1.term }.map { MemberID($0.owner.member) }
   }
+
+  /// True if some log may hold a membership change that is not committed.
+  var hasUncommittedChange: Bool { pending.contains { $0 > highestCommit } }
 
   private func require(_ condition: Bool, _ reason: @autoclosure () -> String) {
     if !condition { world.fail(reason()) }
@@ -88,6 +92,8 @@ final class Checks: @unchecked Sendable {
         index: node.stableIndex, term: node.term(at: node.stableIndex) ?? .zero),
       isLeader: node.isLeader)
     nodes[id] = node
+    if node.stableIndex > .zero { world.members[id]?.hasLog = true }
+    highestCommit = max(highestCommit, node.commitIndex)
     world.mix(node.term.rawValue)
     world.mix(node.commitIndex.rawValue)
     world.mix(node.last.index.rawValue)
@@ -123,6 +129,9 @@ final class Checks: @unchecked Sendable {
   /// Checks the promises that a message makes, such as a vote.
   func sent(_ message: Message) {
     keep(promises.sent(message))
+    require(
+      world.members[message.from]?.hasLostIdentity != true,
+      "\(message.from) has lost its disk, and takes part under its old id")
     if case .appendRejected(_, _, hasLost: true) = message.body { count("repairs") }
   }
 
@@ -161,6 +170,8 @@ final class Checks: @unchecked Sendable {
     count("crashes")
   }
 
+  func wiped(_ id: MemberID) { lostEnds[id] = nil }
+
   func installed(_ mark: SnapshotMark, on owner: Incarnation) {
     applied[MemberID(owner.member)] = mark.index
     count("snapshots")
@@ -180,6 +191,8 @@ final class Checks: @unchecked Sendable {
     switch error {
     case LogError.io where !Checks.isMistaken(error):
       world.after(500_000, owner: nil, "restart") { [world] in world.start(id) }
+    case is StartError where world.members[id]?.wasWiped == true:
+      count("refused directories")
     case LogError.damaged where world.members[id]?.disk.injected ?? 0 > 1,
       is StartError where world.members[id]?.disk.injected ?? 0 > 1:
       // After several faults a log can't tell what it has lost. An operator would replace the

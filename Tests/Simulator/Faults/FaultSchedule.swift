@@ -141,6 +141,7 @@ final class FaultSchedule: @unchecked Sendable {
     let victims = world.ids.prefix((options.founders - 1) / 2)
     for id in victims {
       guard let disk = world.members[id]?.disk else { continue }
+      world.members[id]?.isUnreliable = true
       let permille = options.diskFaultPermille
       if options.has(.misdirected) { disk.faults.misdirectedPermille = permille }
       if options.has(.lostWrites) { disk.faults.lostPermille = permille }

@@ -57,6 +57,17 @@ final class SimulatedDisk: @unchecked Sendable {
   /// Ends the process. Its writes stay in the system's cache.
   func processDied() { incarnation += 1 }
 
+  /// Removes all files, as when a machine comes back with a new volume.
+  func wipe() {
+    incarnation += 1
+    faults = DiskFaults()
+    files = [:]
+    durableFiles = [:]
+    changes = []
+  }
+
+  func hasFile(named name: String) -> Bool { files[name] != nil }
+
   /// Cuts the power. An arbitrary part of the unsynced changes is kept.
   func powerLost() {
     incarnation += 1

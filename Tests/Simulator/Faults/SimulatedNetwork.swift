@@ -1,6 +1,7 @@
 import Cluster
 import Foundation
 import Raft
+import Synchronization
 
 /// Network between members. It loses, delays, duplicates and reorders messages, and cuts links for
 /// a while.
@@ -10,6 +11,9 @@ final class SimulatedNetwork: @unchecked Sendable {
     var from: MemberID
     var to: MemberID
   }
+
+  /// Time after which a claim without a response fails, in microseconds.
+  private static let claimTimeout: VirtualTime = 500_000
 
   private unowned let world: World
   private let options: SimulationOptions
@@ -96,6 +100,31 @@ final class SimulatedNetwork: @unchecked Sendable {
 
   func send(_ message: LeaseMessage) {
     carry(Link(from: message.from, to: message.to)) { [world] in world.deliver(message) }
+  }
+
+  /// Carries a claim and its response. If either is lost, the claim times out.
+  func send(
+    _ claim: DirectoryClaim, of owner: Incarnation,
+    completion: @escaping @Sendable (ClaimResponse) -> Void
+  ) {
+    let isAnswered = Mutex(false)
+    let complete: @Sendable (ClaimResponse) -> Void = { response in
+      let isFirst: Bool = isAnswered.withLock { isAnswered in
+        defer { isAnswered = true }
+        return !isAnswered
+      }
+      if isFirst { completion(response) }
+    }
+    let isDown: Bool = world.members[claim.to]?.isUp != true
+    let timeout: VirtualTime = isDown ? 1000 : SimulatedNetwork.claimTimeout
+    world.after(timeout, owner: owner, "a claim times out") { complete(.unreachable) }
+    carry(Link(from: claim.from, to: claim.to)) { [self] in
+      world.deliver(claim) { [self] testimony in
+        carry(Link(from: claim.to, to: claim.from)) { [world] in
+          world.after(0, owner: owner, "a testimony arrives") { complete(.testimony(testimony)) }
+        }
+      }
+    }
   }
 
   /// Runs `work` at once or a little later, as a transport does that first sends earlier messages.
@@ -186,6 +215,11 @@ struct SimulatedTransport: Transport {
   func send(_ message: LeaseMessage) {
     guard world.isAlive(owner) else { return }
     world.network.send(message)
+  }
+
+  func send(_ claim: DirectoryClaim, completion: @escaping @Sendable (ClaimResponse) -> Void) {
+    guard world.isAlive(owner) else { return }
+    world.network.send(claim, of: owner, completion: completion)
   }
 
   func afterSending(_ work: @escaping @Sendable () -> Void) {

@@ -18,7 +18,8 @@ struct MembershipWorkload {
     while !world.isHealing {
       let pause = random.number(in: 1...world.options.changeEveryMilliseconds * 2)
       do { try await clock.sleep(for: .milliseconds(pause)) } catch { return }
-      guard !world.isHealing, let member = random.pick(from: world.up)?.member else { continue }
+      guard !world.isHealing, !world.isRecovering, let member = random.pick(from: world.up)?.member
+      else { continue }
       world.isOperating = true
       await act(on: member)
       world.isOperating = false

@@ -2,13 +2,14 @@ import Cluster
 import Foundation
 import Logging
 import Raft
+import RaftLog
 import Store
 
 /// A member across all its starts and crashes. Its processes come and go, its disk stays.
 // Unchecked: a simulation runs in one thread.
 final class SimulatedMember: @unchecked Sendable {
   let id: MemberID
-  let configuration: ClusterConfiguration
+  private(set) var configuration: ClusterConfiguration
   let disk: SimulatedDisk
   private unowned let world: World
   private let folder: String
@@ -31,6 +32,13 @@ final class SimulatedMember: @unchecked Sendable {
   /// Sum of all leaps of the member's clock, in microseconds.
   private(set) var leap: Int64 = 0
   var isRetired = false
+  /// True if the disk may corrupt or lose writes.
+  var isUnreliable: Bool = false
+  /// True once the disk holds an entry.
+  var hasLog: Bool = false
+  private(set) var wasWiped: Bool = false
+  /// True if the disk was wiped after the member had been admitted. It must never speak again.
+  private(set) var hasLostIdentity: Bool = false
   /// Removed members, whose connections this member refuses for good.
   var refused: Set<MemberID> = []
   private(set) var isStarting = false
@@ -86,7 +94,8 @@ final class SimulatedMember: @unchecked Sendable {
     let started = try ClusterMember(
       configuration, environment: environment(for: owner),
       logger: Logger(label: "\(id)") { _ in SwiftLogNoOpLogHandler() },
-      failStop: { [world] error in world.diskFailed(owner, error) })
+      failStop: { [world] error in world.diskFailed(owner, error) },
+      removed: { [world] in world.directoryRefused(owner) })
     member = started
     let transport = SimulatedTransport(world: world, owner: owner)
     task = Task(executorPreference: world.executor) { await started.run(transport: transport) }
@@ -153,6 +162,28 @@ final class SimulatedMember: @unchecked Sendable {
       disk.processDied()
     }
     world.checks.crashed(id)
+  }
+
+  /// The settings with which a member restarts after it has lost its disk.
+  enum Restart {
+    case before
+    /// Those of a member that joins a running cluster, with its old id.
+    case joiner
+  }
+
+  /// Ends the process, and replaces the disk and the state by empty ones.
+  func wipe(restartingAs restart: Restart) {
+    crash(losingPower: false)
+    hasLostIdentity = disk.hasFile(named: DirectoryIdentity.Stage.admitted.rawValue)
+    wasWiped = true
+    hasLog = false
+    disk.wipe()
+    stateGeneration += 1
+    image = nil
+    durable = 0
+    refused = []
+    if restart == .joiner { configuration.founders = [] }
+    world.checks.wiped(id)
   }
 
   // MARK: - The state's files

@@ -47,7 +47,7 @@ extension World {
   /// True if all members of the cluster are up and have applied the whole log, and no message or
   /// change is pending.
   var isAtRest: Bool {
-    guard !isOperating, let leader, let node = checks.nodes[leader],
+    guard !isOperating, !isRecovering, let leader, let node = checks.nodes[leader],
       node.commitIndex == node.lastIndex,
       node.isIdle(without: Set(ids.filter { members[$0]?.isRetired == true })),
       !node.membership.membership.isJoint

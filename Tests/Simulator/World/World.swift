@@ -46,6 +46,8 @@ final class World: @unchecked Sendable {
   var changePending: ((MemberID) -> Void)?
   /// True while an operator changes the membership.
   var isOperating = false
+  /// True from the loss of a disk until its member has been replaced.
+  var isRecovering: Bool = false
 
   init(_ options: SimulationOptions, folder: String) {
     self.options = options
@@ -150,6 +152,15 @@ final class World: @unchecked Sendable {
     }
   }
 
+  /// Ends the process of a member whose data directory the others have refused.
+  func directoryRefused(_ owner: Incarnation) {
+    let id = MemberID(owner.member)
+    guard isAlive(owner), let refusal = members[id]?.member?.refusal else { return }
+    queue.add(at: now, owner: owner, name: "the directory was refused") { [self] in
+      checks.refusedToStart(id, refusal)
+    }
+  }
+
   func enqueue(_ work: @escaping @Sendable () -> Void, on label: String, of owner: Incarnation) {
     let key = "\(owner.member)-\(owner.number)-\(label)"
     let start = max(now, busyUntil[key] ?? 0)
@@ -175,6 +186,10 @@ final class World: @unchecked Sendable {
 
   func deliver(_ message: LeaseMessage) {
     deliver(from: message.from, to: message.to) { $0.received(message) }
+  }
+
+  func deliver(_ claim: DirectoryClaim, respond: @escaping @Sendable (Testimony) -> Void) {
+    deliver(from: claim.from, to: claim.to) { $0.received(claim, respond: respond) }
   }
 
   private func deliver(

@@ -106,6 +106,7 @@ extension ClusterMember {
   // MARK: - Answering other members
 
   package func received(_ message: LeaseMessage) {
+    guard admission.accepts(from: message.from) else { return }
     switch message.body {
     case .answer(let answer):
       waiters.withLock { $0.takeQuestion(message.number) }?.resume(returning: answer)
