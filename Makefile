@@ -46,9 +46,10 @@ installs: package image
 	@Tests/Installs/debian.sh trixie
 	@Tests/Installs/image.sh
 
-# Replaces three members of the first release under writes. FORMER=PROGRAM saves building it.
+# Replaces three members of a released commit under writes. FORMER=PROGRAM saves building it.
+FROM ?= 50f4c3f
 upgrade: setup release
-	@Tests/Benchmarks/upgrade.py $(FORMER)
+	@Tests/Benchmarks/upgrade.py $(FROM) $(FORMER)
 
 # ONLY=Raft tests one module and what it needs. With CI=true, a skipped test fails the run unless it is listed.
 # Swift Testing starts all tests at once by default, and their servers then wait for minutes for a processor.
@@ -107,12 +108,12 @@ api:
 	Scripts/with-precompiled.sh swift build --target ConfigSyncProvider
 	@Scripts/api.py
 
-# SEEDS=2000 FIRST=1: simulated clusters under faults; a failing seed says how to replay it.
+# SEEDS=2000 FIRST=1 WITH=wipes: simulated clusters under faults; a failing seed says how to replay it.
 SEEDS ?= 200
 FIRST ?= 1
 simulate: setup
 	$(RELEASE) --product simulate
-	.build/release/simulate --first $(FIRST) --seeds $(SEEDS)
+	.build/release/simulate --first $(FIRST) --seeds $(SEEDS) --with "$(WITH)"
 
 # Every state of a small cluster, within bounds; see Documentation/internals/testing.md.
 search: setup

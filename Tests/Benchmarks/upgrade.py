@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Upgrades three members of the first release one by one, while clients write 100,000 keys or more.
+"""Upgrades three members of an earlier release one by one, under 100,000 writes or more.
 
-usage: upgrade.py [FORMER-PROGRAM]
+usage: upgrade.py COMMIT [FORMER-PROGRAM]
 
 No answered write may be lost, and none may wait longer than one waits for a killed leader.
 """
@@ -11,6 +11,7 @@ import contextlib
 import http.client
 import itertools
 import json
+import shutil
 import sqlite3
 import subprocess
 import sys
@@ -22,18 +23,17 @@ from pathlib import Path
 
 from cluster import PROGRAM, ROOT, Cluster
 
-RELEASED = "f60e72d"
 WRITERS = 8
 # Writes between two steps: more than the log keeps, so that an absent member needs a snapshot.
 STEP = 17_000
 
 
-def build_former() -> str:
-    """Returns the program of the first release."""
+def build_former(release: str) -> str:
+    """Returns the program of a released commit."""
     tree = Path(ROOT, ".build-former")
     if not tree.exists():
         subprocess.run(["git", "clone", "-q", ROOT, tree], check=True)
-    subprocess.run(["git", "checkout", "-q", RELEASED], cwd=tree, check=True)
+    subprocess.run(["git", "checkout", "-q", release], cwd=tree, check=True)
     subprocess.run(["make", "release"], cwd=tree, check=True)
     return str(tree / ".build/release/configsync")
 
@@ -165,13 +165,45 @@ def check_mixed(trial: Trial, former: str) -> None:
     trial.check_keys()
 
 
+def lose_disk(trial: Trial, member: int) -> None:
+    """Wipes a member while all are down. It restarts first, and then meets only a stale member."""
+    stale, current = (member + 1) % 3, (member + 2) % 3
+    lines = [process.args for process in trial.cluster.processes]
+    trial.stop(stale)
+    trial.go_on()
+    trial.stop(current)
+    trial.stop(member)
+    shutil.rmtree(trial.folder / f"m{member}")
+    flags = lines[member]
+    assert isinstance(flags, list)
+    empty = subprocess.Popen([PROGRAM, *flags[1:]], stderr=subprocess.PIPE)
+    trial.cluster.processes[member] = empty
+    wait_for("the empty member", lambda: trial.ask(member, "endpoint", "status").returncode == 0)
+    trial.cluster.processes[stale] = subprocess.Popen(lines[stale])
+    assert f"member recover m{member}" in empty.communicate(timeout=120)[1].decode()
+    trial.cluster.processes[current] = subprocess.Popen(lines[current])
+    trial.go_on()
+    assert trial.ask(current, "member", "recover", f"m{member}").returncode == 0
+    trial.start(member, PROGRAM)
+    wait_for("the check", lambda: trial.ask(member, "check").returncode == 0)
+    print(f"m{member} lost its disk, was refused by m{stale}, and has rejoined")
+
+
+def with_lost_disks(trial: Trial, former: str) -> None:
+    """Loses disks in turn, so that first two, then one and then no former member is left."""
+    for member in (0, 1, 2):
+        lose_disk(trial, member)
+    trial.check_keys()
+
+
 def in_order(trial: Trial, former: str) -> None:
     """Follows the manual, with the leader last. The first member also goes back once."""
     trial.go_on()
-    trial.replace(0, PROGRAM, [6, 6, 6])
-    trial.replace(0, former, [6, 6, 6])
-    trial.replace(0, PROGRAM, [6, 6, 6])
-    trial.replace(1, PROGRAM, [7, 7, 6])
+    old = trial.formats()[0]
+    trial.replace(0, PROGRAM, [old, old, old])
+    trial.replace(0, former, [old, old, old])
+    trial.replace(0, PROGRAM, [old, old, old])
+    trial.replace(1, PROGRAM, [7, 7, old])
     trial.replace(2, PROGRAM, [7, 7, 7])
     count, longest = len(trial.answered), trial.longest(0)
     leader = trial.cluster.endpoints.index(trial.cluster.leader())
@@ -185,8 +217,9 @@ def in_order(trial: Trial, former: str) -> None:
 
 
 if __name__ == "__main__":
-    program = str(Path(sys.argv[1]).resolve()) if sys.argv[1:] else build_former()
-    for steps in (in_order, check_mixed):
+    program = str(Path(sys.argv[2]).resolve()) if sys.argv[2:] else build_former(sys.argv[1])
+    migrates = "state format 6" in subprocess.check_output([program, "--version"], text=True)
+    for steps in (in_order, check_mixed if migrates else with_lost_disks):
         with tempfile.TemporaryDirectory() as name:
             running = Trial(program, name)
             try:
