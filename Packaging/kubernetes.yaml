@@ -182,6 +182,7 @@ spec:
             - --initial-advertise-peer-urls=https://$(POD).configsync-headless.configsync.svc.cluster.local:2380
             - --initial-cluster=configsync-0=https://configsync-0.configsync-headless.configsync.svc.cluster.local:2380,configsync-1=https://configsync-1.configsync-headless.configsync.svc.cluster.local:2380,configsync-2=https://configsync-2.configsync-headless.configsync.svc.cluster.local:2380
             - "--initial-cluster-token=configsync"
+            - --bootstrap-requires=all
             - --listen-client-urls=https://0.0.0.0:2379
             - --listen-peer-urls=https://0.0.0.0:2380
             - --listen-metrics-urls=http://0.0.0.0:2381

@@ -61,6 +61,11 @@ private func run(_ scenario: String) async throws {
   func alone(_ name: String) async throws { try await run("Health/" + name) }
 }
 
+@Suite(.serialized) struct MemberScenarioTests {
+  @Test(arguments: ["lost-disk", "second-bootstrap"])
+  func alone(_ name: String) async throws { try await run("Members/" + name) }
+}
+
 struct ImportScenarioTests {
   @Test func fromFilesAndAMember() async throws { try await run("Import/files") }
 

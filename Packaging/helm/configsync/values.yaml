@@ -14,7 +14,7 @@ image:
 # 1, 3 or 5. The first install founds the cluster, and the number can't change afterwards.
 replicaCount: 3
 initialClusterToken: configsync
-# With `existing`, a member with an empty volume joins the running cluster.
+# With `existing`, members with empty volumes never bootstrap a cluster, even if all volumes are lost.
 initialClusterState: new
 logLevel: info
 autoCompactionMode: periodic

@@ -12,7 +12,9 @@ struct MemberCommand: AsyncParsableCommand {
         configsync member add d --peer-urls http://10.0.0.4:2380
         configsync server --name d --initial-cluster-state existing ...
       """,
-    subcommands: [List.self, Add.self, Remove.self, Update.self, Promote.self, Replace.self])
+    subcommands: [
+      List.self, Add.self, Remove.self, Update.self, Promote.self, Replace.self, Recover.self,
+    ])
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -50,19 +52,16 @@ struct MemberCommand: AsyncParsableCommand {
       let role: ClientMemberRole = learner ? .learner : .voter
       let (added, members) = try await cluster.withClient { client in
         guard try await client.members().allSatisfy({ $0.name != name }) else {
-          throw CommandFailure(.no, "a member is named '\(name)' already")
+          throw CommandFailure(
+            .no,
+            "a member is named '\(name)' already. If it has lost its disk, run 'configsync member recover \(name)'"
+          )
         }
         return try await client.addMember(peerURLs: urls, as: role)
       }
       if form.output == .json { return try show(members, as: .json) }
-      // A member that was added but never started has no name yet, and can't answer the new member.
-      let others = members.filter { $0.id != added.id && !$0.name.isEmpty }
-        .map { "\($0.name)=\($0.peerURLs.joined(separator: ","))" }
-      let own = urls.map { "\(name)=\($0)" }
       print("added \(hex(added.id))\(learner ? " as a learner" : ""). Start it with:")
-      print("  configsync server --name \(name) --initial-cluster-state existing \\")
-      print("    --initial-advertise-peer-urls \(urls.joined(separator: ",")) \\")
-      print("    --initial-cluster \((others + own).joined(separator: ",")) ...")
+      printJoiningFlags(name: name, added: added, members: members)
     }
   }
 
@@ -197,6 +196,17 @@ struct MoveLeaderCommand: AsyncParsableCommand {
   }
 }
 
+/// Prints the flags with which a member that was just added joins the cluster.
+func printJoiningFlags(name: String, added: ClientMember, members: [ClientMember]) {
+  // A member that was added but never started has no name yet, and can't answer the new member.
+  let others: [String] = members.filter { $0.id != added.id && !$0.name.isEmpty }
+    .flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }
+  let own: [String] = added.peerURLs.map { "\(name)=\($0)" }
+  print("  configsync server --name \(name) --initial-cluster-state existing \\")
+  print("    --initial-advertise-peer-urls \(added.peerURLs.joined(separator: ",")) \\")
+  print("    --initial-cluster \((others + own).joined(separator: ",")) ...")
+}
+
 private struct ShownMember: Encodable {
   var id: String
   var name: String
@@ -226,7 +236,7 @@ private func show(_ members: [ClientMember], as output: OutputFormat) throws {
 }
 
 /// Returns the id of the member with this name or hexadecimal id.
-private func find(_ text: String, _ client: ConfigClient) async throws -> UInt64 {
+func find(_ text: String, _ client: ConfigClient) async throws -> UInt64 {
   let members = try await client.members()
   let named = members.filter { $0.name == text }
   if named.count == 1 { return named[0].id }
@@ -242,4 +252,4 @@ private func find(_ text: String, _ client: ConfigClient) async throws -> UInt64
   return id
 }
 
-private func hex(_ id: UInt64) -> String { String(id, radix: 16) }
+func hex(_ id: UInt64) -> String { String(id, radix: 16) }

@@ -36,9 +36,10 @@ same ${#backups[@]} 2
 
 stop m2
 rm -r store-configsync-2
-eventually in_member member remove store-configsync-2
-eventually in_member member add store-configsync-2 --peer-urls "https://$(tail -n 1 hosts | cut -d' ' -f2):2380"
-sed -i 's/CLUSTER_STATE: new/CLUSTER_STATE: existing/' all.yaml
+background m2 "${pod[@]}" StatefulSet store-configsync-2 127.0.1.12
+ends m2 2
+logs m2 'configsync member recover store-configsync-2'
+in_member member recover store-configsync-2
 background m2 "${pod[@]}" StatefulSet store-configsync-2 127.0.1.12
 eventually curl -f http://127.0.1.12:2381/readyz
 

@@ -72,6 +72,7 @@ spec:
           args:
             - server
             {{- include "founding" . | nindent 12 }}
+            - --bootstrap-requires=all
             - --listen-client-urls=https://0.0.0.0:2379
             - --listen-peer-urls=https://0.0.0.0:2380
             - --listen-metrics-urls=http://0.0.0.0:2381

@@ -1,0 +1,79 @@
+/// The replacement of a member that has lost its data by a new one at the same peer URLs.
+///
+/// The old id is removed first, so the cluster never needs a larger quorum than before, and it ends
+/// with the same number of voters.
+package struct MemberRenewal: Sendable {
+  /// A failure after the old id was removed, or may have been.
+  package struct Interrupted: Error, CustomStringConvertible {
+    package var member: ClientMember
+    package var cause: ClientError
+
+    package var description: String {
+      let name: String = member.name.isEmpty ? "NAME" : member.name
+      return "the recovery did not finish: \(cause). If 'configsync member list' still shows "
+        + "\(String(member.id, radix: 16)), run this command again. If it shows no member at its "
+        + "peer URLs, run 'configsync member add \(name) --peer-urls "
+        + "\(member.peerURLs.joined(separator: ","))\(member.isLearner ? " --learner" : "")'"
+    }
+  }
+
+  /// Limit on the time for retries of each step. A change is refused for a moment after an election, and
+  /// etcd refuses one until all members have been connected for five seconds.
+  private static let retryTime: Duration = .seconds(10)
+  private static let pause: Duration = .milliseconds(500)
+
+  private let client: ConfigClient
+  private let lost: ClientMember
+
+  package init(of lost: ClientMember, client: ConfigClient) {
+    self.lost = lost
+    self.client = client
+  }
+
+  /// Removes the old id and adds a new one.
+  ///
+  /// - Returns: the new member, and all members.
+  /// - Throws: `ClientError` if nothing was changed; `Interrupted` otherwise.
+  package func run() async throws -> (added: ClientMember, members: [ClientMember]) {
+    do {
+      try await removeOldID()
+    } catch let error as ClientError where error.kind == .unknownOutcome {
+      throw Interrupted(member: lost, cause: error)
+    }
+    do {
+      return try await addNewID()
+    } catch let error as ClientError {
+      throw Interrupted(member: lost, cause: error)
+    }
+  }
+
+  /// Repeating a step is safe: the cluster refuses to remove an id twice, or to add URLs twice.
+  private func removeOldID() async throws {
+    try await retrying {
+      guard try await client.members().contains(where: { $0.id == lost.id }) else { return }
+      _ = try await client.removeMember(lost.id)
+    }
+  }
+
+  private func addNewID() async throws -> (added: ClientMember, members: [ClientMember]) {
+    try await retrying {
+      let members: [ClientMember] = try await client.members()
+      if let added = members.first(where: { $0.id != lost.id && $0.peerURLs == lost.peerURLs }) {
+        return (added: added, members: members)
+      }
+      return try await client.addMember(
+        peerURLs: lost.peerURLs, as: lost.isLearner ? .learner : .voter)
+    }
+  }
+
+  private func retrying<Value>(_ step: () async throws -> Value) async throws -> Value {
+    let deadline: ContinuousClock.Instant = .now + MemberRenewal.retryTime
+    while true {
+      do {
+        return try await step()
+      } catch is ClientError where ContinuousClock.now < deadline {
+        try await Task.sleep(for: MemberRenewal.pause)
+      }
+    }
+  }
+}

@@ -1,0 +1,57 @@
+import ArgumentParser
+import ConfigSyncClient
+
+extension MemberCommand {
+  struct Recover: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Let a member that has lost its disk rejoin under the same name and address.",
+      discussion: """
+        A member without its data must not vote under its old id. This command removes that id and \
+        adds a new one with the same peer URLs. Start the member with an empty data directory and \
+        its usual flags, before or after the command: it then copies the data from the leader. The \
+        other members must have a quorum.
+
+        Example:
+          configsync member recover c
+        """)
+    @Argument(help: "The member's id or name.") var member: String
+    @OptionGroup var form: OutputOptions
+    @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+    func run() async throws {
+      let text: String = member
+      let lost: ClientMember = try await cluster.withClientOfAllMembers { client in
+        let id: UInt64 = try await find(text, client)
+        try await Recover.checkIsOutOfService(id, client: client)
+        guard let lost = try await client.members().first(where: { $0.id == id }) else {
+          throw CommandFailure(.no, "member \(hex(id)) has just been removed")
+        }
+        return lost
+      }
+      let (added, members) = try await cluster.withClient { client in
+        try await MemberRenewal(of: lost, client: client).run()
+      }
+      try form.show(["removed": hex(lost.id), "added": hex(added.id)]) {
+        let name: String = lost.name.isEmpty ? "NAME" : printableLine(lost.name)
+        print("replaced id \(hex(lost.id)) with \(hex(added.id)).")
+        print("Start the member with an empty data directory. Its usual flags work if their")
+        print("--initial-cluster names another running member. Otherwise use:")
+        printJoiningFlags(name: name, added: added, members: members)
+      }
+    }
+
+    /// Refuses a member that follows the same leader as the others, which a mistyped name would
+    /// otherwise cost its data.
+    private static func checkIsOutOfService(_ id: UInt64, client: ConfigClient) async throws {
+      let statuses: [ClientStatus] = await client.statuses().compactMap { try? $0.status.get() }
+      guard let own = statuses.first(where: { $0.member == id }), own.leader != 0,
+        statuses.allSatisfy({ $0.member == id })
+          || statuses.contains(where: { $0.member != id && $0.leader == own.leader })
+      else { return }
+      throw CommandFailure(
+        .no,
+        "member \(hex(id)) is running and has a leader, so it has not lost its data. Nothing was "
+          + "changed. To discard its data anyway, stop it first")
+    }
+  }
+}
