@@ -1,3 +1,5 @@
+import StoreModel
+
 /// The replacement of a member that has lost its data by a new one at the same peer URLs.
 ///
 /// The old id is removed first, so the cluster never needs a larger quorum than before, and it ends
@@ -21,6 +23,10 @@ package struct MemberRenewal: Sendable {
   /// etcd refuses one until all members have been connected for five seconds.
   private static let retryTime: Duration = .seconds(10)
   private static let pause: Duration = .milliseconds(500)
+
+  private static let finalCauses: Set<FailureCause> = [
+    .permissionDenied, .unauthenticated, .wrongPassword, .invalidToken, .tlsFailed,
+  ]
 
   private let client: ConfigClient
   private let lost: ClientMember
@@ -71,7 +77,9 @@ package struct MemberRenewal: Sendable {
     while true {
       do {
         return try await step()
-      } catch is ClientError where ContinuousClock.now < deadline {
+      } catch let error as ClientError
+        where ContinuousClock.now < deadline && !MemberRenewal.finalCauses.contains(error.cause)
+      {
         try await Task.sleep(for: MemberRenewal.pause)
       }
     }
