@@ -79,8 +79,6 @@ let nioLocks = Target.Dependency.product(name: "NIOConcurrencyHelpers", package:
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let nioWebSocket = Target.Dependency.product(name: "NIOWebSocket", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
-let subprocess = Target.Dependency.product(name: "Subprocess", package: "swift-subprocess")
-let systemPackage = Target.Dependency.product(name: "SystemPackage", package: "swift-system")
 let protobuf = Target.Dependency.product(name: "SwiftProtobuf", package: "swift-protobuf")
 let grpcCore = Target.Dependency.product(name: "GRPCCore", package: "grpc-swift-2")
 let grpcProtobuf = Target.Dependency.product(name: "GRPCProtobuf", package: "grpc-swift-protobuf")
@@ -124,8 +122,9 @@ targets += module("Records", in: .client, ["ConfigModel", "StoreModel"])
 targets += module("Sealing", in: .config, ["TextCoding", "ConfigModel", crypto])
 targets += module("MetricsText", in: .shared)
 targets += module("HostSystem", in: .shared)
+targets += module("HostProcess", in: .shared, ["CProcess", "HostSystem"])
 targets += module("JSONSchema", in: .config, ["ConfigModel"], testing: ["Compiler"])
-targets += module("Jsonnet", in: .config, ["CJsonnet"])
+targets += module("Jsonnet", in: .config, ["HostProcess", "CJsonnet"])
 targets += module(
   "Compiler", in: .config,
   ["TextCoding", "BinaryCoding", "ConfigModel", "JSONSchema", "Jsonnet", "CYAML", "CTOML"])
@@ -142,15 +141,17 @@ targets += module(
   "Cluster", in: .member, ["BinaryCoding", "Raft", "RaftLog", "Store", heap, logging])
 targets += module("Importer", in: .config, ["Compiler", "ConfigModel"])
 targets += module(
-  "Reconciler", in: .config, ["Compiler", "ConfigModel", "Records", "StoreModel"],
+  "Reconciler", in: .config, ["HostSystem", "Compiler", "ConfigModel", "Records", "StoreModel"],
   testing: [ordered])
 
 // Layer 3: edge.
 targets += module("EtcdBackup", in: .member, ["BinaryCoding", "EtcdProtos", "Store", protobuf])
-targets += module("KeyServices", in: .shared, [asyncHTTPClient, crypto, nioCore, nioHTTP1, nioSSL])
+targets += module(
+  "KeyServices", in: .shared, ["HostSystem", asyncHTTPClient, crypto, nioCore, nioHTTP1, nioSSL])
 targets += module("Encryption", in: .member, ["BinaryCoding", "KeyServices", "Store", crypto])
 targets += module(
-  "Identity", in: .shared, [asn1, crypto, nioCore, nioSSL, nioTLS, x509], testing: [nioPosix])
+  "Identity", in: .shared, [logging, asn1, crypto, nioCore, nioSSL, nioTLS, x509],
+  testing: [nioPosix])
 targets += module(
   "GRPCServer", in: .shared,
   ["CNGHTTP2", "CZlib", "Identity", nioCore, nioHTTP1, nioPosix, nioWebSocket])
@@ -166,7 +167,10 @@ targets += module(
   ["EtcdAPI", "EtcdProtos", "GRPCServer", "MetricsText", nioHTTP1, protobuf])
 targets += module(
   "PeerTransport", in: .member,
-  ["BinaryCoding", "Cluster", "Identity", "Raft", "RaftLog", logging, nioCore, nioPosix],
+  [
+    "HostSystem", "BinaryCoding", "Cluster", "Identity", "Raft", "RaftLog", logging, nioCore,
+    nioPosix,
+  ],
   testing: [nioEmbedded])
 targets += module(
   "ConfigSyncClient", in: .client,
@@ -182,27 +186,29 @@ targets += module(
 targets += module(
   "GitSource", in: .config,
   [
-    "ConfigModel", "CLibGit2", asyncHTTPClient, crypto, nioCore, nioHTTP1, nioSSL, subprocess,
-    systemPackage,
+    "HostProcess", "HostSystem", "ConfigModel", "CLibGit2", asyncHTTPClient, crypto, nioCore,
+    nioHTTP1, nioSSL,
   ])
 
 // Layer 4: assemble.
 targets += module(
   "BugReport", in: .console,
   [
-    "ConfigSyncClient", "Identity", asyncHTTPClient, nioCore, nioHTTP1, nioSSL, subprocess,
-    systemPackage,
+    "HostProcess", "HostSystem", "ConfigSyncClient", "Identity", asyncHTTPClient, nioCore, nioHTTP1,
+    nioSSL,
   ])
 targets += module(
   "Sidecar", in: .client,
   [
-    "CProcess", "ConfigModel", "ConfigSyncClient", "EtcdProtos", "GRPCServer", "Identity",
+    "HostProcess", "HostSystem", logging, "ConfigModel", "ConfigSyncClient", "EtcdProtos",
+    "GRPCServer", "Identity",
     "JSONSchema", "Records", "StoreModel", mustache, protobuf, signals,
   ])
 targets += module(
   "Daemon", in: .config,
   [
-    "TextCoding", "Compiler", "ConfigModel", "ConfigSyncClient", "GRPCServer", "GitSource",
+    "HostSystem", "TextCoding", "Compiler", "ConfigModel", "ConfigSyncClient", "GRPCServer",
+    "GitSource",
     "Identity",
     "MetricsText",
     "KeyServices", "Reconciler", "Sealing", "Records", "StoreModel", lifecycle, logging, nioHTTP1,
@@ -212,7 +218,8 @@ targets += module(
 targets += module(
   "Server", in: .member,
   [
-    "Cluster", "EtcdAPI", "GRPCServer", "Gateway", "Identity", "MetricsText", "PeerTransport",
+    "HostSystem", "Cluster", "EtcdAPI", "GRPCServer", "Gateway", "Identity", "MetricsText",
+    "PeerTransport",
     "Raft",
     "RaftLog", "Encryption", "EtcdBackup",
     "Store", "CAllocator", crypto, lifecycle, logging,
@@ -256,7 +263,8 @@ targets += [
     dependencies: [
       "TextCoding", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
       "GitSource",
-      "CProcess", "Encryption", "Identity", "Jsonnet", "KeyServices", "Reconciler", "Sealing",
+      "CProcess", "Encryption", "HostProcess", "HostSystem", "Identity", "Jsonnet", "KeyServices",
+      "Reconciler", "Sealing",
       "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "Records",
       "StoreModel",
       "ServerSettings",
@@ -349,8 +357,6 @@ let package = Package(
     .package(url: "https://github.com/hummingbird-project/swift-mustache", from: "2.1.1"),
     .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
     .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
-    .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
-    .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
     .package(url: "https://github.com/vapor/jwt-kit", from: "5.7.1"),
   ],
   targets: targets,

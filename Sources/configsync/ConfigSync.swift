@@ -5,6 +5,8 @@ import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Foundation
+import HostProcess
+import HostSystem
 import Jsonnet
 import KeyServices
 import Server
@@ -77,6 +79,9 @@ struct ConfigSync: AsyncParsableCommand {
     CrashDumps.forbid()
     var arguments = Array(CommandLine.arguments.dropFirst())
     do {
+      if arguments.first == ProgramGuard.argument {
+        Foundation.exit(try ProgramGuard.run(Array(arguments.dropFirst())))
+      }
       try CommandNames.check(arguments)
       if arguments.first == ServerCommand.configuration.commandName {
         let written = try EtcdCommandLine(

@@ -1,4 +1,5 @@
 import ConfigSyncClient
+import HostSystem
 import Testing
 
 @testable import Sidecar

@@ -17,7 +17,8 @@ import Testing
     "Store": ["BinaryCoding", "Dispatch", "Foundation", "GRDB", "GRDBSQLite"],
     "Cluster": ["Dispatch", "Glibc", "HeapModule", "Logging", "Raft", "RaftLog", "Store"],
     "PeerTransport": [
-      "BinaryCoding", "Cluster", "Dispatch", "Foundation", "Identity", "Logging", "NIOCore",
+      "HostSystem", "BinaryCoding", "Cluster", "Dispatch", "Foundation", "Identity", "Logging",
+      "NIOCore",
       "NIOPosix", "Raft", "RaftLog",
     ],
     "GRPCServer": [
@@ -32,33 +33,40 @@ import Testing
       "GRPCServer",
       "Encryption", "EtcdBackup", "Identity", "JWTKit", "KeyServices", "Store", "SwiftProtobuf",
     ],
-    "Identity": ["Crypto", "Foundation", "NIOCore", "NIOSSL", "NIOTLS", "SwiftASN1", "X509"],
-    "KeyServices": ["AsyncHTTPClient", "Crypto", "Foundation", "NIOCore", "NIOHTTP1", "NIOSSL"],
+    "Identity": [
+      "Logging", "Crypto", "Foundation", "NIOCore", "NIOSSL", "NIOTLS", "SwiftASN1", "X509",
+    ],
+    "KeyServices": [
+      "HostSystem", "AsyncHTTPClient", "Crypto", "Foundation", "NIOCore", "NIOHTTP1", "NIOSSL",
+    ],
     "Encryption": ["BinaryCoding", "Crypto", "Foundation", "KeyServices", "Store"],
     "ConfigModel": ["TextCoding", "BinaryCoding", "Foundation"],
     "StoreModel": ["ConfigModel"],
     "Records": ["ConfigModel", "StoreModel"],
     "Sealing": ["TextCoding", "ConfigModel", "Crypto", "Foundation"],
     "MetricsText": ["Foundation"],
-    "HostSystem": ["Glibc"],
+    "HostSystem": ["CoreFoundation", "Foundation"],
+    "HostProcess": ["CProcess", "Foundation", "HostSystem"],
     "JSONSchema": ["ConfigModel", "Foundation"],
-    "Jsonnet": ["CJsonnet", "Glibc"],
+    "Jsonnet": ["HostProcess", "CJsonnet", "Glibc"],
     "Compiler": [
       "TextCoding", "BinaryCoding", "CTOML", "CYAML", "ConfigModel", "Dispatch", "JSONSchema",
       "Jsonnet",
     ],
     "CacheStorage": ["BinaryCoding", "CBuildID", "Compiler", "Foundation", "GRDB", "Glibc"],
     "GitSource": [
-      "AsyncHTTPClient", "CLibGit2", "ConfigModel", "Crypto", "Foundation", "Glibc", "NIOCore",
-      "NIOHTTP1", "NIOSSL", "Subprocess", "SystemPackage",
+      "HostProcess", "HostSystem", "AsyncHTTPClient", "CLibGit2", "ConfigModel", "Crypto",
+      "Foundation", "Glibc", "NIOCore",
+      "NIOHTTP1", "NIOSSL",
     ],
     "EtcdBackup": ["BinaryCoding", "EtcdProtos", "Foundation", "Store", "SwiftProtobuf"],
     "BugReport": [
-      "AsyncHTTPClient", "ConfigSyncClient", "Foundation", "Identity", "NIOCore", "NIOHTTP1",
-      "NIOSSL", "Subprocess", "SystemPackage",
+      "HostProcess", "HostSystem", "AsyncHTTPClient", "ConfigSyncClient", "Foundation", "Identity",
+      "NIOCore", "NIOHTTP1",
+      "NIOSSL",
     ],
     "Importer": ["Compiler", "ConfigModel", "Foundation"],
-    "Reconciler": ["Compiler", "ConfigModel", "Records", "StoreModel"],
+    "Reconciler": ["HostSystem", "Compiler", "ConfigModel", "Records", "StoreModel"],
     "ConfigSyncClient": [
       "TextCoding", "EtcdProtos", "Foundation", "GRPCCore", "GRPCNIOTransportHTTP2", "GRPCProtobuf",
       "Identity",
@@ -68,24 +76,28 @@ import Testing
     ],
     "ConfigSyncProvider": ["ConfigSyncClient", "Configuration", "Foundation", "ServiceLifecycle"],
     "Sidecar": [
-      "CProcess", "ConfigModel", "ConfigSyncClient", "EtcdProtos", "Foundation", "GRPCServer",
+      "Logging", "HostProcess", "HostSystem", "ConfigModel", "ConfigSyncClient", "EtcdProtos",
+      "Foundation", "GRPCServer",
       "Identity", "JSONSchema", "Mustache", "SwiftProtobuf", "UnixSignals", "Records", "StoreModel",
     ],
     "Daemon": [
-      "TextCoding", "Compiler", "ConfigModel", "ConfigSyncClient", "Foundation", "GRPCServer",
+      "HostSystem", "TextCoding", "Compiler", "ConfigModel", "ConfigSyncClient", "Foundation",
+      "GRPCServer",
       "GitSource",
       "Identity", "KeyServices", "Logging", "MetricsText", "NIOHTTP1", "Reconciler", "Sealing",
       "ServiceLifecycle", "Records", "StoreModel",
     ],
     "Server": [
-      "CAllocator", "Cluster", "Crypto", "Encryption", "EtcdAPI", "Foundation", "GRPCServer",
+      "HostSystem", "CAllocator", "Cluster", "Crypto", "Encryption", "EtcdAPI", "Foundation",
+      "GRPCServer",
       "EtcdBackup", "Gateway",
       "Identity", "Logging", "MetricsText", "PeerTransport", "Raft", "RaftLog", "ServiceLifecycle",
       "Store",
     ],
     "ServerSettings": ["Compiler", "ConfigModel", "Encryption", "Foundation", "KeyServices"],
     "configsync": [
-      "TextCoding", "ArgumentParser", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient",
+      "HostProcess", "HostSystem", "TextCoding", "ArgumentParser", "CacheStorage", "Compiler",
+      "ConfigModel", "ConfigSyncClient",
       "Daemon",
       "Foundation", "GitSource", "Identity", "Jsonnet", "Logging", "Reconciler", "Server",
       "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar", "Importer",
@@ -115,7 +127,6 @@ import Testing
   private static let confined = [
     "CYAML": ["Compiler/Parse/"], "CTOML": ["Compiler/Parse/"], "CBuildID": ["CacheStorage/"],
     "CCrypt": ["EtcdAPI/Auth/"], "CJsonnet": ["Jsonnet/Worker/"],
-    "Subprocess": ["GitSource/Program/", "BugReport/"],
   ]
 
   private static let fileLines = 400

@@ -5,6 +5,7 @@ import GRPCNIOTransportHTTP2
 import GRPCProtobuf
 import HostSystem
 public import Identity
+import Logging
 import StoreModel
 import Synchronization
 
@@ -34,9 +35,7 @@ public func withConfigClient<Result: Sendable>(
   return try await withThrowingTaskGroup(of: Void.self) { group in
     if let identity {
       // New certificates and authorities count for the next connection.
-      group.addTask {
-        while (try? await Task.sleep(for: TLSIdentity.lookInterval)) != nil { _ = identity.look() }
-      }
+      group.addTask { await identity.keepReloading(logger: Logger(label: "configsync")) }
     }
     defer { group.cancelAll() }
     return try await body(ConfigClient(pool: pool, login: login, timeout: timeout))

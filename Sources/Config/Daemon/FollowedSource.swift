@@ -1,14 +1,12 @@
 public import Compiler
 import ConfigSyncClient
+import HostSystem
 public import Logging
 public import Reconciler
 import ServiceLifecycle
 
 /// A source that a process follows, with the settings and the state of its loop.
 public struct FollowedSource: Sendable {
-  private static let firstRetry = Duration.seconds(1)
-  private static let longestRetry = Duration.seconds(60)
-
   public var name: String
   private let open: @Sendable () throws -> GitConfigSource
   private var cache: CompileCache
@@ -38,10 +36,21 @@ public struct FollowedSource: Sendable {
     await cancelWhenGracefulShutdown {
       guard let source = await opened() else { return }
       let reconciler = SourceReconciler(source, into: client, cache: cache, secrets: secrets)
+      async let _: Void = labelMetrics(of: reconciler)
       await ReconcileLoop(
         reconciler, options: options, interval: interval, doorbell: doorbell, lease: lease
       ).run(logger: logger, announcer: announcer, figures: figures)
     }
+  }
+
+  /// Labels the metrics with the source's name in the store, which may come from configsync.yaml. That is
+  /// known only after the first fetch, and a standby reconciler has no report to take it from.
+  private func labelMetrics(of reconciler: SourceReconciler) async {
+    var backoff: Backoff = Backoff(initial: .milliseconds(100), maximum: .seconds(5))
+    repeat {
+      // The reconcile loop logs why the source can't be read.
+      if let name = try? await reconciler.name(options) { return figures.label(as: name) }
+    } while (try? await backoff.wait()) != nil
   }
 
   /// Opens the repository, and tries again while that fails, so that a missing repository holds up
@@ -49,18 +58,18 @@ public struct FollowedSource: Sendable {
   ///
   /// - Returns: nil once the task is cancelled.
   private func opened() async -> GitConfigSource? {
-    var retry = FollowedSource.firstRetry
+    var backoff: Backoff = DaemonLimits.backoff
     while !Task.isCancelled {
       do {
         return try open()
       } catch {
+        let retry: Duration = backoff.next()
         logger.error(
-          "the source can't be opened: it is tried again",
+          "the source can't be opened; retrying",
           metadata: ["error": "\(error)", "retry": "\(retry)"])
         figures.note(.failed(error, retryAfter: retry))
+        do { try await Task.sleep(for: retry) } catch { return nil }
       }
-      do { try await Task.sleep(for: retry) } catch { return nil }
-      retry = min(retry * 2, FollowedSource.longestRetry)
     }
     return nil
   }

@@ -1,4 +1,5 @@
 public import ConfigSyncClient
+import HostSystem
 public import Identity
 public import Logging
 import ServiceLifecycle
@@ -9,9 +10,6 @@ import Synchronization
 /// A failure of the reconciler does not end the member: the reconciler is started again.
 public final class MemberReconciler: Sendable {
   public typealias Opened = (daemon: ReconcilerDaemon, credentials: ClientCredentials?)
-
-  private static let firstRetry = Duration.seconds(1)
-  private static let longestRetry = Duration.seconds(60)
 
   private let logger: Logger
   private let open: @Sendable () throws -> Opened
@@ -33,7 +31,7 @@ public final class MemberReconciler: Sendable {
   ///   - tls: the files for a URL with TLS.
   public func run(beside endpoint: String, tls: TLSSettings = TLSSettings()) async {
     await cancelWhenGracefulShutdown {
-      var retry = MemberReconciler.firstRetry
+      var backoff: Backoff = DaemonLimits.backoff
       while !Task.isCancelled {
         do {
           let opened = try self.open()
@@ -51,11 +49,11 @@ public final class MemberReconciler: Sendable {
           return
         } catch {
           guard !Task.isCancelled else { return }
+          let retry: Duration = backoff.next()
           self.logger.error(
-            "nothing is reconciled here: it is tried again",
+            "the reconciler failed; retrying",
             metadata: ["error": "\(error)", "retry": "\(retry)"])
           do { try await Task.sleep(for: retry) } catch { return }
-          retry = min(retry * 2, MemberReconciler.longestRetry)
         }
       }
     }

@@ -71,7 +71,9 @@ public struct ReconcilerDaemon: Sendable {
     let listeners = try await listen()
     await withTaskGroup(of: Void.self) { group in
       group.addTask { await cancelWhenGracefulShutdown { await feedback.run() } }
-      group.addTask { await cancelWhenGracefulShutdown { await keepCertificateFresh() } }
+      group.addTask {
+        await cancelWhenGracefulShutdown { await identity?.keepReloading(logger: logger) }
+      }
       for source in followed {
         group.addTask {
           await source.run(client, lease: lease, announcer: feedback.announcer(of: source.name))
@@ -79,21 +81,6 @@ public struct ReconcilerDaemon: Sendable {
       }
     }
     for listener in listeners { try await listener.shutDown() }
-  }
-
-  /// Takes a new certificate into use when its files change.
-  private func keepCertificateFresh() async {
-    guard let identity else { return }
-    while (try? await Task.sleep(for: TLSIdentity.lookInterval)) != nil {
-      switch identity.look() {
-      case .unchanged: break
-      case .reloaded: logger.notice("new TLS files are in use")
-      case .refused(let error):
-        logger.error(
-          "the new TLS files can't be used: the former ones stay in use",
-          metadata: ["error": "\(error)"])
-      }
-    }
   }
 
   /// The metrics of all sources.

@@ -1,6 +1,7 @@
 import CLibGit2
 public import ConfigModel
 import Foundation
+import HostSystem
 
 extension GitRepository {
   /// An entry of Git's index.
@@ -59,16 +60,15 @@ extension GitRepository {
   /// Returns the file or symbolic link at a path of the working tree; nil if there is none.
   private func file(at path: String, in root: String) -> SourceTree.File? {
     let full = root + path
-    var status = stat()
-    guard lstat(full, &status) == 0 else { return nil }
-    let type = status.st_mode & S_IFMT
-    guard type == S_IFREG || type == S_IFLNK else { return nil }
-    if type == S_IFLNK {
-      return SourceTree.File(path: path, kind: .symlink, byteCount: Int(status.st_size)) {
+    guard let status = FileStatus(path: full), [.file, .symbolicLink].contains(status.kind) else {
+      return nil
+    }
+    if status.kind == .symbolicLink {
+      return SourceTree.File(path: path, kind: .symlink, byteCount: status.byteCount) {
         Array(try FileManager.default.destinationOfSymbolicLink(atPath: full).utf8)
       }
     }
-    return SourceTree.File(path: path, byteCount: Int(status.st_size)) { [self] in
+    return SourceTree.File(path: path, byteCount: status.byteCount) { [self] in
       try stored([UInt8](try Data(contentsOf: URL(fileURLWithPath: full))), at: path)
     }
   }
@@ -132,9 +132,8 @@ extension GitRepository {
     for name in names.sorted() where name != ".git" {
       let path = folder + name
       guard !tracked.contains(ConfigPath(escaped: path)) else { continue }
-      var status = stat()
-      guard lstat(root + path, &status) == 0 else { continue }
-      let isFolder = status.st_mode & S_IFMT == S_IFDIR
+      guard let status = FileStatus(path: root + path) else { continue }
+      let isFolder = status.kind == .directory
       if try isIgnored(isFolder ? path + "/" : path) { continue }
       if !isFolder {
         if let file = file(at: path, in: root) { files.append(file) }

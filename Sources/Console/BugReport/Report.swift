@@ -1,6 +1,6 @@
 import Foundation
-import Subprocess
-import SystemPackage
+import HostProcess
+import HostSystem
 
 enum ReportLimits {
   /// The size of a log, of a file of settings, and of a member's metrics. Of a longer file the end is
@@ -89,16 +89,10 @@ package struct Report: Sendable {
     for (name, text) in files + [("README.txt", readMe)] {
       try Data(redaction.text(text).utf8).write(to: folder.appending(path: name))
     }
-    try FileDescriptor.open(
-      path, .writeOnly, options: [.create, .exclusiveCreate], permissions: .ownerReadWrite
-    ).close()
-    do {
-      let target = URL(fileURLWithPath: path).path
-      _ = try await Report.output(of: "tar", ["-czf", target, "-C", scratch.path, Report.folder])
-    } catch {
-      unlink(path)
-      throw error
-    }
+    let archive: StagedFile = try StagedFile([], creating: path)
+    _ = try await Report.output(
+      of: "tar", ["-czf", archive.path, "-C", scratch.path, Report.folder])
+    try archive.commit()
   }
 
   private static func named(_ paths: [String], _ kind: String) -> [(String, String)] {
@@ -110,7 +104,7 @@ package struct Report: Sendable {
   /// Returns the whole lines at the end of a file.
   private static func end(of path: String) throws -> String {
     guard let file = FileHandle(forReadingAtPath: path), let size = try? file.seekToEnd() else {
-      throw ReportError(description: "\(path) can't be read: \(Errno(rawValue: errno))")
+      throw ReportError(description: "\(path) can't be read: \(String(cString: strerror(errno)))")
     }
     let start = size - min(size, UInt64(ReportLimits.fileBytes))
     try file.seek(toOffset: start)
@@ -121,11 +115,11 @@ package struct Report: Sendable {
   }
 
   private static func output(of program: String, _ arguments: [String]) async throws -> String {
-    let result = try await run(
-      .name(program), arguments: Arguments(arguments),
-      output: .bytes(limit: ReportLimits.fileBytes),
-      error: .bytes(limit: ReportLimits.fileBytes))
-    guard result.terminationStatus.isSuccess else {
+    var options: ChildProcess.Options = ChildProcess.Options()
+    options.input = .null
+    let result: ProgramOutput = try await ChildProcess.output(
+      of: [program] + arguments, options: options, limit: ReportLimits.fileBytes)
+    guard result.status == 0 else {
       throw ReportError(
         description: "\(program): \(String(decoding: result.standardError, as: UTF8.self))")
     }

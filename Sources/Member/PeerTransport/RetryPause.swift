@@ -1,3 +1,4 @@
+import HostSystem
 import NIOCore
 
 /// Pauses between the attempts of a link to connect.
@@ -12,12 +13,11 @@ struct RetryPause: Sendable {
     case refused
   }
 
-  private static let first = TimeAmount.milliseconds(100)
-  private static let longest = TimeAmount.seconds(2)
+  private static let longest: Duration = .seconds(2)
   private static let refused = TimeAmount.seconds(30)
 
   private let rest: TimeAmount
-  private var failures = 0
+  private var backoff: Backoff = Backoff(initial: .milliseconds(100), maximum: RetryPause.longest)
 
   /// - Parameter rest: the pause after a refusal.
   init(afterRefusal rest: TimeAmount = RetryPause.refused) { self.rest = rest }
@@ -29,10 +29,10 @@ struct RetryPause: Sendable {
   mutating func next(after end: End) -> TimeAmount {
     switch end {
     case .notOpened: break
-    case .closed(let time): if time >= RetryPause.longest { failures = 0 }
+    case .closed(let time): if time >= TimeAmount(RetryPause.longest) { backoff.reset() }
     case .refused: return rest
     }
-    defer { failures = min(failures + 1, 10) }
-    return min(.nanoseconds(RetryPause.first.nanoseconds << failures), RetryPause.longest)
+    // The link adds the jitter, also to the pause after a refusal.
+    return TimeAmount(backoff.next(jitter: 1))
   }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import HostSystem
 import Identity
 
 /// A certificate that a member makes for itself, as etcd's `--auto-tls` asks for. It keeps others on the
@@ -23,9 +24,7 @@ enum AutoCertificate {
       "\(folder)/\(name).pem", "\(folder)/\(name).key"
     )
     for (path, text) in [(settings.certificateFile, own.certificate), (settings.keyFile, own.key)] {
-      let isMade = FileManager.default.createFile(
-        atPath: path, contents: Data(text.utf8), attributes: [.posixPermissions: 0o600])
-      guard isMade else { throw OptionsError("'\(path)' can't be written") }
+      try StagedFile(Array(text.utf8), for: path, .ownerOnly).commit()
     }
   }
 }

@@ -95,27 +95,27 @@ struct MemberIdentities: Sendable {
   /// Takes new files into use when they change, and warns of certificates that end soon. Runs until the
   /// task is cancelled.
   func keepFresh(logger: Logger) async {
-    var warned: [String: Date] = [:]
-    repeat {
+    await withDiscardingTaskGroup { group in
       for (name, identity) in all {
-        switch identity.look() {
-        case .unchanged: break
-        case .reloaded: logger.notice("new TLS files are in use", metadata: ["for": "\(name)"])
-        case .refused(let error):
-          logger.error(
-            "the new TLS files can't be used: the former ones stay in use",
-            metadata: ["for": "\(name)", "error": "\(error)"])
-        }
-        let now = Date()
-        guard let end = identity.expiry, end < now + MemberIdentities.warning,
-          now.timeIntervalSince(warned[name] ?? .distantPast) > MemberIdentities.warningsApart
-        else { continue }
-        warned[name] = now
-        logger.warning(
-          end < now ? "a certificate has ended" : "a certificate ends soon",
-          metadata: ["for": "\(name)", "end": "\(end.formatted(.iso8601))"])
+        group.addTask { await MemberIdentities.keepFresh(identity, for: name, logger: logger) }
       }
-    } while (try? await Task.sleep(for: TLSIdentity.lookInterval)) != nil
+    }
+  }
+
+  private static func keepFresh(_ identity: TLSIdentity, for name: String, logger: Logger) async {
+    var logger: Logger = logger
+    logger[metadataKey: "for"] = "\(name)"
+    var warned: Date = .distantPast
+    await identity.keepReloading(logger: logger) {
+      let now = Date()
+      guard let end = identity.expiry, end < now + MemberIdentities.warning,
+        now.timeIntervalSince(warned) > MemberIdentities.warningsApart
+      else { return }
+      warned = now
+      logger.warning(
+        end < now ? "a certificate has ended" : "a certificate ends soon",
+        metadata: ["end": "\(end.formatted(.iso8601))"])
+    }
   }
 
   /// The metrics of the certificates; empty without TLS.

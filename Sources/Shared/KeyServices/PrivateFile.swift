@@ -1,4 +1,5 @@
 import Foundation
+import HostSystem
 
 /// Reads and creates small files that hold keys, tokens or secrets.
 package enum PrivateFile {
@@ -35,14 +36,10 @@ package enum PrivateFile {
 
   /// Creates a file that only its owner can read, and syncs it. An existing file is an error.
   package static func create(_ path: String, _ bytes: [UInt8]) throws(KeyServiceError) {
-    let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-    guard file >= 0 else { throw failure("create", path) }
-    defer { close(file) }
-    // A write that the disk cuts short sets no error.
-    errno = ENOSPC
-    guard write(file, bytes, bytes.count) == bytes.count, fsync(file) == 0 else {
-      defer { unlink(path) }
-      throw failure("write", path)
+    do {
+      try StagedFile(bytes, creating: path).commit()
+    } catch {
+      throw KeyServiceError("\(error)")
     }
   }
 

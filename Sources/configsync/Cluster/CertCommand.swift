@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import HostSystem
 import Identity
 
 struct CertCommand: ParsableCommand {
@@ -57,14 +58,8 @@ struct CertCommand: ParsableCommand {
 
     /// Writes a file that is not there yet. A key can be read by its owner alone from the start.
     func create(_ name: String, _ text: String, isSecret: Bool) throws {
-      let file = open(path(name), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, isSecret ? 0o600 : 0o644)
-      guard file >= 0 else {
-        throw CommandFailure(
-          .unknown, "can't make '\(path(name))': \(String(cString: strerror(errno)))")
-      }
-      let handle = FileHandle(fileDescriptor: file, closeOnDealloc: true)
-      try handle.write(contentsOf: Data(text.utf8))
-      try handle.synchronize()
+      try StagedFile(Array(text.utf8), creating: path(name), mode: isSecret ? 0o600 : 0o644)
+        .commit()
     }
   }
 
@@ -157,8 +152,8 @@ struct CertCommand: ParsableCommand {
       for name in names {
         let former = try folder.text(name + ".pem")
         let renewed = try naming { try authority.renew(former, days: days, now: Date()) }
-        try Data(renewed.utf8).write(
-          to: URL(fileURLWithPath: folder.path(name + ".pem")), options: .atomic)
+        let owner: FileAccess = FileAccess(user: geteuid(), group: getegid())
+        try StagedFile(Array(renewed.utf8), for: folder.path(name + ".pem"), owner).commit()
       }
       try form.show(["certificates": names.map { folder.path($0 + ".pem") }]) {
         print("renewed \(names.joined(separator: ", ")) for \(days) days")

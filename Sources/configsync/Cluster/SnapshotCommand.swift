@@ -1,6 +1,7 @@
 import ArgumentParser
 import ConfigSyncClient
 import Foundation
+import HostSystem
 import Server
 import Synchronization
 
@@ -75,15 +76,9 @@ struct SnapshotCommand: AsyncParsableCommand {
         throw CommandFailure(
           .unknown, "\(partial) is there already: another one is saved, or was cut off; remove it")
       }
-      guard
-        FileManager.default.createFile(
-          atPath: partial, contents: nil, attributes: [.posixPermissions: 0o600]),
-        let target = FileHandle(forWritingAtPath: partial)
-      else {
-        throw CommandFailure(
-          .unknown, "\(partial) can't be written: \(String(cString: strerror(errno)))")
-      }
+      let staged: StagedFile = try StagedFile([], creating: path, stagingPath: partial)
       do {
+        let target: FileHandle = try FileHandle(forWritingTo: URL(fileURLWithPath: staged.path))
         let writing = Mutex((file: target, bytes: 0))
         let freshness: SnapshotFreshness = try await cluster.withClient { client in
           let freshness: SnapshotFreshness = try await client.snapshotReportingFreshness { blob in
@@ -99,10 +94,9 @@ struct SnapshotCommand: AsyncParsableCommand {
           return freshness
         }
         ProgressLine.clear()
-        try target.synchronize()
         try target.close()
         let facts = try SnapshotFile(partial).inspect()
-        try FileManager.default.moveItem(atPath: partial, toPath: path)
+        try staged.commit()
         var answer: SnapshotAnswer = SnapshotAnswer(path, facts)
         if case .possiblyStale(let endpoint, let reason) = freshness {
           answer.mayBeStale = true
@@ -115,7 +109,6 @@ struct SnapshotCommand: AsyncParsableCommand {
           print("saved \(path): revision \(facts.revision), \(facts.keys) keys")
         }
       } catch {
-        try? FileManager.default.removeItem(atPath: partial)
         throw CommandFailure(error, user: nil)
       }
     }

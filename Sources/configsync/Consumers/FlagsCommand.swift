@@ -41,7 +41,7 @@ struct FlagsCommand: AsyncParsableCommand {
       try await LiveConfiguration(settings, making: make)
     }
     try await runService(settings.logger) { [listen, tls, logger = settings.logger] in
-      try await FlagServer(flags).run(on: listen, tls: tls) { port in
+      try await FlagServer(flags).run(on: listen, tls: tls, logger: logger) { port in
         logger.info("serving flags", metadata: ["port": "\(port)"])
       }
     }

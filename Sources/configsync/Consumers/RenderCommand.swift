@@ -1,6 +1,8 @@
 import ArgumentParser
 import ConfigSyncClient
 import Foundation
+import HostProcess
+import HostSystem
 import Logging
 import ServiceLifecycle
 import Sidecar

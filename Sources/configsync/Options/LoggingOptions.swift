@@ -2,6 +2,7 @@ import ArgumentParser
 import ConfigModel
 import Foundation
 import Logging
+import Synchronization
 
 /// Flags `--log-level` and `--log-format`.
 struct LoggingOptions: ParsableArguments {
@@ -20,16 +21,24 @@ struct LoggingOptions: ParsableArguments {
   }
 
   func makeLogger(_ label: String) -> Logger {
-    var logger = Logger(label: label) { label in
-      switch logFormat {
-      case .text: StandardErrorHandler(label: label)
-      case .json: JSONHandler(label: label)
-      }
+    let factory: @Sendable (String) -> any LogHandler = { [logFormat, logLevel] label in
+      var handler: any LogHandler =
+        switch logFormat {
+        case .text: StandardErrorHandler(label: label)
+        case .json: JSONHandler(label: label)
+        }
+      handler.logLevel = Logger.Level(rawValue: logLevel) ?? .info
+      return handler
     }
-    logger.logLevel = Logger.Level(rawValue: logLevel) ?? .info
-    return logger
+    // The client library creates its own logger, which must use the same format.
+    if !isLoggingBootstrapped.exchange(true, ordering: .relaxed) {
+      LoggingSystem.bootstrap(factory)
+    }
+    return Logger(label: label, factory: factory)
   }
 }
+
+private let isLoggingBootstrapped = Atomic<Bool>(false)
 
 /// Writes a log line to standard error in one write, so that lines of several threads do not mix.
 private func writeLine(_ line: String) { writeToStandardError(line + "\n") }

@@ -4,6 +4,7 @@ import ConfigModel
 import Daemon
 import Foundation
 import GitSource
+import HostSystem
 import Reconciler
 
 struct PlanCommand: AsyncParsableCommand {
@@ -191,18 +192,9 @@ enum PlanFile {
       encoder.outputFormatting = [.sortedKeys]
       // The plan holds values. The file is created with mode 0600, so that no other user can ever
       // read it.
-      let draft = path + ".\(UUID().uuidString)"
-      guard
-        FileManager.default.createFile(
-          atPath: draft, contents: try encoder.encode(plan), attributes: [.posixPermissions: 0o600])
-      else { throw CocoaError(.fileWriteUnknown) }
-      guard rename(draft, path) == 0 else {
-        let reason = String(cString: strerror(errno))
-        try FileManager.default.removeItem(atPath: draft)
-        throw CommandFailure(.unknown, "can't write '\(path)': \(reason)")
-      }
-    } catch let failure as CommandFailure {
-      throw failure
+      try StagedFile(Array(try encoder.encode(plan)), for: path, .ownerOnly).commit()
+    } catch let problem as FileProblem {
+      throw CommandFailure(.unknown, "\(problem)")
     } catch {
       throw CommandFailure(.unknown, "can't write '\(path)': \(error.localizedDescription)")
     }

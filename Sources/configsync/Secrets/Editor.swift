@@ -1,7 +1,7 @@
 import ConfigModel
 import Foundation
+import HostProcess
 import KeyServices
-import Sidecar
 
 /// The user's editor, for a text that must not reach a disk.
 enum Editor {

@@ -2,8 +2,8 @@ import ArgumentParser
 import ConfigModel
 import ConfigSyncClient
 import Foundation
+import HostProcess
 import Records
-import Sidecar
 import Synchronization
 import UnixSignals
 
@@ -140,10 +140,10 @@ struct WatchCommand: AsyncParsableCommand {
   }
 
   private func runProgram(on shown: Shown) async throws {
-    let status = try await ChildProcess(
-      program, variables: ["CONFIGSYNC_REVISION": String(shown.revision)],
-      input: MemoryFile(ReservedKeys.encode(shown) + "\n".utf8)
-    ).wait()
+    var options: ChildProcess.Options = ChildProcess.Options()
+    options.environment["CONFIGSYNC_REVISION"] = String(shown.revision)
+    options.input = .file(try MemoryFile(ReservedKeys.encode(shown) + "\n".utf8))
+    let status: Int32 = try await ChildProcess(program, options: options).wait()
     guard status != 0 else { return }
     throw CommandFailure(
       .no,

@@ -8,6 +8,7 @@ import ConfigModel
 import CoreFoundation
 import Crypto
 import Foundation
+import HostSystem
 
 /// The last keys that a service has accepted, on its disk.
 struct CacheFile: Sendable {
@@ -50,8 +51,7 @@ struct CacheFile: Sendable {
       body = Array(sealed.nonce) + Array(sealed.ciphertext) + Array(sealed.tag)
     }
     let head = CacheFile.head(key == nil ? "plain" : "encrypted", Data(body))
-    let access = FileAccess(mode: 0o600, user: geteuid(), group: getegid())
-    try StagedFile(head + body, for: settings.file, access).commit()
+    try StagedFile(head + body, for: settings.file, .ownerOnly).commit()
     if settings.secrets == .required, items.contains(where: \.isSecret) {
       throw problem("has no secrets, so it can't serve a start: give it a key file")
     }

@@ -1,5 +1,6 @@
 import ConfigModel
 import Foundation
+import HostSystem
 import Logging
 import NIOConcurrencyHelpers
 import ServiceLifecycle
@@ -19,7 +20,6 @@ package final class Consumer: Sendable {
   private let cache: CacheFile?
   private let state: NIOLockedValueBox<ConsumerState>
   private let waiting = NIOLockedValueBox<[ConfigKeys]>([])
-  private let isRetryDue = Atomic(false)
   private let hasHadSecrets = Atomic(false)
   private let hasRun = Atomic(false)
 
@@ -79,23 +79,21 @@ package final class Consumer: Sendable {
           wake.yield()
         }
       }
-      if let pause = settings.retryPause {
-        group.addTask {
-          await every(pause) {
-            self.isRetryDue.store(true, ordering: .relaxed)
-            wake.yield()
-          }
-        }
-      }
+      // `start` may have rejected keys, which are retried even while the cluster can't be reached.
+      wake.yield()
+      var scheduled: ContinuousClock.Instant?
       for await _ in wakes {
         while let keys = await next() { await receive(keys) }
-        if isRetryDue.exchange(false, ordering: .relaxed), !Task.isCancelled,
-          let keys = state.withLockedValue({ $0.rejected })
-        {
+        if !Task.isCancelled, let keys = state.withLockedValue({ $0.keysToRetry(at: .now) }) {
           let before = state.withLockedValue { $0.record }
           await offer(keys)
           if before != state.withLockedValue({ $0.record }) { publish() }
         }
+        guard let time = state.withLockedValue({ $0.retryTime }), time != scheduled else {
+          continue
+        }
+        scheduled = time
+        group.addTask { if (try? await Task.sleep(until: time)) != nil { wake.yield() } }
       }
     }
   }
@@ -146,6 +144,7 @@ package final class Consumer: Sendable {
       try await use(keys, .cluster)
     } catch {
       let reason = ConfigRejection(error, about: keys)
+      state.withLockedValue { $0.retryTime = settings.retryPause.map { .now + $0 } }
       if !Task.isCancelled,
         state.withLockedValue({ $0.reject(keys, because: "\(reason)", at: now) })
       {

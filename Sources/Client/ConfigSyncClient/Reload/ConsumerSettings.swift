@@ -1,4 +1,5 @@
 import Foundation
+import HostSystem
 public import Identity
 public import Logging
 
@@ -78,8 +79,8 @@ enum ConsumerLimits {
   static let quietPeriods = 10
   /// Size of a reason, key or name in a log or a record. A longer one is cut.
   static let reasonBytes = 1024
-  /// Shortest and longest pause before the next attempt to reach the cluster.
-  static let pauses = Duration.milliseconds(100)...Duration.seconds(5)
+  /// Delays between attempts to reach the cluster.
+  static let backoff: Backoff = Backoff(initial: .milliseconds(200), maximum: .seconds(5))
   /// Failed attempts in a row after which the service is alerted.
   static let failuresUntilAlert = 3
   /// Pause after the store has denied the permission to write the record.

@@ -5,6 +5,8 @@ struct ConsumerState {
   private(set) var record: ConsumerRecord
   /// The keys that the service has seen last, whether it has accepted them or not.
   private var newest: ConfigKeys?
+  /// The time at which the last rejection is retried; nil for never.
+  var retryTime: ContinuousClock.Instant?
 
   init(instance: String, prefix: String) {
     record = ConsumerRecord(instance: instance, prefix: prefix)
@@ -12,6 +14,12 @@ struct ConsumerState {
 
   /// The newest keys, if the service has rejected them.
   var rejected: ConfigKeys? { record.rejected == nil ? nil : newest }
+
+  /// Returns the rejected keys once `retryTime` has been reached.
+  func keysToRetry(at now: ContinuousClock.Instant) -> ConfigKeys? {
+    guard let retryTime, now >= retryTime else { return nil }
+    return rejected
+  }
 
   /// Notes keys that the store has given.
   ///

@@ -1,4 +1,5 @@
 import ConfigModel
+import HostSystem
 import Synchronization
 
 /// Reads all keys of a prefix, and then follows their changes.
@@ -39,7 +40,7 @@ struct PrefixFollower: Sendable {
 
   /// Follows the keys until the task is cancelled.
   func run(_ tell: @escaping @Sendable (Event) -> Void) async {
-    let failures = Atomic(0)
+    let backoff = Mutex<Backoff>(ConsumerLimits.backoff)
     while !Task.isCancelled {
       do {
         let keys = try await load()
@@ -47,14 +48,17 @@ struct PrefixFollower: Sendable {
         try await follow(keys) { changed in
           tell(.keys(changed))
         } created: {
-          let before = failures.exchange(0, ordering: .relaxed)
+          let before: Int = backoff.withLock { $0.failures }
+          backoff.withLock { $0.reset() }
           if before >= ConsumerLimits.failuresUntilAlert { tell(.recovered) }
         }
       } catch {
         guard !Task.isCancelled else { return }
-        let count = failures.add(1, ordering: .relaxed).newValue
+        let delay: Duration = backoff.withLock { $0.next() }
+        let count: Int = backoff.withLock { $0.failures }
         if count == ConsumerLimits.failuresUntilAlert { tell(.failing(reason: "\(error)")) }
-        await pause(afterFailures: count)
+        // The loop notices a cancellation.
+        try? await Task.sleep(for: delay)
       }
     }
   }
@@ -89,12 +93,4 @@ struct PrefixFollower: Sendable {
       ConfigKeys.name(name.description, below: settings.prefix, isIn: $0)
     }
   }
-}
-
-/// Waits twice as long after each failure, and by chance less, so that the clients of a member do not return at once.
-func pause(afterFailures count: Int) async {
-  let pauses = ConsumerLimits.pauses
-  let longest = min(pauses.lowerBound * (1 << min(count, 16)), pauses.upperBound)
-  // The caller notices a cancellation.
-  try? await Task.sleep(for: longest * Double.random(in: 0.5...1))
 }

@@ -1,4 +1,5 @@
 import ConfigModel
+import HostSystem
 import Logging
 import NIOConcurrencyHelpers
 import StoreModel
@@ -37,22 +38,24 @@ final class RecordPublisher: Sendable {
       }
       self.wakes.continuation.yield()
     }
-    var (failures, hasWarned) = (0, false)
+    var backoff: Backoff = ConsumerLimits.backoff
+    var hasWarned: Bool = false
     for await _ in wakes.stream {
       do {
         try await send(client)
-        (failures, hasWarned) = (0, false)
+        backoff.reset()
+        hasWarned = false
       } catch {
         guard !Task.isCancelled else { return }
-        failures += 1
+        let delay: Duration = backoff.next()
         let isDenied = (error as? ClientError)?.cause == .permissionDenied
-        if !hasWarned, isDenied || failures >= ConsumerLimits.failuresUntilAlert {
+        if !hasWarned, isDenied || backoff.failures >= ConsumerLimits.failuresUntilAlert {
           warn(error)
           hasWarned = true
         }
         // The next round notices a cancellation.
         if isDenied { try? await Task.sleep(for: ConsumerLimits.deniedPause) }
-        await pause(afterFailures: failures)
+        try? await Task.sleep(for: delay)
         wakes.continuation.yield()
       }
     }

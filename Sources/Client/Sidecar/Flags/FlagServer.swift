@@ -2,6 +2,7 @@ package import ConfigSyncClient
 import EtcdProtos
 import GRPCServer
 package import Identity
+package import Logging
 import SwiftProtobuf
 
 /// flagd's sync service, from which OpenFeature's providers get all flags and evaluate them in their own process.
@@ -19,8 +20,11 @@ package struct FlagServer: Sendable {
   /// - Parameters:
   ///   - address: HOST:PORT.
   ///   - tls: the server's certificate; empty for clear text.
+  ///   - logger: reports reloads of the TLS files.
   ///   - listening: is called with the port.
-  package func run(on address: String, tls: TLSSettings, listening: (Int) -> Void) async throws {
+  package func run(on address: String, tls: TLSSettings, logger: Logger, listening: (Int) -> Void)
+    async throws
+  {
     let identity = tls.isEmpty ? nil : try TLSIdentity(tls)
     var (services, limits) = (GRPCServices(), GRPCLimits())
     limits.messageBytes = SidecarLimits.flagRequestBytes
@@ -38,7 +42,7 @@ package struct FlagServer: Sendable {
         description: "can't listen at \(address): \(ListenProblem.text(of: error))")
     }
     listening(listener.ports[0])
-    async let _ = every(TLSIdentity.lookInterval) { _ = identity?.look() }
+    async let _: Void? = identity?.keepReloading(logger: logger)
     var failure: (any Error)?
     do { try await flags.run() } catch { failure = error }
     try await listener.shutDown()

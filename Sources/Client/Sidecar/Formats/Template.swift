@@ -1,6 +1,7 @@
 import ConfigModel
 package import ConfigSyncClient
 import Foundation
+import HostSystem
 import Mustache
 
 /// A Mustache template for a configuration file. Unlike one for a page, it escapes nothing by itself, and a missing

@@ -1,5 +1,6 @@
 import ConfigSyncClient
 import Foundation
+import HostProcess
 import UnixSignals
 
 /// Keeps a program running with the newest variables, as its only parent.
@@ -70,8 +71,9 @@ package actor Supervisor {
       tcgetpgrp(STDIN_FILENO) == getpgrp() && tcgetattr(STDIN_FILENO, &terminal) == 0
     async let _ = forward(signals)
     while true {
-      let child = try ChildProcess(
-        words, variables: ChildProcess.withoutLogin.merging(variables) { $1 })
+      var options: ChildProcess.Options = ChildProcess.Options()
+      options.environment = ProgramEnvironment.withoutLogin(adding: variables)
+      let child = try ChildProcess(words, options: options)
       self.child = child
       restart.take()?.finish()
       let status = await child.wait(reaping: .everyChild)

@@ -1,5 +1,7 @@
 package import ConfigSyncClient
 import Foundation
+import HostProcess
+package import HostSystem
 
 /// A file that follows keys: each new text is checked, replaces the file in one step, and is announced by a command.
 package actor RenderedFile {
@@ -68,10 +70,13 @@ package actor RenderedFile {
   ) async throws -> String? {
     let deadline = ContinuousClock.now + settings.timeout
     let variables = ["CONFIGSYNC_FILE": file, "CONFIGSYNC_REVISION": String(keys.revision)]
-    let child = try ChildProcess(
-      ["/bin/sh", "-c", command], variables: ChildProcess.withoutLogin.merging(variables) { $1 },
-      group: .own,
-      input: try MemoryFile(), output: output)
+    var options: ChildProcess.Options = ChildProcess.Options()
+    options.environment = ProgramEnvironment.withoutLogin(adding: variables)
+    options.group = .own
+    options.input = .null
+    options.output = output.map { .file($0) } ?? .inherited
+    options.error = options.output
+    let child = try ChildProcess(["/bin/sh", "-c", command], options: options)
     let isFlooding = { @Sendable in output?.size ?? 0 > SidecarLimits.outputBytes }
     async let _ = child.kill(after: settings.timeout)
     async let _ = every(SidecarLimits.lookPause) { if isFlooding() { child.send(SIGKILL) } }

@@ -1,4 +1,5 @@
 import GitSource
+import HostSystem
 import Logging
 import Reconciler
 import Synchronization
@@ -36,8 +37,6 @@ final class AnnouncementQueue: Sendable {
   /// Limits of one announcement: its attempts and its age. At either one, it is given up.
   static let attempts = 64
   static let longestTime = Duration.seconds(3600)
-  private static let firstPause = Duration.seconds(1)
-  private static let longestPause = Duration.seconds(60)
 
   let destination: FeedbackDestination
   private let sender: Sender
@@ -84,20 +83,19 @@ final class AnnouncementQueue: Sendable {
       return isNew
     }
     if isFirstLost {
-      logger.warning("more is to be told than is taken: the oldest is given up")
+      logger.warning("the notification queue is full; dropping the oldest")
     }
     arrived.yield()
   }
 
   /// Sends announcements until the task is cancelled. Only one call may run at a time.
   func run(on clock: some Clock<Duration>) async {
-    /// Failed attempts since the last success.
-    var failures = 0
+    var backoff: Backoff = DaemonLimits.backoff
     while !Task.isCancelled {
       while let next = state.withLock({ $0.waiting.first }) {
         let start = clock.now
         do {
-          let pause = try await deliver(next, &failures)
+          let pause = try await deliver(next, backoff: &backoff)
           if let pause { try await clock.sleep(for: pause) }
         } catch {
           return
@@ -112,36 +110,31 @@ final class AnnouncementQueue: Sendable {
   /// Sends an announcement, then removes it from the queue or moves it to the end.
   ///
   /// - Returns: the pause before the next request; nil for none.
-  private func deliver(_ next: Waiting, _ failures: inout Int) async throws -> Duration? {
+  private func deliver(_ next: Waiting, backoff: inout Backoff) async throws -> Duration? {
     switch try await send(next.announcement) {
     case .delivered:
-      if failures > 0 { logger.notice("what was to be told arrives again") }
-      failures = 0
+      if backoff.failures > 0 { logger.notice("notification delivery recovered") }
+      backoff.reset()
       remove(next.announcement, isLost: false)
       return nil
     case .refused(let reason):
-      logger.error("what was to be told is refused", metadata: ["reason": "\(reason)"])
+      logger.error("the destination rejected a notification", metadata: ["reason": "\(reason)"])
       remove(next.announcement, isLost: true)
       return nil
     case .failed(let reason, let retryAfter):
-      if failures == 0 {
+      if backoff.failures == 0 {
         logger.warning(
-          "nobody takes what is to be told: it is tried again", metadata: ["reason": "\(reason)"])
+          "notification delivery failed; retrying", metadata: ["reason": "\(reason)"])
       }
-      failures += 1
       if next.attempts + 1 >= AnnouncementQueue.attempts
         || next.age >= AnnouncementQueue.longestTime
       {
-        logger.error("what was to be told is given up", metadata: ["reason": "\(reason)"])
+        logger.error("notification delivery failed; giving up", metadata: ["reason": "\(reason)"])
         remove(next.announcement, isLost: true)
       } else {
         putBack(next.announcement)
       }
-      let backoff = min(
-        AnnouncementQueue.firstPause * (1 << min(failures - 1, 6)), AnnouncementQueue.longestPause)
-      return max(
-        min(retryAfter ?? .zero, AnnouncementQueue.longestTime),
-        backoff * Double.random(in: 0.9...1.1))
+      return max(min(retryAfter ?? .zero, AnnouncementQueue.longestTime), backoff.next())
     }
   }
 

@@ -21,19 +21,25 @@ public final class SourceFigures: Sendable {
     var timings = ReconcileTimings()
   }
 
-  let name: String
+  private let label: Mutex<String>
   private let now: @Sendable () -> Int64
   private let state = Mutex(State())
 
   /// - Parameter now: returns the time in seconds since 1970.
   public init(_ name: String, now: @escaping @Sendable () -> Int64) {
-    self.name = name
+    self.label = Mutex(name)
     self.now = now
   }
 
   var current: State { state.withLock { $0 } }
 
+  /// The value of the `source` label.
+  var name: String { label.withLock { $0 } }
+
+  func label(as name: String) { label.withLock { $0 = name } }
+
   public func note(_ outcome: ReconcileLoop.Outcome) {
+    if case .finished(let report) = outcome { label(as: report.source) }
     let now = now()
     state.withLock { state in
       switch outcome {
@@ -105,11 +111,13 @@ public struct ReconcilerMetrics: Sendable {
       .running, .suspended, .frozen, .stale, .drifted, .stopped, .failing,
     ]
     return [
-      family("active", .gauge, "1 if this process reconciles the source, 0 if it rests.", states) {
+      family(
+        "active", .gauge, "1 if this process reconciles the source, 0 if it is on standby.", states
+      ) {
         $0.isActive ? 1 : 0
       },
       MetricFamily(
-        "configsync_source_state", .gauge, "1 for what the source is now.",
+        "configsync_source_state", .gauge, "1 for the source's current state.",
         states.flatMap { name, state in
           kinds.map { kind in
             .init(
@@ -119,17 +127,17 @@ public struct ReconcilerMetrics: Sendable {
         }),
       family(
         "last_fetch_timestamp_seconds", .gauge,
-        "When the repository was last read: what is served is as old as that.", states
+        "Unix time of the last successful fetch.", states
       ) { $0.lastFetch },
       family(
         "last_reconcile_timestamp_seconds", .gauge,
-        "When the store was last found, or brought, in step.", states
+        "Unix time of the last successful reconcile run.", states
       ) { $0.lastRun },
       family(
         "revision", .gauge, "The store's revision of the last commit that was applied here.", states
       ) { $0.revision },
       family(
-        "drifted_keys", .gauge, "Keys that somebody else has changed, and that are left so.", states
+        "drifted_keys", .gauge, "Keys with uncorrected drift.", states
       ) { $0.drifted },
     ]
   }
@@ -137,7 +145,7 @@ public struct ReconcilerMetrics: Sendable {
   private func work(_ states: States) -> [MetricFamily] {
     [
       MetricFamily(
-        "configsync_source_commits_total", .counter, "Commits that were judged.",
+        "configsync_source_commits_total", .counter, "Commits that were validated, by result.",
         states.flatMap { name, state in
           [("applied", state.applied), ("refused", state.refused)].map { result, count in
             .init(labels: [("source", name), ("result", result)], value: "\(count)")
@@ -153,8 +161,10 @@ public struct ReconcilerMetrics: Sendable {
             .init(labels: [("source", name), ("part", part)], value: seconds(time))
           }
         }),
-      family("corrected_keys_total", .counter, "Keys that were put back.", states) { $0.corrected },
-      family("failures_total", .counter, "Runs that came to no end.", states) { $0.failures },
+      family("corrected_keys_total", .counter, "Keys whose drift was corrected.", states) {
+        $0.corrected
+      },
+      family("failures_total", .counter, "Reconcile runs that failed.", states) { $0.failures },
       family(
         "failed_fetches_total", .counter, "Times that the repository could not be read.", states
       ) { $0.failedFetches },
@@ -166,10 +176,11 @@ public struct ReconcilerMetrics: Sendable {
     guard !counts.isEmpty else { return [] }
     return [
       MetricFamily(
-        "configsync_announcements_waiting", .gauge, "What is yet to be told.",
+        "configsync_announcements_waiting", .gauge, "Notifications waiting to be delivered.",
         counts.map { .init(labels: [("destination", $0.name)], value: "\($0.waiting)") }),
       MetricFamily(
-        "configsync_announcements_lost_total", .counter, "What was never told.",
+        "configsync_announcements_lost_total", .counter,
+        "Notifications that were rejected or dropped.",
         counts.map { .init(labels: [("destination", $0.name)], value: "\($0.lost)") }),
     ]
   }

@@ -3,6 +3,7 @@ public import ConfigModel
 import Crypto
 import Foundation
 import Glibc
+import HostSystem
 
 /// A bare copy of a remote repository. Only one process at a time may write to it.
 ///
@@ -354,9 +355,8 @@ final class FolderLock: Sendable {
 
   /// Returns whether the locked file is still the one at `path`, and was not removed or replaced.
   func isAt(_ path: String) -> Bool {
-    var (held, there) = (stat(), stat())
-    return fstat(descriptor, &held) == 0 && stat(path, &there) == 0
-      && held.st_ino == there.st_ino && held.st_dev == there.st_dev
+    guard let held = FileStatus(descriptor: descriptor) else { return false }
+    return FileStatus(resolving: path)?.isSameFile(as: held) ?? false
   }
 
   /// Unlocks the file before closing it. Closing alone might keep the lock: while another thread

@@ -1,6 +1,5 @@
 import Foundation
-import Subprocess
-import SystemPackage
+import HostProcess
 
 /// A child process with a deadline: Git, or a program that verifies signatures.
 struct ChildProgram: Sendable {
@@ -21,12 +20,6 @@ struct ChildProgram: Sendable {
     }
   }
 
-  /// Time between the deadline and the moment at which `run` gives up, because descendants of the
-  /// program still hold its output open.
-  ///
-  /// The deadline itself is enforced by timeout(1), not by this process, which may be too busy to
-  /// notice for minutes that a program has ended in time.
-  private static let orphanGrace = Duration.seconds(300)
   /// Exit codes of timeout(1): after the deadline, and if it had to kill the program.
   private static let (overdueCode, killedCode): (Int32, Int32) = (124, 137)
 
@@ -55,7 +48,7 @@ struct ChildProgram: Sendable {
   ///   `outputLimit`; `CancellationError`. An exit code other than 0 is no error here.
   func run() async throws -> Outcome {
     let start = ContinuousClock.now
-    let outcome = try await finishOrGiveUp()
+    let outcome = try await finish()
     let isOverdue =
       outcome.code == ChildProgram.overdueCode
       || (outcome.code == ChildProgram.killedCode && start.duration(to: .now) >= deadline)
@@ -71,56 +64,27 @@ struct ChildProgram: Sendable {
     .failed(operation: purpose, reason: "it took longer than \(deadline)")
   }
 
-  private func finishOrGiveUp() async throws -> Outcome {
-    try await withThrowingTaskGroup(of: Outcome?.self) { group in
-      group.addTask { try await finish() }
-      group.addTask {
-        try await Task.sleep(for: deadline + ChildProgram.orphanGrace)
-        return nil
-      }
-      defer { group.cancelAll() }
-      guard let outcome = try await group.next() ?? nil else { throw overdue }
-      return outcome
-    }
-  }
-
+  /// The deadline is enforced by timeout(1), so that it holds even if this process is killed.
   private func finish() async throws -> Outcome {
-    var options = PlatformOptions()
-    options.createSession = true
-    options.teardownSequence = [
-      .gracefulShutDown(toProcessGroup: true, allowedDurationToNextStep: .milliseconds(500))
-    ]
-    var variables: [Environment.Key: String] = [
-      "PATH": ProcessInfo.processInfo.environment["PATH"] ?? "/usr/bin:/bin"
-    ]
-    for (name, value) in environment ?? ProcessInfo.processInfo.environment {
-      guard let key = Environment.Key(rawValue: name) else { continue }
-      variables[key] = value
+    let descriptor: Int32 = open(input ?? "/dev/null", O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else {
+      let reason: String = String(cString: strerror(errno))
+      throw GitError.failed(operation: "run \(name)", reason: "its input can't be read: \(reason)")
     }
-    let input: FileDescriptor
+    defer { close(descriptor) }
+    var options: ChildProcess.Options = ChildProcess.Options()
+    let path: [String: String] = ["PATH": options.environment["PATH"] ?? "/usr/bin:/bin"]
+    options.environment = path.merging(environment ?? options.environment) { $1 }
+    options.group = .session
+    options.input = .descriptor(descriptor)
     do {
-      input = try FileDescriptor.open(FilePath(self.input ?? "/dev/null"), .readOnly)
-    } catch {
-      throw GitError.failed(operation: "run \(name)", reason: "its input can't be read: \(error)")
-    }
-    do {
-      let result = try await Subprocess.run(
-        .name("timeout"),
-        arguments: Arguments(["--kill-after=2", "\(deadline / .seconds(1))", name] + arguments),
-        environment: .custom(variables),
-        platformOptions: options,
-        input: .fileDescriptor(input, closeAfterSpawningProcess: true),
-        output: .bytes(limit: ChildProgram.outputLimit),
-        error: .bytes(limit: ChildProgram.outputLimit))
-      let code: Int32 =
-        switch result.terminationStatus {
-        case .exited(let code): code
-        case .signaled(let signal): 128 + signal
-        }
+      let result: ProgramOutput = try await ChildProcess.output(
+        of: ["timeout", "--kill-after=2", "\(deadline / .seconds(1))", name] + arguments,
+        options: options, limit: ChildProgram.outputLimit)
       return Outcome(
-        code: code, output: result.standardOutput,
+        code: result.status, output: result.standardOutput,
         errorText: String(decoding: result.standardError, as: UTF8.self))
-    } catch let error as SubprocessError {
+    } catch {
       try Task.checkCancellation()
       throw GitError.failed(operation: "run \(name)", reason: "\(error)")
     }

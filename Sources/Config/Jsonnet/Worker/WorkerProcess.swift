@@ -1,10 +1,10 @@
-import CJsonnet
 import Glibc
+import HostProcess
 
 /// An evaluator in a process of its own, so that a program can harm nothing else.
 final class WorkerProcess {
   private let channel: WorkerChannel
-  private let process: pid_t
+  private let process: ChildProcess
 
   /// Starts an evaluator: the running program, or `configsync` in the same folder.
   ///
@@ -19,21 +19,19 @@ final class WorkerProcess {
       throw WorkerProcess.unavailable("no socket: \(String(cString: strerror(errno)))")
     }
     defer { close(ends[1]) }
-    var id: pid_t = 0
-    let error = WorkerProcess.spawn(program, ends[1], &id)
-    guard error == 0 else {
+    do {
+      process = try WorkerProcess.spawn(program, socket: ends[1])
+    } catch {
       close(ends[0])
-      throw WorkerProcess.unavailable("\(program): \(String(cString: strerror(error)))")
+      throw WorkerProcess.unavailable("\(error)")
     }
     channel = WorkerChannel(descriptor: ends[0])
-    process = id
   }
 
   deinit {
     close(channel.descriptor)
-    kill(process, SIGKILL)
-    var status: Int32 = 0
-    while waitpid(process, &status, 0) < 0, errno == EINTR {}
+    process.send(SIGKILL)
+    _ = process.block()
   }
 
   private static func unavailable(_ reason: String) -> JsonnetFailure {
@@ -62,25 +60,14 @@ final class WorkerProcess {
   }
 
   /// Starts the program. Its environment has only `LD_LIBRARY_PATH`, and so no secret.
-  private static func spawn(_ program: String, _ end: Int32, _ id: inout pid_t) -> Int32 {
-    var actions = posix_spawn_file_actions_t()
-    posix_spawn_file_actions_init(&actions)
-    defer { posix_spawn_file_actions_destroy(&actions) }
-    posix_spawn_file_actions_adddup2(&actions, end, STDIN_FILENO)
-    posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0)
-    posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0)
-    // The evaluator must not get the files that this process has open.
-    configsync_close_from(&actions, STDERR_FILENO + 1)
-    var arguments: [UnsafeMutablePointer<CChar>?] = []
-    for text in ["configsync", JsonnetWorker.argument] { arguments.append(strdup(text)) }
-    arguments.append(nil)
-    var environment: [UnsafeMutablePointer<CChar>?] = []
-    if let path = getenv("LD_LIBRARY_PATH") {
-      environment.append(strdup("LD_LIBRARY_PATH=" + String(cString: path)))
-    }
-    environment.append(nil)
-    defer { for text in arguments + environment { free(text) } }
-    return posix_spawn(&id, program, &actions, nil, &arguments, &environment)
+  private static func spawn(_ program: String, socket: Int32) throws(ProgramError) -> ChildProcess {
+    var options: ChildProcess.Options = ChildProcess.Options()
+    options.executable = program
+    options.environment = options.environment.filter { $0.key == "LD_LIBRARY_PATH" }
+    options.input = .descriptor(socket)
+    options.output = .null
+    options.error = .null
+    return try ChildProcess(["configsync", JsonnetWorker.argument], options: options)
   }
 
   /// Evaluates a program and returns the answer. `load` finds the imports.

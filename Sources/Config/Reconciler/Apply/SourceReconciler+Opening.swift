@@ -85,7 +85,7 @@ extension SourceReconciler {
   }
 
   /// Returns the source's name in the store.
-  func name(_ options: ReconcileOptions) async throws -> String {
+  package func name(_ options: ReconcileOptions) async throws -> String {
     if let name = options.name { return name }
     return try await settings(at: try await source.tip()).name
   }

@@ -1,4 +1,5 @@
 import ConfigModel
+import HostSystem
 
 /// The decisions of a reconciler's loop, as a value. `step` gets an event and returns the next action,
 /// whose result is the next event. `LoopWorker` carries the actions out.
@@ -65,8 +66,6 @@ struct LoopState {
     var opening: SourceReconciler.Opening?
   }
 
-  private static let firstRetry = Duration.seconds(1)
-  private static let longestRetry = Duration.seconds(60)
   /// Pause after a ring for the source, in which further commits of a push may arrive.
   private static let settling = Duration.milliseconds(5)
   /// Pause after a change of keys by another client. It limits how often all keys are compared.
@@ -80,8 +79,8 @@ struct LoopState {
   /// Nil if this reconciler always works.
   private var candidacy: Candidacy?
   private var turn = Turn()
-  /// Failed turns since the last one that succeeded.
-  private var failures = 0
+  /// Delays after failed turns. The jitter comes from `Moment`.
+  private var backoff: Backoff = Backoff(initial: .seconds(1), maximum: .seconds(60))
   /// The newest commit of the source.
   private var tip: CommitID?
   /// The store's commit, if the source lacked it at the last turn.
@@ -177,7 +176,7 @@ struct LoopState {
   /// - Parameter holder: the working reconciler; nil after this one has released the lease.
   private mutating func rest(behind holder: String?, _ moment: Moment) -> Step {
     isLookDue = true
-    failures = 0
+    backoff.reset()
     var step = wait(nil, moment)
     if hasRingToPass, moment.now >= nextPassing {
       (hasRingToPass, nextPassing) = (false, moment.now + LoopState.betweenPassing)
@@ -198,7 +197,8 @@ struct LoopState {
   private mutating func finish(_ report: ReconcileReport, _ moment: Moment) -> Step {
     var report = report
     report.timings.fetch = turn.fetchTime
-    (failures, suspect) = (0, nil)
+    backoff.reset()
+    suspect = nil
     if report.lookedForDrift { isLookDue = false }
     candidacy?.noteTurn(hasFailed: staleness != nil, at: moment.now)
     return endTurn([.finished(report)], retryAfter: nil, moment)
@@ -219,9 +219,7 @@ struct LoopState {
     if let known, known.needsDecision, !isUnsure {
       return endTurn([.stalled(known, tip: tip)], retryAfter: nil, moment)
     }
-    failures += 1
-    let backoff = LoopState.firstRetry * (1 << min(failures - 1, 6))
-    let retry = min(backoff, LoopState.longestRetry) * moment.spread
+    let retry: Duration = backoff.next(jitter: moment.spread)
     var outcomes: [ReconcileLoop.Outcome] = [.failed(error, retryAfter: retry)]
     if candidacy?.noteSilence(at: moment.now) == true { outcomes.insert(.alone, at: 0) }
     return endTurn(outcomes, retryAfter: retry, moment)

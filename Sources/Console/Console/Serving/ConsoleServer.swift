@@ -55,17 +55,10 @@ package final class ConsoleServer: Sendable {
     await withTaskExecutorPreference(ConsoleServer.threads) { @concurrent [self] in
       let shown = Routes(store, settings, health: await store.health(), logger: logger)
       routes.withLock { $0 = shown }
-      async let renewing: Void = renewCertificate()
+      async let renewing: Void? = identity?.keepReloading(logger: logger)
       await shown.run()
       routes.withLock { $0 = nil }
       await renewing
-    }
-  }
-
-  private func renewCertificate() async {
-    while (try? await Task.sleep(for: TLSIdentity.lookInterval)) != nil {
-      guard case .refused(let error)? = identity?.look() else { continue }
-      logger.error("the console's new TLS files can't be used", metadata: ["error": "\(error)"])
     }
   }
 

@@ -1,6 +1,6 @@
 import CProcess
-import ConfigSyncClient
 import Foundation
+import HostSystem
 
 /// A file in memory for the input or output of a program. Unlike a pipe it blocks neither side, and needs no end.
 package final class MemoryFile: Sendable {
@@ -15,10 +15,10 @@ package final class MemoryFile: Sendable {
 
   deinit { close(descriptor) }
 
-  var size: Int { lseek(descriptor, 0, SEEK_END) }
+  package var size: Int { lseek(descriptor, 0, SEEK_END) }
 
   /// Returns the text of the last bytes, without white space at its ends.
-  func tail(bytes limit: Int) -> String {
+  package func tail(bytes limit: Int) -> String {
     var bytes = [UInt8](repeating: 0, count: limit)
     let count = pread(descriptor, &bytes, limit, max(0, size - limit))
     return String(decoding: bytes.prefix(max(0, count)), as: UTF8.self)

@@ -2,23 +2,26 @@ import CProcess
 import Foundation
 
 /// The processes that a program leaves behind. They would keep its ports and its former configuration.
-struct Orphans: Sendable {
+package struct Orphans: Sendable {
   private static let lookPause = Duration.milliseconds(20)
 
   /// Children that a shell has left to this process by `exec`. They are not the program's.
   private let inherited = Orphans.children()
 
   /// Lets this process adopt all orphans below it from now on.
-  init() { cprocess_adopt_orphans() }
+  package init() { cprocess_adopt_orphans() }
+
+  /// The children that this process has started or adopted since `init`, and has not reaped.
+  var current: Set<pid_t> { Orphans.children().subtracting(inherited) }
 
   /// Sends SIGTERM to each orphan, and SIGKILL after `patience`. Returns once all are reaped, or can't be signalled.
-  func end(within patience: Duration) async {
+  package func end(within patience: Duration) async {
     let deadline = ContinuousClock.now + patience
     var told: Set<pid_t> = []
     repeat {
       while waitpid(-1, nil, WNOHANG) > 0 {}
       // The children of an orphan that ends are orphans in the next round.
-      let left = Orphans.children().subtracting(inherited).count { id in
+      let left = current.count { id in
         kill(id, told.insert(id).inserted ? SIGTERM : .now > deadline ? SIGKILL : 0) == 0
       }
       if left == 0 { return }

@@ -1,0 +1,42 @@
+import CoreFoundation
+import Foundation
+
+/// The result of stat(2).
+///
+/// Several C modules define `struct stat`, and the import that its fields need depends on the order in
+/// which a target loads them. This type spares its users that import.
+package struct FileStatus: Sendable {
+  package enum Kind: Sendable { case file, directory, symbolicLink, other }
+
+  package let kind: Kind
+  package let byteCount: Int
+  private let device: dev_t
+  private let inode: ino_t
+
+  /// Returns nil if the path can't be examined. A symbolic link is not followed.
+  package init?(path: String) { self.init(reading: { lstat(path, $0) }) }
+
+  /// Returns nil if the path can't be examined. Symbolic links are followed.
+  package init?(resolving path: String) { self.init(reading: { stat(path, $0) }) }
+
+  package init?(descriptor: Int32) { self.init(reading: { fstat(descriptor, $0) }) }
+
+  private init?(reading read: (UnsafeMutablePointer<stat>) -> Int32) {
+    var status: stat = stat()
+    guard read(&status) == 0 else { return nil }
+    kind =
+      switch status.st_mode & S_IFMT {
+      case S_IFREG: .file
+      case S_IFDIR: .directory
+      case S_IFLNK: .symbolicLink
+      default: .other
+      }
+    byteCount = Int(status.st_size)
+    device = status.st_dev
+    inode = status.st_ino
+  }
+
+  package func isSameFile(as other: FileStatus) -> Bool {
+    device == other.device && inode == other.inode
+  }
+}
