@@ -1,6 +1,7 @@
 import ArgumentParser
 import ConfigSyncClient
 import Foundation
+import Sidecar
 
 struct LeaseCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -130,9 +131,12 @@ struct LockCommand: AsyncParsableCommand {
     commandName: "lock", abstract: "Run a program while holding a lock.",
     usage: "configsync lock <name> [--ttl <time>] -- <program> ...",
     discussion: """
-      Waits until no other client holds the lock, and gives it up when the program ends. If the \
-      lock's lease can't be renewed, the lock is lost, and the program is ended. The exit code is \
-      the program's.
+      Waits for the lock, runs the program, and releases the lock once the program has exited. \
+      The exit code is the program's. Signals are forwarded to the program; after SIGTERM, SIGINT, \
+      SIGQUIT or SIGHUP, the lock is held until the program's child processes have exited too.
+
+      If the lease is revoked or can't be renewed, the program gets SIGTERM, then SIGKILL before \
+      the TTL is over, and the exit code is 1. If this command is killed, so is the program.
 
       Example:
         configsync lock nightly -- ./backup.sh
@@ -147,84 +151,24 @@ struct LockCommand: AsyncParsableCommand {
   func run() async throws {
     guard !program.isEmpty else { throw ValidationError("give a program after --") }
     let (name, program, ttl) = (name, program, Int64(ttl.seconds.rounded(.up)))
-    let status = try await cluster.withClient { client in
-      let lease = try await client.grantLease(seconds: ttl)
-      return try await holding(lease, client) {
-        _ = try await client.lock(name, lease: lease.id)
-        return try await runProgram(program)
-      }
+    let outcome: LockOutcome = try await cluster.withClient { client in
+      try await LockHolder.run(program, holding: name, ttlSeconds: ttl, client: client)
     }
-    if status != 0 { Foundation.exit(status) }
-  }
-
-  /// Renews the lease until it is lost.
-  ///
-  /// - Throws: `CommandFailure` if the lease has ended, or was not renewed within its time: another
-  ///   client may have the lock then.
-  private static func keep(
-    _ lease: (id: Int64, seconds: Int64), _ client: ConfigClient
-  ) async throws -> Int32 {
-    var renewed = ContinuousClock.now
-    while true {
-      try await Task.sleep(for: .seconds(max(1, lease.seconds / 3)))
-      let (start, end) = (ContinuousClock.now, renewed + .seconds(lease.seconds))
-      let isAlive = try await withThrowingTaskGroup(of: Bool.self) { group in
-        group.addTask { try await client.renewLease(lease.id) != nil }
-        group.addTask {
-          try await Task.sleep(until: end)
-          return false
-        }
-        defer { group.cancelAll() }
-        return try await group.next() ?? false
-      }
-      guard isAlive else { throw CommandFailure(.no, "the lock is lost: its lease has ended") }
-      renewed = start
+    switch outcome {
+    case .lost(let reason): throw CommandFailure(.no, "the lock is lost: \(reason)")
+    case .interrupted(let signal): LockCommand.exit(status: 128 + signal, after: signal)
+    case .exited(let status, let signal): LockCommand.exit(status: status, after: signal)
     }
   }
 
-  /// Runs `body` while renewing the lease, then revokes the lease. If the lease can't be renewed,
-  /// `body` is cancelled.
-  private func holding(
-    _ lease: (id: Int64, seconds: Int64), _ client: ConfigClient,
-    _ body: @escaping @Sendable () async throws -> Int32
-  ) async throws -> Int32 {
-    let result = await Task { () async throws -> Int32 in
-      try await withThrowingTaskGroup(of: Int32.self) { group in
-        group.addTask { try await body() }
-        group.addTask { try await LockCommand.keep(lease, client) }
-        defer { group.cancelAll() }
-        guard let status = try await group.next() else { return 0 }
-        return status
-      }
-    }.result
-    // If revoking fails, the lease ends when its time is over.
-    try? await client.revokeLease(lease.id)
-    return try result.get()
-  }
-}
-
-/// Runs a program found in `PATH`, on this terminal. If the task is cancelled, the program gets
-/// SIGTERM.
-///
-/// - Returns: its exit status, or 128 plus the number of the signal that ended it.
-private func runProgram(_ program: [String]) async throws -> Int32 {
-  let process = Process()
-  process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-  process.arguments = program
-  let (ends, end) = AsyncStream.makeStream(of: Int32.self)
-  process.terminationHandler = { process in
-    let status = process.terminationStatus
-    end.yield(process.terminationReason == .exit ? status : 128 + status)
-    end.finish()
-  }
-  try process.run()
-  let id = process.processIdentifier
-  return await withTaskCancellationHandler {
-    var status: Int32 = 0
-    for await code in ends { status = code }
-    return status
-  } onCancel: {
-    kill(id, SIGTERM)
+  /// Exits with the program's status. A shell aborts its script at Ctrl-C only if the command was killed
+  /// by SIGINT, so that signal is raised again.
+  private static func exit(status: Int32, after received: Int32?) -> Never {
+    if received == SIGINT, status == 128 + SIGINT {
+      signal(SIGINT, SIG_DFL)
+      kill(getpid(), SIGINT)
+    }
+    Foundation.exit(status)
   }
 }
 
