@@ -1,6 +1,7 @@
 import ConfigSyncClient
 import Crypto
 import Foundation
+import Synchronization
 import TestSupport
 import Testing
 
@@ -101,7 +102,10 @@ struct IssuerTokenTests {
   }
 
   @Test func newKeysCountAndDamagedOnesDoNot() async throws {
-    let keys = try await IssuerKeys(writeKeys(key, "k1"))
+    let problems = Mutex<[String]>([])
+    let keys = try await IssuerKeys(writeKeys(key, "k1")) { problem in
+      problems.withLock { $0.append(problem) }
+    }
     let first = await keys.current()
     _ = try writeKeys(P256.Signing.PrivateKey(), "k2")
     #expect(await keys.current(at: Date() + 1) === first, "it is not time to look yet")
@@ -109,6 +113,11 @@ struct IssuerTokenTests {
     #expect(second !== first)
     try Data("half a".utf8).write(to: URL(fileURLWithPath: folder.path + "/jwks.json"))
     #expect(await keys.current(at: Date() + 60) === second)
+    #expect(await keys.current(at: Date() + 80) === second)
+    #expect(problems.withLock { $0.count } == 1, "a corrupt file is reported once")
+    try FileManager.default.removeItem(atPath: folder.path + "/jwks.json")
+    #expect(await keys.current(at: Date() + 100) === second)
+    #expect(problems.withLock { $0.last }?.contains("can't be read") == true)
   }
 
   /// The signature that a token has if the issuer's secret is known.

@@ -126,7 +126,10 @@ extension GRPCStatus {
 
   /// Converts any error: those of the store and the cluster by the tables above, an unknown one to
   /// an internal error.
-  package init(_ error: any Error) {
+  package init(_ error: any Error) { self.init(error, ifUnknown: { _ in }) }
+
+  /// Converts any error, and passes an unknown one to `report`, since its status hides the cause.
+  init(_ error: any Error, ifUnknown report: (any Error) -> Void) {
     switch error {
     case let status as GRPCStatus: self = status
     case let error as StoreError: self.init(error)
@@ -134,7 +137,9 @@ extension GRPCStatus {
     case let error as EncryptionError: self.init(error)
     case is NoRoom: self.init(.failedPrecondition, "configsync: \(error)")
     case is CancellationError: self.init(.cancelled, "context canceled")
-    default: self.init(.internalError, "etcdserver: the store can't be read")
+    default:
+      report(error)
+      self.init(.internalError, "etcdserver: the store can't be read")
     }
   }
 

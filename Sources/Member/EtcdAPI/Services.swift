@@ -191,7 +191,7 @@ final class ServiceBase: Sendable {
             throw error
           }
         } catch {
-          return .failure(GRPCStatus(error))
+          return .failure(GRPCStatus(error, ifUnknown: logInternalError))
         }
       }, runs: place)
   }
@@ -222,6 +222,10 @@ final class ServiceBase: Sendable {
       at: ContinuousClock.now.secondsSinceStart)
   }
 
+  private func logInternalError(_ error: any Error) {
+    member.logError("a request failed with an internal error", cause: "\(error)")
+  }
+
   func session(_ call: GRPCCall) -> Session { Session(of: call, base: self) }
 
   /// Returns a streaming method. An error that `body` throws becomes the status of the call.
@@ -244,7 +248,7 @@ final class ServiceBase: Sendable {
         if GRPCStatus(error).isRefusal {
           session.audit.note(await session.audit.user(of: session), error, about: [:])
         }
-        return GRPCStatus(error)
+        return GRPCStatus(error, ifUnknown: logInternalError)
       }
     }
   }

@@ -40,7 +40,9 @@ struct IssuerTokens: TokenScheme {
       throw TokenSettingError("tokens of an issuer need \(flag)", of: nil)
     }
     (self.setting, self.others, self.member) = (setting, others, member)
-    keys = try await IssuerKeys(setting.keyFile)
+    keys = try await IssuerKeys(setting.keyFile) { problem in
+      member.logError("the new JWKS file is invalid; keeping the previous keys", cause: problem)
+    }
   }
 
   func issue(to user: AuthName, provenAt revision: UInt64) async throws -> String {
@@ -137,17 +139,27 @@ final class IssuerKeys: Sendable {
     var keys: JWTKeyCollection
     var bytes: Data
     var lookedAt: Date
+    /// The last problem that was reported; nil while the file is valid.
+    var problem: String?
   }
 
   private let path: String
+  private let report: @Sendable (String) -> Void
   private let state: Mutex<State>
 
-  init(_ path: String) async throws {
+  /// - Parameter report: is called once for each problem with a later version of the file.
+  init(_ path: String, report: @escaping @Sendable (String) -> Void) async throws {
     self.path = path
+    self.report = report
+    let bytes: Data = try IssuerKeys.contents(of: path)
+    state = Mutex(State(keys: try await IssuerKeys.read(bytes), bytes: bytes, lookedAt: Date()))
+  }
+
+  private static func contents(of path: String) throws -> Data {
     guard let bytes = FileManager.default.contents(atPath: path) else {
       throw TokenSettingError("'\(path)' can't be read", of: "--oidc-jwks-file")
     }
-    state = Mutex(State(keys: try await IssuerKeys.read(bytes), bytes: bytes, lookedAt: Date()))
+    return bytes
   }
 
   private static func read(_ bytes: Data) async throws -> JWTKeyCollection {
@@ -202,10 +214,18 @@ final class IssuerKeys: Sendable {
       if isDue { state.lookedAt = now }
       return (state, isDue)
     }
-    guard isDue, let bytes = FileManager.default.contents(atPath: path), bytes != known.bytes,
-      let keys = try? await IssuerKeys.read(bytes)
-    else { return known.keys }
-    state.withLock { ($0.keys, $0.bytes) = (keys, bytes) }
-    return keys
+    guard isDue else { return known.keys }
+    do {
+      let bytes: Data = try IssuerKeys.contents(of: path)
+      let keys: JWTKeyCollection =
+        bytes == known.bytes ? known.keys : try await IssuerKeys.read(bytes)
+      state.withLock { $0 = State(keys: keys, bytes: bytes, lookedAt: $0.lookedAt) }
+      return keys
+    } catch {
+      let problem: String = "\(error)"
+      state.withLock { $0.problem = problem }
+      if problem != known.problem { report(problem) }
+      return known.keys
+    }
   }
 }
