@@ -38,6 +38,13 @@ extension ClusterMember {
   ) async throws -> Value {
     guard wholeReads.take() else { throw ClusterError.overloaded }
     defer { wholeReads.free() }
+    return try await readOnOwnThread(body)
+  }
+
+  /// Runs `body` on a thread of its own. The caller holds one of the `wholeReads`.
+  private func readOnOwnThread<Value: Sendable>(
+    _ body: @escaping @Sendable (KeyValueStore) throws -> Value
+  ) async throws -> Value {
     let queue = environment.makeQueue("configsync.whole")
     return try await withCheckedThrowingContinuation { continuation in
       queue.async { [store] in
@@ -48,9 +55,11 @@ extension ClusterMember {
 
   /// Writes a snapshot of the state to a file and keeps the file while `body` sends it.
   ///
+  /// - Parameter convert: rewrites the file before `body` gets it, on the thread that wrote it.
   /// - Throws: `ClusterError.overloaded` if `ClusterLimits.wholeReads` are under way; errors of
   ///   `body`.
   package func withSnapshotFile(
+    converting convert: (@Sendable (_ path: String, KeyValueStore) throws -> Void)? = nil,
     _ body: (_ path: String, StorePosition) async throws -> Void
   ) async throws {
     let path = store.outgoingPath(to: id)
@@ -59,7 +68,11 @@ extension ClusterMember {
       store.removeSnapshot(at: path)
       wholeReads.free()
     }
-    let position = try await readingWhole { try $0.writeSnapshot(to: path) }
+    let position: StorePosition = try await readOnOwnThread { store in
+      let position: StorePosition = try store.writeSnapshot(to: path)
+      try convert?(path, store)
+      return position
+    }
     try await body(path, position)
   }
 

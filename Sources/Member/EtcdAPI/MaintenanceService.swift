@@ -152,16 +152,16 @@ struct MaintenanceService: Sendable {
   ) async throws {
     try await session.rights().checkRoot()
     session.audit.note(await session.audit.user(of: session), about: [:])
-    try await base.member.withSnapshotFile { path, state in
+    let isFromGo: Bool = session.isStreamFromGo
+    let convert: @Sendable (String, KeyValueStore) throws -> Void = { path, store in
       // etcd's tools check a backup by opening it. During an upgrade the former release must restore it.
-      if session.isStreamFromGo, try !base.member.store.hasFormerFormat() {
-        try await base.member.readingWhole { store in
-          defer { store.removeSnapshot(at: path + ".etcd") }
-          try store.checkRoomForRewrite()
-          try EtcdExport.convert(path, to: path + ".etcd")
-          try KeyValueStore.moveDurably(path + ".etcd", to: path)
-        }
-      }
+      guard isFromGo, try !store.hasFormerFormat() else { return }
+      defer { store.removeSnapshot(at: path + ".etcd") }
+      try store.checkRoomForRewrite()
+      try EtcdExport.convert(path, to: path + ".etcd")
+      try KeyValueStore.moveDurably(path + ".etcd", to: path)
+    }
+    try await base.member.withSnapshotFile(converting: convert) { path, state in
       let file = try FileHandle(forReadingFrom: URL(fileURLWithPath: path))
       defer { try? file.close() }
       var left = try file.seekToEnd()
