@@ -36,7 +36,7 @@ private func run(_ scenario: String) async throws {
 }
 
 @Suite(.serialized) struct ConsumerScenarioTests {
-  @Test(arguments: ["exec", "render", "scripts", "cache", "outages", "examples"])
+  @Test(arguments: ["exec", "render", "scripts", "cache", "outages", "examples", "lock", "labels"])
   func alone(_ name: String) async throws { try await run("Consumers/" + name) }
 
   @Test(

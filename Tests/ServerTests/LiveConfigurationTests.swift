@@ -52,6 +52,32 @@ import Testing
     }
   }
 
+  /// Only a lower bound is checked, which a slow machine can't break.
+  @Test func eachRetryWaitsAFullPauseAfterItsRejection() async throws {
+    try await run { _, client, settings in
+      let pause: Duration = .milliseconds(300)
+      var settings: ConsumerSettings = settings
+      settings.retryPause = pause
+      let (attempts, sink) = AsyncStream.makeStream(of: Range<ContinuousClock.Instant>.self)
+      let consumer: Consumer = Consumer(settings) { keys, _ in
+        guard keys["k0"] == Array("13".utf8) else { return }
+        let start: ContinuousClock.Instant = .now
+        // A free-running timer would fire during this check.
+        try await Task.sleep(for: pause)
+        sink.yield(start..<ContinuousClock.now)
+        throw ConfigRejection("unlucky")
+      }
+      try await consumer.start()
+      async let _: Void = consumer.run()
+      try await commit(13, client)
+      var previousEnd: ContinuousClock.Instant?
+      for await attempt in attempts.prefix(3) {
+        if let previousEnd { #expect(attempt.lowerBound - previousEnd >= pause) }
+        previousEnd = attempt.upperBound
+      }
+    }
+  }
+
   @Test func aRejectedRevisionLeavesTheValueAndIsReported() async throws {
     try await run { _, client, settings in
       let alerts = Mutex<[String]>([])

@@ -66,11 +66,11 @@ struct UserLimitTests {
             return "\(error)".contains("has reached --max-user-\(what)")
           }
         }
-        let first = try await client.grantLease(seconds: 60)
-        _ = try await client.grantLease(seconds: 60)
-        #expect(await isRefused("leases") { _ = try await client.grantLease(seconds: 60) })
+        let first = try await client.grantLease(seconds: 3600)
+        _ = try await client.grantLease(seconds: 3600)
+        #expect(await isRefused("leases") { _ = try await client.grantLease(seconds: 3600) })
         try await client.revokeLease(first.id)
-        _ = try await client.grantLease(seconds: 60)
+        _ = try await client.grantLease(seconds: 3600)
         // The second watch is refused while the first is open.
         let (opened, signal) = AsyncStream.makeStream(of: Void.self)
         let task = Task {
