@@ -1,5 +1,6 @@
 import ConfigModel
 import Foundation
+import StoreModel
 import Testing
 
 @testable import Console

@@ -37,7 +37,9 @@ struct AccessTests {
     let first = target.state.withLock(\.access)
     #expect(first.users == ["alice", "bob"] && first.members["pay"] == ["alice", "bob"])
     #expect(
-      first.roles["pay"] == [StoredRange(key: Array("/pay/".utf8), end: Array("/pay0".utf8)): .read]
+      first.roles["pay"] == [
+        KeySpan(key: Array("/pay/".utf8), rangeEnd: Array("/pay0".utf8)): .read
+      ]
     )
 
     _ = source.commit(["a.yaml": "x: 1\n"])
@@ -71,7 +73,7 @@ struct AccessTests {
     let record = ReservedKeys.access(of: "default")
     change(
       target, .addUser("eve"), .giveRole("pay", to: "eve"), .takeRole("pay", from: "bob"),
-      .grant(StoredRange(key: [0], end: [0]), .readwrite, to: "pay"))
+      .grant(KeySpan(key: [0], rangeEnd: [0]), .readwrite, to: "pay"))
     let reported = try await reconciler(source, target).run(ReconcileOptions(drift: .report))
     #expect(reported.drift.reported.map(\.path.text) == [record])
     #expect(reported.state.message.contains("users and roles differ from access.yaml"))
@@ -215,7 +217,7 @@ struct AccessTests {
     let target = ModelTarget()
     change(
       target, .addUser("alice"), .addRole("pay"), .giveRole("pay", to: "alice"),
-      .grant(StoredRange("/pay/"), .read, to: "pay"))
+      .grant(KeySpan("/pay/"), .read, to: "pay"))
     _ = source.commit([
       "access.yaml": file("{pay: \(grants)}", "[{role: pay, identities: [\(member)]}]")
     ])
@@ -263,7 +265,9 @@ struct AccessTests {
     _ = source.commit(["a.yaml": "x: 3\n"])
     let plan = try await reconciler(source, target).plan(ReconcileOptions())
     #expect(texts(plan.access) == ["alice loses /pay/ (read)", "bob loses /pay/ (read)"])
-    await #expect(throws: ReconcileError.target(.refused("permission denied"))) {
+    await #expect(
+      throws: ReconcileError.target(.refused("permission denied", cause: .rootRequired))
+    ) {
       try await reconciler(source, target).run(ReconcileOptions())
     }
     #expect(target.content == ["/a/x": "2"], "the commit waits as a whole")

@@ -26,7 +26,7 @@ struct CorrectionReadingTests {
       return page
     }
     func item(_ key: [UInt8]) throws -> StoredItem? { try model.item(key) }
-    func commit(_ transaction: TargetTransaction) throws -> TargetOutcome {
+    func commit(_ transaction: StoreTransaction) throws -> CommitOutcome {
       try model.commit(transaction)
     }
     func access(unlessAt revision: UInt64?) throws -> StoredAccess? {

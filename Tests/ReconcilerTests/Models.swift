@@ -97,7 +97,7 @@ final class ModelTarget: ConfigTarget {
     var items: [[UInt8]: StoredItem] = [:]
     var revision: Int64 = 1
     var faults: [Fault] = []
-    var transactions: [TargetTransaction] = []
+    var transactions: [StoreTransaction] = []
     var access = StoredAccess()
     /// True if the reconciler's user may not see users and roles.
     var hidesAccess = false
@@ -116,7 +116,7 @@ final class ModelTarget: ConfigTarget {
   func item(_ key: [UInt8]) throws -> StoredItem? { state.withLock { $0.items[key] } }
   func access(unlessAt revision: UInt64?) throws -> StoredAccess? {
     try state.withLock { state in
-      if state.hidesAccess { throw TargetError.refused("permission denied") }
+      if state.hidesAccess { throw StoreFailure.refused("permission denied", cause: .rootRequired) }
       let found = state.access.revision == revision ? nil : state.access
       for change in state.rivals { state.access.apply(change) }
       state.rivals = []
@@ -139,10 +139,10 @@ final class ModelTarget: ConfigTarget {
     try await forever()
   }
 
-  func commit(_ transaction: TargetTransaction) throws -> TargetOutcome {
+  func commit(_ transaction: StoreTransaction) throws -> CommitOutcome {
     let (outcome, fault) = state.withLock { state in
       let fault = state.faults.isEmpty ? nil : state.faults.removeFirst()
-      if fault == .loseBefore { return (TargetOutcome.fenced, fault) }
+      if fault == .loseBefore { return (CommitOutcome.fenced, fault) }
       let holds = transaction.fences.allSatisfy { fence in
         (state.items[fence.key]?.modRevision ?? 0) == fence.modRevision
       }
@@ -163,7 +163,7 @@ final class ModelTarget: ConfigTarget {
       }
       return (.applied(revision: state.revision), fault)
     }
-    if fault != nil { throw TargetError.unknownOutcome("the answer is lost") }
+    if fault != nil { throw StoreFailure.unknownOutcome("the answer is lost") }
     return outcome
   }
 

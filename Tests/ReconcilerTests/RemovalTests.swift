@@ -43,7 +43,7 @@ struct RemovalTests {
       try await sourceOperator.remove("big", keepingKeys: false, by: "ada", reason: "typo")
     }
     _ = try target.commit(
-      TargetTransaction(
+      StoreTransaction(
         fences: [], puts: [], deletes: [Array(ReservedKeys.lease(of: "big").utf8)]))
     #expect(
       try await sourceOperator.remove("big", keepingKeys: false, by: "ada", reason: "typo") == 0)

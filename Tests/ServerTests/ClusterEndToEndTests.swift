@@ -214,7 +214,7 @@ struct ClusterEndToEndTests {
     for _ in 0..<200 {
       do { return try await body() } catch let error as ClientError where error.kind != .refused {
         last = error
-      } catch let error as TargetError {
+      } catch let error as StoreFailure {
         last = error
       }
       await Task.yield()

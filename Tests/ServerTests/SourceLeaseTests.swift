@@ -88,7 +88,7 @@ struct SourceLeaseTests {
             while true {
               do {
                 return try await LeadershipLease(client).holder(of: "acme")
-              } catch is TargetError {
+              } catch is StoreFailure {
                 try await Task.sleep(for: .milliseconds(20))
               }
             }

@@ -28,18 +28,6 @@ public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
   }
 }
 
-extension StoreFailure {
-  package init(_ error: ClientError) {
-    let kind: Kind =
-      switch error.kind {
-      case .unreachable: .unavailable
-      case .unknownOutcome: .unknownOutcome
-      case .refused: .refused
-      }
-    self.init(kind: kind, cause: error.cause, description: error.description)
-  }
-}
-
 /// An error of a closure that the caller has passed. It ends the request, unlike an error of the
 /// connection.
 struct CallerError: Error {

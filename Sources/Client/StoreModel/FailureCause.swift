@@ -49,6 +49,8 @@ public struct FailureCause: Hashable, Sendable, CustomStringConvertible {
   public static let wrongPassword: FailureCause = FailureCause("wrong-password")
   /// The user lacks a permission that the request needs.
   public static let permissionDenied: FailureCause = FailureCause("permission-denied")
+  /// The reconciler may not read users and roles, which needs the role `root`.
+  package static let rootRequired: FailureCause = FailureCause("root-required")
   /// The request needs authentication to be enabled.
   public static let authDisabled: FailureCause = FailureCause("auth-disabled")
   /// Authentication can't be enabled before the user `root` exists.

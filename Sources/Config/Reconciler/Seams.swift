@@ -1,5 +1,7 @@
 public import ConfigModel
 public import Records
+// The protocols below are written in StoreModel's types, so every user of this module needs them.
+@_exported public import StoreModel
 
 /// A source of configuration: a branch with a history of commits.
 public protocol ConfigSource: Sendable {
@@ -29,100 +31,6 @@ public protocol ConfigSource: Sendable {
   func resolve(_ revision: String) async throws -> CommitID
 }
 
-/// A key in the target, with its value and revisions.
-public struct StoredItem: Hashable, Sendable {
-  public enum Secrecy: Hashable, Sendable {
-    case plain
-    case encrypted(Plaintext)
-    /// The store can't decrypt the value at present.
-    case locked
-    /// The store will never be able to decrypt the value.
-    case lost
-  }
-
-  public var key: [UInt8]
-  /// The value; `(sealed)` unless `secrecy` is `plain`.
-  public var value: [UInt8]
-  public internal(set) var secrecy = Secrecy.plain
-  public var createRevision: Int64
-  public var modRevision: Int64
-
-  public init(
-    key: [UInt8], value: [UInt8], createRevision: Int64, modRevision: Int64,
-    _ secrecy: Secrecy = .plain
-  ) {
-    self.key = key
-    self.value = secrecy == .plain ? value : Array(Plaintext.redacted.utf8)
-    self.secrecy = secrecy
-    self.createRevision = createRevision
-    self.modRevision = modRevision
-  }
-
-  /// The true value; nil if the store can't decrypt it.
-  var plaintext: Plaintext? {
-    switch secrecy {
-    case .plain: Plaintext(value)
-    case .encrypted(let value): value
-    case .locked, .lost: nil
-    }
-  }
-
-  func holds(_ bytes: [UInt8]) -> Bool {
-    secrecy == .plain ? value == bytes : plaintext?.exposed == bytes
-  }
-}
-
-/// A change that the target applies completely or not at all.
-public struct TargetTransaction: Hashable, Sendable {
-  /// A condition of the transaction: the key's newest revision, or 0 if the key must not exist.
-  public struct Fence: Hashable, Sendable {
-    public var key: [UInt8]
-    public var modRevision: Int64
-  }
-
-  public var fences: [Fence]
-  public var puts: [(key: [UInt8], value: [UInt8])]
-  public var deletes: [[UInt8]]
-  /// Changes of users and roles; nil if there are none.
-  public var access: AccessEdit?
-  /// Further puts, whose values the target is to encrypt.
-  public var secrets: [(key: [UInt8], value: Plaintext)] = []
-
-  public static func == (left: TargetTransaction, right: TargetTransaction) -> Bool {
-    left.fences == right.fences && left.deletes == right.deletes && left.access == right.access
-      && left.secrets.elementsEqual(right.secrets, by: ==)
-      && left.puts.elementsEqual(right.puts) { $0.key == $1.key && $0.value == $1.value }
-  }
-
-  public func hash(into hasher: inout Hasher) {
-    hasher.combine(fences)
-    hasher.combine(deletes)
-  }
-}
-
-public enum TargetOutcome: Hashable, Sendable {
-  case applied(revision: Int64)
-  /// A condition of the transaction (`TargetTransaction.Fence`) did not hold, because another writer
-  /// was first. Nothing was applied.
-  case fenced
-}
-
-/// A failed request to the target.
-public enum TargetError: Error, Hashable, Sendable, CustomStringConvertible {
-  /// The request may have taken effect. Read the store before another attempt.
-  case unknownOutcome(String)
-  /// The request had no effect.
-  case unavailable(String)
-  /// The target will never accept the request: it is too large, or not allowed.
-  case refused(String)
-
-  public var description: String {
-    switch self {
-    case .unknownOutcome(let reason), .unavailable(let reason), .refused(let reason): reason
-    }
-  }
-}
-
 /// A store that receives configuration: any that speaks the etcd API.
 public protocol ConfigTarget: Sendable {
   /// Returns every key under a prefix, all as of one revision.
@@ -132,7 +40,7 @@ public protocol ConfigTarget: Sendable {
   func unreservedItems(under prefix: [UInt8]) async throws -> [StoredItem]
   /// Returns some of the records of sources. The default reads their whole range.
   func records(matching query: RecordQuery) async throws -> RecordPage
-  func commit(_ transaction: TargetTransaction) async throws -> TargetOutcome
+  func commit(_ transaction: StoreTransaction) async throws -> CommitOutcome
   /// Returns the users and roles; nil if the revision of the permissions is still `revision`.
   func access(unlessAt revision: UInt64?) async throws -> StoredAccess?
   /// Reports the revision and the keys of each change under a prefix, until the watch fails or is

@@ -1,6 +1,7 @@
 import BinaryCoding
 import Console
 import Store
+import StoreModel
 
 /// A view of the member's store in the console's terms. An encrypted value ends here.
 struct MemberReader: StoreReader {
@@ -14,7 +15,7 @@ struct MemberReader: StoreReader {
 
   func encrypts(_ key: KeyBytes) -> Bool { isEncrypted(Key(key)) }
 
-  func items(in span: KeySpan, at revision: Int64, limit: Int) throws -> [StoredKey] {
+  func items(in span: KeySpan, at revision: Int64, limit: Int) throws -> [StoredItem] {
     try translating {
       try view.items(in: span.range, at: Revision(revision), limit: limit).map(\.shown)
     }
@@ -39,7 +40,7 @@ struct MemberReader: StoreReader {
     return changes
   }
 
-  func versions(of key: KeyBytes, at revision: Int64, limit: Int) throws -> [StoredKey] {
+  func versions(of key: KeyBytes, at revision: Int64, limit: Int) throws -> [StoredItem] {
     try translating {
       try view.versions(of: Key(key), at: Revision(revision), limit: limit).map(\.shown)
     }
@@ -49,7 +50,7 @@ struct MemberReader: StoreReader {
     try view.author(of: Key(key), at: Revision(revision))?.description
   }
 
-  func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredKey]? {
+  func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredItem]? {
     try view.search(words, in: span.range, limit: limit).map(\.shown)
   }
 
@@ -63,9 +64,9 @@ extension KeySpan {
 }
 
 extension KeyValue {
-  fileprivate var shown: StoredKey {
-    StoredKey(
-      key.bytes, version == 0 ? .absent : isEncrypted ? .sealed : .bytes(value),
-      created: createRevision.rawValue, revision: modRevision.rawValue, lease: lease)
+  fileprivate var shown: StoredItem {
+    StoredItem(
+      key: key.bytes, value: value, createRevision: version == 0 ? 0 : createRevision.rawValue,
+      modRevision: modRevision.rawValue, lease: lease, isEncrypted ? .hidden : .plain)
   }
 }

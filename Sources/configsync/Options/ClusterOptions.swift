@@ -4,6 +4,7 @@ import Daemon
 import Foundation
 import Identity
 import Reconciler
+import StoreModel
 
 /// Flags for the connection to the cluster.
 struct ClusterOptions: ParsableArguments {
@@ -162,43 +163,47 @@ extension CommandFailure {
     case let failure as CommandFailure: self = failure
     case let reason as ConfigRejection: self.init(.no, printableLine(reason.description))
     case is CancellationError: self.init(.unknown, "interrupted")
-    case let error as ReconcileError:
-      self.init(
-        error.isRefusal ? .no : .unknown, CommandFailure.advised("\(error)", user, certified))
+    case ReconcileError.target(let failure):
+      self.init(failure, message: "\(error)", user: user, certified: certified)
+    case let error as ReconcileError: self.init(error.isRefusal ? .no : .unknown, "\(error)")
     case let error as ClientError:
-      self.init(
-        error.kind == .refused ? .no : .unknown, CommandFailure.advised("\(error)", user, certified)
-      )
-    case let error as TargetError:
-      let isRefused = if case .refused = error { true } else { false }
-      self.init(isRefused ? .no : .unknown, CommandFailure.advised("\(error)", user, certified))
+      self.init(StoreFailure(error), message: "\(error)", user: user, certified: certified)
+    case let failure as StoreFailure:
+      self.init(failure, message: "\(failure)", user: user, certified: certified)
     case let error as CocoaError where error.code == .fileWriteOutOfSpace:
       self.init(.unknown, "the file can't be written: its disk is full")
     default: self.init(.unknown, "\(error)")
     }
   }
 
+  private init(_ failure: StoreFailure, message: String, user: String?, certified: String?) {
+    let cause: FailureCause = failure.kind == .unknownOutcome ? .other : failure.cause
+    self.init(
+      failure.kind == .refused ? .no : .unknown,
+      CommandFailure.advised(message, cause: cause, user, certified))
+  }
+
   /// Returns a message of the cluster in this program's words, if there is advice to give.
   private static func advised(
-    _ message: String, _ user: String?, _ certified: String?
+    _ message: String, cause: FailureCause, _ user: String?, _ certified: String?
   ) -> String {
-    if message.hasSuffix("can't be reached") {
+    if cause == .connectionFailed || cause == .noResponse {
       return
         "\(message). Start a cluster with 'configsync dev', or name yours by --endpoints or "
         + "CONFIGSYNC_ENDPOINTS. With TLS its URL begins with https://"
     }
-    if user == nil, let certified, message.hasSuffix("user name is empty") {
+    if user == nil, let certified, cause == .unauthenticated {
       return "the cluster has no user '\(printableLine(certified))', whom the certificate names"
     }
-    if user == nil, message.hasSuffix("user name is empty") {
+    if user == nil, cause == .unauthenticated {
       return "the cluster has permissions switched on: say who you are by --user"
     }
-    if message.contains("permission denied") {
+    if cause == .permissionDenied {
       return
         "\(user.map { "user '\(printableLine($0))'" } ?? "this user") has no permission for this: "
         + "'configsync auth role grant' gives it to a role (\(message))"
     }
-    if message.contains("root user does not exist") {
+    if cause == .rootMissing {
       return
         "create root first: configsync auth user add root && configsync auth user give-role root root"
     }

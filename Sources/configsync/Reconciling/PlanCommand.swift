@@ -175,7 +175,7 @@ extension ReconcilePlan.Change.Comparison {
 private struct NoTarget: ConfigTarget {
   func items(under prefix: [UInt8]) async throws -> [StoredItem] { [] }
   func item(_ key: [UInt8]) async throws -> StoredItem? { nil }
-  func commit(_ transaction: TargetTransaction) async throws -> TargetOutcome { .fenced }
+  func commit(_ transaction: StoreTransaction) async throws -> CommitOutcome { .fenced }
   func access(unlessAt revision: UInt64?) async throws -> StoredAccess? { StoredAccess() }
   func watch(under prefix: String, _ changed: @escaping @Sendable (Int64, [[UInt8]]) -> Void)
     async throws

@@ -157,13 +157,13 @@ final class SimulatedRepository: ConfigSource {
   func tip() -> CommitID { state.withLock { $0.commits[$0.commits.count - 1].id } }
 
   func resolve(_ revision: String) throws -> CommitID {
-    guard let id = CommitID(revision) else { throw TargetError.refused("no such commit") }
+    guard let id = CommitID(revision) else { throw StoreFailure.refused("no such commit") }
     return id
   }
 
   private func place(of id: CommitID) throws -> Int {
     let found = state.withLock { $0.commits.firstIndex { $0.id == id } }
-    guard let found else { throw TargetError.refused("no such commit") }
+    guard let found else { throw StoreFailure.refused("no such commit") }
     return found
   }
 
@@ -216,7 +216,7 @@ struct SimulatedTarget: ConfigTarget {
   private func member() throws -> ClusterMember {
     let ready = world.hosts.filter { $0.pausedUntil <= world.now }
     guard !ready.isEmpty, let member = ready[(world.events + number) % ready.count].member else {
-      throw TargetError.unavailable("no member is up")
+      throw StoreFailure.unavailable("no member is up")
     }
     return member
   }
@@ -234,7 +234,7 @@ struct SimulatedTarget: ConfigTarget {
     do throws(ClusterError) {
       try await member.readBarrier()
     } catch {
-      throw TargetError.unavailable("\(error)")
+      throw StoreFailure.unavailable("\(error)")
     }
     return try member.store.range(RangeQuery(range)).result.items.map { item in
       StoredItem(
@@ -248,7 +248,7 @@ struct SimulatedTarget: ConfigTarget {
     do throws(ClusterError) {
       try await member.readBarrier()
     } catch {
-      throw TargetError.unavailable("\(error)")
+      throw StoreFailure.unavailable("\(error)")
     }
     let auth = member.store.auth
     return auth.version.revision == revision ? nil : StoredAccess(auth)
@@ -258,10 +258,10 @@ struct SimulatedTarget: ConfigTarget {
   func watch(under prefix: String, _ changed: @escaping @Sendable (Int64, [[UInt8]]) -> Void)
     async throws
   {
-    throw TargetError.unavailable("watches are not simulated")
+    throw StoreFailure.unavailable("watches are not simulated")
   }
 
-  func commit(_ transaction: TargetTransaction) async throws -> TargetOutcome {
+  func commit(_ transaction: StoreTransaction) async throws -> CommitOutcome {
     let member = try member()
     let edit = transaction.access
     let deletes = transaction.deletes + (edit?.deletes ?? [])
@@ -278,12 +278,12 @@ struct SimulatedTarget: ConfigTarget {
         edit.map { .publish(action, Store.AccessEdit($0)) } ?? .transaction(action))
     } catch {
       switch error {
-      case .dropped, .overloaded: throw TargetError.unavailable("\(error)")
-      default: throw TargetError.unknownOutcome("\(error)")
+      case .dropped, .overloaded: throw StoreFailure.unavailable("\(error)")
+      default: throw StoreFailure.unknownOutcome("\(error)")
       }
     }
     guard case .success(.transaction(let result)) = outcome.result else {
-      throw TargetError.refused("\(outcome.result)")
+      throw StoreFailure.refused("\(outcome.result)")
     }
     return result.hasSucceeded ? .applied(revision: outcome.revision.rawValue) : .fenced
   }

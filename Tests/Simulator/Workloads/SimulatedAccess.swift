@@ -1,6 +1,7 @@
 import ConfigModel
 import Reconciler
 import Store
+import StoreModel
 
 extension StoredAccess {
   /// The users and roles of a simulated member.
@@ -11,7 +12,7 @@ extension StoredAccess {
       roles[name.description] = [:]
       for permission in permissions {
         let (key, end) = permission.range.wire
-        roles[name.description]?[StoredRange(key: key, end: end)] = .init(permission.kind)
+        roles[name.description]?[KeySpan(key: key, rangeEnd: end)] = .init(permission.kind)
       }
     }
     for (name, user) in auth.users {
@@ -43,7 +44,7 @@ extension Permission.Kind {
 }
 
 extension Store.AccessEdit {
-  init(_ edit: Reconciler.AccessEdit) {
+  init(_ edit: StoreModel.AccessEdit) {
     self.init(revision: edit.revision, changes: edit.changes.map(AuthChange.init))
   }
 }
@@ -59,10 +60,10 @@ extension AuthChange {
     case .addRole(let role): self = .addRole(AuthName(role))
     case .deleteRole(let role): self = .deleteRole(AuthName(role))
     case .grant(let range, let right, let role):
-      let range = KeyRange(key: range.key, rangeEnd: range.end)
+      let range = KeyRange(key: range.start, rangeEnd: range.wireEnd)
       self = .grant(Permission(.init(right), range), to: AuthName(role))
     case .revoke(let range, let role):
-      self = .revoke(KeyRange(key: range.key, rangeEnd: range.end), from: AuthName(role))
+      self = .revoke(KeyRange(key: range.start, rangeEnd: range.wireEnd), from: AuthName(role))
     }
   }
 }

@@ -8,16 +8,12 @@ extension EtcdConfigTarget {
   /// A real etcd gets the keys first, then one change after the other, and the record last. So an
   /// interrupted change is known to be unfinished.
   func publish(
-    _ transaction: TargetTransaction, _ access: AccessEdit
-  ) async throws -> TargetOutcome {
+    _ transaction: StoreTransaction, _ access: AccessEdit
+  ) async throws -> CommitOutcome {
     let changes = access.changes.map(ClientAccessChange.init)
-    switch try await client.publish(
+    let publication: ClientPublication = try await client.publish(
       ClientTransaction(transaction.withAccessRecord), with: changes, at: access.revision)
-    {
-    case .applied(let revision): return .applied(revision: revision)
-    case .fenced: return .fenced
-    case .unsupported: break
-    }
+    if let outcome: CommitOutcome = CommitOutcome(publication) { return outcome }
     guard try await client.authStatus().revision == access.revision,
       let revision = try await client.commit(ClientTransaction(transaction))
     else { return .fenced }
@@ -27,7 +23,7 @@ extension EtcdConfigTarget {
       _ = try await client.commit(record)
     } catch {
       // The keys are there already, whatever the reason is.
-      throw TargetError.unknownOutcome(
+      throw StoreFailure.unknownOutcome(
         "users and roles could not be changed after the keys: \(error)")
     }
     return .applied(revision: revision)
@@ -36,10 +32,10 @@ extension EtcdConfigTarget {
   public func access(unlessAt revision: UInt64?) async throws -> StoredAccess? {
     do {
       return try await EtcdConfigTarget.translating { try await readAccess(unlessAt: revision) }
-    } catch TargetError.refused(let reason) where reason.contains("permission denied") {
-      throw TargetError.refused(
+    } catch let failure as StoreFailure where failure.cause == .permissionDenied {
+      throw StoreFailure.refused(
         "access.yaml changes users and roles, which needs the role 'root': 'configsync auth user "
-          + "give-role NAME root' gives it to the reconciler")
+          + "give-role NAME root' gives it to the reconciler", cause: .rootRequired)
     }
   }
 
@@ -51,8 +47,7 @@ extension EtcdConfigTarget {
     for role in try await client.roles() {
       found.roles[role] = [:]
       for permission in try await client.permissions(of: role) {
-        let range = StoredRange(key: permission.key, end: permission.end)
-        found.roles[role]?[range] = AccessPolicy.Right(permission.kind)
+        found.roles[role]?[KeySpan(permission)] = AccessPolicy.Right(permission.kind)
       }
     }
     for user in try await client.users() {
@@ -62,52 +57,5 @@ extension EtcdConfigTarget {
       }
     }
     return found
-  }
-}
-
-extension TargetTransaction {
-  /// The transaction with the record of its changes of users and roles.
-  var withAccessRecord: TargetTransaction {
-    var whole = self
-    whole.puts += access?.puts ?? []
-    whole.deletes += access?.deletes ?? []
-    return whole
-  }
-}
-
-extension AccessPolicy.Right {
-  fileprivate init(_ kind: ClientPermission.Kind) {
-    switch kind {
-    case .read: self = .read
-    case .write: self = .write
-    case .readWrite: self = .readwrite
-    }
-  }
-}
-
-extension ClientPermission {
-  fileprivate init(_ range: StoredRange, _ right: AccessPolicy.Right) {
-    let kind: Kind =
-      switch right {
-      case .read: .read
-      case .write: .write
-      case .readwrite: .readWrite
-      }
-    self.init(kind, key: range.key, end: range.end)
-  }
-}
-
-extension ClientAccessChange {
-  init(_ change: AccessChange) {
-    switch change {
-    case .addUser(let user): self = .addUser(user.description)
-    case .giveRole(let role, let user): self = .giveRole(role, to: user.description)
-    case .takeRole(let role, let user): self = .takeRole(role, from: user.description)
-    case .addRole(let role): self = .addRole(role)
-    case .deleteRole(let role): self = .deleteRole(role)
-    case .grant(let range, let right, let role):
-      self = .grant(ClientPermission(range, right), to: role)
-    case .revoke(let range, let role): self = .revoke(ClientPermission(range, .read), from: role)
-    }
   }
 }

@@ -29,7 +29,7 @@ public struct EtcdConfigTarget: ConfigTarget {
     }
   }
 
-  public func commit(_ transaction: TargetTransaction) async throws -> TargetOutcome {
+  public func commit(_ transaction: StoreTransaction) async throws -> CommitOutcome {
     do {
       return try await EtcdConfigTarget.translating {
         if let outcome = try await commitEncrypted(transaction) { return outcome }
@@ -39,41 +39,39 @@ public struct EtcdConfigTarget: ConfigTarget {
         }
         return .applied(revision: revision)
       }
-    } catch TargetError.refused(let reason) {
-      throw TargetError.refused(EtcdConfigTarget.explain(reason, transaction))
+    } catch var failure as StoreFailure {
+      failure.description = EtcdConfigTarget.explain(failure, transaction)
+      throw failure
     }
   }
 
   /// Commits a transaction whose secrets the store encrypts.
   ///
   /// - Returns: nil if it has no secrets, or if they are to be written in clear text.
-  private func commitEncrypted(_ transaction: TargetTransaction) async throws -> TargetOutcome? {
+  private func commitEncrypted(_ transaction: StoreTransaction) async throws -> CommitOutcome? {
     guard !transaction.secrets.isEmpty else { return nil }
-    switch try await client.commit(
+    let publication: ClientPublication = try await client.commit(
       ClientTransaction(transaction.withAccessRecord), encrypting: transaction.secrets.map(\.key),
       access: transaction.access.map { ($0.changes.map(ClientAccessChange.init), $0.revision) })
-    {
-    case .applied(let revision): return .applied(revision: revision)
-    case .fenced: return .fenced
-    case .unsupported where allowsUnencrypted: return nil
-    case .unsupported:
-      throw TargetError.refused(
-        "it has secrets, and the store can't encrypt them. Nothing was changed. Start its members with "
-          + "--encryption-config; or accept clear text in the store, as etcd needs it, by --allow-unencrypted-secrets"
-      )
-    }
+    if let outcome: CommitOutcome = CommitOutcome(publication) { return outcome }
+    if allowsUnencrypted { return nil }
+    throw StoreFailure.refused(
+      "it has secrets, and the store can't encrypt them. Nothing was changed. Start its members with "
+        + "--encryption-config; or accept clear text in the store, as etcd needs it, by --allow-unencrypted-secrets"
+    )
   }
 
   /// Adds to a refusal the size of the commit and the flag that raises the limit. A commit that is
   /// too large is never split.
-  static func explain(_ reason: String, _ transaction: TargetTransaction) -> String {
-    if reason.contains("too many operations in txn request") {
+  static func explain(_ failure: StoreFailure, _ transaction: StoreTransaction) -> String {
+    let reason: String = failure.description
+    if failure.cause == .tooManyOperations {
       let count = transaction.puts.count + transaction.secrets.count + transaction.deletes.count
       return
         "the commit changes \(count) keys with its records, and the store takes fewer in one transaction: raise "
         + "--max-txn-ops of its members (\(reason))"
     }
-    if reason.contains("request is too large") || reason.contains("larger than max") {
+    if failure.cause == .tooLarge {
       let bytes = ClientTransaction(transaction).puts.reduce(0) {
         $0 + $1.key.count + $1.value.count
       }
@@ -109,35 +107,7 @@ public struct EtcdConfigTarget: ConfigTarget {
     do {
       return try await body()
     } catch let error as ClientError {
-      switch error.kind {
-      case .unreachable: throw TargetError.unavailable(error.description)
-      case .unknownOutcome: throw TargetError.unknownOutcome(error.description)
-      case .refused: throw TargetError.refused(error.description)
-      }
+      throw StoreFailure(error)
     }
-  }
-}
-
-extension ClientTransaction {
-  init(_ transaction: TargetTransaction) {
-    self.init(
-      fences: transaction.fences.map { ($0.key, $0.modRevision) },
-      puts: transaction.puts + transaction.secrets.map { ($0, $1.exposed) },
-      deletes: transaction.deletes)
-  }
-}
-
-extension StoredItem {
-  public init(_ item: ClientItem) {
-    let secrecy: Secrecy =
-      switch item.secrecy {
-      case .plain: .plain
-      case .encrypted: .encrypted(Plaintext(item.value))
-      case .locked: .locked
-      case .lost: .lost
-      }
-    self.init(
-      key: item.key, value: item.value, createRevision: item.createRevision,
-      modRevision: item.modRevision, secrecy)
   }
 }

@@ -38,15 +38,15 @@ public struct LeadershipLease: SourceLease {
   /// Returns the name of the leader; nil if it is the member beside this reconciler.
   private func leader() async throws -> String? {
     guard let answer = await client.statuses().first else {
-      throw TargetError.unavailable("this member does not answer")
+      throw StoreFailure.unavailable("this member does not answer")
     }
     let status: ClientStatus
     do {
       status = try answer.status.get()
     } catch {
-      throw TargetError.unavailable("\(error)")
+      throw StoreFailure.unavailable("\(error)")
     }
-    guard status.leader != 0 else { throw TargetError.unavailable("there is no leader") }
+    guard status.leader != 0 else { throw StoreFailure.unavailable("there is no leader") }
     return status.leader == status.member ? nil : "member \(String(status.leader, radix: 16))"
   }
 }

@@ -4,6 +4,7 @@ import Foundation
 import KeyServices
 package import Reconciler
 import Sealing
+import StoreModel
 
 /// An opener for the secrets of one commit or command. It asks each file and service once.
 package struct SecretOpener {
@@ -95,7 +96,9 @@ package struct SecretOpener {
       held = await .of { [heldKeys] in
         do {
           return try await heldKeys().compactMap { PrivateSealingKey($0) }
-        } catch let error as ClientError where error.kind == .refused {
+        } catch let error as ClientError
+          where [.permissionDenied, .noMasterKey].contains(error.cause)
+        {
           // A user who may only read makes plans without these keys.
           return []
         }

@@ -35,9 +35,9 @@ struct AccessPlan: Hashable {
     after.apply(change)
   }
 
-  private func ranges(_ role: String, _ policy: AccessPolicy) -> [StoredRange: AccessPolicy.Right] {
+  private func ranges(_ role: String, _ policy: AccessPolicy) -> [KeySpan: AccessPolicy.Right] {
     Dictionary(
-      (policy.roles[role] ?? []).map { (StoredRange($0.prefix), $0.access) },
+      (policy.roles[role] ?? []).map { (KeySpan($0.prefix), $0.access) },
       uniquingKeysWith: { $0.joined(with: $1) })
   }
 

@@ -12,7 +12,9 @@ extension SourceRun {
     let stored: StoredAccess
     do {
       stored = try await reader.access() ?? StoredAccess()
-    } catch ReconcileError.target(.refused) where options.plansAhead {
+    } catch ReconcileError.target(let failure)
+      where failure.cause == .rootRequired && options.plansAhead
+    {
       // A plan can be made by a user who may not see the others, as in CI.
       stored = StoredAccess(following: actual.access)
     }
@@ -47,7 +49,7 @@ extension SourceRun {
     guard actual.access != nil, let known = actual.soundAccess else { return false }
     do {
       return try await reader.access(unlessAt: known) != nil
-    } catch ReconcileError.target(.refused) {
+    } catch ReconcileError.target(let failure) where failure.cause == .rootRequired {
       // The reconciler has lost the role root, and goes on with the keys.
       return false
     }
@@ -63,7 +65,8 @@ extension SourceRun {
     let stored: StoredAccess
     do {
       stored = try await reader.access() ?? StoredAccess()
-    } catch ReconcileError.target(.refused) where !isUnfinished {
+    } catch ReconcileError.target(let failure) where failure.cause == .rootRequired && !isUnfinished
+    {
       // Without the role root, a reconciler applies keys, and can't tell whether roles were changed.
       return
     }
@@ -94,7 +97,7 @@ extension StateReader {
   func access(unlessAt revision: UInt64? = nil) async throws -> StoredAccess? {
     do {
       return try await target.access(unlessAt: revision)
-    } catch let error as TargetError {
+    } catch let error as StoreFailure {
       throw ReconcileError.target(error)
     }
   }

@@ -1,34 +1,17 @@
 public import ConfigModel
 
-/// A range of keys, as etcd encodes it: an empty `end` means the single key `key`.
-public struct StoredRange: Hashable, Comparable, Sendable {
-  public var key: [UInt8]
-  public var end: [UInt8]
-
-  public init(key: [UInt8], end: [UInt8]) {
-    self.key = key
-    self.end = end
-  }
-
-  /// The range of a prefix in access.yaml: a key, or with a slash at its end a folder.
+extension KeySpan {
+  /// The span of a prefix in access.yaml: a key, or with a slash at its end all keys below it.
   init(_ prefix: ExactText) {
-    key = prefix.bytes
-    // '0' follows '/' in ASCII, so the end comes right after the last key of the folder.
-    end = prefix.isFolder ? key.dropLast() + [UInt8(ascii: "0")] : []
+    self = prefix.isFolder ? KeySpan(prefix: prefix.bytes) : KeySpan(key: prefix.bytes)
   }
 
-  /// The range for people: as in access.yaml, or its two ends.
+  /// The span for people: as in access.yaml, or its two ends.
   var text: ExactText {
-    let start = ExactText(String(decoding: key, as: UTF8.self))
-    if self == StoredRange(start) { return start }
-    if end == [0] { return ExactText("\(start)… and all after it") }
-    return ExactText("\(start)…\(String(decoding: end, as: UTF8.self))")
-  }
-
-  public static func < (left: StoredRange, right: StoredRange) -> Bool {
-    left.key == right.key
-      ? left.end.lexicographicallyPrecedes(right.end)
-      : left.key.lexicographicallyPrecedes(right.key)
+    let first = ExactText(String(decoding: start, as: UTF8.self))
+    if self == KeySpan(first) { return first }
+    guard let end else { return ExactText("\(first)… and all after it") }
+    return ExactText("\(first)…\(String(decoding: end, as: UTF8.self))")
   }
 }
 
@@ -38,7 +21,7 @@ public struct StoredAccess: Hashable, Sendable {
   public var revision: UInt64 = 1
   public var users: Set<ExactText> = []
   /// The permissions of each role.
-  public var roles: [String: [StoredRange: AccessPolicy.Right]] = [:]
+  public var roles: [String: [KeySpan: AccessPolicy.Right]] = [:]
   /// The users who have each role.
   public var members: [String: Set<ExactText>] = [:]
 
@@ -83,34 +66,4 @@ public struct StoredAccess: Hashable, Sendable {
     }
     revision += 1
   }
-}
-
-/// A change of users or roles.
-public enum AccessChange: Hashable, Sendable {
-  /// Adds a user without a password, whom a certificate names.
-  case addUser(ExactText)
-  case giveRole(String, to: ExactText)
-  case takeRole(String, from: ExactText)
-  case addRole(String)
-  case deleteRole(String)
-  /// Gives a role a right, in the place of the one that it has on the same range.
-  case grant(StoredRange, AccessPolicy.Right, to: String)
-  case revoke(StoredRange, from: String)
-}
-
-/// The changes of users and roles that belong to a transaction.
-public struct AccessEdit: Hashable, Sendable {
-  /// The revision of the permissions for which the changes were made. If it has moved, the whole
-  /// transaction is refused as if a fence did not hold.
-  public var revision: UInt64
-  public var changes: [AccessChange]
-  /// The key of the record that says which access.yaml the store follows.
-  public var recordKey: [UInt8]
-  /// The new content of that record; nil if it is deleted. A target that can't change keys and roles at
-  /// once writes it last, so that an interrupted change is known to be unfinished.
-  public var record: [UInt8]?
-
-  /// The record as a part of a transaction.
-  public var puts: [(key: [UInt8], value: [UInt8])] { record.map { [(recordKey, $0)] } ?? [] }
-  public var deletes: [[UInt8]] { record == nil ? [recordKey] : [] }
 }

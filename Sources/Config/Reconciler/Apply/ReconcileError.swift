@@ -32,7 +32,7 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
   case reconciled(source: String, by: String)
   /// Commits must be signed, and no keys are trusted.
   case noSigners
-  case target(TargetError)
+  case target(StoreFailure)
   /// A commit could not be judged, or the commit that the store holds could not be compiled. The
   /// text says why.
   case uncompiled(String)
@@ -41,9 +41,10 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
   public var isRefusal: Bool {
     switch self {
     case .rewritten, .ahead, .lostHead, .unnamed, .renamed, .otherBranch, .fenced, .overlaps,
-      .alreadyApplied, .stale, .reconciled, .target(.refused):
+      .alreadyApplied, .stale, .reconciled:
       true
-    case .unknownCommit, .noSigners, .record, .target, .uncompiled: false
+    case .target(let failure): failure.kind == .refused
+    case .unknownCommit, .noSigners, .record, .uncompiled: false
     }
   }
 
@@ -86,17 +87,25 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
     case .noSigners:
       "commits have to be signed, and nobody is trusted to sign them: name the trusted keys by "
         + "--ssh-signers or --openpgp-signers"
-    case .target(.unknownOutcome(let reason)):
-      "it is not known whether the commit was applied: \(reason). Run the command again: it "
-        + "reads the store first"
-    case .target(.unavailable(let reason)): "the store can't be reached: \(reason)"
-    case .target(.refused(let reason)): "the store refuses the commit: \(reason)"
+    case .target(let failure): ReconcileError.describe(failure)
     case .uncompiled(let reason): reason
     }
   }
 }
 
 extension ReconcileError {
+  private static func describe(_ failure: StoreFailure) -> String {
+    switch failure.kind {
+    case .unknownOutcome:
+      "it is not known whether the commit was applied: \(failure). Run the command again: it "
+        + "reads the store first"
+    case .unavailable where failure.cause == .overloaded:
+      "the store is overloaded; retry later: \(failure)"
+    case .unavailable: "the store can't be reached: \(failure)"
+    case .refused: "the store refuses the commit: \(failure)"
+    }
+  }
+
   /// The commit that the store holds, if the error says that the branch lacks it.
   var unknownHead: CommitID? {
     switch self {
@@ -110,10 +119,10 @@ extension ReconcileError {
     switch self {
     case .rewritten, .ahead, .lostHead, .unnamed, .renamed, .otherBranch, .record, .overlaps,
       .unknownCommit,
-      .noSigners,
-      .target(.refused):
+      .noSigners:
       true
-    case .alreadyApplied, .stale, .reconciled, .fenced, .target, .uncompiled: false
+    case .target(let failure): failure.kind == .refused
+    case .alreadyApplied, .stale, .reconciled, .fenced, .uncompiled: false
     }
   }
 }

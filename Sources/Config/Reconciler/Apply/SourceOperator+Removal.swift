@@ -62,17 +62,17 @@ extension SourceOperator {
   ) async throws {
     let head = Array(ReservedKeys.head(of: name).utf8)
     var fences = deletes.filter { $0.key != head }.map {
-      TargetTransaction.Fence(key: $0.key, modRevision: $0.modRevision)
+      StoreTransaction.Fence(key: $0.key, modRevision: $0.modRevision)
     }
     fences.append(.init(key: head, modRevision: headRevision))
     fences.append(.init(key: Array(ReservedKeys.lease(of: name).utf8), modRevision: 0))
     do {
       let outcome = try await target.commit(
-        TargetTransaction(
+        StoreTransaction(
           fences: fences, puts: puts, deletes: deletes.map(\.key),
           access: try access?.edit(of: name)))
       if outcome == .fenced { throw ReconcileError.fenced(source: name) }
-    } catch let error as TargetError {
+    } catch let error as StoreFailure {
       throw ReconcileError.target(error)
     }
   }

@@ -56,14 +56,14 @@ public struct SourceOperator: Sendable {
     do {
       for _ in 0..<SourceOperator.attempts {
         let revision = try await target.item(bytes)?.modRevision ?? 0
-        var fences = [TargetTransaction.Fence(key: bytes, modRevision: revision)]
+        var fences = [StoreTransaction.Fence(key: bytes, modRevision: revision)]
         if let absent { fences.append(.init(key: absent, modRevision: 0)) }
         let outcome = try await target.commit(
-          TargetTransaction(fences: fences, puts: [(bytes, value)], deletes: []))
+          StoreTransaction(fences: fences, puts: [(bytes, value)], deletes: []))
         if case .applied = outcome { return true }
         if let absent, try await target.item(absent) != nil { return false }
       }
-    } catch let error as TargetError {
+    } catch let error as StoreFailure {
       throw ReconcileError.target(error)
     }
     throw ReconcileError.fenced(source: key)

@@ -7,7 +7,7 @@ extension SourceReconciler {
   /// Asks the active reconciler of a source to fetch it, by a write to the store.
   func ring(_ name: String) async throws {
     _ = try await target.commit(
-      TargetTransaction(
+      StoreTransaction(
         fences: [], puts: [(Array(ReservedKeys.ring(of: name).utf8), Array(now.utf8))], deletes: [])
     )
   }
@@ -52,10 +52,10 @@ extension SourceReconciler {
     do {
       // If another reconciler has written the record first, the next run compares the states again.
       _ = try await target.commit(
-        TargetTransaction(
+        StoreTransaction(
           fences: [.init(key: key, modRevision: item?.modRevision ?? 0)],
           puts: [(key, try ReservedKeys.encode(record))], deletes: []))
-    } catch let error as TargetError {
+    } catch let error as StoreFailure {
       throw ReconcileError.target(error)
     }
   }

@@ -32,9 +32,9 @@ extension SourceRun {
 
   /// Commits the transaction. If the outcome is unknown, the store's head tells it.
   private func commit(
-    _ transaction: TargetTransaction, _ commit: CommitID
+    _ transaction: StoreTransaction, _ commit: CommitID
   ) async throws -> Int64 {
-    var failure = TargetError.unavailable("no attempt was made")
+    var failure = StoreFailure.unavailable("no attempt was made")
     for _ in 0..<SourceRun.attempts {
       do {
         switch try await target.commit(transaction) {
@@ -47,8 +47,8 @@ extension SourceRun {
           }
           throw ReconcileError.fenced(source: actual.source)
         }
-      } catch let error as TargetError {
-        if case .refused = error { throw ReconcileError.target(error) }
+      } catch let error as StoreFailure {
+        if error.kind == .refused { throw ReconcileError.target(error) }
         failure = error
         guard let head = try? await reader.head() else { continue }
         if head.commit == commit, head.revision > actual.headRevision { return head.revision }
@@ -77,9 +77,9 @@ extension SourceRun {
     let value = try ReservedKeys.encode(
       RefusalRecord(facts: facts, diagnostics: findings, in: tree, refusedAt: now))
     // The fence lets only one reconciler write the record.
-    let transaction = TargetTransaction(
+    let transaction = StoreTransaction(
       fences: [.init(key: key, modRevision: former)], puts: [(key, value)], deletes: [])
-    var failure: TargetError?
+    var failure: StoreFailure?
     for _ in 0..<SourceRun.attempts {
       do {
         switch try await target.commit(transaction) {
@@ -88,7 +88,7 @@ extension SourceRun {
         case .fenced: actual.refusals[facts.commit] = actual.headRevision + 1
         }
         return
-      } catch let error as TargetError {
+      } catch let error as StoreFailure {
         failure = error
       }
     }

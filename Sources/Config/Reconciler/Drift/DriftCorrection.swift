@@ -130,7 +130,7 @@ extension SourceRun {
     let name =
       ReservedKeys.corrections(of: actual.source) + "\(record.time)-\(newest)-\(head.short)"
     let recordKey = Array(name.utf8)
-    let transaction = TargetTransaction(
+    let transaction = StoreTransaction(
       fences: actual.fences + [.init(key: recordKey, modRevision: 0)],
       puts: puts.plain + [(recordKey, try ReservedKeys.encode(record))], deletes: [],
       access: try correction.access?.edit(of: actual.source), secrets: puts.secret)
@@ -143,7 +143,7 @@ extension SourceRun {
       actual.corrections.append(record)
       actual.take(puts, revision: revision)
       return revision
-    } catch let error as TargetError {
+    } catch let error as StoreFailure {
       throw ReconcileError.target(error)
     }
   }

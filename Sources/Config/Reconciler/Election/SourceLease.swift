@@ -10,7 +10,7 @@ public protocol SourceLease: Sendable {
   /// Takes the lease of a source, unless another reconciler has it.
   ///
   /// - Returns: the name of the other holder; nil if this reconciler has the lease.
-  /// - Throws: `TargetError` if the holder can't be found out.
+  /// - Throws: `StoreFailure` if the holder can't be found out.
   func holder(of source: String) async throws -> String?
   /// Returns the name of another reconciler that has the lease, without taking it; nil if there is
   /// none.

@@ -133,7 +133,7 @@ extension Plan {
     over freeze: CommitRecord.Override? = nil, branch: String? = nil, prefix: ConfigPath,
     credits: [CommitRecord.Credit] = [], access: AccessPlan? = nil,
     on actual: ActualState
-  ) throws -> TargetTransaction {
+  ) throws -> StoreTransaction {
     let source = actual.source
     let earlier = actual.revisions.filter { $1 == commit && !actual.corrected.contains($0) }.keys
       .sorted().suffix(CommitRecord.earlierLimit)
@@ -152,7 +152,7 @@ extension Plan {
         Array((ReservedKeys.commits(of: source) + commit.text).utf8),
         try ReservedKeys.encode(record)
       ))
-    return TargetTransaction(
+    return StoreTransaction(
       // The commit must not have been rejected meanwhile, and the keys that it deletes must be
       // unchanged.
       fences: actual.fences + [
@@ -179,7 +179,7 @@ extension [Plan.Put] {
 
 extension ActualState {
   /// Fences of every transaction: the head and the suspension record must be unchanged.
-  var fences: [TargetTransaction.Fence] {
+  var fences: [StoreTransaction.Fence] {
     [
       .init(key: Array(ReservedKeys.head(of: source).utf8), modRevision: headRevision),
       .init(

@@ -45,7 +45,7 @@ final class PlanningTarget: ConfigTarget {
     return try await store.records(matching: query)
   }
 
-  func commit(_ transaction: TargetTransaction) async throws -> TargetOutcome {
+  func commit(_ transaction: StoreTransaction) async throws -> CommitOutcome {
     for fence in transaction.fences {
       guard try await item(fence.key)?.modRevision ?? 0 == fence.modRevision else { return .fenced }
     }
@@ -100,7 +100,7 @@ final class PlanningTarget: ConfigTarget {
   func watch(under prefix: String, _ changed: @escaping @Sendable (Int64, [[UInt8]]) -> Void)
     async throws
   {
-    throw TargetError.refused("a plan watches nothing")
+    throw StoreFailure.refused("a plan watches nothing")
   }
 
   /// Treats all writes until now as if the store had held them from the start.

@@ -1,18 +1,19 @@
 import ConfigModel
 import Foundation
+import StoreModel
 
 /// A value in an answer: null, a text, `{"sealed": true}`, or `{"bytes": N}` for a value that is no text or
 /// too long, with a part of it as `text`.
 struct ShownValue: Encodable {
   private enum CodingKeys: CodingKey { case sealed, bytes, text }
 
-  private let content: StoredKey.Content
+  private let content: StoredItem.Content
   private let part: Range<Int>
 
   /// - Parameter other: the value beside it. A cut keeps the place where the two begin to differ.
   init(
-    _ content: StoredKey.Content, limit: Int = ConsoleLimits.briefBytes,
-    beside other: StoredKey.Content = .absent
+    _ content: StoredItem.Content, limit: Int = ConsoleLimits.briefBytes,
+    beside other: StoredItem.Content = .absent
   ) {
     let same = zip(content.bytes, other.bytes).prefix { $0 == $1 }.count
     let isLong = max(content.bytes.count, other.bytes.count) > limit

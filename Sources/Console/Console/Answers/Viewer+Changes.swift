@@ -1,5 +1,6 @@
 import BinaryCoding
 import ConfigModel
+import StoreModel
 
 extension Viewer {
   struct ChangeRow: Encodable {
@@ -126,7 +127,7 @@ extension Viewer {
     return changes
   }
 
-  private func contents(of keys: [KeyBytes], in state: Difference.State) async throws -> [StoredKey
+  private func contents(of keys: [KeyBytes], in state: Difference.State) async throws -> [StoredItem
     .Content]
   {
     switch state {

@@ -1,5 +1,6 @@
 import BinaryCoding
 import ConfigModel
+import StoreModel
 
 extension Viewer {
   struct CommitList: Encodable {

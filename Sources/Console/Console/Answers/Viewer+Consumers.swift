@@ -1,5 +1,6 @@
 import ConfigModel
 import Records
+import StoreModel
 
 extension Viewer {
   struct ConsumerRow: Encodable {
@@ -28,7 +29,7 @@ extension Viewer {
 
   /// Returns the readable records of consumers whose keys are readable, too: a reason may quote one.
   func consumerRecords() async throws -> [ConsumerRecord] {
-    var items: [StoredKey] = []
+    var items: [StoredItem] = []
     for span in readable.within(KeySpan(prefix: ReservedKeys.consumers().utf8)).spans {
       items += try await reader.items(in: span, at: now, limit: ConsoleLimits.records + 1)
       guard items.count <= ConsoleLimits.records else {
@@ -37,7 +38,9 @@ extension Viewer {
       }
     }
     return ConsumerRecord.all(
-      in: items.sorted { $0.created > $1.created }.map { ($0.key, $0.content.bytes, $0.lease) }
+      in: items.sorted { $0.createRevision > $1.createRevision }.map {
+        ($0.key, $0.content.bytes, $0.lease)
+      }
     )
     .filter { readable.covers(KeySpan(prefix: $0.prefix.utf8)) }
   }

@@ -1,6 +1,7 @@
 import BinaryCoding
 import ConfigModel
 import Foundation
+import StoreModel
 
 extension Viewer {
   /// A key with its value, or a folder with its number of keys.
@@ -81,7 +82,7 @@ extension Viewer {
         rows.append(KeyRow(path: step.text, keys: try await count(in: inner, at: at)))
         cursor = inner.end
       } else {
-        let commit = listing == .blame ? try await cause(of: item.key, at: item.revision) : nil
+        let commit = listing == .blame ? try await cause(of: item.key, at: item.modRevision) : nil
         rows.append(KeyRow(path: item.key.text, value: ShownValue(item.content), commit: commit))
         cursor = item.key + [0]
       }
@@ -104,15 +105,15 @@ extension Viewer {
       let old = versions.dropFirst(index + 1).first?.content
       page.history.append(
         KeyPage.Version(
-          commit: try await cause(of: key, at: version.revision),
+          commit: try await cause(of: key, at: version.modRevision),
           value: ShownValue(version.content, beside: old ?? .absent),
           old: old.map { ShownValue($0, beside: version.content) }))
     }
-    if versions.count > ConsoleLimits.commits { page.next = versions.last?.revision }
+    if versions.count > ConsoleLimits.commits { page.next = versions.last?.modRevision }
     page.source = ledger.source(of: key).flatMap { knows($0.name) ? $0.name : nil }
-    if let written = versions.first(where: { ledger.byRevision[$0.revision]?.applied != nil }) {
+    if let written = versions.first(where: { ledger.byRevision[$0.modRevision]?.applied != nil }) {
       (page.place, page.files) = (
-        try await places(at: written.revision)[key], files(at: written.revision)
+        try await places(at: written.modRevision)[key], files(at: written.modRevision)
       )
     }
     return page
@@ -164,9 +165,9 @@ extension Viewer {
   }
 
   private func matches(of words: WordSearch, at revision: Int64) async throws -> (
-    [StoredKey], isWhole: Bool
+    [StoredItem], isWhole: Bool
   ) {
-    var (words, found, scanned) = (words, [StoredKey](), 0)
+    var (words, found, scanned) = (words, [StoredItem](), 0)
     let size = ConsoleLimits.matches
     for span in visible.spans {
       var rest: KeySpan? = span

@@ -1,5 +1,6 @@
 import Compiler
 import ConfigModel
+import StoreModel
 
 /// The answers that need the repository of a source.
 extension Viewer {

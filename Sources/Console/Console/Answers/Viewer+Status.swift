@@ -2,6 +2,7 @@ import ConfigModel
 import Daemon
 import Foundation
 import Records
+import StoreModel
 
 extension Viewer {
   struct Status: Encodable {
@@ -133,7 +134,7 @@ extension Viewer {
       var drift = Attention.Drift(
         key: key.text, live: ShownValue(last?.content ?? .absent),
         committed: committed.map { ShownValue($0) })
-      if let last { drift.by = try await reader.author(of: key, at: last.revision) }
+      if let last { drift.by = try await reader.author(of: key, at: last.modRevision) }
       item.keys?.append(drift)
     }
     return item

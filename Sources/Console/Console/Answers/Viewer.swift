@@ -1,5 +1,6 @@
 import ConfigModel
 import Foundation
+import StoreModel
 
 /// A user's view for one request. All answers read keys through it: it leaves out those that the user may
 /// not read and the program's own records, and it seals secrets that a store has in clear text.
@@ -48,14 +49,12 @@ struct Viewer: Sendable {
     return number
   }
 
-  func sealing(_ item: StoredKey) -> StoredKey {
-    var item = item
-    if item.content != .absent, ledger.hasSecret(at: item.key) { item.content = .sealed }
-    return item
+  func sealing(_ item: StoredItem) -> StoredItem {
+    ledger.hasSecret(at: item.key) ? item.hidden : item
   }
 
-  func items(in span: KeySpan, at revision: Int64, limit: Int) async throws -> [StoredKey] {
-    var found: [StoredKey] = []
+  func items(in span: KeySpan, at revision: Int64, limit: Int) async throws -> [StoredItem] {
+    var found: [StoredItem] = []
     for span in visible.within(span).spans where found.count < limit {
       found += try await reader.items(in: span, at: revision, limit: limit - found.count).map(
         sealing)
@@ -64,8 +63,8 @@ struct Viewer: Sendable {
   }
 
   /// Returns the item of each of some ascending keys. Neighbours are read together.
-  func items(of keys: [KeyBytes], at revision: Int64) async throws -> [StoredKey?] {
-    var (found, size) = ([StoredKey?](), 1)
+  func items(of keys: [KeyBytes], at revision: Int64) async throws -> [StoredItem?] {
+    var (found, size) = ([StoredItem?](), 1)
     while found.count < keys.count {
       let start = found.count
       let span = KeySpan(from: keys[start], to: keys[keys.count - 1] + [0])
@@ -80,7 +79,7 @@ struct Viewer: Sendable {
     return found
   }
 
-  func content(of key: KeyBytes, at revision: Int64) async throws -> StoredKey.Content {
+  func content(of key: KeyBytes, at revision: Int64) async throws -> StoredItem.Content {
     try await items(in: KeySpan(key: key), at: revision, limit: 1).first?.content ?? .absent
   }
 

@@ -1,5 +1,6 @@
 import ConfigModel
 import Records
+import StoreModel
 
 /// The decoded records of all sources at one revision. All users share it, and `Viewer` decides which part
 /// each of them sees.
@@ -84,7 +85,7 @@ struct Ledger: Sendable {
   private mutating func read(_ span: KeySpan, by reader: any StoreReader) async throws {
     var rest: KeySpan = span
     while true {
-      let page: [StoredKey] = try await reader.items(
+      let page: [StoredItem] = try await reader.items(
         in: rest, at: revision, limit: ConsoleLimits.recordPage)
       for item in page { take(item, from: reader) }
       guard page.count == ConsoleLimits.recordPage, let last = page.last else { return }
@@ -93,10 +94,10 @@ struct Ledger: Sendable {
   }
 
   /// A damaged record is left out, as `configsync log` does.
-  private mutating func take(_ item: StoredKey, from reader: any StoreReader) {
+  private mutating func take(_ item: StoredItem, from reader: any StoreReader) {
     let stored: StoredRecord = StoredRecord(
-      key: item.key, value: item.content.bytes, createRevision: item.created,
-      modRevision: item.revision)
+      key: item.key, value: item.content.bytes, createRevision: item.createRevision,
+      modRevision: item.modRevision)
     guard stored.name?.kind != .access, var found = try? stored.decoded() else { return }
     if case .commit(var record) = found.content {
       clearSecrets.formUnion((record.changes?.clearSecrets ?? []).map { Array($0.utf8) })

@@ -1,5 +1,6 @@
 package import BinaryCoding
 package import GRPCServer
+package import StoreModel
 
 /// The store that a console shows: the member of its process, or a cluster behind the etcd API. Nothing
 /// here writes a key or decrypts a value.
@@ -35,20 +36,21 @@ package protocol StoreReader: Sendable {
   /// Returns true if the store is known to encrypt a key whatever its value.
   func encrypts(_ key: KeyBytes) -> Bool
 
-  func items(in span: KeySpan, at revision: Int64, limit: Int) async throws -> [StoredKey]
+  func items(in span: KeySpan, at revision: Int64, limit: Int) async throws -> [StoredItem]
   func count(in span: KeySpan, at revision: Int64) async throws -> Int
   /// Returns the readable keys of a span that were written or deleted between two revisions, ascending.
   func changes(in span: KeySpan, after first: Int64, through last: Int64) async throws
     -> [KeyChange]
   /// Returns the versions of a key up to a revision, newest first, as far as they are known.
-  func versions(of key: KeyBytes, at revision: Int64, limit: Int) async throws -> [StoredKey]
+  func versions(of key: KeyBytes, at revision: Int64, limit: Int) async throws -> [StoredItem]
   func author(of key: KeyBytes, at revision: Int64) async throws -> String?
   /// Returns the first of the newest keys that have the words; nil if the store can't search.
-  func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredKey]?
+  func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredItem]?
 }
 
-package struct StoredKey: Sendable {
-  package enum Content: Hashable, Sendable {
+extension StoredItem {
+  /// The value as the console may show it. A secret has no bytes here, even if it was decrypted.
+  enum Content: Hashable, Sendable {
     case bytes([UInt8])
     case sealed
     case absent
@@ -56,16 +58,16 @@ package struct StoredKey: Sendable {
     var bytes: [UInt8] { if case .bytes(let bytes) = self { bytes } else { [] } }
   }
 
-  var key: KeyBytes
-  var content: Content
-  var created: Int64
-  var revision: Int64
-  var lease: Int64
+  /// In a key's history, a deletion is an item without a create revision.
+  var content: Content {
+    createRevision == 0 ? .absent : secrecy == .plain ? .bytes(value) : .sealed
+  }
 
-  package init(_ key: KeyBytes, _ content: Content, created: Int64, revision: Int64, lease: Int64) {
-    (self.key, self.content, self.created, self.revision, self.lease) = (
-      key, content, created, revision, lease
-    )
+  /// The same item without its value.
+  var hidden: StoredItem {
+    StoredItem(
+      key: key, value: [], createRevision: createRevision, modRevision: modRevision, lease: lease,
+      .hidden)
   }
 }
 

@@ -18,11 +18,9 @@ struct EtcdReader: StoreReader {
     revision = try await read(.count, KeySpan(key: first.start), at: 0).revision
   }
 
-  func items(in span: KeySpan, at revision: Int64, limit: Int) async throws -> [StoredKey] {
-    try await read(.values, span, at: revision, limit: limit).items.map { item in
-      StoredKey(
-        item.key, item.value.elementsEqual(Plaintext.redacted.utf8) ? .sealed : .bytes(item.value),
-        created: item.createRevision, revision: item.modRevision, lease: item.lease)
+  func items(in span: KeySpan, at revision: Int64, limit: Int) async throws -> [StoredItem] {
+    try await read(.values, span, at: revision, limit: limit).items.map(StoredItem.init).map {
+      $0.value.elementsEqual(Plaintext.redacted.utf8) ? $0.hidden : $0
     }
   }
 
@@ -51,11 +49,11 @@ struct EtcdReader: StoreReader {
   }
 
   /// Returns the versions since the key was last created.
-  func versions(of key: KeyBytes, at revision: Int64, limit: Int) async throws -> [StoredKey] {
+  func versions(of key: KeyBytes, at revision: Int64, limit: Int) async throws -> [StoredItem] {
     var found = try await items(in: KeySpan(key: key), at: revision, limit: 1)
-    while found.count < limit, let last = found.last, last.created < last.revision {
+    while found.count < limit, let last = found.last, last.createRevision < last.modRevision {
       do {
-        let earlier = try await items(in: KeySpan(key: key), at: last.revision - 1, limit: 1)
+        let earlier = try await items(in: KeySpan(key: key), at: last.modRevision - 1, limit: 1)
         guard !earlier.isEmpty else { break }
         found += earlier
       } catch let error as ConsoleError where error.kind == .compacted {
@@ -72,7 +70,7 @@ struct EtcdReader: StoreReader {
 
   func encrypts(_ key: KeyBytes) -> Bool { false }
 
-  func search(_ words: WordSearch, in span: KeySpan, limit: Int) -> [StoredKey]? { nil }
+  func search(_ words: WordSearch, in span: KeySpan, limit: Int) -> [StoredItem]? { nil }
 
   private func keys(_ span: KeySpan, at revision: Int64, putAfter: Int64? = nil) async throws
     -> [ClientItem]
@@ -88,7 +86,7 @@ struct EtcdReader: StoreReader {
     putAfter: Int64? = nil
   ) async throws -> ClientRangeResult {
     // etcd's permission for one key does not cover the range of that key alone.
-    let end = span == KeySpan(key: span.start) ? [] : span.end
+    let end = span.isSingleKey ? [] : span.end
     let page = ClientPage(
       content, from: span.start, to: end, at: revision, limit: limit, putAfter: putAfter)
     return try await EtcdReader.translating { try await page.read(by: client) }

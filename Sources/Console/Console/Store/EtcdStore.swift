@@ -4,6 +4,7 @@ import Daemon
 package import GRPCServer
 package import Identity
 import Records
+import StoreModel
 import Synchronization
 
 /// A cluster behind the etcd API, as the reconciler reaches it. A user's reads carry the user's own token,
@@ -74,10 +75,8 @@ package final class EtcdStore: ConsoleStore {
       if roles.contains("root") { return .all }
       var spans: [KeySpan] = []
       for role in roles {
-        spans += try await client.permissions(of: role).filter { $0.kind != .write }.map {
-          $0.end.isEmpty
-            ? KeySpan(key: $0.key) : KeySpan(from: $0.key, to: $0.end == [0] ? nil : $0.end)
-        }
+        spans += try await client.permissions(of: role).filter { $0.kind != .write }.map(
+          KeySpan.init)
       }
       return .union(spans)
     }

@@ -1,34 +1,6 @@
+package import StoreModel
+
 package typealias KeyBytes = [UInt8]
-
-/// The keys from `start` to before `end`; an `end` of nil means all further keys.
-package struct KeySpan: Hashable, Sendable {
-  package var start: KeyBytes
-  package var end: KeyBytes?
-
-  package init(from start: KeyBytes, to end: KeyBytes?) { (self.start, self.end) = (start, end) }
-
-  init(key: KeyBytes) { self.init(from: key, to: key + [0]) }
-
-  init(prefix: some Sequence<UInt8>) {
-    let start = Array(prefix)
-    self.init(from: start, to: start.lastIndex { $0 < 0xff }.map { start[..<$0] + [start[$0] + 1] })
-  }
-
-  /// All keys. The empty one does not exist.
-  static let all = KeySpan(from: [0], to: nil)
-
-  func endsAfter(_ key: KeyBytes) -> Bool { end.map(key.lexicographicallyPrecedes) ?? true }
-
-  func contains(_ key: KeyBytes) -> Bool { !key.lexicographicallyPrecedes(start) && endsAfter(key) }
-
-  /// Returns the keys of both spans; nil if there are none.
-  func within(_ other: KeySpan) -> KeySpan? {
-    let common = KeySpan(
-      from: start.lexicographicallyPrecedes(other.start) ? other.start : start,
-      to: end.map(other.endsAfter) == true ? end : other.end)
-    return common.endsAfter(common.start) ? common : nil
-  }
-}
 
 /// A set of keys, as ascending spans with gaps between them.
 package struct KeySet: Hashable, Sendable {
