@@ -17,7 +17,7 @@ package struct StoredRecord: Hashable, Sendable {
     name = RecordKey(key)
   }
 
-  /// Decodes the value. This is the only place that knows which key holds which type.
+  /// Decodes the value as the type that belongs to its key.
   package func decoded() throws(CorruptRecord) -> SourceRecord {
     guard let name, let content = try? content(of: name) else {
       throw CorruptRecord(key: String(decoding: key, as: UTF8.self))
