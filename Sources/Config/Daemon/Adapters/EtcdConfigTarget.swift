@@ -5,26 +5,23 @@ public import Reconciler
 /// Target of the reconciler that writes to a store through the etcd API.
 public struct EtcdConfigTarget: ConfigTarget {
   let client: ConfigClient
-  private let consistency: ClientConsistency
   /// Lets a store that can't encrypt have secrets in clear text.
   var allowsUnencrypted = false
 
-  /// - Parameter consistency: `serializable` reads from one member, which may lag behind.
-  public init(_ client: ConfigClient, reading consistency: ClientConsistency = .linearizable) {
+  public init(_ client: ConfigClient) {
     self.client = client
-    self.consistency = consistency
   }
 
   public func items(under prefix: [UInt8]) async throws -> [StoredItem] {
     try await EtcdConfigTarget.translating {
-      let result = try await client.range(.prefix(prefix), consistency, secrets: .marked)
+      let result = try await client.range(.prefix(prefix), secrets: .marked)
       return result.items.map(StoredItem.init)
     }
   }
 
   public func item(_ key: [UInt8]) async throws -> StoredItem? {
     try await EtcdConfigTarget.translating {
-      try await client.range(.key(key), consistency, secrets: .marked).items.first.map(
+      try await client.range(.key(key), secrets: .marked).items.first.map(
         StoredItem.init)
     }
   }
