@@ -89,14 +89,7 @@ struct ConfigSync: AsyncParsableCommand {
         arguments = arguments.prefix(1) + written.arguments
         EtcdNotices.keep(written.notices)
       }
-      var command = try parseAsRoot(arguments)
-      // `help` must work even if a `CONFIGSYNC_…` variable is invalid.
-      if type(of: command).configuration.commandName != "help" { try EnvironmentProblems.check() }
-      if var asynchronous = command as? any AsyncParsableCommand {
-        try await asynchronous.run()
-      } else {
-        try command.run()
-      }
+      try await run(arguments: arguments)
       try checkStandardOutput()
     } catch var failure as CommandFailure {
       // Findings are output too: if they could not be written, the exit code is 2 instead of 1.
@@ -131,6 +124,17 @@ struct ConfigSync: AsyncParsableCommand {
         printError(text + UsageAdvice.text(for: text, arguments))
       }
       Foundation.exit(isRequest ? 0 : CommandFailure.Kind.unknown.rawValue)
+    }
+  }
+
+  private static func run(arguments: [String]) async throws {
+    var command: any ParsableCommand = try parseAsRoot(arguments)
+    // `help` must work even if a `CONFIGSYNC_…` variable is invalid.
+    if type(of: command).configuration.commandName != "help" { try EnvironmentProblems.check() }
+    if var asynchronous = command as? any AsyncParsableCommand {
+      try await asynchronous.run()
+    } else {
+      try command.run()
     }
   }
 }
