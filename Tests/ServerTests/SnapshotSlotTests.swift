@@ -2,6 +2,7 @@ import Cluster
 import Foundation
 import Logging
 import PeerTransport
+import Store
 import Testing
 
 @testable import Server
@@ -14,10 +15,10 @@ struct SnapshotSlotTests {
     let member: ClusterMember = try ClusterMember(
       configuration, environment: .eventLoops(), logger: .quiet, failStop: { Issue.record("\($0)") }
     )
-    let convert: @Sendable (String) throws -> Void = {
-      try Data("converted".utf8).write(to: URL(fileURLWithPath: $0))
+    let convert: @Sendable (String, KeyValueStore) throws -> Void = { path, _ in
+      try Data("converted".utf8).write(to: URL(fileURLWithPath: path))
     }
-    try await member.withSnapshotFile(converting: { path, _ in try convert(path) }) { path, _ in
+    try await member.withSnapshotFile(converting: convert) { path, _ in
       #expect(FileManager.default.contents(atPath: path) == Data("converted".utf8))
       await #expect(throws: ClusterError.overloaded) { try await member.readingWhole { _ in } }
     }
