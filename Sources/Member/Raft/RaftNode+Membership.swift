@@ -17,6 +17,9 @@ extension RaftNode {
       for voter in joining.sorted() {
         let match = state.progress[voter]?.match.rawValue ?? 0
         guard match > 0, match >= promotionIndex else { throw .learnerBehind(voter) }
+        // A learner that has gone silent may have lost what it acknowledged.
+        let silentTicks: Int = state.progress[voter]?.silentTicks ?? .max
+        guard silentTicks < configuration.electionTicks else { throw .learnerBehind(voter) }
       }
     case .addVoter, .addLearner, .remove: break
     }
