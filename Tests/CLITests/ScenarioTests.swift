@@ -52,7 +52,7 @@ private func run(_ scenario: String) async throws {
 @Suite(.serialized) struct FailoverScenarioTests {
   @Test func refusals() async throws { try await run("Failover/refusals") }
 
-  @Test(.needsNamespaces, arguments: ["addresses", "silence"])
+  @Test(.needsNamespaces, arguments: ["addresses", "silence", "one-name"])
   func withThreeMembers(_ name: String) async throws { try await run("Failover/" + name) }
 }
 

@@ -127,17 +127,7 @@ struct ClusterOptions: ParsableArguments {
     let tls = tls
     return try await ClusterOptions.withClient(given, credentials: credentials, tls: tls) {
       client in
-      let seen = Set(await client.statuses().compactMap { try? $0.status.get().member })
-      // Without a majority the list of members can't be read. Only the given endpoints are used
-      // then.
-      let members = (try? await client.members()) ?? []
-      let others: [String] = members.filter { !seen.contains($0.id) }.compactMap { member in
-        member.clientURLs.first { $0.hasPrefix("http://") || $0.hasPrefix("https://") }
-      }.filter { !given.contains($0) }
-      // The same client already knows which endpoints are silent, and does not wait for them again.
-      guard !others.isEmpty else { return try await body(client) }
-      return try await ClusterOptions.withClient(
-        given + others, credentials: credentials, tls: tls, body)
+      try await client.withAllMembers(tls: tls, body)
     }
   }
 

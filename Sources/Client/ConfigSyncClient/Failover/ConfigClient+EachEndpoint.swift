@@ -1,5 +1,6 @@
 import GRPCCore
 import HostSystem
+package import Identity
 import StoreModel
 
 extension ConfigClient {
@@ -16,6 +17,22 @@ extension ConfigClient {
 
   /// Time to wait for an endpoint that lags behind the others; below a second by default.
   var graceTime: Duration { max(FailoverLimits.grace, timeout / ConfigClient.graceDivisor) }
+
+  /// Runs `body` with a client of this one's endpoints, followed by the client URL of each member
+  /// that they don't reach. This client must not be used afterwards.
+  package func withAllMembers<Value: Sendable>(
+    tls: TLSSettings, _ body: @Sendable (ConfigClient) async throws -> Value
+  ) async throws -> Value {
+    let reached: Set<UInt64> = Set(await statuses().compactMap { try? $0.status.get().member })
+    // If the list of members can't be read, only the given endpoints are used.
+    let listed: [ClientMember] = (try? await members()) ?? []
+    let others: [String] = listed.filter { !reached.contains($0.id) }.compactMap { member in
+      member.clientURLs.first { $0.hasPrefix("http://") || $0.hasPrefix("https://") }
+    }.filter { url in !pool.endpoints.contains { $0.text == url } }
+    let wider: ConnectionPool = try pool.adding(others.map(EndpointURL.init), tls: tls)
+    defer { wider.close() }
+    return try await body(ConfigClient(pool: wider, login: login, timeout: timeout))
+  }
 
   /// Calls `body` for each endpoint that responds, one after the other, in their order.
   func each<Value: Sendable>(
@@ -103,7 +120,8 @@ extension ConfigClient {
           var search: EndpointSearch = EndpointSearch(
             pool: pool, requirement: .responsive, timeLimit: timeLimit)
           search.endpoints = [endpoint]
-          return .ended(endpoint: endpoint, await search.run())
+          return .ended(
+            endpoint: endpoint, await search.run(startingWith: pool.contact(of: endpoint)))
         }
       }
       while !pending.isSubset(of: expired), let contact: Contact = await group.next() {
@@ -116,6 +134,7 @@ extension ConfigClient {
           .ended(let endpoint, .leaderless(let connection)):
           pending.remove(endpoint)
           contacts[endpoint] = .success(connection)
+          pool.noteContact(connection)
           guard !exchange(&hasResponse, with: true) else { continue }
           let limits: [(Duration, Set<Int>)] = [
             (FailoverLimits.repeatedGrace, pool.silentEndpoints), (graceTime, all),

@@ -12,6 +12,8 @@ final class ConnectionPool: Sendable {
     var firstEndpoint: Int = 0
     var hasServed: Bool = false
     var silentEndpoints: Set<Int> = []
+    /// The connection on which each endpoint was last queried for itself.
+    var contacts: [Int: Connection] = [:]
     var isClosed: Bool = false
   }
 
@@ -59,6 +61,27 @@ final class ConnectionPool: Sendable {
   var silentEndpoints: Set<Int> {
     get { state.withLockedValue { $0.silentEndpoints } }
     set { state.withLockedValue { $0.silentEndpoints = newValue } }
+  }
+
+  /// Returns the connection on which an endpoint was last queried, if it is still open. A name with
+  /// several addresses, or a load balancer, might lead a new connection to another member.
+  func contact(of endpoint: Int) -> Connection? {
+    state.withLockedValue { $0.contacts[endpoint] }.flatMap { $0.socket.isUsable ? $0 : nil }
+  }
+
+  func noteContact(_ connection: Connection) {
+    state.withLockedValue { $0.contacts[connection.target.endpoint] = connection }
+  }
+
+  /// Returns a pool with further endpoints, which shares this pool's open connections.
+  func adding(_ others: [EndpointURL], tls: TLSSettings) throws -> ConnectionPool {
+    let needsIdentity: Bool = others.contains(where: \.isSecure)
+    let pool: ConnectionPool = ConnectionPool(
+      endpoints: endpoints + others,
+      identity: try identity ?? (needsIdentity ? TLSIdentity(tls) : nil), login: login)
+    let shared: State = state.withLockedValue { $0 }
+    pool.state.withLockedValue { $0 = shared }
+    return pool
   }
 
   /// Resolves an endpoint's name, and returns a connection to each of its addresses.
