@@ -183,6 +183,19 @@ struct AdmissionTests {
     #expect(members.standing(of: 1) == .refused(witness: MemberID(2)))
   }
 
+  @Test func onlyASoleFounderWithoutPeersIsRefusedByAConnection() throws {
+    var members = Members(founders: 1)
+    members.bootstrap([1])
+    var admission: Admission = try #require(members.admissions[1])
+    let alone = Membership(voters: [MemberID(1)])
+    let grown = Membership(voters: [MemberID(1)], learners: [MemberID(2)])
+    admission.noteConnection(from: MemberID(2), membership: grown)
+    admission.noteConnection(from: MemberID(2), membership: .unknown)
+    #expect(admission.standing == .admitted)
+    admission.noteConnection(from: MemberID(2), membership: alone)
+    #expect(admission.standing == .refused(witness: MemberID(2)))
+  }
+
   @Test func aPendingWitnessDoesNotCount() {
     var members = Members(founders: 5)
     members.bootstrap([1, 2, 3])

@@ -121,6 +121,7 @@ private final class Nobody: TransportDelegate {
   func received(_ message: LeaseMessage) {}
   func unreachable(_ member: MemberID) {}
   func received(_ claim: DirectoryClaim, respond: @escaping @Sendable (Testimony) -> Void) {}
+  func greeted(by member: MemberID) {}
   func wasRemoved() {}
   func selfReport() -> PeerReport { PeerReport(format: 0) }
   func roster() -> [Peer] { [] }

@@ -58,6 +58,8 @@ package protocol TransportDelegate: AnyObject, Sendable {
   func received(_ message: LeaseMessage)
   /// Handles a member's claim to its data directory. `respond` is called at most once.
   func received(_ claim: DirectoryClaim, respond: @escaping @Sendable (Testimony) -> Void)
+  /// Called when a member with this cluster's id connects, whichever member it expects to find.
+  func greeted(by member: MemberID)
   func unreachable(_ member: MemberID)
   /// Called if another member reports that this one was removed for good.
   func wasRemoved()

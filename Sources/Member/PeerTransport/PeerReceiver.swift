@@ -153,6 +153,10 @@ final class PeerReceiver: ChannelInboundHandler {
     if hello.cluster == cluster, hello.to == own, register.isRemoved(hello.from) {
       return refuseRemoved(hello.from, context: context)
     }
+    // A client's certificate from the same CA has been turned away during the handshake.
+    if hello.cluster == cluster, !register.isRemoved(hello.from) {
+      delegate.greeted(by: hello.from)
+    }
     let problem: String? =
       if hello.cluster != cluster {
         "it is of cluster \(String(hello.cluster, radix: 16)), this is "

@@ -131,10 +131,10 @@ extension ServerOptions {
   /// empty cluster beside the real one.
   private func belongsToAnother(_ cluster: UInt64) -> OptionsError {
     OptionsError(
-      "a member of --initial-cluster belongs to cluster \(String(cluster, radix: 16)) already, which is not the "
-        + "one that these settings found. Nothing was changed. To join that cluster, add '\(name)' to it "
-        + "('configsync member add') and start it with --initial-cluster-state existing; to found another one, "
-        + "check --initial-cluster and --initial-cluster-token")
+      "a member of --initial-cluster belongs to cluster \(String(cluster, radix: 16)), and these "
+        + "settings would bootstrap another one. Nothing was changed. To join that cluster, run "
+        + "'configsync member add \(name)' and start this member with --initial-cluster-state "
+        + "existing. To bootstrap a new one, check --initial-cluster and --initial-cluster-token")
   }
 
   private func lostData(of member: Peer) -> StartError {

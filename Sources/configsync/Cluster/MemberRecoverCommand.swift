@@ -34,8 +34,9 @@ extension MemberCommand {
       try form.show(["removed": hex(lost.id), "added": hex(added.id)]) {
         let name: String = lost.name.isEmpty ? "NAME" : printableLine(lost.name)
         print("replaced id \(hex(lost.id)) with \(hex(added.id)).")
-        print("Start the member with an empty data directory. Its usual flags work if their")
-        print("--initial-cluster names another running member. Otherwise use:")
+        print(
+          "Start the member with an empty data directory. If its --initial-cluster names another")
+        print("running member, keep its flags. If it names only itself, you must use these:")
         printJoiningFlags(name: name, added: added, members: members)
       }
     }

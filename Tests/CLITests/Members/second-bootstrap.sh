@@ -15,6 +15,7 @@ for n in 1 2; do start $n --bootstrap-requires all; done
 for n in 1 2; do logs m$n 'waiting for more members'; done
 start 0
 for n in 1 2; do ends m$n 2; done
+says 2 force-new-cluster configsync member recover m1
 stop m0
 
 # By default they can't be told from a new cluster, and stop when the survivor appears.
@@ -50,5 +51,9 @@ logs m0 'an earlier cluster'
 eventually has /key 'grown by 2'
 rm -r m0
 says 0 "initial-cluster-state existing" configsync member recover m0
+start 0
+ends m0 2
+logs m0 'an earlier cluster'
+rm -r m0
 founders=$all start 0
 eventually is_whole

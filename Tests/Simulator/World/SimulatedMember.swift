@@ -167,7 +167,7 @@ final class SimulatedMember: @unchecked Sendable {
   /// The settings with which a member restarts after it has lost its disk.
   enum Restart {
     case before
-    /// Those of a member that joins a running cluster, with its old id.
+    /// The settings of a member that joins a running cluster, with its old id.
     case joiner
   }
 

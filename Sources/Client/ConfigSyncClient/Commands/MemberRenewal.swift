@@ -45,6 +45,12 @@ package struct MemberRenewal: Sendable {
       try await removeOldID()
     } catch let error as ClientError where error.kind == .unknownOutcome {
       throw Interrupted(member: lost, cause: error)
+    } catch var error as ClientError where error.cause == .noLeader {
+      error.description +=
+        ". A member can only be recovered while the others have a quorum, so nothing was changed. "
+        + "Start the other members. If a quorum of disks is lost, restart a survivor with "
+        + "--force-new-cluster, then add the others with 'configsync member add'"
+      throw error
     }
     do {
       return try await addNewID()

@@ -80,6 +80,16 @@ struct Admission: Sendable {
     if candidates.count < DirectoryRegistry.entryLimit { candidates.insert(member) }
   }
 
+  /// Handles a connection from another member with this cluster's id, even one that was meant for
+  /// another member id. A sole founder that has never added a member can't have peers, so it must
+  /// have bootstrapped in place of one that lost its disk.
+  mutating func noteConnection(from member: MemberID, membership: Membership) {
+    guard standing == .admitted, registry.origin == .bootstrap, registry.directories.count == 1,
+      membership.all == [own], member != own
+    else { return }
+    standing = .refused(witness: member)
+  }
+
   /// Returns the claims to send now. The caller reports each response to `receive`.
   mutating func tick(membership: Membership) -> [DirectoryClaim] {
     var claims: [DirectoryClaim] = []

@@ -96,7 +96,8 @@ extension StartError {
       "member '\(name)' (\(id)) has run before, but its data is not in \(directory). It must not "
         + "vote under its old identity, because acknowledged writes could be lost. If the data "
         + "still exists, check --data-dir and the mount. If it is lost, run 'configsync member "
-        + "recover \(name)' against the other members, then start this member again")
+        + "recover \(name)' against the other members, then start this member again. "
+        + "A backup can't be restored into one member of a running cluster")
   }
 
   /// Returns the error for a member that has bootstrapped a cluster which already existed.
@@ -105,8 +106,8 @@ extension StartError {
       "member '\(name)' bootstrapped a new cluster in \(directory), but another member belongs to "
         + "an earlier cluster with the same id, in which '\(name)' had other data. The two must "
         + "not be mixed. To rejoin the earlier cluster, move \(directory) away (it has the writes "
-        + "since the bootstrap) and run 'configsync member recover \(name)' against that cluster, "
+        + "since the bootstrap) and run 'configsync member recover \(name)' against that cluster (once), "
         + "or use --force-new-cluster on a survivor if it has no quorum. To keep the new cluster, "
-        + "stop the earlier one for good and delete \(directory)/\(StartError.refusalFile)")
+        + "stop the earlier one permanently and delete \(directory)/\(StartError.refusalFile)")
   }
 }

@@ -77,6 +77,11 @@ final class AdmissionKeeper: Sendable {
     change({ $0.witness(claim, state: state, started: started) }, then: respond)
   }
 
+  func noteConnection(from member: MemberID, membership: Membership) {
+    guard !gate.allows(member) else { return }
+    change({ $0.noteConnection(from: member, membership: membership) }, then: { _ in })
+  }
+
   /// Waits for the writes in flight. Later claims and responses are ignored.
   func finish() {
     queue.end { published.withLock { $0.isClosed = true } }

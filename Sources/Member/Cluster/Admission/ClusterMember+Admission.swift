@@ -1,4 +1,4 @@
-import Raft
+package import Raft
 import Store
 import Synchronization
 
@@ -15,6 +15,10 @@ extension ClusterMember {
         isBlank: status.leadership.term == blankTerm, term: status.leadership.term,
         lastIndex: status.lastIndex, membership: status.membership)
     }
+  }
+
+  package func greeted(by member: MemberID) {
+    admission.noteConnection(from: member, membership: status.membership)
   }
 
   package func received(_ claim: DirectoryClaim, respond: @escaping @Sendable (Testimony) -> Void) {
