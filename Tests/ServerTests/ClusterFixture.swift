@@ -1,5 +1,6 @@
 import Foundation
 import Logging
+import RaftLog
 import Server
 import TestSupport
 import Testing
@@ -41,12 +42,26 @@ struct ClusterFixture: Sendable {
     let running = RunningCluster(fixture: self)
     do {
       for index in members.indices { try await running.start(index) }
+      try await waitForBootstrap()
       let result = try await body(running)
       await running.stopAll()
       return result
     } catch {
       await running.stopAll()
       throw error
+    }
+  }
+
+  /// Waits until every founder has been admitted, if all of them run with the same settings. A founder
+  /// that a test stopped any earlier would later need both other members for its first start.
+  private func waitForBootstrap() async throws {
+    let founders: Int = members[0].initialCluster.split(separator: ",").count
+    let settings: Set<String> = Set(members.map { $0.initialCluster + $0.initialClusterToken })
+    guard members.count == founders, settings.count == 1 else { return }
+    let deadline: ContinuousClock.Instant = .now + .patience
+    while try members.contains(where: { try DirectoryIdentity.read(in: $0.dataDirectory) == nil }) {
+      try #require(.now < deadline, "the cluster was not bootstrapped")
+      try await Task.sleep(for: .milliseconds(10))
     }
   }
 }
