@@ -26,6 +26,8 @@ from cluster import PROGRAM, ROOT, Cluster
 WRITERS = 8
 # Writes between two steps: more than the log keeps, so that an absent member needs a snapshot.
 STEP = 17_000
+# Enough writes to leave a stopped member behind.
+SHORT_STEP = 1_000
 
 
 def build_former(release: str) -> str:
@@ -87,9 +89,9 @@ class Trial:
         url = self.cluster.url(self.cluster.endpoints[member])
         return subprocess.run([PROGRAM, *arguments, "-e", url], capture_output=True, text=True)
 
-    def go_on(self) -> None:
+    def go_on(self, writes: int = STEP) -> None:
         """Waits for a step's writes."""
-        goal = len(self.answered) + STEP
+        goal = len(self.answered) + writes
         wait_for("writes", lambda: len(self.answered) >= goal)
 
     def stop(self, member: int) -> None:
@@ -170,7 +172,7 @@ def lose_disk(trial: Trial, member: int) -> None:
     stale, current = (member + 1) % 3, (member + 2) % 3
     lines = [process.args for process in trial.cluster.processes]
     trial.stop(stale)
-    trial.go_on()
+    trial.go_on(writes=SHORT_STEP)
     trial.stop(current)
     trial.stop(member)
     shutil.rmtree(trial.folder / f"m{member}")
@@ -182,7 +184,7 @@ def lose_disk(trial: Trial, member: int) -> None:
     trial.cluster.processes[stale] = subprocess.Popen(lines[stale])
     assert f"member recover m{member}" in empty.communicate(timeout=120)[1].decode()
     trial.cluster.processes[current] = subprocess.Popen(lines[current])
-    trial.go_on()
+    trial.go_on(writes=SHORT_STEP)
     assert trial.ask(current, "member", "recover", f"m{member}").returncode == 0
     trial.start(member, PROGRAM)
     wait_for("the check", lambda: trial.ask(member, "check").returncode == 0)
