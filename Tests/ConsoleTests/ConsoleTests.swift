@@ -1,3 +1,4 @@
+import Compiler
 import ConfigModel
 import Foundation
 import StoreModel
@@ -64,14 +65,27 @@ struct ConsoleTests {
     }
   }
 
-  @Test func aLongValueIsCutWhereItDiffers() throws {
-    let (old, new) = (Array("0123456789-old-0123456789".utf8), Array("0123456789-new".utf8))
+  @Test func aLongValueIsCut() throws {
     let values = [
-      ShownValue(.bytes(old), limit: 8, beside: .bytes(new)), ShownValue(.bytes([255])),
-      ShownValue(.sealed), ShownValue(.absent),
+      ShownValue(.bytes(Array("0123456789-old-0123456789".utf8)), limit: 8),
+      ShownValue(.bytes([255])), ShownValue(.sealed), ShownValue(.absent),
     ]
     #expect(
       try ReservedKeys.encode(values).text
-        == #"[{"bytes":25,"text":"…9-old-01…"},{"bytes":1},{"sealed":true},null]"#)
+        == #"[{"bytes":25,"text":"01234567…"},{"bytes":1},{"sealed":true},null]"#)
+  }
+
+  @Test func aRowIsComparedBeforeItsValuesAreCut() {
+    let start: String = String(repeating: "-", count: 2 * ConsoleLimits.valueBytes)
+    let row: Viewer.ChangeRow = Viewer.ChangeRow(
+      key: "/a", from: .bytes(Array((start + "old").utf8)), to: .bytes(Array((start + "new").utf8)),
+      .full, kind: .changed)
+    #expect(row.diff?.pair?.old.segments.filter(\.isChanged).map(\.text) == ["old"])
+    #expect(row.diff?.pair?.new.segments.filter(\.isChanged).map(\.text) == ["new"])
+  }
+
+  @Test func aSecretHasNoDiff() {
+    #expect(ValueDiff(from: .sealed, to: .bytes([49]), limits: .page) == nil)
+    #expect(ValueDiff(from: .bytes([49]), to: .sealed, limits: .page) == nil)
   }
 }

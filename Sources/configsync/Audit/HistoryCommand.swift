@@ -1,4 +1,5 @@
 import ArgumentParser
+import Compiler
 import ConfigSyncClient
 import Records
 
@@ -44,11 +45,10 @@ struct HistoryCommand: AsyncParsableCommand {
         value: event.kind == .delete ? nil : PrintedValue(event.value))
     }
     try form.show(rows) {
+      let changes: [ValueChange] = ValueChange.history(newestFirst: rows.map(\.value?.bytes))
       printTable(
-        rows.map { row in
-          [String(row.change.revision)] + row.change.cells
-            + [row.value.map { printableLine($0.bytes) } ?? "(deleted)"]
-        })
+        zip(rows, changes).map { [String($0.change.revision)] + $0.change.cells + [$1.version] },
+        details: changes.map { $0.details(.plain) })
     }
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Compiler
 import ConfigModel
 import ConfigSyncClient
 import Records
@@ -10,6 +11,7 @@ struct ShowCommand: AsyncParsableCommand {
     var kind: String
     var value: PrintedValue?
     var previous: PrintedValue?
+    var diff: ValueDiff?
   }
   private struct Shown: Encodable {
     var change: PrintedCommit
@@ -102,16 +104,14 @@ struct ShowCommand: AsyncParsableCommand {
     Change(
       key: String(decoding: event.key, as: UTF8.self), kind: event.kind == .put ? "put" : "delete",
       value: event.kind == .put ? PrintedValue(event.value) : nil,
-      previous: event.previous.map { PrintedValue($0) })
+      previous: event.previous.map { PrintedValue($0) },
+      diff: ValueChange.report(old: event.previous, new: event.kind == .put ? event.value : nil))
   }
 
   private func show(_ event: ClientEvent) {
     let key = printableLine(event.key)
-    let (old, new) = (event.previous.map { printableLine($0) }, printableLine(event.value))
-    switch (event.kind, old) {
-    case (.put, nil): print("  + \(key) = \(new)")
-    case (.put, let old?): print("  ~ \(key) = \(old) → \(new)")
-    case (.delete, let old): print("  - \(key)\(old.map { " = \($0)" } ?? "")")
-    }
+    let change: ValueChange = ValueChange(
+      old: event.previous, new: event.kind == .put ? event.value : nil)
+    for line in change.lines(key: key, .plain) { print("  " + line) }
   }
 }

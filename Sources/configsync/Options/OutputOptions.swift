@@ -28,6 +28,7 @@ struct OutputOptions: ParsableArguments {
 
 extension HumanRenderer.Style {
   func red(_ text: String) -> String { colored(text, 31) }
+  func green(_ text: String) -> String { colored(text, 32) }
   func yellow(_ text: String) -> String { colored(text, 33) }
 
   private func colored(_ text: String, _ code: Int) -> String {

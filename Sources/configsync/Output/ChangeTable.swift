@@ -15,6 +15,9 @@ struct ChangeTable {
     var remark: String?
   }
 
+  /// Limit of all code blocks in Markdown. It leaves room for the table in a pull request comment.
+  private static let markdownDiffBytes: Int = 30_000
+
   var rows: [Row]
   /// Changes of what users may do.
   var access: [AccessDifference] = []
@@ -31,14 +34,8 @@ struct ChangeTable {
         row.remark.map { ", \($0)" } ?? row.place.map {
           "  (\(row.new == nil ? "was " : "")\(printableLine($0)))"
         } ?? ""
-      switch (row.old, row.new) {
-      case (let old?, let new?):
-        let shown = ValueExcerpt(old, new)
-        line("~", 33, "\(key): \(shown.old) → \(shown.new)\(place)")
-      case (nil, let new?): line("+", 32, "\(key) = \(ValueExcerpt.beginning(new))\(place)")
-      case (let old?, nil): line("-", 31, "\(key) = \(ValueExcerpt.beginning(old))\(place)")
-      case (nil, nil): break
-      }
+      let change: ValueChange = ValueChange(old: row.old, new: row.new)
+      for text in change.lines(key: key, suffix: place, style) { print(text) }
     }
     for key in resealed { line("=", 2, "\(printableLine(key)): \(Plaintext.redacted), same value") }
     for change in access {
@@ -67,34 +64,58 @@ struct ChangeTable {
     for change in access { print("- \(ChangeTable.code(printableLine(change.text)))") }
     guard !rows.isEmpty else { return }
     print("\n| | key | old | new | source |\n| --- | --- | --- | --- | --- |")
+    var diffs: [(key: String, diff: ValueDiff)] = []
     for row in rows {
-      var (old, new) = (row.old.map(ValueExcerpt.beginning), row.new.map(ValueExcerpt.beginning))
-      if let before = row.old, let after = row.new {
-        let shown = ValueExcerpt(before, after)
-        (old, new) = (shown.old, shown.new)
-      }
+      let change: ValueChange = ValueChange(old: row.old, new: row.new)
+      let key: String = ChangeTable.code(printableLine(row.key))
+      let (old, new): (String, String) = ChangeTable.cells(of: change)
       let cells = [
-        row.old == nil ? "+" : row.new == nil ? "−" : "~", ChangeTable.code(printableLine(row.key)),
-        old.map(ChangeTable.code) ?? "",
-        [new.map(ChangeTable.code), row.remark].compactMap(\.self).joined(separator: ", "),
+        row.old == nil ? "+" : row.new == nil ? "−" : "~", key, old,
+        [new, row.remark].compactMap(\.self).joined(separator: ", "),
         row.place.map { ChangeTable.code(printableLine($0)) } ?? "",
       ]
       print("| " + cells.joined(separator: " | ") + " |")
+      if let diff = change.diff, diff.pair == nil { diffs.append((row.key, diff)) }
     }
+    ChangeTable.printBlocks(diffs)
+  }
+
+  private static func cells(of change: ValueChange) -> (old: String, new: String) {
+    guard let diff = change.diff else {
+      return change.new == nil ? (code(change.excerpt), "") : ("", code(change.excerpt))
+    }
+    guard let (old, new) = diff.pair else { return ("", diff.summary) }
+    return (code(old.text), code(new.text) + diff.remarks)
+  }
+
+  /// Prints each diff as a code block, as far as they fit into `markdownDiffBytes`.
+  private static func printBlocks(_ diffs: [(key: String, diff: ValueDiff)]) {
+    var bytesLeft: Int = markdownDiffBytes
+    var omitted: Int = 0
+    for (key, diff) in diffs {
+      let lines: [String] = ["# " + printableLine(key)] + diff.textLines.map(\.text)
+      let text: String = lines.joined(separator: "\n")
+      guard text.utf8.count <= bytesLeft else {
+        omitted += 1
+        continue
+      }
+      bytesLeft -= text.utf8.count
+      let fence: String = String(repeating: "`", count: max(3, longestBacktickRun(in: text) + 1))
+      print("\n\(fence)diff\n\(text)\n\(fence)")
+    }
+    if omitted > 0 { print("\nDiffs left out for size: \(omitted). `--output text` shows them.") }
+  }
+
+  private static func longestBacktickRun(in text: String) -> Int {
+    // Count bytes: Swift joins a backtick and a combining mark after it into one character.
+    text.utf8.split { $0 != UInt8(ascii: "`") }.map(\.count).max() ?? 0
   }
 
   /// Returns `text` as Markdown code for a table cell. The fence has more backticks than any run of
   /// backticks in the text.
   static func code(_ text: String) -> String {
     guard !text.isEmpty else { return "(empty)" }
-    var longest = 0
-    var run = 0
-    // Count Unicode scalars: Swift joins a backtick and a combining mark after it into one
-    // character.
-    for scalar in text.unicodeScalars {
-      run = scalar == "`" ? run + 1 : 0
-      longest = max(longest, run)
-    }
+    let longest: Int = longestBacktickRun(in: text)
     let fence = String(repeating: "`", count: longest + 1)
     let space = longest > 0 ? " " : ""
     let cell = text.unicodeScalars.map { $0 == "|" ? "\\|" : String($0) }.joined()

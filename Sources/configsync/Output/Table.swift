@@ -7,9 +7,12 @@ private let widestColumn = 64
 /// Prints rows in columns, each as wide as its widest cell. On a terminal, lines are cut to its
 /// width; otherwise they are whole.
 ///
-/// - Parameter column: a column whose cells are yellow if the style has colours.
+/// - Parameters:
+///   - column: a column whose cells are yellow if the style has colours.
+///   - details: for each row, lines that are printed below it as they are.
 func printTable(
-  _ rows: [[String]], coloring column: Int? = nil, _ style: HumanRenderer.Style = .plain
+  _ rows: [[String]], coloring column: Int? = nil, _ style: HumanRenderer.Style = .plain,
+  details: [[String]] = []
 ) {
   var widths: [Int] = []
   for row in rows {
@@ -19,7 +22,8 @@ func printTable(
     }
   }
   let terminal = terminalWidth()
-  for row in rows {
+  for (number, row) in rows.enumerated() {
+    defer { for line in details.dropFirst(number).first ?? [] { print(line) } }
     let cells = row.enumerated().map { index, cell in
       index == row.count - 1
         ? cell : cell + String(repeating: " ", count: max(0, widths[index] - cell.count))

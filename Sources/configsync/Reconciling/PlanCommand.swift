@@ -226,6 +226,7 @@ private struct PrintedPlan: Encodable {
     var change: String
     var old: PrintedValue?
     var new: PrintedValue?
+    var diff: ValueDiff?
     var secret: ReconcilePlan.Change.Comparison?
   }
   struct Commit: Encodable {
@@ -269,7 +270,8 @@ private struct PrintedPlan: Encodable {
     changes = plan.changes.map { change in
       Change(
         key: change.key, change: change.kind.rawValue, old: change.old.map { PrintedValue($0) },
-        new: change.new.map { PrintedValue($0) }, secret: change.secret)
+        new: change.new.map { PrintedValue($0) },
+        diff: ValueChange.report(old: change.old, new: change.new), secret: change.secret)
     }
     access = plan.access ?? []
     drifted = plan.drifted

@@ -98,6 +98,7 @@ private struct DiffReport: Encodable {
     var change: String
     var old: PrintedValue?
     var new: PrintedValue?
+    var diff: ValueDiff?
     var oldSource: Place?
     var source: Place?
   }
@@ -124,7 +125,9 @@ private struct DiffReport: Encodable {
       Change(
         key: change.key.text, change: change.kind.rawValue,
         old: change.old.map { PrintedValue($0.value) },
-        new: change.new.map { PrintedValue($0.value) }, oldSource: place(change.old),
+        new: change.new.map { PrintedValue($0.value) },
+        diff: ValueChange.report(old: change.old?.value, new: change.new?.value),
+        oldSource: place(change.old),
         source: place(change.new))
     }
   }

@@ -18,7 +18,11 @@ struct CommitRow: Encodable, Sendable {
   var commit: CommitID?
   var source: String?
   var author: String?
+  /// The time at which the store applied or refused it; for a commit that waits, its commit time.
   var time: String?
+  /// The times that Git has recorded.
+  var authored: String?
+  var committed: String?
   var body: String?
   var counts: ChangeCounts?
   var folder: String?
@@ -34,6 +38,8 @@ struct CommitRow: Encodable, Sendable {
     (author, time) = (
       oneLine(facts.author.name, bytes: CommitRow.subjectBytes), time ?? facts.committer.time
     )
+    authored = facts.author.time
+    committed = facts.committer.time
   }
 
   mutating func count(_ changes: [KeyChange]) {

@@ -1,24 +1,19 @@
+import Compiler
 import ConfigModel
 import Foundation
 import StoreModel
 
 /// A value in an answer: null, a text, `{"sealed": true}`, or `{"bytes": N}` for a value that is no text or
-/// too long, with a part of it as `text`.
+/// too long, with its beginning as `text`.
 struct ShownValue: Encodable {
   private enum CodingKeys: CodingKey { case sealed, bytes, text }
 
   private let content: StoredItem.Content
   private let part: Range<Int>
 
-  /// - Parameter other: the value beside it. A cut keeps the place where the two begin to differ.
-  init(
-    _ content: StoredItem.Content, limit: Int = ConsoleLimits.briefBytes,
-    beside other: StoredItem.Content = .absent
-  ) {
-    let same = zip(content.bytes, other.bytes).prefix { $0 == $1 }.count
-    let isLong = max(content.bytes.count, other.bytes.count) > limit
-    let start = isLong ? max(0, same - limit / 4) : 0
-    (self.content, part) = (content, start..<min(content.bytes.count, start + limit))
+  init(_ content: StoredItem.Content, limit: Int = ConsoleLimits.briefBytes) {
+    self.content = content
+    part = 0..<min(content.bytes.count, limit)
   }
 
   func encode(to encoder: any Encoder) throws {
@@ -35,9 +30,15 @@ struct ShownValue: Encodable {
     try object.encode(bytes.count, forKey: .bytes)
     guard isText else { return }
     let text = Array(bytes[part]).text.trimmingCharacters(in: ["\u{fffd}"])
-    try object.encode(
-      (part.lowerBound > 0 ? "…" : "") + text + (part.upperBound < bytes.count ? "…" : ""),
-      forKey: .text)
+    try object.encode(text + "…", forKey: .text)
+  }
+}
+
+extension ValueDiff {
+  /// Compares two whole values; nil if one of them is missing or a secret.
+  init?(from old: StoredItem.Content?, to new: StoredItem.Content, limits: DiffLimits) {
+    guard case .bytes(let before) = old, case .bytes(let after) = new else { return nil }
+    self.init(from: before, to: after, limits: limits)
   }
 }
 

@@ -1,4 +1,5 @@
 import BinaryCoding
+import Compiler
 import ConfigModel
 import StoreModel
 
@@ -8,8 +9,12 @@ extension Viewer {
     var kind: KeyChange.Kind
     var old: ShownValue
     var new: ShownValue
+    var diff: ValueDiff?
     var place: Place?
   }
+
+  /// The amount of a changed value that a row shows.
+  enum Detail { case full, brief }
 
   struct ChangedFolder: Encodable {
     var path: String
@@ -68,13 +73,13 @@ extension Viewer {
     let (groups, after) = (Viewer.groups(of: changes, below: under), try query.number("after") ?? 0)
     if changes.count <= ConsoleLimits.rows || groups.count == changes.count {
       let page = Array(changes.dropFirst(after).prefix(ConsoleLimits.rows))
-      let rows = try await rows(page, of: difference, limit: ConsoleLimits.valueBytes).fitting()
+      let rows = try await rows(page, of: difference, .full).fitting()
       (list.rows, list.next) = (rows, changes.count - after > rows.count ? after + rows.count : nil)
       return list
     }
     let page = groups.dropFirst(after).prefix(ConsoleLimits.folders)
     let examples = try await rows(
-      page.compactMap(\.first), of: difference, limit: ConsoleLimits.briefBytes)
+      page.compactMap(\.first), of: difference, .brief)
     let folders = try zip(page, examples).map { group, example in
       ChangedFolder(
         path: group[group.startIndex].key.step(below: under).text, counts: ChangeCounts(group),
@@ -143,7 +148,8 @@ extension Viewer {
     }
   }
 
-  private func rows(_ changes: [KeyChange], of difference: Difference, limit: Int) async throws
+  private func rows(_ changes: [KeyChange], of difference: Difference, _ detail: Detail)
+    async throws
     -> [ChangeRow]
   {
     let keys = changes.map(\.key)
@@ -159,8 +165,19 @@ extension Viewer {
         if old == .sealed { new = .sealed }
       }
       return ChangeRow(
-        key: change.key.text, kind: change.kind, old: ShownValue(old, limit: limit, beside: new),
-        new: ShownValue(new, limit: limit, beside: old), place: place)
+        key: change.key.text, from: old, to: new, detail, kind: change.kind, place: place)
     }
+  }
+}
+
+extension Viewer.ChangeRow {
+  init(
+    key: String, from old: StoredItem.Content, to new: StoredItem.Content, _ detail: Viewer.Detail,
+    kind: KeyChange.Kind, place: Viewer.Place? = nil
+  ) {
+    let limit: Int = detail == .full ? ConsoleLimits.valueBytes : ConsoleLimits.briefBytes
+    self.init(
+      key: key, kind: kind, old: ShownValue(old, limit: limit), new: ShownValue(new, limit: limit),
+      diff: ValueDiff(from: old, to: new, limits: detail == .full ? .page : .brief), place: place)
   }
 }

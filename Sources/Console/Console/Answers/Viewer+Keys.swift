@@ -1,4 +1,5 @@
 import BinaryCoding
+import Compiler
 import ConfigModel
 import Foundation
 import StoreModel
@@ -32,6 +33,7 @@ extension Viewer {
       var commit: CommitRow
       var value: ShownValue
       var old: ShownValue?
+      var diff: ValueDiff?
     }
 
     var value: ShownValue
@@ -106,8 +108,9 @@ extension Viewer {
       page.history.append(
         KeyPage.Version(
           commit: try await cause(of: key, at: version.modRevision),
-          value: ShownValue(version.content, beside: old ?? .absent),
-          old: old.map { ShownValue($0, beside: version.content) }))
+          value: ShownValue(version.content),
+          old: old.map { ShownValue($0) },
+          diff: ValueDiff(from: old, to: version.content, limits: .brief)))
     }
     if versions.count > ConsoleLimits.commits { page.next = versions.last?.modRevision }
     page.source = ledger.source(of: key).flatMap { knows($0.name) ? $0.name : nil }
