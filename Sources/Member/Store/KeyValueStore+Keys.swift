@@ -43,7 +43,21 @@ extension KeyValueStore {
     if !query.isHistoric(at: newest.position), let result = newest.keys.range(query) {
       return (result, newest.position)
     }
-    return try readRange(query, for: caller)
+    guard query.isFiltered else { return try readRange(query, for: caller) }
+    // The keys are selected in memory, so that the database reads only their values.
+    return try readHistory { reading, newest in
+      try newest.check(query, for: caller)
+      var selection: RangeQuery = query
+      selection.content = .keysOnly
+      guard !query.isHistoric(at: newest.position), var result = newest.keys.range(selection) else {
+        return (try reading.range(query, current: newest.position), newest.position)
+      }
+      result.items = try result.items.flatMap { item in
+        let single: RangeQuery = RangeQuery(.single(item.key), content: query.content)
+        return try reading.range(single, current: newest.position).items
+      }
+      return (result, newest.position)
+    }
   }
 
   /// Returns the same as `range`, but always reads the database.

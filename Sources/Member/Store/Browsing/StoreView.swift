@@ -44,6 +44,11 @@ package struct StoreView: Sendable {
     return items
   }
 
+  /// Returns the result of a query, at the view's position or a later one.
+  package func range(_ query: RangeQuery) throws -> RangeResult {
+    try store.range(query, for: caller).result
+  }
+
   /// Returns the number of keys in a range.
   ///
   /// - Complexity: O(log *n*) at the newest revision; else O(*m*) in the range's versions.

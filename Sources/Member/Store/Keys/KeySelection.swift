@@ -76,6 +76,7 @@ extension KeySnapshot {
   func range(_ query: RangeQuery) -> RangeResult? {
     let count = count(in: query.range)
     if query.content == .countOnly { return RangeResult(items: [], count: count, hasMore: false) }
+    if query.isFiltered { return filteredRange(query, count: count) }
     // The key after the limit tells that there are more.
     let limit = query.isPlain ? query.limit.flatMap { $0 < .max ? $0 + 1 : nil } : nil
     let wanted = min(count, limit ?? count)
