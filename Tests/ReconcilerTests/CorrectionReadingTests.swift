@@ -5,7 +5,7 @@ import Testing
 
 @testable import Reconciler
 
-/// Tests of which corrections a reconciler reads when it already knows the source's state.
+/// Tests of which corrections a reconciler reads.
 struct CorrectionReadingTests {
   /// A target that filters as a store does, and counts the corrections that it returns.
   private final class CountingTarget: ConfigTarget {
@@ -61,36 +61,52 @@ struct CorrectionReadingTests {
     return target.model.revision
   }
 
-  @Test func aRunReadsOnlyTheLatestCorrections() async throws {
+  private func isOwned(_ key: String, knowing known: ActualState) async throws -> Bool {
+    var actual: ActualState = try await reader.read(knowing: known)
+    actual.forgetItems()
+    try await reader.readItems(.root, into: &actual)
+    return actual.isOwned(try #require(actual.items[ConfigPath(key: key)]))
+  }
+
+  /// Writes a key in the same revision as a correction.
+  private func correct(_ number: Int, writing key: String) throws {
+    try correct(number)
+    target.model.state.withLock { $0.revision -= 1 }
+    target.model.put(key, "1")
+  }
+
+  @Test func aRunReadsOnlyTheLatestCorrection() async throws {
     let running: SourceReconciler = try await start()
     for number in 1...50 { try correct(number) }
     _ = try await running.run(ReconcileOptions())
-    try correct(51)
+    let latest: Int64 = try correct(51)
     target.corrections.withLock { $0 = 0 }
     _ = try await running.run(ReconcileOptions())
-    #expect(target.corrections.withLock { $0 } == 2)
-    #expect(running.memory.take()?.corrections.count == 51)
+    #expect(target.corrections.withLock { $0 } == 1)
+    #expect(running.memory.take()?.correctionRevision == latest)
   }
 
   @Test func correctionsThatARestoreHasUndoneAreForgotten() async throws {
     _ = try await start()
-    let kept: Int64 = try correct(1)
+    try correct(1, writing: "/kept")
     let backup: ModelTarget.State = target.model.state.withLock { $0 }
-    try correct(2)
+    try correct(2, writing: "/undone")
     try correct(3)
-    let known: ActualState = try await reader.read()
+    var known: ActualState = try await reader.read()
+    try await reader.readItems(.root, into: &known)
     target.model.state.withLock { $0 = backup }
     target.model.put("/manual", "1")
-    let added: Int64 = try correct(4)
-    #expect(try await reader.read(knowing: known).corrected == [kept, added])
+    try correct(4, writing: "/added")
+    #expect(try await !isOwned("/manual", knowing: known))
+    #expect(try await isOwned("/kept", knowing: known))
+    #expect(try await isOwned("/added", knowing: known))
   }
 
   @Test func aCorrectionThatPrecedesAKnownOneIsFound() async throws {
     _ = try await start()
-    let missed: Int64 = try correct(1)
-    let own: Int64 = try correct(2)
     var known: ActualState = try await reader.read()
-    known.corrected.remove(missed)
-    #expect(try await reader.read(knowing: known).corrected == [missed, own])
+    try correct(1, writing: "/missed")
+    known.correctionRevision = try correct(2)
+    #expect(try await isOwned("/missed", knowing: known))
   }
 }

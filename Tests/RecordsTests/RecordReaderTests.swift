@@ -42,8 +42,8 @@ struct RecordReaderTests {
     #expect(all.commits.map(\.record.facts.commit) == [9, 8, 7, 6].map(id) && all.total == 9)
     let none: CommitLog = try await store.reader.latestCommits(0, of: "b")
     #expect(none.commits.isEmpty && none.total == 3)
-    let some: CommitLog = try await store.reader.latestCommits(1, of: "a", among: [2, 4, 5])
-    #expect(some.commits.map(\.revision) == [5] && some.total == 2)
+    let some: CommitLog = try await store.reader.latestCommits(1, of: "a")
+    #expect(some.commits.map(\.revision) == [9] && some.total == 6)
   }
 
   @Test func eventsAreFoundBehindPagesOfOtherRecords() async throws {

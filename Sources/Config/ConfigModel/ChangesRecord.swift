@@ -1,7 +1,17 @@
 /// The part of a commit's record that tells where its changes are.
 public struct ChangesRecord: Hashable, Sendable, Codable {
-  /// The size of the keys and files in `places`, past which further keys are left out. A record is in its
-  /// commit's transaction, and each reconciler reads all records.
+  /// The keys that an earlier application of the same commit changed.
+  public struct Application: Hashable, Sendable, Codable {
+    public var revision: Int64
+    public var keys: [String]
+
+    public init(revision: Int64, keys: [String]) {
+      self.revision = revision
+      self.keys = keys
+    }
+  }
+
+  /// The size of the keys and files in `places`, past which further keys are left out.
   public static let namedBytes = 64 << 10
 
   /// The number of puts that have created their key.
@@ -12,6 +22,10 @@ public struct ChangesRecord: Hashable, Sendable, Codable {
   public var places: [String: [String: Int]] = [:]
   /// The keys with secrets, if the store may have them in clear text. Past `namedBytes`, their folder.
   public var clearSecrets: [String]?
+  /// All changed keys, in the encoding of `ChangedKeys`; nil if `places` and `added` say the same.
+  public var keys: [String]?
+  /// The latest earlier applications, up to `namedBytes` of keys; nil for none.
+  public var earlier: [Application]?
 
   public init(added: Int, folder: String) { (self.added, self.folder) = (added, folder) }
 }

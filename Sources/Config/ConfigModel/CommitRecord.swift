@@ -155,6 +155,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   public var secrets: SecretsRecord?
   /// The places of the changes; nil in records of versions that did not store them.
   public var changes: ChangesRecord?
+  /// The summary of the source's earlier commits; nil in records of versions that did not store it.
+  public var lineage: LineageRecord?
 
   public init(
     facts: CommitFacts, appliedAt: String? = nil, prefix: String, signer: String? = nil,
@@ -185,7 +187,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
 
   private enum CodingKeys: String, CodingKey {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
-      secrets, changes
+      secrets, changes, lineage
   }
 
   public init(from decoder: any Decoder) throws {
@@ -202,6 +204,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     access = try container.decodeIfPresent([AccessDifference].self, forKey: .access)
     changes = try container.decodeIfPresent(ChangesRecord.self, forKey: .changes)
     secrets = try container.decodeIfPresent(SecretsRecord.self, forKey: .secrets)
+    lineage = try container.decodeIfPresent(LineageRecord.self, forKey: .lineage)
   }
 
   public func encode(to encoder: any Encoder) throws {
@@ -218,6 +221,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(access, forKey: .access)
     try container.encodeIfPresent(changes, forKey: .changes)
     try container.encodeIfPresent(secrets, forKey: .secrets)
+    try container.encodeIfPresent(lineage, forKey: .lineage)
   }
 }
 

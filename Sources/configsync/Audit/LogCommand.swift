@@ -23,16 +23,9 @@ struct LogCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    let log: CommitLog = try await cluster.withReadingClient { [prefix, source, limit] client in
-      if let source {
-        try await client.checkSource(source, or: "'configsync source list' names all")
-      }
-      guard let prefix else { return try await client.records().latestCommits(limit, of: source) }
-      let changes = try await client.knownHistory(of: .prefix(Array(prefix.utf8)))
-      let revisions = Set(changes.map(\.modRevision))
-      return try await client.records().latestCommits(limit, of: source, among: revisions)
+    let (shown, rest) = try await cluster.withReadingClient { [self] client in
+      try await commits(in: client)
     }
-    let shown: [AppliedCommit] = log.commits
     try form.show(shown.map { PrintedCommit(revision: $0.revision, $0) }) {
       let rows = shown.map { commit in
         let printed = PrintedCommit(revision: commit.revision, commit)
@@ -41,7 +34,23 @@ struct LogCommand: AsyncParsableCommand {
           + ["+\(counts.puts) -\(counts.deletes)", printableLine(printed.subject ?? "")]
       }
       printTable(rows, coloring: 1, color.style())
-      if log.total > shown.count { print("… and \(log.total - shown.count) more") }
+      if let rest { print(rest) }
     }
+  }
+
+  /// Returns the commits to print, and a line about the older ones if there are any.
+  private func commits(in client: ConfigClient) async throws -> ([AppliedCommit], rest: String?) {
+    if let source {
+      try await client.checkSource(source, or: "'configsync source list' names all")
+    }
+    guard let prefix else {
+      let log: CommitLog = try await client.records().latestCommits(limit, of: source)
+      let older: Int = log.total - log.commits.count
+      return (log.commits, older > 0 ? "… and \(older) more" : nil)
+    }
+    let log: PrefixLog = try await PrefixLog(
+      prefix: Array(prefix.utf8), source: source, limit: limit, from: client)
+    warnOfUndecided(log.undecided, changing: "keys under '\(prefix)'")
+    return (log.commits, log.hasMore ? "… and more" : nil)
   }
 }

@@ -11,9 +11,15 @@ package struct AppliedCommit: Sendable {
 
   /// - Returns: nil for another kind of record.
   init?(_ stored: SourceRecord) {
-    guard case .commit(let record) = stored.content else { return nil }
-    source = stored.source
-    revision = stored.revision
+    guard let entry = stored.entries.last else { return nil }
+    self.init(entry)
+  }
+
+  /// - Returns: nil for another kind of entry.
+  package init?(_ entry: AuditEntry) {
+    guard let record = entry.applied else { return nil }
+    source = entry.source
+    revision = entry.revision
     self.record = record
     let credits = (record.credits ?? []).flatMap { credit in credit.keys.map { ($0, credit.facts) }
     }

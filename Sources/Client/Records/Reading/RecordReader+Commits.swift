@@ -33,22 +33,13 @@ extension RecordReader {
     return CommitLog(logs.flatMap(\.commits), total: logs.map(\.total).reduce(0, +), limit: limit)
   }
 
-  /// Returns the latest of the commits that were last applied at one of `revisions`.
-  package func latestCommits(
-    _ limit: Int, of source: String?, among revisions: Set<Int64>
-  ) async throws -> CommitLog {
-    let found: [AppliedCommit] = try await records(explaining: revisions)
-      .compactMap(AppliedCommit.init)
-      .filter { revisions.contains($0.revision) && $0.source == source ?? $0.source }
-    return CommitLog(found, total: found.count, limit: limit)
-  }
-
   /// Returns the commit that is responsible for each revision: the commit that was applied at it, or
   /// whose values were restored at it. Revisions of other writers have no entry.
   package func commits(at revisions: Set<Int64>) async throws -> [Int64: AppliedCommit] {
     var found: [Int64: AppliedCommit] = [:]
     var restored: [[String]: AppliedCommit] = [:]
     for record in try await records(explaining: revisions) {
+      if case .refusal = record.content { continue }
       var commit: AppliedCommit? = AppliedCommit(record)
       if case .correction(let correction) = record.content {
         let name: [String] = [record.source, correction.commit.text]
@@ -72,36 +63,6 @@ extension RecordReader {
     query.minModRevision = revision
     query.maxModRevision = revision
     return decode(try await all(matching: query))
-  }
-
-  /// Returns the records of commits and corrections that explain one of `revisions`.
-  private func records(explaining revisions: Set<Int64>) async throws -> [SourceRecord] {
-    var found: [StoredRecord] = []
-    for range in RecordReader.ranges(covering: revisions) {
-      // A commit that was applied again has one record, whose first and last write enclose all its
-      // revisions.
-      var query: RecordQuery = RecordQuery(prefix: ReservedKeys.sources)
-      query.minModRevision = range.lowerBound
-      query.maxCreateRevision = range.upperBound
-      found += try await all(matching: query).filter { record in
-        switch record.name?.kind {
-        case .commits: record.appliedRevisions.contains(where: revisions.contains)
-        case .corrections: revisions.contains(record.modRevision)
-        default: false
-        }
-      }
-    }
-    return decode(found.uniqued(by: \.key))
-  }
-
-  /// Covers revisions with at most `RecordLimits.revisionRanges` ranges, split at the widest gaps.
-  static func ranges(covering revisions: Set<Int64>) -> [ClosedRange<Int64>] {
-    let sorted: [Int64] = revisions.sorted()
-    guard !sorted.isEmpty else { return [] }
-    func gap(before index: Int) -> Int64 { sorted[index] - sorted[index - 1] }
-    let splits: [Int] = sorted.indices.dropFirst().filter { gap(before: $0) > 1 }
-      .sorted { gap(before: $0) > gap(before: $1) }.prefix(RecordLimits.revisionRanges - 1).sorted()
-    return zip([0] + splits, splits + [sorted.count]).map { sorted[$0]...sorted[$1 - 1] }
   }
 
   private func records(

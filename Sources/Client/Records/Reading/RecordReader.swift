@@ -62,7 +62,7 @@ package struct RecordReader: Sendable {
   }
 
   /// Reads all records of a query, page by page in key order.
-  func all(matching query: RecordQuery) async throws -> [StoredRecord] {
+  package func all(matching query: RecordQuery) async throws -> [StoredRecord] {
     var query: RecordQuery = query
     query.limit = RecordLimits.page
     var found: [StoredRecord] = []
@@ -105,14 +105,20 @@ package struct RecordReader: Sendable {
   func collectFromSources<Value: Sendable>(
     _ read: @escaping @Sendable (_ source: String) async throws -> [Value]
   ) async throws -> [Value] {
-    let names: [String] = try await sources()
-    var results: [[Value]] = Array(repeating: [], count: names.count)
+    try await collect(from: try await sources(), read)
+  }
+
+  /// Calls `read` for every element, several at a time, and joins the results in order.
+  func collect<Element: Sendable, Value: Sendable>(
+    from elements: [Element], _ read: @escaping @Sendable (Element) async throws -> [Value]
+  ) async throws -> [Value] {
+    var results: [[Value]] = Array(repeating: [], count: elements.count)
     try await withThrowingTaskGroup(of: (index: Int, values: [Value]).self) { group in
-      for (index, name) in names.enumerated() {
-        if index >= RecordLimits.concurrentSources, let done = try await group.next() {
+      for (index, element) in elements.enumerated() {
+        if index >= RecordLimits.concurrentReads, let done = try await group.next() {
           results[done.index] = done.values
         }
-        group.addTask { (index, try await read(name)) }
+        group.addTask { (index, try await read(element)) }
       }
       for try await done in group { results[done.index] = done.values }
     }

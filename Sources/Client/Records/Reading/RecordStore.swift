@@ -7,7 +7,7 @@ package protocol RecordStore: Sendable {
 
 /// A read of one key or of a page of a range. It maps to one range request of the etcd API.
 public struct RecordQuery: Hashable, Sendable {
-  package enum Order: Hashable, Sendable { case byKey, newestFirst }
+  package enum Order: Hashable, Sendable { case byKey, newestFirst, oldestFirst }
   package enum Content: Hashable, Sendable { case values, keys }
 
   package var span: KeySpan
@@ -25,7 +25,7 @@ public struct RecordQuery: Hashable, Sendable {
   package init(prefix: String) { span = KeySpan(prefix: prefix.utf8) }
 
   /// Moves the start of the range, and keeps its end.
-  mutating func advance(to start: [UInt8]) { span = KeySpan(from: start, to: span.end) }
+  package mutating func advance(to start: [UInt8]) { span = KeySpan(from: start, to: span.end) }
 
   /// Evaluates the query in memory.
   ///
@@ -38,6 +38,7 @@ public struct RecordQuery: Hashable, Sendable {
     }
     found.sort { $0.key.lexicographicallyPrecedes($1.key) }
     if order == .newestFirst { found.sort { $0.modRevision > $1.modRevision } }
+    if order == .oldestFirst { found.sort { $0.modRevision < $1.modRevision } }
     found = Array(found.prefix(limit ?? .max))
     if content == .keys { for index in found.indices { found[index].value = [] } }
     return RecordPage(records: found, count: inRange.count)
@@ -65,10 +66,12 @@ public struct RecordPage: Sendable {
 enum RecordLimits {
   /// The number of records in a page. Larger results take several requests.
   static let page: Int = 5_000
+  /// The maximum number of records in a page of the audit trail.
+  static let auditPage: Int = 2_000
   /// The number of keys that one request for the names of sources reads.
   static let namePage: Int = 16
   /// The number of revision ranges in one lookup. Beyond it, the closest ranges are merged.
   static let revisionRanges: Int = 16
-  /// The number of sources that are read concurrently.
-  static let concurrentSources: Int = 16
+  /// The number of sources or records that are read concurrently.
+  static let concurrentReads: Int = 16
 }

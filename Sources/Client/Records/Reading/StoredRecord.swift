@@ -31,7 +31,7 @@ package struct StoredRecord: Hashable, Sendable {
   /// The value is only decoded if the commit was applied more than once. If it is corrupt, the first and
   /// the last revision are still known.
   package var appliedRevisions: [Int64] {
-    guard createRevision != modRevision else { return [modRevision] }
+    guard name?.kind == .commits, createRevision != modRevision else { return [modRevision] }
     return (try? decoded())?.revisions ?? [createRevision, modRevision]
   }
 

@@ -19,8 +19,8 @@ package enum CommitFate: Hashable, Sendable {
 extension RecordReader {
   /// Returns the fate of the commit whose id begins with `prefix`.
   ///
-  /// - Complexity: three requests per source while the commit is pending. If it is superseded, the
-  ///   records of the later commits are read as well.
+  /// - Complexity: three requests per source while the commit is pending. If it is superseded, a few
+  ///   more for each later rewrite of the branch.
   package func fate(ofCommit prefix: String) async throws -> CommitFate {
     let prefix: String = prefix.lowercased()
     let found: [StoredRecord] = try await collectFromSources { source in
@@ -55,26 +55,43 @@ extension RecordReader {
   private func isRemoved(
     _ commit: CommitID, appliedAt revision: Int64, from source: String, head: CommitID
   ) async throws -> Bool {
-    var query: RecordQuery = RecordQuery(prefix: ReservedKeys.commits(of: source))
-    query.minModRevision = revision + 1
     var later: [CommitID: [CommitID]] = [:]
-    for case .commit(let record) in decode(try await all(matching: query)).map(\.content) {
-      later[record.facts.commit] = record.facts.parents
-    }
     var visited: Set<CommitID> = []
     var next: CommitID = head
     while next != commit, visited.insert(next).inserted {
       var parents: [CommitID]? = later[next]
-      if parents == nil {
-        if try await self.commit(next, of: source) != nil { return true }
-        let refusal: SourceRecord? = try await record(
-          at: ReservedKeys.refusals(of: source) + next.text)
-        parents = refusal.flatMap(RefusedCommit.init)?.record.facts.parents
+      if parents == nil, let applied = try await self.commit(next, of: source) {
+        if applied.revision < revision { return true }
+        parents = applied.record.facts.parents
+        if let rewrite = applied.record.lineage?.after {
+          if rewrite < revision { return false }
+          // The commits since the rewrite form one line, so the walk continues at the first of them.
+          var cursor: AuditCursor = commits(.newer, than: rewrite, of: source, pageSize: 1)
+          parents = try await cursor.next()?.facts?.parents ?? parents
+        } else {
+          later = try await self.parents(ofCommitsIn: revision...applied.revision, of: source)
+        }
+      } else if parents == nil {
+        let key: String = ReservedKeys.refusals(of: source) + next.text
+        parents = try await record(at: key).flatMap(RefusedCommit.init)?.record.facts.parents
       }
       guard let parents else { return false }
       guard let first = parents.first else { return true }
       next = first
     }
     return false
+  }
+
+  private func parents(
+    ofCommitsIn revisions: ClosedRange<Int64>, of source: String
+  ) async throws -> [CommitID: [CommitID]] {
+    var query: RecordQuery = RecordQuery(prefix: ReservedKeys.commits(of: source))
+    query.minModRevision = revisions.lowerBound
+    query.maxModRevision = revisions.upperBound
+    var parents: [CommitID: [CommitID]] = [:]
+    for case .commit(let record) in decode(try await all(matching: query)).map(\.content) {
+      parents[record.facts.commit] = record.facts.parents
+    }
+    return parents
   }
 }

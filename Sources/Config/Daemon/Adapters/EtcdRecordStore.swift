@@ -15,15 +15,30 @@ package struct EtcdRecordStore: RecordStore {
   }
 
   package func records(matching query: RecordQuery) async throws -> RecordPage {
-    var range: ClientFilteredRange = ClientFilteredRange(query.span)
-    range.limit = query.limit ?? 0
-    range.isKeysOnly = query.content == .keys
-    range.isNewestFirst = query.order == .newestFirst
-    range.minModRevision = query.minModRevision ?? 0
-    range.maxModRevision = query.maxModRevision ?? 0
-    range.maxCreateRevision = query.maxCreateRevision ?? 0
-    let found: ClientRangeResult = try await range.read(by: client, consistency: consistency)
-    return RecordPage(records: found.items.map(StoredRecord.init), count: Int(found.count))
+    RecordPage(try await ClientFilteredRange(query).read(by: client, consistency: consistency))
+  }
+}
+
+extension ClientFilteredRange {
+  package init(_ query: RecordQuery) {
+    self.init(query.span)
+    limit = query.limit ?? 0
+    isKeysOnly = query.content == .keys
+    order =
+      switch query.order {
+      case .byKey: .byKey
+      case .newestFirst: .newestFirst
+      case .oldestFirst: .oldestFirst
+      }
+    minModRevision = query.minModRevision ?? 0
+    maxModRevision = query.maxModRevision ?? 0
+    maxCreateRevision = query.maxCreateRevision ?? 0
+  }
+}
+
+extension RecordPage {
+  package init(_ result: ClientRangeResult) {
+    self.init(records: result.items.map(StoredRecord.init), count: Int(result.count))
   }
 }
 

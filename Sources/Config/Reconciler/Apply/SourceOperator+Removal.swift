@@ -23,9 +23,7 @@ extension SourceOperator {
     }
     let reader = StateReader(target: target, source: name)
     var actual = try await reader.read()
-    if !keepsKeys, let head = actual.head,
-      let prefix = try await reader.prefix(of: name, at: head)
-    {
+    if !keepsKeys, let prefix = actual.headRecord?.path {
       try await reader.readItems(prefix, into: &actual)
     }
     let owned = actual.items.values.filter(actual.isOwned)

@@ -43,7 +43,9 @@ public struct SourceReconciler: Sendable {
     finished: (CommitFacts, CommitResult) -> Void
   ) async throws -> ReconcileReport {
     try await recordingStops(options) {
-      let reader = StateReader(target: target, source: opening.name)
+      let reader = StateReader(target: target, source: opening.name) { [source, cache] commit in
+        (try? await source.tree(of: commit)).flatMap { compileValues($0, cache: cache).keySpace }
+      }
       // The state is kept again at the end of the run. After a failure, the next run reads the store.
       let actual = try await reader.read(knowing: memory.take())
       var run = SourceRun(self, options, reader, to: opening, from: actual)

@@ -1,5 +1,6 @@
 import Compiler
 import ConfigModel
+import Records
 
 extension SourceRun {
   /// Writes a commit's keys and records to the store in one transaction.
@@ -11,16 +12,31 @@ extension SourceRun {
     _ desired: KeySpace, _ facts: CommitFacts, _ verdict: CommitJudge.Verdict,
     _ secrets: SecretWrites, _ access: AccessPlan?, over freeze: CommitRecord.Override?
   ) async throws -> (revision: Int64, plan: Plan) {
-    var plan = Reconciler.plan(desired, for: facts.commit, on: actual)
+    let earlier: StoredRecord? = try await reader.applications(of: facts.commit)
+    var plan = Reconciler.plan(
+      desired, for: facts.commit, on: actual, earlier == nil ? .first : .again)
     plan.add(secrets, on: actual)
     plan.addPlaces(in: desired, self.secrets.access)
     plan.access = access?.differences ?? []
-    let transaction = try plan.transaction(
+    var record: CommitRecord = plan.record(
       facts, at: now, signedBy: verdict.signer, over: freeze,
       branch: source.branch ?? actual.branch, prefix: verdict.compilation.settings.prefix,
-      credits: plan.credits(by: verdict.authorship, in: desired),
-      access: access, on: actual)
-    let revision = try await commit(transaction, facts.commit)
+      credits: plan.credits(by: verdict.authorship, in: desired), access: access)
+    if let earlier { record.add(applications: earlier) }
+    if !options.plansAhead { record.lineage = try await lineage(of: record) }
+    let revision: Int64
+    do {
+      revision = try await commit(
+        plan.transaction(record, access: access, on: actual), facts.commit)
+    } catch ReconcileError.target(let failure)
+      where failure.cause == .tooLarge && record.changes?.keys != nil
+    {
+      // The list of keys must not block a commit that fits without it. Readers report it as incomplete.
+      record.changes?.keys = nil
+      revision = try await commit(
+        plan.transaction(record, access: access, on: actual), facts.commit)
+    }
+    actual.headRecord = record
     if access != nil {
       // Some targets change users and roles after the keys, and may have been interrupted.
       (actual.access, actual.soundAccess) = (try await reader.accessRecord(), nil)
@@ -28,6 +44,21 @@ extension SourceRun {
     actual.take(plan, revision: revision)
     actual.published = desired
     return (revision, plan)
+  }
+
+  /// Returns the summary of the earlier commits for the record of the next one.
+  private func lineage(of next: CommitRecord) async throws -> LineageRecord {
+    guard let head = actual.head else { return LineageRecord(after: 0) }
+    var isDescendant: Bool = next.facts.parents.contains(head)
+    // If the source can't tell, the commit counts as a rewrite, which only costs readers more requests.
+    if !isDescendant {
+      isDescendant = (try? await source.isAncestor(head, of: next.facts.commit)) == true
+    }
+    let rewrite: Int64 =
+      isDescendant
+      ? actual.headRecord?.lineage?.after ?? actual.headRevision - 1 : actual.headRevision
+    return try await reader.records.lineage(of: actual.source, head: actual.headRecord)
+      .summary(for: next, after: rewrite)
   }
 
   /// Commits the transaction. If the outcome is unknown, the store's head tells it.
@@ -69,9 +100,13 @@ extension SourceRun {
 
   /// Records that a commit was refused: once, and again if another commit was applied since.
   private mutating func record(_ findings: [Diagnostic], of facts: CommitFacts) async throws {
-    let former = actual.refusals[facts.commit] ?? 0
-    guard former == 0 || former < actual.headRevision else { return }
+    guard actual.refusals[facts.commit] == nil else { return }
     let key = Array((ReservedKeys.refusals(of: actual.source) + facts.commit.text).utf8)
+    let former: Int64 = try await target.item(key)?.modRevision ?? 0
+    guard former <= actual.headRevision else {
+      actual.refusals[facts.commit] = former
+      return
+    }
     // An operator may reject a commit because its files can't be read.
     let tree = try? await source.tree(of: facts.commit)
     let value = try ReservedKeys.encode(
@@ -104,6 +139,7 @@ extension ActualState {
         key: key, value: put.value,
         createRevision: items[put.path]?.createRevision ?? revision, modRevision: revision,
         put.secret.map { .encrypted($0) } ?? .plain)
+      ownership.markOwned(key)
     }
   }
 
@@ -111,9 +147,8 @@ extension ActualState {
   mutating func take(_ plan: Plan, revision: Int64) {
     take(plan.puts, revision: revision)
     for path in plan.deletes { items[path] = nil }
-    // Earlier revisions of the same commit stay in the table: their keys still belong to the
-    // source.
-    revisions[revision] = plan.commit
+    ownership.add(commitAt: revision, keeping: items.values)
+    refusals = [:]
     head = plan.commit
     headRevision = revision
   }

@@ -47,7 +47,7 @@ struct SourceRun {
         "the store's head has moved since, to \(actual.head?.short ?? "none")")
     }
     // The prefix in a new commit counts only once the commit is valid.
-    if let head = actual.head, let record = try await reader.record(of: head) {
+    if let record = actual.headRecord {
       report.prefix = record.path
       actual.branch = record.branch
     }
@@ -55,10 +55,7 @@ struct SourceRun {
       report.suspension = suspension
       if !options.plansAhead { return }
     }
-    // On a first sync, overlaps are checked once a commit is valid.
-    if actual.head != nil, !actual.prefixes.contains(report.prefix) {
-      try await reader.checkOverlap(report.prefix)
-    }
+    let isFirstRead: Bool = !actual.prefixes.contains(report.prefix)
     var looksForDrift =
       options.looksForDrift || secrets.nextLook.map { $0 <= clock.uptime() } == true
     if !looksForDrift { looksForDrift = try await hasAccessMoved() }
@@ -67,6 +64,9 @@ struct SourceRun {
     began(commits.count)
     if actual.head != nil, !commits.isEmpty || looksForDrift {
       try await reader.readItems(report.prefix, into: &actual)
+      // A prefix is checked before its first commit, but two sources may pass that check at the same time.
+      // Then one of them finds the other's writes here.
+      if isFirstRead, actual.hasForeignWrites { try await reader.checkOverlap(report.prefix) }
     }
     try options.checkItems(actual)
     try await judge(commits, finished)

@@ -5,6 +5,8 @@ import Records
 struct StateReader {
   let target: any ConfigTarget
   let source: String
+  /// Returns the keys of an applied commit; nil if they are unavailable. They only save lookups.
+  var keySpace: @Sendable (CommitID) async -> KeySpace? = { _ in nil }
 
   var records: RecordReader { RecordReader(TargetRecords(target: target)) }
 
@@ -13,56 +15,42 @@ struct StateReader {
   ///
   /// That includes the keys: changes by other clients are found only when all keys are compared.
   ///
-  /// - Complexity: O(1) plus rejections and new corrections if the head has not moved; else as
-  ///   `read()`.
+  /// - Complexity: O(*n*) in rejections, regardless of the number of commits.
   func read(knowing known: ActualState?) async throws -> ActualState {
     guard var actual = known, actual.source == source, actual.head != nil,
       let head = try await head(), head.commit == actual.head,
       head.revision == actual.headRevision
     else { return try await read() }
+    try await readDecisions(into: &actual)
+    return actual
+  }
+
+  /// Reads the state of the source, without its keys.
+  ///
+  /// The head is read first. If it moves meanwhile, its fence stops every transaction that is based on this
+  /// state.
+  func read() async throws -> ActualState {
+    var actual = ActualState(source: source)
+    for key in [ReservedKeys.head, ReservedKeys.state, ReservedKeys.access].map({ $0(source) }) {
+      guard let item = try await target.item(Array(key.utf8)) else { continue }
+      try StateReader.take(StoredRecord(item), &actual)
+    }
+    if let head = actual.head { actual.headRecord = try await record(of: head) }
+    actual.ownership.baseline = actual.headRevision
+    try await readDecisions(into: &actual)
+    return actual
+  }
+
+  /// Reads the records that change while the head stays: those of operators, and the latest correction.
+  private func readDecisions(into actual: inout ActualState) async throws {
     (actual.suspension, actual.suspensionRevision) = (nil, 0)
     actual.rejections = [:]
-    // Corrections by another reconciler do not move the head.
-    try await updateCorrections(in: &actual)
+    actual.correctionRevision = try await latestCorrection()
     var items = try await target.items(under: Array(ReservedKeys.rejections(of: source).utf8))
     if let item = try await target.item(Array(ReservedKeys.suspension(of: source).utf8)) {
       items.append(item)
     }
     for item in items { try StateReader.take(StoredRecord(item), &actual) }
-    return actual
-  }
-
-  /// Reads the source's records at one revision, without its keys.
-  func read() async throws -> ActualState {
-    var actual = ActualState(source: source)
-    for record in try await target.items(under: Array(ReservedKeys.source(source).utf8)) {
-      try StateReader.take(StoredRecord(record), &actual)
-    }
-    return actual
-  }
-
-  /// Adds the corrections that were made since the last known one.
-  private func updateCorrections(in actual: inout ActualState) async throws {
-    var query: RecordQuery = RecordQuery(prefix: ReservedKeys.corrections(of: source))
-    let last: Int64? = actual.corrected.max()
-    query.minModRevision = last
-    let page: RecordPage = try await target.records(matching: query)
-    var added: [StoredRecord] = page.records.filter { $0.modRevision != last }
-    let isLastIntact: Bool = page.records.contains { record in
-      guard record.modRevision == last, case .correction(let found)? = try? record.decoded().content
-      else { return false }
-      return actual.corrections.contains(found)
-    }
-    if last != nil, !isLastIntact || page.count != actual.corrected.count + added.count {
-      // A correction was missed, or the cluster was restored from a backup: the known revisions may now
-      // be the work of other clients.
-      for revision in actual.corrected { actual.revisions[revision] = nil }
-      actual.corrected = []
-      actual.corrections = []
-      query.minModRevision = nil
-      added = try await target.records(matching: query).records
-    }
-    for record in added { try StateReader.take(record, &actual) }
   }
 
   /// Reads and decodes one record; nil if it does not exist.
@@ -72,7 +60,7 @@ struct StateReader {
     try await target.item(Array(key.utf8)).map { try StateReader.content(of: StoredRecord($0)) }
   }
 
-  private static func content(of record: StoredRecord) throws -> SourceRecord.Content {
+  static func content(of record: StoredRecord) throws -> SourceRecord.Content {
     do {
       return try record.decoded().content
     } catch {
@@ -83,9 +71,7 @@ struct StateReader {
   /// Adds the keys under `prefix`, and under the prefix of the commit that the store holds.
   func readItems(_ prefix: ConfigPath, into actual: inout ActualState) async throws {
     var prefixes: Set<ConfigPath> = [prefix]
-    if let head = actual.head, let former = try await self.prefix(of: source, at: head) {
-      prefixes.insert(former)
-    }
+    if let former = actual.headRecord?.path { prefixes.insert(former) }
     for prefix in prefixes where !actual.prefixes.contains(prefix) {
       try await readItems(under: prefix, into: &actual)
     }
@@ -103,14 +89,9 @@ struct StateReader {
     case .state:
       if case .state(let state)? = try? content(of: record) { actual.state = state }
       actual.stateRevision = record.modRevision
-    case .commits:
-      // The keys of a commit's earlier applications still belong to the source.
-      for revision in record.appliedRevisions { actual.revisions[revision] = CommitID(key.item) }
-    case .refused:
-      if let commit = CommitID(key.item) { actual.refusals[commit] = record.modRevision }
-    case .lease, .ring: break
+    case .commits, .corrections, .lease, .refused, .ring: break
     case .rejected where CommitID(key.item) == nil: break
-    case .access, .corrections, .rejected, .suspension:
+    case .access, .rejected, .suspension:
       take(try content(of: record), at: record.modRevision, into: &actual)
     }
   }
@@ -123,12 +104,8 @@ struct StateReader {
       actual.suspension = suspension
       actual.suspensionRevision = revision
     case .rejection(let commit, let rejection): actual.rejections[commit] = rejection
-    case .correction(let correction):
-      actual.revisions[revision] = correction.commit
-      actual.corrected.insert(revision)
-      actual.corrections.append(correction)
     case .access(let policy): actual.access = policy
-    case .commit, .head, .lease, .refusal, .ring, .state: break
+    case .commit, .correction, .head, .lease, .refusal, .ring, .state: break
     }
   }
 
@@ -157,7 +134,7 @@ struct StateReader {
   }
 
   /// Returns the prefix under which an applied commit published its keys.
-  func prefix(of source: String, at commit: CommitID) async throws -> ConfigPath? {
+  private func prefix(of source: String, at commit: CommitID) async throws -> ConfigPath? {
     try await record(of: commit, in: source)?.path
   }
 
@@ -165,17 +142,21 @@ struct StateReader {
     actual.prefixes.insert(prefix)
     // The keys read here may differ from the published ones.
     actual.published = nil
+    var found: [StoredItem] = []
     for item in try await target.unreservedItems(under: Array(prefix.inside.utf8)) {
       // A key that is not UTF-8 can't belong to a source.
       guard let text = String(validating: item.key, as: UTF8.self) else { continue }
       let path = ConfigPath(key: text)
       guard path.isInside(prefix) else { continue }
       actual.items[path] = item
+      found.append(item)
       if item.secrecy == .locked { actual.locked.insert(path) }
     }
     if !prefix.text.isEmpty, let item = try await target.item(Array(prefix.text.utf8)) {
       actual.items[prefix] = item
+      found.append(item)
     }
+    try await classify(found, in: &actual)
   }
 
   /// Returns the commit that the store holds of each source, by the source's name.

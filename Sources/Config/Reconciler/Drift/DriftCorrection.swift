@@ -51,7 +51,7 @@ extension SourceRun {
         "\(head.short), which the store holds, can't be compiled any more")
     }
     try await reader.include(compilation.settings.prefix, in: &actual)
-    actual.assumeLocked(hold: desired)
+    try await assumeLocked(hold: desired)
     let opened = await secrets.open(compilation, of: actual.source)
     var report = try await correctKeys(desired, opened, of: head)
     try await correctAccess(compilation.settings.access, of: head, &report)
@@ -62,7 +62,7 @@ extension SourceRun {
     _ desired: KeySpace, _ opened: OpenedKeys, of head: CommitID
   ) async throws -> DriftReport {
     var report = DriftReport()
-    let secrets = secretDrift(of: opened)
+    let secrets = try await secretDrift(of: opened)
     let drift = (DriftCorrection.drift(of: actual, from: desired) + secrets.changed).sorted {
       $0.path < $1.path
     }
@@ -74,7 +74,8 @@ extension SourceRun {
       all: secrets.outdated, Correction(keys: desired, secrets: opened, isRefresh: true), of: head)
     if options.drift == .correct, !drift.isEmpty {
       let hourAgo = timestamp(secondsSince1970: clock.now() - 3600)
-      let contested = DriftCorrection.contested(drift, actual.corrections, since: hourAgo)
+      let recent: [CorrectionRecord] = try await reader.corrections(since: hourAgo)
+      let contested = DriftCorrection.contested(drift, recent, since: hourAgo)
       report.contested = drift.filter { contested.contains($0.path) }
       report.corrected = drift.filter { !contested.contains($0.path) }
       report.revisions = try await putBack(
@@ -126,7 +127,7 @@ extension SourceRun {
     record.isRefresh = correction.isRefresh ? true : nil
     // Reconcilers that restore the same state in the same second use the same record key, and its
     // fence admits only one. After a correction, `newest` is another.
-    let newest = actual.revisions.keys.max() ?? 0
+    let newest = max(actual.headRevision, actual.correctionRevision)
     let name =
       ReservedKeys.corrections(of: actual.source) + "\(record.time)-\(newest)-\(head.short)"
     let recordKey = Array(name.utf8)
@@ -138,9 +139,7 @@ extension SourceRun {
       guard case .applied(let revision) = try await target.commit(transaction) else {
         throw ReconcileError.fenced(source: actual.source)
       }
-      actual.revisions[revision] = head
-      actual.corrected.insert(revision)
-      actual.corrections.append(record)
+      actual.correctionRevision = revision
       actual.take(puts, revision: revision)
       return revision
     } catch let error as StoreFailure {

@@ -8,11 +8,13 @@ public struct ActualState: Sendable {
   /// first.
   public var head: CommitID?
   public var headRevision: Int64 = 0
-  /// Revisions that commits of this source created. Keys written there belong to the source.
-  public var revisions: [Int64: CommitID] = [:]
-  /// Members of `revisions` that restored keys after changes by other clients.
-  var corrected: Set<Int64> = []
-  /// Refused commits, and the revision of each newest record of a refusal.
+  /// The record of `head`; nil if there is none.
+  var headRecord: CommitRecord?
+  /// The revision of the latest correction; 0 if there was none.
+  var correctionRevision: Int64 = 0
+  var ownership: Ownership = Ownership()
+  /// Commits that were refused since the head was applied, as far as known, and the revisions of their
+  /// records.
   public var refusals: [CommitID: Int64] = [:]
   /// The branch that the source follows; nil if unknown.
   var branch: String?
@@ -28,8 +30,6 @@ public struct ActualState: Sendable {
   /// The revision of the store's permissions at which its roles were last compared with `access`; nil if
   /// they never were.
   var soundAccess: UInt64?
-  /// Newest last.
-  public var corrections: [CorrectionRecord] = []
   /// The prefixes whose keys are in `items`.
   var prefixes: Set<ConfigPath> = []
   /// All keys under the source's prefixes, those of other clients included.
@@ -42,8 +42,15 @@ public struct ActualState: Sendable {
 
   public init(source: String) { self.source = source }
 
+  /// True if another client has created one of the keys, or written one since the source last did.
+  var hasForeignWrites: Bool {
+    let latest: Int64 = max(headRevision, correctionRevision)
+    return !ownership.foreign.isEmpty || items.values.contains { $0.modRevision > latest }
+  }
+
   /// Drops the keys, since other clients may have changed them.
   mutating func forgetItems() {
+    ownership.forgetKeys(items.values)
     items = [:]
     locked = []
     prefixes = []
@@ -52,7 +59,7 @@ public struct ActualState: Sendable {
 
   /// Returns true if a commit of this source created the key or wrote it last. Other keys are never
   /// deleted.
-  public func isOwned(_ item: StoredItem) -> Bool {
-    revisions[item.modRevision] != nil || revisions[item.createRevision] != nil
-  }
+  ///
+  /// - Precondition: the item is one of `items`.
+  public func isOwned(_ item: StoredItem) -> Bool { !ownership.foreign.contains(item.key) }
 }

@@ -1,5 +1,6 @@
 import Compiler
 public import ConfigModel
+import Records
 
 /// The changes that a commit makes in the store.
 public struct Plan: Hashable, Sendable {
@@ -11,6 +12,9 @@ public struct Plan: Hashable, Sendable {
     /// The value with its secrets; nil if it has none.
     var secret: Plaintext?
   }
+
+  /// Whether the store has applied the commit before.
+  public enum Application: Sendable { case first, again }
 
   public var commit: CommitID
   public var puts: [Put]
@@ -28,10 +32,13 @@ public struct Plan: Hashable, Sendable {
 /// commit answers for each key.
 ///
 /// - Complexity: O(*n* log *n*) in keys; in changed keys only, if `actual.published` is known.
-public func plan(_ desired: KeySpace, for commit: CommitID, on actual: ActualState) -> Plan {
+public func plan(
+  _ desired: KeySpace, for commit: CommitID, on actual: ActualState,
+  _ application: Plan.Application = .first
+) -> Plan {
   // The commit's record moves to the new revision. So all of its keys are written at that revision,
   // too.
-  let isAppliedAgain = actual.revisions.values.contains(commit)
+  let isAppliedAgain = application == .again
   if let published = actual.published, !isAppliedAgain {
     return plan(desired, after: published, for: commit, on: actual)
   }
@@ -124,26 +131,34 @@ extension Plan {
     return credits
   }
 
-  /// Returns the transaction that writes the keys, the head and the commit's record.
+  /// Returns the commit's record.
   ///
   /// - Parameter time: the current time, in the format of RFC 3339.
-  /// - Throws: an error if the record can't be encoded.
-  func transaction(
+  func record(
     _ facts: CommitFacts, at time: String? = nil, signedBy signer: Signer?,
     over freeze: CommitRecord.Override? = nil, branch: String? = nil, prefix: ConfigPath,
-    credits: [CommitRecord.Credit] = [], access: AccessPlan? = nil,
-    on actual: ActualState
-  ) throws -> StoreTransaction {
-    let source = actual.source
-    let earlier = actual.revisions.filter { $1 == commit && !actual.corrected.contains($0) }.keys
-      .sorted().suffix(CommitRecord.earlierLimit)
+    credits: [CommitRecord.Credit] = [], access: AccessPlan? = nil
+  ) -> CommitRecord {
     var record = CommitRecord(
       facts: facts, appliedAt: time, prefix: CommitRecord.prefix(of: prefix), signer: signer?.name,
       freezeOverride: freeze, branch: branch,
       counts: .init(keys: keyCount, puts: puts.count, deletes: deletes.count),
-      earlier: earlier.isEmpty ? nil : Array(earlier), credits: credits.isEmpty ? nil : credits,
-      access: access?.recorded)
+      credits: credits.isEmpty ? nil : credits, access: access?.recorded)
     (record.secrets, record.changes) = (secrets, changes)
+    record.list(
+      ChangedKeys(
+        puts.map { ChangedKeys.Change(Array($0.path.text.utf8), $0.isNew ? .added : .changed) }
+          + deletes.map { ChangedKeys.Change(Array($0.text.utf8), .removed) }))
+    return record
+  }
+
+  /// Returns the transaction that writes the keys, the head and the commit's record.
+  ///
+  /// - Throws: an error if the record can't be encoded.
+  func transaction(
+    _ record: CommitRecord, access: AccessPlan?, on actual: ActualState
+  ) throws -> StoreTransaction {
+    let source = actual.source
     let head = Array(ReservedKeys.head(of: source).utf8)
     var allPuts = puts.plain
     allPuts.append((head, Array(commit.text.utf8)))

@@ -23,8 +23,16 @@ final class PlanningTarget: ConfigTarget {
   init(over store: (any ConfigTarget)?) { self.store = store }
 
   func items(under prefix: [UInt8]) async throws -> [StoredItem] {
-    let stored = try await store?.items(under: prefix) ?? []
-    return state.withLock { state in
+    overlay(try await store?.items(under: prefix) ?? [], under: prefix)
+  }
+
+  func unreservedItems(under prefix: [UInt8]) async throws -> [StoredItem] {
+    overlay(try await store?.unreservedItems(under: prefix) ?? [], under: prefix)
+      .filter { !$0.key.starts(with: ReservedKeys.prefix.utf8) }
+  }
+
+  private func overlay(_ stored: [StoredItem], under prefix: [UInt8]) -> [StoredItem] {
+    state.withLock { state in
       var items = Dictionary(stored.map { ($0.key, $0) }) { first, _ in first }
       state.original.merge(items) { first, _ in first }
       for (key, item) in state.written where key.starts(with: prefix) { items[key] = item }
@@ -40,9 +48,18 @@ final class PlanningTarget: ConfigTarget {
   }
 
   func records(matching query: RecordQuery) async throws -> RecordPage {
-    let isWritten: Bool = state.withLock { $0.written.keys.contains(where: query.span.contains) }
-    guard let store, !isWritten else { return try await filterInMemory(query) }
-    return try await store.records(matching: query)
+    let written: [[UInt8]: StoredItem?] = state.withLock { state in
+      state.written.filter { query.span.contains($0.key) }
+    }
+    // Each write may hide one record of the store's page.
+    var wider: RecordQuery = query
+    wider.limit = query.limit.map { $0 + written.count }
+    let stored: RecordPage = try await store?.records(matching: wider) ?? query.page(of: [])
+    let own: [StoredRecord] = written.values.compactMap { $0.map(StoredRecord.init) }
+    var page: RecordPage = query.page(of: stored.records.filter { written[$0.key] == nil } + own)
+    page.count =
+      stored.count + state.withLock { state in own.count { state.original[$0.key] == nil } }
+    return page
   }
 
   func commit(_ transaction: StoreTransaction) async throws -> CommitOutcome {

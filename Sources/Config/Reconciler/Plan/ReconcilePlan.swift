@@ -91,7 +91,7 @@ extension SourceReconciler {
     var first = Reconciler.plan(keySpace, for: base, on: actual)
     first.add(SecretWrites(values: values, record: opened.record { _ in true }), on: actual)
     let transaction = try first.transaction(
-      facts, signedBy: nil, prefix: compilation.settings.prefix,
+      first.record(facts, signedBy: nil, prefix: compilation.settings.prefix),
       access: policy == nil ? nil : access, on: actual)
     _ = try await store.commit(transaction)
     store.settle()

@@ -18,10 +18,6 @@ extension ConfigTarget {
 
   /// Reads the whole range and filters it in memory.
   public func records(matching query: RecordQuery) async throws -> RecordPage {
-    try await filterInMemory(query)
-  }
-
-  func filterInMemory(_ query: RecordQuery) async throws -> RecordPage {
     query.page(of: try await items(under: query.commonPrefix).map(StoredRecord.init))
   }
 }

@@ -30,7 +30,7 @@ extension SourceRun {
     let checks =
       needsHead ? compilation.deferredChecks.filter { !passed.contains($0.identity) } : []
     let needed = Set(checks.flatMap(\.value.secrets).map(\.secret))
-    actual.assumeLocked(hold: before)
+    try await assumeLocked(hold: before)
     var writes = SecretWrites()
     for key in opened.keys {
       let isUnchanged = before[key.path]?.secret.map(key.template.opensLike) ?? false
@@ -63,18 +63,22 @@ extension SourceRun {
     var outdated: [DriftedKey] = []
   }
 
-  mutating func secretDrift(of opened: OpenedKeys) -> SecretDrift {
+  mutating func secretDrift(of opened: OpenedKeys) async throws -> SecretDrift {
     noteLook(at: opened)
     var drift = SecretDrift()
-    for key in opened.keys {
+    let doubtful = opened.keys.filter { key in
+      guard case .success(let value) = key.value, actual.locked.isEmpty else { return true }
+      return !isStored(value, at: key.path)
+    }
+    let own: Set<Int64> = try await ownWrites(of: doubtful.map(\.path))
+    for key in doubtful {
       let stored = actual.items[key.path]
       let found = DriftedKey(path: key.path, revision: stored?.modRevision)
-      let isOurs = stored.map { actual.revisions[$0.modRevision] != nil } ?? false
-      guard case .success(let value) = key.value, actual.locked.isEmpty else {
+      let isOurs = stored.map { own.contains($0.modRevision) } ?? false
+      guard case .success = key.value, actual.locked.isEmpty else {
         if !isOurs { drift.stuck.append(found) }
         continue
       }
-      if isStored(value, at: key.path) { continue }
       if isOurs { drift.outdated.append(found) } else { drift.changed.append(found) }
     }
     return drift
@@ -124,14 +128,21 @@ extension SecretTemplate {
   }
 }
 
-extension ActualState {
+extension SourceRun {
   /// Takes the locked keys that this source wrote last, and that are no secrets, to have their values in `keys`.
-  mutating func assumeLocked(hold keys: KeySpace) {
-    for path in locked {
-      guard let item = items[path], item.secrecy == .locked, revisions[item.modRevision] != nil,
+  mutating func assumeLocked(hold keys: KeySpace) async throws {
+    let own: Set<Int64> = try await ownWrites(of: Array(actual.locked))
+    for path in actual.locked {
+      guard let item = actual.items[path], item.secrecy == .locked, own.contains(item.modRevision),
         let known = keys[path], known.secret == nil
       else { continue }
-      items[path]?.secrecy = .encrypted(Plaintext(known.value))
+      actual.items[path]?.secrecy = .encrypted(Plaintext(known.value))
     }
+  }
+
+  /// Returns the revisions at which the source wrote the current versions of some keys.
+  private mutating func ownWrites(of paths: [ConfigPath]) async throws -> Set<Int64> {
+    let revisions: Set<Int64> = Set(paths.compactMap { actual.items[$0]?.modRevision })
+    return try await reader.ownRevisions(among: revisions, in: &actual)
   }
 }
