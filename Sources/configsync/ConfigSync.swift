@@ -56,7 +56,7 @@ struct ConfigSync: AsyncParsableCommand {
         subcommands: [
           ServerCommand.self, CheckCommand.self, MemberCommand.self, MoveLeaderCommand.self,
           EndpointCommand.self, SnapshotCommand.self, CompactCommand.self, DefragCommand.self,
-          AuthCommand.self, CertCommand.self, SourceCommand.self,
+          AlarmCommand.self, AuthCommand.self, CertCommand.self, SourceCommand.self,
         ]),
       CommandGroup(name: "The shell", subcommands: [CompletionCommand.self]),
     ])

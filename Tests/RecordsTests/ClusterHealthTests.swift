@@ -58,7 +58,8 @@ struct ClusterHealthTests {
   @Test func aLearnerDoesNotReplaceAVoter() {
     let health: ClusterHealth = ClusterHealth(
       members: listed(voters: 3, learners: 1), probes: [up(1), up(2), down("url3"), up(4)])
-    let summary: HealthSummary = HealthSummary(health)
+    let summary: HealthSummary = HealthSummary(
+      HealthReport(cluster: health, records: .skipped, now: 0))
     #expect(!summary.ok && summary.healthy == 3 && summary.members == 4)
     #expect(summary.voters == 3 && summary.healthyVoters == 2 && summary.faultTolerance == 0)
     #expect(health.toleranceText == "the cluster can't tolerate a failure")
@@ -125,7 +126,8 @@ struct ClusterHealthTests {
     let probes: [EndpointProbe] = (1...3).map { up($0, errors: ["memberID:2 alarm:CORRUPT "]) }
     let health: ClusterHealth = ClusterHealth(members: listed(voters: 3), probes: probes)
     #expect(health.members.map(\.isHealthy) == [true, false, true])
-    #expect(health.problems.map(\.cause) == [.alarm])
+    #expect(health.problems.map(\.cause) == [.dataDiffer] && !health.refusesWrites)
+    #expect(health.problems[0].message.hasPrefix("member m2 (url2) is fenced"))
   }
 
   @Test func failedReadsAndHashesOfVotersAreProblems() {
@@ -144,6 +146,34 @@ struct ClusterHealthTests {
     probes[1].hash = .value(2, compactRevision: compaction)
     let health: ClusterHealth = ClusterHealth(members: listed(voters: 2), probes: probes)
     #expect(health.problems.map(\.cause) == (compaction == 5 ? [.dataDiffer] : []))
+  }
+
+  @Test(
+    arguments: zip([[1, 2, 1], [1, 2, 3]] as [[UInt32]], ["member m2 (url2)", "the members m1"]))
+  func differingDataNameTheMember(hashes: [UInt32], subject: String) {
+    var probes: [EndpointProbe] = [up(1), up(2), up(3)]
+    for (index, hash) in hashes.enumerated() {
+      probes[index].hash = .value(hash, compactRevision: 0)
+    }
+    let health: ClusterHealth = ClusterHealth(members: listed(voters: 3), probes: probes)
+    #expect(health.problems.map(\.cause) == [.dataDiffer])
+    #expect(health.problems[0].message.hasPrefix(subject))
+  }
+
+  @Test(arguments: ["memberID:2 alarm:NOSPACE ", "memberID:0 alarm:CORRUPT "])
+  func someAlarmsStopAllWrites(alarm: String) {
+    let health: ClusterHealth = ClusterHealth(
+      members: listed(voters: 3), probes: (1...3).map { up($0, errors: [alarm]) })
+    #expect(health.refusesWrites && health.hasQuorum && !health.isHealthy)
+  }
+
+  @Test func aMemberWhoseCertificateExpiresSoonStillServes() {
+    let alarm: String = "memberID:1 alarm:CERTIFICATE (the certificate for clients expires on X)"
+    let health: ClusterHealth = ClusterHealth(
+      members: listed(voters: 1), probes: [up(1, errors: [alarm])])
+    #expect(health.countsText == "1 of 1 members healthy")
+    #expect(health.problems.map(\.cause) == [.memberCertificate])
+    #expect(health.problems[0].message.hasSuffix(": the certificate for clients expires on X"))
   }
 
   @Test func withoutAMembershipTheRespondingMembersAreShown() {

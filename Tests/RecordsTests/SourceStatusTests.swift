@@ -12,10 +12,10 @@ struct SourceStatusTests {
   private func verdict(
     probes: [EndpointProbe] = [up(1), up(2), up(3)], consumers: [ConsumerRecord]? = nil
   ) async throws -> ClusterStatus.Verdict {
-    ClusterStatus(
+    let report: HealthReport = HealthReport(
       cluster: ClusterHealth(members: listed(voters: 3), probes: probes),
-      sources: try await store.reader.statuses(), consumers: consumers, events: []
-    ).verdict
+      records: .read(sources: try await store.reader.statuses(), consumers: consumers), now: 0)
+    return ClusterStatus(report, lastPolls: [:], events: []).verdict
   }
 
   @Test func aRefusalIsOpenUntilItIsRejectedOrALaterCommitIsApplied() async throws {
@@ -57,17 +57,17 @@ struct SourceStatusTests {
     consumer.rejected = ConsumerRecord.Position(revision: 2, keys: 1, since: "")
     #expect(try await verdict(consumers: [consumer]) == .needsAttention)
     #expect(try await verdict(probes: [up(1, leader: 0)], consumers: [consumer]) == .unknown)
-    #expect(try await verdict(probes: [up(1), up(2), down("url3")]) == .ok)
+    #expect(try await verdict(probes: [up(1), up(2), down("url3")]) == .needsAttention)
   }
 
   @Test func statusListsEachMemberOnceAndCarriesTheSummaryOfCheck() {
     let health: ClusterHealth = ClusterHealth(
       members: listed(voters: 2, learners: 1),
       probes: [up(1), up(1, at: "alias"), down("url2"), up(3)])
-    let status: ClusterStatus = ClusterStatus(
-      cluster: health, sources: [], consumers: nil, events: [])
+    let report: HealthReport = HealthReport(cluster: health, records: .skipped, now: 0)
+    let status: ClusterStatus = ClusterStatus(report, lastPolls: [:], events: [])
     #expect(status.members.map(\.role) == [.leader, nil, .learner])
     #expect(status.members.map(\.error) == [nil, "refused", nil])
-    #expect(status.health == HealthSummary(health))
+    #expect(status.health == HealthSummary(report))
   }
 }

@@ -25,6 +25,8 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   public var pending: Int64?
   /// True if the instance has ended after its rejection; nil otherwise.
   public var hasEnded: Bool?
+  /// The expiry of the instance's client certificate, in the format of RFC 3339; nil if it has none.
+  public var certificateExpiry: String?
 
   public init(instance: String, prefix: String) {
     (self.instance, self.prefix) = (instance, prefix)

@@ -320,8 +320,10 @@ struct MemberLoop: InboxReader {
   private mutating func considerQuota(_ bytes: Int64) {
     let quota = member.configuration.limits.quotaBytes
     guard bytes > quota, canPropose else { return }
-    member.logger.warning(
-      "the database has passed its quota", metadata: ["bytes": "\(bytes)", "quota": "\(quota)"])
+    if !member.store.refusingAlarms.contains(.noSpace) {
+      member.logger.warning(
+        "the database has passed its quota", metadata: ["bytes": "\(bytes)", "quota": "\(quota)"])
+    }
     let alarm = Alarm(member: member.configuration.id.rawValue, kind: .noSpace)
     node.step(.proposed([proposal(.alarm(.raise(alarm)))]))
   }

@@ -47,15 +47,10 @@ struct MaintenanceService: Sendable {
     response.raftAppliedIndex = status.applied
     response.isLearner = status.isLearner(base.member.id)
     if status.leader == 0 { response.errors = ["etcdserver: no leader"] }
-    for alarm in try base.member.store.alarms() {
-      let name = alarm.kind == .noSpace ? "NOSPACE" : "CORRUPT"
-      response.errors.append("memberID:\(alarm.member) alarm:\(name) ")
-    }
-    // Anybody may ask for the status, so it does not give the reason, which names files and keys.
-    if base.encryption.keeper.alarm != nil {
-      response.errors.append(
-        "memberID:\(base.member.id) alarm:MASTERKEY (see 'configsync secret master status')")
-    }
+    response.errors += try StatusAlarms(
+      of: base.member, keeper: base.encryption.keeper,
+      expiringCertificates: base.options.expiringCertificates
+    ).errors()
     return response
   }
 

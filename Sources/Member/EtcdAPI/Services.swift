@@ -26,6 +26,8 @@ package struct ServiceOptions: Sendable {
   package var issuer: IssuerSetting?
   /// The keeper of the member's keyring; nil for one without a master key.
   package var keeper: KeyringKeeper?
+  /// Describes each of the member's certificates that expires soon.
+  package var expiringCertificates: @Sendable () -> [String] = { [] }
 
   package init() {}
 }

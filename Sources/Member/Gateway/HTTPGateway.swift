@@ -7,12 +7,12 @@ import NIOHTTP1
 package struct HTTPGateway: Sendable {
   let services: GRPCServices
   let probe: MemberProbe
-  let moreMetrics: @Sendable () -> String
+  let moreMetrics: @Sendable () async -> String
 
   /// - Parameter moreMetrics: returns further metrics of this process, in Prometheus' text format.
   package init(
     services: GRPCServices, probe: MemberProbe,
-    moreMetrics: @escaping @Sendable () -> String = { "" }
+    moreMetrics: @escaping @Sendable () async -> String = { "" }
   ) {
     self.services = services
     self.probe = probe

@@ -42,9 +42,9 @@ extension HTTPGateway {
     case "readyz":
       try await answerChecks(HTTPGateway.readiness, parts.dropFirst().first, request, writer)
     case "metrics":
-      let text =
-        Metrics.text(
-          try probe.figures(), calls: services.counts, traffic: services.traffic) + moreMetrics()
+      let own: String = Metrics.text(
+        try probe.figures(), calls: services.counts, traffic: services.traffic)
+      let text: String = await own + moreMetrics()
       try await writer.respond(
         .ok, HTTPGateway.typed("text/plain; version=0.0.4; charset=utf-8"), Array(text.utf8))
     default:

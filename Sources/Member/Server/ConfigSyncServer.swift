@@ -15,7 +15,7 @@ package struct ConfigSyncServer: Sendable {
   private let failStop: @Sendable (any Error) -> Void
   private let started: @Sendable ([Int]) -> Void
   private let ready: @Sendable () -> Void
-  private let moreMetrics: @Sendable () -> String
+  private let moreMetrics: @Sendable (RunningMember) async -> String
 
   /// - Parameters:
   ///   - failStop: ends the process when the member's disk fails.
@@ -26,7 +26,7 @@ package struct ConfigSyncServer: Sendable {
     _ options: ServerOptions, logger: Logger, failStop: @escaping @Sendable (any Error) -> Void,
     started: @escaping @Sendable ([Int]) -> Void = { _ in },
     ready: @escaping @Sendable () -> Void = {},
-    moreMetrics: @escaping @Sendable () -> String = { "" }
+    moreMetrics: @escaping @Sendable (RunningMember) async -> String = { _ in "" }
   ) {
     self.moreMetrics = moreMetrics
     self.options = options
@@ -56,6 +56,7 @@ package struct ConfigSyncServer: Sendable {
     let member = try openMember(configuration) { signal.finish() }
     let keeper = try KeyringKeeper(of: member, options, logger: logger)
     serviceOptions.keeper = keeper
+    serviceOptions.expiringCertificates = { identities.expiring }
     serviceOptions.audit = try openAuditLog()
     defer { serviceOptions.audit?.flush() }
     let (services, logins) = try await etcdServices(for: member, options: serviceOptions)
@@ -65,12 +66,11 @@ package struct ConfigSyncServer: Sendable {
         configuration, listeningOn: peerAddresses, as: identities.peers, delegate: member,
         logger: logger)
     }
-    let gateway = HTTPGateway(
-      services: services, probe: MemberProbe(member),
-      moreMetrics: { [moreMetrics] in
-        PeerMetrics.text(transport.figures, own: configuration.id) + identities.metricsText
-          + keeper.metricsText + moreMetrics()
-      })
+    let running: RunningMember = RunningMember(
+      member: member, logins: logins,
+      alarms: StatusAlarms(of: member, keeper: keeper) { identities.expiring },
+      identity: identities.peers, keeper: keeper, transport: transport)
+    let gateway: HTTPGateway = gateway(of: running, services: services, identities: identities)
     let (listener, watched): (GRPCListener, GRPCListener?)
     do {
       (listener, watched) = try await listen(services, gateway, as: identities.clients)
@@ -80,8 +80,6 @@ package struct ConfigSyncServer: Sendable {
     }
     tellStart(configuration, listener.ports)
     let pause = configuration.electionTimeout
-    let running = RunningMember(
-      member: member, logins: logins, identity: identities.peers, keeper: keeper)
     let sideTasks = [
       announce(member), Task { await identities.keepFresh(logger: logger) },
       Task { await keeper.run() },
@@ -99,6 +97,15 @@ package struct ConfigSyncServer: Sendable {
     try await watched?.shutDown()
     try await transport.shutDown()
     if wasRemoved { throw ConfigSyncServer.exclusion(of: member) }
+  }
+
+  private func gateway(
+    of running: RunningMember, services: GRPCServices, identities: MemberIdentities
+  ) -> HTTPGateway {
+    HTTPGateway(services: services, probe: MemberProbe(running.member)) { [moreMetrics] in
+      await PeerMetrics.text(running.transport.figures, own: running.member.configuration.id)
+        + identities.metricsText + running.keeper.metricsText + moreMetrics(running)
+    }
   }
 
   /// Returns the reason why the other members don't accept this one.

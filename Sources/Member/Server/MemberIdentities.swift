@@ -6,10 +6,6 @@ import PeerTransport
 
 /// The certificates of a member: the one for its clients, and the one for other members.
 struct MemberIdentities: Sendable {
-  /// Time before the end of a certificate from which the log warns of it, each day.
-  private static let warning: TimeInterval = 14 * 86_400
-  private static let warningsApart: TimeInterval = 86_400
-
   let clients: TLSIdentity?
   let peers: TLSIdentity?
 
@@ -105,16 +101,18 @@ struct MemberIdentities: Sendable {
   private static func keepFresh(_ identity: TLSIdentity, for name: String, logger: Logger) async {
     var logger: Logger = logger
     logger[metadataKey: "for"] = "\(name)"
-    var warned: Date = .distantPast
+    var warning: ExpiryWarning = ExpiryWarning()
     await identity.keepReloading(logger: logger) {
-      let now = Date()
-      guard let end = identity.expiry, end < now + MemberIdentities.warning,
-        now.timeIntervalSince(warned) > MemberIdentities.warningsApart
-      else { return }
-      warned = now
-      logger.warning(
-        end < now ? "a certificate has ended" : "a certificate ends soon",
-        metadata: ["end": "\(end.formatted(.iso8601))"])
+      warning.check(expiry: identity.expiry, logger: logger)
+    }
+  }
+
+  /// A description of each certificate that has expired or expires soon.
+  var expiring: [String] {
+    all.compactMap { name, identity in
+      guard let expiry = identity.expiry, ExpiryWarning.isDue(for: expiry) else { return nil }
+      let verb: String = expiry < Date() ? "expired" : "expires"
+      return "the certificate for \(name) \(verb) on \(expiry.formatted(.iso8601))"
     }
   }
 
@@ -123,7 +121,7 @@ struct MemberIdentities: Sendable {
     guard !all.isEmpty else { return "" }
     let ends = MetricFamily(
       "configsync_tls_certificate_end_seconds", .gauge,
-      "Unix time at which this member's certificate ends.",
+      "Unix time at which this member's certificate expires.",
       all.compactMap { name, identity in
         identity.expiry.map { end in
           .init(labels: [("for", name)], value: "\(Int64(end.timeIntervalSince1970))")

@@ -40,11 +40,12 @@ public struct TLSFailure: Error, Hashable, CustomStringConvertible {
   /// Returns why a certificate is not trusted.
   private static func fault(of certificate: Certificate?) -> String {
     guard let certificate else {
-      return "the certificate is not of a trusted authority, or has ended"
+      return "the certificate is signed by an unknown CA, or has expired"
     }
     let now = Date()
     if certificate.notValidAfter < now {
-      return "the certificate has ended on \(certificate.notValidAfter.formatted(.iso8601))"
+      return
+        "the other side's certificate expired on \(certificate.notValidAfter.formatted(.iso8601))"
     }
     if certificate.notValidBefore > now {
       return
@@ -58,7 +59,7 @@ public struct TLSFailure: Error, Hashable, CustomStringConvertible {
     ("CERTIFICATE_REQUIRED", "the other side asks for a certificate"),
     ("PEER_DID_NOT_RETURN_A_CERTIFICATE", "the other side has shown no certificate"),
     ("ALERT_UNKNOWN_CA", "the other side does not trust the authority of this certificate"),
-    ("ALERT_CERTIFICATE_EXPIRED", "the other side says that this certificate has ended"),
+    ("ALERT_CERTIFICATE_EXPIRED", "the other side says that this certificate has expired"),
     ("ALERT_BAD_CERTIFICATE", "the other side refuses this certificate"),
     ("ALERT_CERTIFICATE_UNKNOWN", "the other side refuses this certificate"),
     (

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Compiler
 import ConfigSyncClient
 import Daemon
 import Records
@@ -6,29 +7,35 @@ import Records
 struct CheckCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "check",
-    abstract: "Check that all members answer, agree on a leader, and are equal.",
+    abstract: "Check that the members, the sources and the consumers are healthy.",
     discussion: """
+      Reports the same problems as 'status'. It also reads through each member and, with the role \
+      root, compares their data.
+
       Exit code 1: there is a problem.
 
       Example:
         configsync check
       """)
+  @Flag(help: "Check only the members, as during a rolling restart.")
+  var membersOnly: Bool = false
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    let health: ClusterHealth = try await cluster.withClientOfAllMembers { client in
-      try await client.health(depth: .data)
+    let membersOnly: Bool = membersOnly
+    let report: HealthReport = try await cluster.withClientOfAllMembers { client in
+      let health: ClusterHealth = try await client.health(depth: .data)
+      // Without a leader the answer is known, and a login would only wait for its timeout.
+      guard !membersOnly, health.hasLeader else { return HealthReport(membersOnly: health) }
+      return try await client.healthReport(of: health)
     }
-    let summary: HealthSummary = HealthSummary(health)
-    let counts: String = "\(health.countsText); \(health.toleranceText)"
-    try form.show(summary) {
-      for problem in summary.problems { printError(printableLine(problem)) }
-      guard summary.ok else { return }
-      guard summary.members > 1 else { return print("the only member answers") }
-      print("all members answer, agree on a leader, and hold the same data")
-      print(counts)
+    let verdict: String = "\(report.headline): \(report.cluster.summaryText)"
+    try form.show(HealthSummary(report)) {
+      for line in report.problems.flatMap(\.lines) { printError(line) }
+      for part in report.unchecked { print("not checked: \(printableLine(part))") }
+      if report.isHealthy { print(verdict) }
     }
-    guard summary.ok else { throw CommandFailure(.no, counts) }
+    guard report.isHealthy else { throw CommandFailure(.no, verdict) }
   }
 }

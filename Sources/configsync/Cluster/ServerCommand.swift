@@ -196,7 +196,7 @@ struct ServerCommand: AsyncParsableCommand {
     let server = ConfigSyncServer(
       options, logger: logger, failStop: { stop($0, logger: logger) },
       started: { started.yield($0) }, ready: { tellServiceManager("READY=1", logger: logger) },
-      moreMetrics: { reconciler?.metricsText ?? "" })
+      moreMetrics: { _ in reconciler?.metricsText ?? "" })
     var shown = try console.settings(
       tls: options.clientTLS, in: options.dataDirectory, sources: source.sources)
     shown?.issuer = issuer.forConsole

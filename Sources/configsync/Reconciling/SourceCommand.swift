@@ -6,8 +6,8 @@ import Records
 
 struct SourceCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "source", abstract: "List and remove the sources that the store knows.",
-    subcommands: [List.self, Remove.self])
+    commandName: "source", abstract: "List, retire and remove the sources that the store knows.",
+    subcommands: [List.self, Retire.self, Remove.self])
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

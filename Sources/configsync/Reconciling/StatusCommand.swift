@@ -1,19 +1,16 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Records
-import Sidecar
-import StoreModel
 
 struct StatusCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "status",
     abstract: "Show the cluster, the sources, refused commits, the consumers, and the last events.",
     discussion: """
-      Exit code 1: the newest commit of a source was refused, something stops a source, or a \
-      consumer has rejected its newest keys; 2: the cluster can't be read, or has no leader.
+      Exit code 1: a member, a source or a consumer has a problem, which is shown with its fix; 2: the \
+      cluster can't be read, or has no leader.
 
       Example:
         configsync status
@@ -37,18 +34,11 @@ struct StatusCommand: AsyncParsableCommand {
     let limit = events
     let status = try await cluster.withClientOfAllMembers { client in
       let health: ClusterHealth = try await client.health(depth: .status)
-      // Without a leader a read would wait in vain. One member still has its last state.
-      let consistency: ClientConsistency = health.hasLeader ? .linearizable : .serializable
-      let records: RecordReader = client.records(consistency)
-      var consumers: [ConsumerRecord]?
-      do {
-        consumers = try await client.consumers(consistency)
-      } catch let error as ClientError where error.cause == .permissionDenied {
-        consumers = nil
-      }
+      let report: HealthReport = try await client.healthReport(of: health)
+      guard report.hasRecords else { return ClusterStatus(report, lastPolls: [:], events: []) }
       return ClusterStatus(
-        cluster: health, sources: try await records.statuses(), consumers: consumers,
-        events: try await records.events(atMost: limit))
+        report, lastPolls: try await client.lastPolls(in: report),
+        events: try await client.records(health.consistency).events(atMost: limit))
     }
     try form.show(status) {
       StatusPrinter(style: color.style()).show(status, withMembers: members)
@@ -56,6 +46,8 @@ struct StatusCommand: AsyncParsableCommand {
     switch status.verdict {
     case .ok: return
     case .needsAttention: throw CommandFailure(.no, "")
+    case .unknown where status.isLed:
+      throw CommandFailure(.unknown, "the state of sources and consumers is unknown")
     case .unknown:
       throw CommandFailure(
         .unknown,

@@ -9,26 +9,18 @@ struct StatusPrinter {
   private func red(_ text: String) -> String { style.red(text) }
 
   func show(_ status: ClusterStatus, withMembers: Bool) {
-    printHealth(status.cluster)
+    printCluster(status.cluster)
     if withMembers { printMembers(status.members) }
-    print()
-    if status.sources.isEmpty {
-      print("no source was applied yet: 'configsync apply' or 'configsync run' does it")
-    } else {
+    if !status.sources.isEmpty {
+      print()
       printSources(status.sources)
+    } else if status.hasRecords {
+      print()
+      print("no source was applied yet: 'configsync apply' or 'configsync run' does it")
     }
-    let idle = status.sources.filter { $0.daemon == nil }.map(\.name)
-    if !idle.isEmpty {
-      print(
-        printableLine(
-          "no reconciler follows \(idle.joined(separator: ", ")): 'configsync run' does"))
-    }
-    for source in status.sources { printTrouble(of: source) }
-    if let consumers = status.consumers {
-      printConsumers(consumers, style)
-    } else {
-      print("consumers are not shown: this user may not read \(ReservedKeys.consumers())")
-    }
+    for source in status.sources { printEarlierRefusals(of: source) }
+    printConsumers(status.consumers ?? [], style)
+    printHealth(status.health)
     guard !status.events.isEmpty else { return }
     print()
     printTable(
@@ -41,14 +33,24 @@ struct StatusPrinter {
         })
   }
 
-  private func printHealth(_ health: ClusterHealth) {
+  private func printCluster(_ health: ClusterHealth) {
     let leader: String =
       health.hasLeader
       ? "leader \(health.leader?.name ?? "unknown"), revision \(health.revision)" : "no leader"
     let line: String = printableLine("\(health.countsText), \(leader)")
     print("CLUSTER  \(health.isHealthy ? line : red(line))")
     if health.members.count > 1 { print("         \(health.toleranceText)") }
-    for problem in health.problems { print(red("  \(printableLine(problem.message))")) }
+  }
+
+  private func printHealth(_ health: HealthSummary) {
+    print()
+    print("HEALTH   \(health.ok ? health.headline : red(health.headline))")
+    for problem in health.issues {
+      let lines: [String] = problem.lines
+      print("  " + red(lines[0]))
+      for line in lines.dropFirst() { print("  " + line) }
+    }
+    for part in health.unchecked { print("  not checked: \(printableLine(part))") }
   }
 
   private func printMembers(_ members: [ClusterStatus.Member]) {
@@ -64,35 +66,28 @@ struct StatusPrinter {
         })
   }
 
-  private func printSources(_ sources: [ClusterStatus.Source]) {
-    printTable(
-      [["SOURCE", "COMMIT", "REVISION", "STATE", "LAST CHANGE"]]
-        + sources.map { source in
-          let state = source.state == "running" ? "in step" : source.state
-          let time = source.appliedAt.map { ago($0) + " " } ?? ""
-          return [
-            source.name, String(source.commit.prefix(9)), String(source.revision),
-            source.refused.isEmpty ? state : "refused",
-            source.author.map { "\(time)by \($0): \(source.subject ?? "")" } ?? "-",
-          ].map(printableLine)
-        })
-  }
-
-  private func printTrouble(of source: ClusterStatus.Source) {
-    if let message = source.message {
+  /// Prints the open refusals before the latest one, which is among the problems. The first of them
+  /// usually introduced the error.
+  private func printEarlierRefusals(of source: ClusterStatus.Source) {
+    for refusal in source.refused.dropFirst() {
+      let line: String =
+        "\(source.name) also refused \(refusal.commit.prefix(9)) by \(refusal.author): \(refusal.subject)"
       print()
-      print(
-        red(
-          printableLine("\(source.name) is \(source.state) since \(source.since ?? ""): \(message)")
-        ))
-    }
-    for refusal in source.refused {
-      print()
-      print(
-        red(
-          printableLine(
-            "refused \(refusal.commit.prefix(9)) by \(refusal.author): \(refusal.subject)")))
+      print(red(printableLine(line)))
       print("  \(printableLine(refusal.finding))")
     }
+  }
+
+  private func printSources(_ sources: [ClusterStatus.Source]) {
+    printTable(
+      [["SOURCE", "COMMIT", "REVISION", "STATE", "LAST POLL", "LIVE COMMIT"]]
+        + sources.map { source in
+          let time: String = source.appliedAt.map { " " + ago($0) } ?? ""
+          return [
+            source.name, String(source.commit.prefix(9)), String(source.revision), source.summary,
+            source.lastPoll.map { ago($0) } ?? "-",
+            source.author.map { "applied\(time) by \($0): \(source.subject ?? "")" } ?? "-",
+          ].map(printableLine)
+        })
   }
 }

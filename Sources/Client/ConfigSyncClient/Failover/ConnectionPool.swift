@@ -22,7 +22,7 @@ final class ConnectionPool: Sendable {
   let hasAlternatives: Bool
   /// A resolver for each endpoint; nil for an IP address.
   private let resolvers: [HostResolver?]
-  private let identity: TLSIdentity?
+  let identity: TLSIdentity?
   private let login: Login
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
 

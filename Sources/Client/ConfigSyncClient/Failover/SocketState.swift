@@ -83,7 +83,7 @@ final class SocketState: Sendable {
       guard state.hasConnected, state.tlsFailure == nil else { return }
       state.tlsFailure = "\(error)"
       if let ownExpiry, ownExpiry < Date() {
-        state.tlsFailure = "this client's certificate has ended on \(ownExpiry.formatted(.iso8601))"
+        state.tlsFailure = "this client's certificate expired on \(ownExpiry.formatted(.iso8601))"
       }
     }
   }

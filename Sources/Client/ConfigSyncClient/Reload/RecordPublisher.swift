@@ -1,5 +1,7 @@
 import ConfigModel
+import Foundation
 import HostSystem
+import Identity
 import Logging
 import NIOConcurrencyHelpers
 import StoreModel
@@ -13,6 +15,8 @@ final class RecordPublisher: Sendable {
     var isRenewalDue = false
     /// True if a put has failed. It may still arrive after a newer one, so the next renewal puts the record again.
     var isInDoubt = false
+    /// The expiry of the client certificate, as of the last attempt to send.
+    var certificateExpiry: Date?
   }
 
   private let settings: ConsumerSettings
@@ -40,7 +44,9 @@ final class RecordPublisher: Sendable {
     }
     var backoff: Backoff = ConsumerLimits.backoff
     var hasWarned: Bool = false
+    var expiryWarning: ExpiryWarning = ExpiryWarning()
     for await _ in wakes.stream {
+      expiryWarning.check(expiry: client.certificateExpiry, logger: settings.logger)
       do {
         try await send(client)
         backoff.reset()
@@ -80,10 +86,15 @@ final class RecordPublisher: Sendable {
 
   private func send(_ client: ConfigClient) async throws {
     var due = state.withLockedValue { state in
+      // A renewed certificate changes the record.
+      let expiry: Date? = client.certificateExpiry
+      state.isUnsent = state.isUnsent || state.certificateExpiry != expiry
+      state.certificateExpiry = expiry
       defer { (state.isUnsent, state.isRenewalDue) = (false, false) }
       return state
     }
-    guard let record = due.record else { return }
+    guard var record = due.record else { return }
+    record.certificateExpiry = due.certificateExpiry?.formatted(.iso8601)
     do {
       if let lease = due.lease, due.isRenewalDue, try await client.renewLease(lease) == nil {
         due.lease = nil

@@ -1,4 +1,4 @@
-/// The health of a cluster. `status`, `check`, `endpoint` and the console print this value.
+/// The health of a cluster's members. `HealthReport` combines it with that of sources and consumers.
 ///
 /// Members are counted by id, not by endpoint. Only voters count toward quorum and fault tolerance.
 package struct ClusterHealth: Sendable {
@@ -22,7 +22,7 @@ package struct ClusterHealth: Sendable {
     }
     let reports: [MemberReport] = responses.compactMap(\.report)
     let leader: UInt64? = reports.filter { $0.leader != 0 }.max { $0.term < $1.term }?.leader
-    let alarms: [UInt64: [String]] = ClusterHealth.alarms(in: reports, members: ids)
+    let alarms: [UInt64: [MemberAlarm]] = ClusterHealth.alarms(in: reports, members: ids)
     let members: [MemberHealth] = listed.map { member in
       let probe: EndpointProbe? =
         responses.first { $0.report?.member == member.id }
@@ -58,6 +58,17 @@ package struct ClusterHealth: Sendable {
   /// True if the leader responds and a quorum of voters is active.
   package var hasQuorum: Bool { activeVoters >= quorum && leader?.report != nil }
 
+  /// True if an alarm makes the cluster refuse writes: a full quota, or data that differ without a
+  /// quorum of members that agree.
+  package var refusesWrites: Bool {
+    members.contains { $0.has(.noSpace) } || lacksSoundQuorum
+  }
+
+  /// True if so many voters have the alarm `CORRUPT` that the others are no quorum.
+  var lacksSoundQuorum: Bool {
+    !voters.isEmpty && voters.count { !$0.has(.corrupt) } < quorum
+  }
+
   /// The number of additional voters that can fail without a loss of quorum.
   package var faultTolerance: Int { max(0, activeVoters - quorum) }
 
@@ -81,16 +92,17 @@ package struct ClusterHealth: Sendable {
   }
 
   /// Assigns each alarm to the member that it names, or else to the member that reported it.
-  private static func alarms(in reports: [MemberReport], members: Set<UInt64>) -> [UInt64: [String]]
-  {
-    var alarms: [UInt64: [String]] = [:]
+  private static func alarms(
+    in reports: [MemberReport], members: Set<UInt64>
+  ) -> [UInt64: [MemberAlarm]] {
+    var alarms: [UInt64: [MemberAlarm]] = [:]
     for report in reports {
       // A missing leader is a condition of the member, not an alarm.
       for error in report.errors where error != "etcdserver: no leader" {
-        let words: [Substring] = error.split(separator: " ")
-        let named: UInt64? = words.first.flatMap { UInt64($0.trimmingPrefix("memberID:")) }
-        let owner: UInt64 = named.flatMap { members.contains($0) ? $0 : nil } ?? report.member
-        alarms[owner, default: []].append(words.joined(separator: " "))
+        let alarm: MemberAlarm = MemberAlarm(statusError: error)
+        let owner: UInt64 =
+          alarm.member.flatMap { members.contains($0) ? $0 : nil } ?? report.member
+        alarms[owner, default: []].append(alarm)
       }
     }
     return alarms.mapValues { $0.uniqued(by: \.self) }

@@ -46,6 +46,8 @@ package struct EndpointProbe: Hashable, Sendable {
   package enum DataHash: Hashable, Sendable {
     /// Hashes are only comparable if their compaction revisions are equal.
     case value(UInt32, compactRevision: Int64)
+    /// The user lacks the role `root`.
+    case forbidden
     case failure(String)
   }
 

@@ -1,4 +1,4 @@
-/// The counts and problems of a cluster: the JSON of `check`, and the field `health` of `status`.
+/// A `HealthReport` as JSON: the output of `check`, and a part of `status` and of the console's status.
 package struct HealthSummary: Hashable, Sendable, Encodable {
   package var ok: Bool
   /// The numbers of healthy members and of all members, including learners.
@@ -8,11 +8,20 @@ package struct HealthSummary: Hashable, Sendable, Encodable {
   package var healthyVoters: Int
   package var learners: Int
   package var faultTolerance: Int
+  package var headline: String
+  /// Each problem on one line; `issues` has the same problems with their causes and fixes.
   package var problems: [String]
+  package var issues: [HealthProblem]
+  /// The checks that this user may not perform.
+  package var unchecked: [String]
 
-  package init(_ health: ClusterHealth) {
-    problems = health.problems.map(\.message)
-    ok = problems.isEmpty
+  package init(_ report: HealthReport) {
+    let health: ClusterHealth = report.cluster
+    ok = report.isHealthy
+    headline = report.headline
+    problems = report.problems.map(\.text)
+    issues = report.problems
+    unchecked = report.unchecked
     healthy = health.members.count(where: \.isHealthy)
     members = health.members.count
     voters = health.voters.count
@@ -31,6 +40,9 @@ extension ClusterHealth {
     return "\(healthy) voters healthy, \(learners.count) learner\(learners.count == 1 ? "" : "s")"
       + (unhealthy == 0 ? "" : " (\(unhealthy) unhealthy)")
   }
+
+  /// The member counts and the fault tolerance for people.
+  package var summaryText: String { "\(countsText); \(toleranceText)" }
 
   /// The fault tolerance for people.
   package var toleranceText: String {

@@ -19,10 +19,10 @@ package struct MemberHealth: Hashable, Sendable {
   /// The member's own status; nil if it did not respond.
   package let report: MemberReport?
   package let condition: Condition
-  package let alarms: [String]
+  package let alarms: [MemberAlarm]
 
   /// - Parameter probe: nil if no endpoint belongs to the member.
-  init(_ listing: ListedMember, probe: EndpointProbe?, leader: UInt64?, alarms: [String]) {
+  init(_ listing: ListedMember, probe: EndpointProbe?, leader: UInt64?, alarms: [MemberAlarm]) {
     self.listing = listing
     self.alarms = alarms
     role = listing.isLearner ? .learner : listing.id == leader ? .leader : .follower
@@ -33,7 +33,12 @@ package struct MemberHealth: Hashable, Sendable {
 
   package var name: String { listing.name }
   package var isVoter: Bool { !listing.isLearner }
-  package var isHealthy: Bool { condition == .active && alarms.isEmpty }
+  /// True if the member serves normally, which it still does shortly before a certificate expires.
+  package var isHealthy: Bool {
+    condition == .active && alarms.allSatisfy { $0.kind == .certificate }
+  }
+
+  func has(_ kind: MemberAlarm.Kind) -> Bool { alarms.contains { $0.kind == kind } }
 
   private static func condition(of listing: ListedMember, probe: EndpointProbe?) -> Condition {
     switch probe?.response {

@@ -7,9 +7,10 @@ extension RecordReader {
     try await collectFromSources { source in try await status(of: source).map { [$0] } ?? [] }
   }
 
-  /// Returns the status of a source; nil if it has no applied commit, refusal or state.
+  /// Returns the status of a source; nil if it has no applied commit, refusal, state or reconciler.
   package func status(of source: String) async throws -> SourceStatus? {
-    // In key order, `head` and `lease` precede the refusals, and `state` and `suspension` come last.
+    // In key order, the head and the records of reconcilers precede the refusals; `state` and
+    // `suspension` come last.
     var front: RecordQuery = RecordQuery(prefix: ReservedKeys.head(of: source))
     front.span = KeySpan(from: front.span.start, to: Array(ReservedKeys.refusals(of: source).utf8))
     var back: RecordQuery = RecordQuery(prefix: ReservedKeys.source(source))

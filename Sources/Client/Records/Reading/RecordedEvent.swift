@@ -4,8 +4,8 @@ import ConfigModel
 package struct RecordedEvent: Encodable, Sendable {
   package var revision: Int64
   package var source: String
-  /// `applied`, `refused`, `rejected`, `corrected`, `suspended`, `resumed`, or the new state of the
-  /// source.
+  /// `applied`, `refused`, `rejected`, `corrected`, `suspended`, `resumed`, `retired`, or the new state
+  /// of the source.
   package var event: String
   package var commit: String?
   package var by: String?
@@ -45,7 +45,11 @@ extension RecordedEvent {
       if record.kind == .suspended { return nil }
       set(record.kind.rawValue, nil, nil, record.since)
       message = oneLine(record.message)
-    case .access, .head, .lease, .ring: return nil
+    case .registration(let record):
+      guard let retirement = record.retirement else { return nil }
+      set("retired", nil, retirement.by, retirement.time)
+      message = oneLine(retirement.reason)
+    case .access, .head, .lease, .presence, .ring: return nil
     }
   }
 

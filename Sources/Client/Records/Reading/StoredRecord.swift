@@ -40,6 +40,11 @@ package struct StoredRecord: Hashable, Sendable {
     case .head: return CommitID(String(decoding: value, as: UTF8.self)).map { .head($0) }
     case .lease: return .lease(holder: String(decoding: value, as: UTF8.self))
     case .ring: return .ring
+    case .reconciler:
+      // Even a corrupt record shows that the source had a reconciler.
+      let found: RegistrationRecord? = try? ReservedKeys.decode(from: value)
+      return .registration(found ?? RegistrationRecord(instance: "unknown"))
+    case .reconcilers: return .presence(try ReservedKeys.decode(from: value))
     case .access: return .access(try ReservedKeys.decode(from: value))
     case .state: return .state(try ReservedKeys.decode(from: value))
     case .suspension: return .suspension(try ReservedKeys.decode(from: value))
@@ -64,6 +69,8 @@ package struct SourceRecord: Sendable {
     case head(CommitID)
     case lease(holder: String)
     case ring
+    case registration(RegistrationRecord)
+    case presence(PresenceRecord)
     case access(AccessPolicy)
     case state(StateRecord)
     case suspension(SuspensionRecord)

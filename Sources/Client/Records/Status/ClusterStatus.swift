@@ -4,9 +4,9 @@ package import ConfigModel
 package struct ClusterStatus: Sendable, Encodable {
   package enum Verdict: Sendable {
     case ok
-    /// A source is refused or not running normally, or a consumer has rejected its keys.
+    /// The health report has a problem.
     case needsAttention
-    /// The cluster has no leader, so the records may be stale.
+    /// The cluster has no leader, so the records may be stale; or they can't be read.
     case unknown
   }
 
@@ -35,7 +35,7 @@ package struct ClusterStatus: Sendable, Encodable {
     package var state: String
     package var message: String?
     package var since: String?
-    /// Holder of the source's lease, if a daemon has one.
+    /// The name of the active reconciler.
     package var daemon: String?
     package var author: String?
     package var subject: String?
@@ -43,6 +43,12 @@ package struct ClusterStatus: Sendable, Encodable {
     package var appliedAt: String?
     /// Refused commits that are newer than the applied one.
     package var refused: [Refusal]
+    /// The state for people, such as `in sync` or `no reconciler`.
+    package var summary: String
+    package var repository: String?
+    package var branch: String?
+    /// The time of the last successful poll of Git; nil if it is unknown.
+    package var lastPoll: String?
   }
 
   package struct Refusal: Sendable, Encodable {
@@ -62,24 +68,23 @@ package struct ClusterStatus: Sendable, Encodable {
   package let events: [RecordedEvent]
   /// True if a member knows a leader.
   package let isLed: Bool
+  /// False if nothing is known about sources and consumers.
+  package let hasRecords: Bool
   package let verdict: Verdict
 
   private enum CodingKeys: CodingKey { case health, members, sources, consumers, events, isLed }
 
-  package init(
-    cluster: ClusterHealth, sources: [SourceStatus], consumers: [ConsumerRecord]?,
-    events: [RecordedEvent]
-  ) {
-    self.cluster = cluster
-    self.sources = sources.map(Source.init)
-    self.consumers = consumers
+  /// - Parameter lastPolls: the time of each source's last poll, by name.
+  package init(_ report: HealthReport, lastPolls: [String: String], events: [RecordedEvent]) {
     self.events = events
-    health = HealthSummary(cluster)
+    cluster = report.cluster
+    sources = report.sources.map { Source($0, in: report, lastPoll: lastPolls[$0.name]) }
+    consumers = report.consumers
+    health = HealthSummary(report)
     members = cluster.members.map(Member.init) + cluster.strayEndpoints.map(Member.init)
     isLed = cluster.hasLeader
-    let isRejected: Bool = consumers?.contains { $0.rejected != nil } ?? false
-    let needsAttention: Bool = isRejected || sources.contains(where: \.needsAttention)
-    verdict = !isLed ? .unknown : needsAttention ? .needsAttention : .ok
+    hasRecords = report.hasRecords
+    verdict = !isLed || !hasRecords ? .unknown : report.isHealthy ? .ok : .needsAttention
   }
 }
 
@@ -103,23 +108,24 @@ extension ClusterStatus.Member {
 }
 
 extension ClusterStatus.Source {
-  fileprivate init(_ status: SourceStatus) {
+  fileprivate init(_ status: SourceStatus, in report: HealthReport, lastPoll: String?) {
     self.init(
       name: status.name, commit: status.head?.commit.text ?? "none",
-      revision: status.head?.revision ?? 0, state: status.state?.kind.rawValue ?? "running",
+      revision: status.head?.revision ?? 0, state: report.state(of: status).rawValue,
       message: status.state?.message, since: status.state?.since, daemon: status.reconciler,
       author: status.headRecord?.facts.author.name, subject: status.headRecord?.facts.subject,
       appliedAt: status.headRecord?.appliedAt,
-      refused: status.openRefusals.map(ClusterStatus.Refusal.init))
+      refused: status.openRefusals.map(ClusterStatus.Refusal.init),
+      summary: report.summary(of: status), repository: status.repository, branch: status.branch,
+      lastPoll: lastPoll)
   }
 }
 
 extension ClusterStatus.Refusal {
   fileprivate init(_ refusal: RefusedCommit) {
     let facts: CommitFacts = refusal.record.facts
-    let first: RefusalRecord.Finding? = refusal.record.findings.first
     self.init(
       commit: facts.commit.text, author: facts.author.name, subject: facts.subject,
-      finding: first.map { "\($0.file):\($0.line):\($0.column): \($0.message)" } ?? "")
+      finding: refusal.firstFinding ?? "")
   }
 }

@@ -14,14 +14,17 @@ package struct SourceStatus: Sendable {
   package private(set) var headRecord: CommitRecord?
   /// The reason why the source is not running normally; nil if it is.
   package private(set) var state: StateRecord?
-  /// The reconciler that holds the source's lease.
-  package private(set) var reconciler: String?
+  /// The running reconcilers, active and standby, sorted by name.
+  package private(set) var reconcilers: [PresenceRecord] = []
+  /// The record that the source has or had a reconciler; nil if it was only applied with `apply`.
+  package private(set) var registration: RegistrationRecord?
+  private var leaseHolder: String?
   /// Commits that were refused after the head was applied and that no operator has rejected, latest first.
   package private(set) var openRefusals: [RefusedCommit] = []
 
   /// Derives the status. Records that don't affect it may be included or omitted.
   ///
-  /// - Returns: nil if the source has no applied commit, refusal or state.
+  /// - Returns: nil if the source has no applied commit, refusal, state or reconciler.
   package init?(name: String, records: [SourceRecord]) {
     self.name = name
     var suspension: SuspensionRecord?
@@ -29,7 +32,9 @@ package struct SourceStatus: Sendable {
     for record in records {
       switch record.content {
       case .head(let commit): head = Head(commit: commit, revision: record.revision)
-      case .lease(let holder): reconciler = holder
+      case .lease(let holder): leaseHolder = holder
+      case .presence(let found): reconcilers.append(found)
+      case .registration(let found): registration = found
       case .state(let found): state = found.kind == .running ? nil : found
       case .suspension(let found): suspension = found
       case .rejection(let commit, _): rejected.insert(commit)
@@ -43,8 +48,16 @@ package struct SourceStatus: Sendable {
     } else if suspension != nil, state?.kind == .suspended {
       state = nil
     }
+    // Only a reconciler would clear the state of a repository that it could not read.
+    if let retirement = registration?.retirement, let found = state, found.kind == .stale,
+      found.since <= retirement.time
+    {
+      state = nil
+    }
+    reconcilers.sort { $0.instance < $1.instance }
     let refusals: [RefusedCommit] = records.compactMap(RefusedCommit.init)
-    guard head != nil || state != nil || !refusals.isEmpty else { return nil }
+    let hasReconciler: Bool = registration != nil || !reconcilers.isEmpty
+    guard head != nil || state != nil || !refusals.isEmpty || hasReconciler else { return nil }
     let headRevision: Int64 = head?.revision ?? 0
     openRefusals = refusals.filter {
       $0.revision > headRevision && !rejected.contains($0.record.facts.commit)
@@ -55,6 +68,41 @@ package struct SourceStatus: Sendable {
     }
   }
 
-  /// True if the latest commit was refused, or if the source is not running normally.
-  package var needsAttention: Bool { state != nil || !openRefusals.isEmpty }
+  /// The URL or path that the source's reconciler polls, without credentials.
+  package var repository: String? { registration?.repository }
+
+  package var branch: String? { registration?.branch ?? headRecord?.branch }
+
+  /// The name of the active reconciler; nil if there is none.
+  package var reconciler: String? {
+    if let activeReconciler { return activeReconciler.instance }
+    // Earlier releases only hold the lease. The registered reconciler is gone once its presence record
+    // is, even if a long `--lease-ttl` keeps its lease.
+    return leaseHolder == registration?.instance ? nil : leaseHolder
+  }
+
+  /// True if the source had a reconciler that was not retired, and none is active.
+  package var hasLostReconciler: Bool {
+    let expectsOne: Bool = registration != nil || !reconcilers.isEmpty
+    return expectsOne && reconciler == nil && registration?.retirement == nil
+  }
+
+  private var activeReconciler: PresenceRecord? {
+    let active: [PresenceRecord] = reconcilers.filter(\.isActive)
+    return active.first { $0.instance == leaseHolder } ?? active.first
+  }
+
+  /// Returns the time of the last successful poll of Git; nil if it is unknown.
+  ///
+  /// - Parameters:
+  ///   - now: seconds since 1970.
+  ///   - secondsSinceRenewal: returns the time since a lease was renewed; nil if it has expired.
+  package func lastPoll(
+    now: Int64, secondsSinceRenewal: (_ lease: Int64) async throws -> Int64?
+  ) async rethrows -> String? {
+    if let lease = activeReconciler?.pollLease, activeReconciler?.failure == nil {
+      return try await secondsSinceRenewal(lease).map { timestamp(secondsSince1970: now - $0) }
+    }
+    return reconcilers.compactMap(\.failure?.lastPoll).max()
+  }
 }

@@ -68,6 +68,7 @@ extension EndpointProbe.DataHash {
   package init(_ result: Result<ClientHash, ClientError>) {
     switch result {
     case .success(let found): self = .value(found.hash, compactRevision: found.compactRevision)
+    case .failure(let error) where error.cause == .permissionDenied: self = .forbidden
     case .failure(let error): self = .failure(error.description)
     }
   }

@@ -89,7 +89,7 @@ struct StateReader {
     case .state:
       if case .state(let state)? = try? content(of: record) { actual.state = state }
       actual.stateRevision = record.modRevision
-    case .commits, .corrections, .lease, .refused, .ring: break
+    case .commits, .corrections, .lease, .reconciler, .reconcilers, .refused, .ring: break
     case .rejected where CommitID(key.item) == nil: break
     case .access, .rejected, .suspension:
       take(try content(of: record), at: record.modRevision, into: &actual)
@@ -105,7 +105,8 @@ struct StateReader {
       actual.suspensionRevision = revision
     case .rejection(let commit, let rejection): actual.rejections[commit] = rejection
     case .access(let policy): actual.access = policy
-    case .commit, .correction, .head, .lease, .refusal, .ring, .state: break
+    case .commit, .correction, .head, .lease, .presence, .refusal, .registration, .ring, .state:
+      break
     }
   }
 

@@ -36,10 +36,10 @@ package struct HealthTable: Sendable, Encodable {
         appliedIndex: member.report?.appliedIndex, databaseBytes: member.report?.databaseBytes,
         upSeconds: member.report?.upSeconds,
         answerMs: member.report?.responseTime.map { $0 / .milliseconds(1) },
-        alarms: member.alarms + (isCutOff ? ["It has no leader"] : []))
+        alarms: member.alarms.map(\.text) + (isCutOff ? ["It has no leader"] : []))
     }
     quorum = Quorum(
       up: health.respondingVoters, of: health.voters.count, needed: health.quorum,
-      writable: health.hasQuorum)
+      writable: health.hasQuorum && !health.refusesWrites)
   }
 }

@@ -1,0 +1,161 @@
+package import ConfigModel
+
+/// The health of members, sources and consumers. `status`, `check`, the console and the metrics only
+/// present this value, so they agree.
+package struct HealthReport: Sendable {
+  /// The records that were read from the store.
+  package enum Reading: Sendable {
+    /// - Parameter consumers: nil if the user may not read their records.
+    case read(sources: [SourceStatus], consumers: [ConsumerRecord]?)
+    case failed(reason: String)
+    /// The caller asked only about the members.
+    case skipped
+  }
+
+  package let cluster: ClusterHealth
+  /// False if the records were not read, so that nothing is known about sources and consumers.
+  package private(set) var hasRecords: Bool = false
+  package private(set) var sources: [SourceStatus] = []
+  package private(set) var consumers: [ConsumerRecord]?
+  /// The problems of the cluster, then of each source, then of consumers.
+  package private(set) var problems: [HealthProblem]
+  /// The parts about which this report says nothing, each with the reason.
+  package private(set) var unchecked: [String] = []
+  private var problemsBySource: [String?: [HealthProblem]] = [:]
+
+  /// - Parameter now: seconds since 1970.
+  package init(cluster: ClusterHealth, records: Reading, now: Int64) {
+    self.cluster = cluster
+    problems = cluster.problems + [cluster.toleranceProblem].compactMap(\.self)
+    if cluster.mayNotCompareData {
+      unchecked.append("data hashes (they need the role root; the members compare them hourly)")
+    }
+    switch records {
+    case .skipped: unchecked.append("sources and consumers")
+    case .failed(let reason):
+      problems.append(
+        HealthProblem(
+          cause: .recordsUnreadable, message: "the state of sources and consumers can't be read",
+          detail: reason, fix: "resolve the problems of the cluster first"))
+    case .read(let sources, let consumers):
+      hasRecords = true
+      self.sources = sources
+      self.consumers = consumers
+      problems += sources.flatMap { $0.problems(now: now) }
+      problems += HealthReport.problems(of: consumers ?? [], now: now)
+      if consumers == nil {
+        unchecked.append("consumers (this user may not read \(ReservedKeys.consumers()))")
+      }
+    }
+    problemsBySource = Dictionary(grouping: problems, by: \.source)
+  }
+
+  package var isHealthy: Bool { problems.isEmpty }
+
+  /// The verdict in a few words. A partial check never says "Healthy".
+  package var headline: String {
+    switch problems.count {
+    case 0: unchecked.isEmpty ? "Healthy" : "No issues found"
+    case 1: "1 issue needs attention"
+    default: "\(problems.count) issues need attention"
+    }
+  }
+
+  package func problems(of source: SourceStatus) -> [HealthProblem] {
+    problemsBySource[source.name] ?? []
+  }
+
+  /// Notes a part that the caller could not inspect.
+  package mutating func noteUnchecked(_ part: String) { unchecked.append(part) }
+
+  /// Removes the details of the problems of sources whose keys the user may not read. An operator's
+  /// reason for a suspension quotes no key, and stays.
+  package mutating func removeDetails(unless isReadable: (_ source: String) -> Bool) {
+    for (index, problem) in problems.enumerated() where problem.cause != .suspended {
+      if let source = problem.source, !isReadable(source) { problems[index].detail = nil }
+    }
+    problemsBySource = Dictionary(grouping: problems, by: \.source)
+  }
+
+  // MARK: - Sources
+
+  /// Returns the state of a source for people. It is `in sync` only if a new commit would be applied.
+  package func summary(of source: SourceStatus) -> String {
+    if !cluster.hasLeader { return "unknown" }
+    if cluster.refusesWrites { return "blocked" }
+    switch blocker(of: source) {
+    case .reconcilerLost: return "no reconciler"
+    case .reconcilerStalled: return "stalled"
+    case .reconcilerFailing: return "failing"
+    case .commitRefused: return "refused \(source.openRefusals[0].record.facts.commit.short)"
+    case .some: return (source.state?.kind ?? .stale).rawValue
+    case nil where source.head == nil: return "no commit"
+    case nil: return source.reconciler == nil ? "applied manually" : "in sync"
+    }
+  }
+
+  /// Returns the state of a source for scripts, which includes what a reconciler was unable to record.
+  /// A refused commit does not change it.
+  package func state(of source: SourceStatus) -> StateRecord.Kind {
+    if let state = source.state { return state.kind }
+    if cluster.refusesWrites { return .stopped }
+    let isFailing: Bool = source.reconcilers.contains { $0.isActive && $0.failure != nil }
+    return isFailing || source.hasLostReconciler ? .stale : .running
+  }
+
+  /// Returns true if nothing keeps the source's commits from being applied.
+  package func isWorking(_ source: SourceStatus) -> Bool {
+    cluster.hasLeader && !cluster.refusesWrites && blocker(of: source) == nil
+  }
+
+  /// Returns the most serious cause that holds up commits. A failing standby or a certificate that is
+  /// about to expire does not.
+  private func blocker(of source: SourceStatus) -> HealthProblem.Cause? {
+    let holdsUp: Bool = !source.openRefusals.isEmpty || source.state != nil
+    guard holdsUp || state(of: source) == .stale else { return nil }
+    return problems(of: source).first { $0.cause != .reconcilerCertificate }?.cause
+  }
+
+  // MARK: - Consumers
+
+  private static func problems(of consumers: [ConsumerRecord], now: Int64) -> [HealthProblem] {
+    var problems: [HealthProblem] = []
+    let rejecting: [ConsumerRecord] = consumers.filter { $0.rejected != nil }
+    if !rejecting.isEmpty {
+      problems.append(
+        HealthProblem(
+          cause: .consumerRejected, message: "\(label(of: rejecting)) rejected the latest keys",
+          fix: "push a commit that fixes the keys, or run 'configsync rollback'"))
+    }
+    let expiring: [ConsumerRecord] = consumers.filter { consumer in
+      consumer.certificateExpiry.map { CertificateExpiry.isNear($0, now: now) } ?? false
+    }
+    if let first = expiring.compactMap(\.certificateExpiry).min() {
+      let subject: String = expiring.count == 1 ? "the certificate" : "the first certificate"
+      problems.append(
+        HealthProblem(
+          cause: .consumerCertificate,
+          message:
+            "\(subject) of \(label(of: expiring)) \(CertificateExpiry.text(first, now: now))",
+          fix: "replace the certificate files; consumers reload them without a restart"))
+    }
+    return problems
+  }
+
+  private static func label(of consumers: [ConsumerRecord]) -> String {
+    let names: [String] = consumers.prefix(HealthLimits.namedConsumers).map { consumer in
+      oneLine(consumer.instance, bytes: HealthLimits.nameBytes)
+    }
+    let others: Int = consumers.count - names.count
+    return (consumers.count == 1 ? "consumer " : "consumers ") + names.joined(separator: ", ")
+      + (others > 0 ? " and \(others) more" : "")
+  }
+}
+
+/// Limits of the messages of a health report.
+enum HealthLimits {
+  /// The number of consumers that a problem names. Further ones are counted.
+  static let namedConsumers: Int = 3
+  /// The size at which the name of a process or an author is cut.
+  static let nameBytes: Int = 200
+}

@@ -1,0 +1,114 @@
+package import ConfigModel
+
+extension SourceStatus {
+  /// Returns the problems of the source, the most serious first.
+  ///
+  /// - Parameter now: seconds since 1970.
+  package func problems(now: Int64) -> [HealthProblem] {
+    var problems: [HealthProblem] = []
+    if hasLostReconciler { problems.append(lostReconciler) }
+    if let refusal = openRefusals.first { problems.append(problem(of: refusal)) }
+    if let found = state?.problem(of: name) { problems.append(found) }
+    return problems + reconcilers.flatMap { $0.problems(of: name, in: state?.kind, now: now) }
+  }
+
+  private var lostReconciler: HealthProblem {
+    let last: String? = registration.map { oneLine($0.instance, bytes: HealthLimits.nameBytes) }
+    return HealthProblem(
+      cause: .reconcilerLost, source: name,
+      message: "source \(name) has no active reconciler, so new commits are not applied",
+      detail: last.map { "the last one, \($0), has stopped or can't reach the store" },
+      fix: "start 'configsync run', or look in its log for the cause. If the source needs no "
+        + "reconciler any more, run 'configsync source retire \(name) --reason TEXT'")
+  }
+
+  private func problem(of refusal: RefusedCommit) -> HealthProblem {
+    let facts: CommitFacts = refusal.record.facts
+    return HealthProblem(
+      cause: .commitRefused, source: name,
+      message: "source \(name) refused \(facts.commit.short) by "
+        + "\(oneLine(facts.author.name, bytes: HealthLimits.nameBytes)): \(oneLine(facts.subject))",
+      detail: refusal.firstFinding.map { oneLine($0) },
+      fix: "push a commit that fixes or reverts it; 'configsync validate' lists all errors")
+  }
+}
+
+extension RefusedCommit {
+  /// The first diagnostic, with its position.
+  var firstFinding: String? {
+    record.findings.first.map { "\($0.file):\($0.line):\($0.column): \($0.message)" }
+  }
+}
+
+extension StateRecord {
+  /// Returns the problem that the state is for a source; nil for `running`.
+  package func problem(of source: String) -> HealthProblem? {
+    let found: (cause: HealthProblem.Cause, fix: String)
+    switch kind {
+    case .running: return nil
+    case .suspended:
+      found = (.suspended, "run 'configsync resume --source \(source) --reason TEXT'")
+    case .frozen:
+      found = (.frozen, "wait for the freeze to end, or use 'configsync apply --during-freeze'")
+    case .stale: found = (.stale, PresenceRecord.fetchFix)
+    case .stopped: found = (.stopped, "resolve the error; the reconciler retries at each poll")
+    case .drifted:
+      found = (.drifted, "commit the new values, or revert them with 'configsync apply'")
+    }
+    return HealthProblem(
+      cause: found.cause, source: source,
+      message: "source \(source) is \(kind.rawValue) since \(oneLine(since))",
+      detail: oneLine(message), fix: found.fix)
+  }
+}
+
+extension PresenceRecord {
+  fileprivate static let fetchFix: String =
+    "check the repository's URL, branch and credentials, and the reconciler's access to it; "
+    + "the reconciler retries automatically"
+
+  /// Returns the problems of this reconciler of a source.
+  ///
+  /// - Parameter state: the state of the source. A failure that it already reports is left out.
+  package func problems(
+    of source: String, in state: StateRecord.Kind?, now: Int64
+  ) -> [HealthProblem] {
+    let label: String =
+      "\(isActive ? "reconciler" : "standby reconciler") "
+      + "\(oneLine(instance, bytes: HealthLimits.nameBytes)) of source \(source)"
+    var problems: [HealthProblem] = []
+    if let failure, !failure.isReported(by: state) {
+      let found: (cause: HealthProblem.Cause, text: String, fix: String) =
+        switch failure.kind {
+        case .fetch: (.stale, "has been unable to poll Git", PresenceRecord.fetchFix)
+        case .run:
+          (.reconcilerFailing, "has been failing", "resolve the error; the reconciler retries")
+        case .stall:
+          (
+            .reconcilerStalled, "has been stalled",
+            "check that the Git server responds, and restart the reconciler if it does"
+          )
+        }
+      problems.append(
+        HealthProblem(
+          cause: found.cause, source: source,
+          message: "\(label) \(found.text) since \(oneLine(failure.since))",
+          detail: oneLine(failure.message), fix: found.fix))
+    }
+    if let certificateExpiry, CertificateExpiry.isNear(certificateExpiry, now: now) {
+      problems.append(
+        HealthProblem(
+          cause: .reconcilerCertificate, source: source,
+          message:
+            "the certificate of \(label) \(CertificateExpiry.text(certificateExpiry, now: now))",
+          fix: "replace the certificate files; the reconciler reloads them without a restart"))
+    }
+    return problems
+  }
+}
+
+extension PresenceRecord.Failure {
+  fileprivate func isReported(by state: StateRecord.Kind?) -> Bool {
+    kind == .fetch && state == .stale || kind == .run && state == .stopped
+  }
+}

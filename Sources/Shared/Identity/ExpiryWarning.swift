@@ -1,0 +1,27 @@
+package import Foundation
+package import Logging
+
+/// A daily log warning about a certificate that has expired or expires soon.
+package struct ExpiryWarning: Sendable {
+  /// The time before its expiry from which a certificate needs attention.
+  package static let period: TimeInterval = 14 * 86_400
+  private static let pause: TimeInterval = 86_400
+
+  private var warned: Date = .distantPast
+
+  package init() {}
+
+  /// Returns true if a certificate has expired or expires within `period`.
+  package static func isDue(for expiry: Date, now: Date = Date()) -> Bool { expiry < now + period }
+
+  /// Logs the warning if it is due and was not logged within the last day.
+  package mutating func check(expiry: Date?, logger: Logger, now: Date = Date()) {
+    guard let expiry, ExpiryWarning.isDue(for: expiry, now: now),
+      now.timeIntervalSince(warned) > ExpiryWarning.pause
+    else { return }
+    warned = now
+    logger.warning(
+      expiry < now ? "a certificate has expired" : "a certificate expires soon",
+      metadata: ["end": "\(expiry.formatted(.iso8601))"])
+  }
+}

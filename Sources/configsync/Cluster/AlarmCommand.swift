@@ -1,0 +1,32 @@
+import ArgumentParser
+import ConfigSyncClient
+
+struct AlarmCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "alarm", abstract: "Clear alarms. 'configsync status' lists them.",
+    subcommands: [Disarm.self])
+
+  struct Disarm: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Clear the alarm NOSPACE, so that the cluster accepts writes again.",
+      discussion: """
+        Free space or raise the quota first: a member that is still above its quota raises the alarm \
+        again. The alarm CORRUPT remains until its member is replaced.
+
+        Example:
+          configsync alarm disarm
+        """)
+    @OptionGroup var form: OutputOptions
+    @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+    func run() async throws {
+      let members: [String] = try await cluster.withClient { client in
+        try await client.disarmSpaceAlarms().map { String($0, radix: 16) }
+      }
+      try form.show(["members": members]) {
+        if members.isEmpty { print("no member has the alarm NOSPACE") }
+        for member in members { print("cleared the alarm NOSPACE of member \(member)") }
+      }
+    }
+  }
+}

@@ -1,0 +1,64 @@
+import ConfigModel
+import ConfigSyncClient
+import Daemon
+import Reconciler
+import Records
+import Sidecar
+import StoreModel
+
+extension ConfigClient {
+  /// Completes the health of the members with that of the sources and consumers.
+  ///
+  /// - Throws: `ClientError` if the records can't be read and no problem of the members explains that.
+  func healthReport(of cluster: ClusterHealth) async throws -> HealthReport {
+    var reading: HealthReport.Reading = .skipped
+    do {
+      reading = .read(
+        sources: try await records(cluster.consistency).statuses(),
+        consumers: try await readableConsumers(cluster.consistency))
+    } catch let error as ClientError where !cluster.isHealthy {
+      reading = .failed(reason: error.description)
+    }
+    return HealthReport(cluster: cluster, records: reading, now: ReconcilerClock.system.now())
+  }
+
+  /// Returns the time of the last poll of Git for each source of which it is known.
+  func lastPolls(in report: HealthReport) async throws -> [String: String] {
+    var times: [String: String] = [:]
+    for source in report.sources {
+      times[source.name] = try await source.lastPoll(now: ReconcilerClock.system.now()) { lease in
+        // Only the leader keeps the time of leases.
+        report.cluster.hasLeader ? try await secondsSinceRenewal(ofLease: lease) : nil
+      }
+    }
+    return times
+  }
+
+  private func readableConsumers(_ consistency: ClientConsistency) async throws -> [ConsumerRecord]?
+  {
+    do {
+      return try await consumers(consistency)
+    } catch let error as ClientError where error.cause == .permissionDenied {
+      return nil
+    }
+  }
+}
+
+extension ClusterHealth {
+  /// Without a leader a linearizable read would wait in vain, but a member still has its last state.
+  var consistency: ClientConsistency { hasLeader ? .linearizable : .serializable }
+}
+
+extension HealthReport {
+  init(membersOnly cluster: ClusterHealth) {
+    self.init(cluster: cluster, records: .skipped, now: ReconcilerClock.system.now())
+  }
+}
+
+extension HealthProblem {
+  /// The message, then the detail and the fix, for a terminal.
+  var lines: [String] {
+    [printableLine(message)]
+      + [detail, "fix: \(fix)"].compactMap { $0.map { "  " + printableLine($0) } }
+  }
+}

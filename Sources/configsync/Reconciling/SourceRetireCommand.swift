@@ -1,0 +1,40 @@
+import ArgumentParser
+import ConfigSyncClient
+import Daemon
+import Reconciler
+
+extension SourceCommand {
+  struct Retire: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Record that a source no longer needs a reconciler.",
+      discussion: """
+        A source that has lost its reconciler is unhealthy until one runs again, or until it is \
+        retired. The keys stay, and 'apply' still works. A reconciler that starts later undoes the \
+        retirement.
+
+        Exit code 1: the source has an active reconciler.
+
+        Example:
+          configsync source retire acme --reason 'CI applies it from now on'
+        """)
+    @Argument(help: "The source's name in the store.") var name: String
+    @Option(name: [.long, .customShort("m")], help: "The reason. It is recorded.")
+    var reason: String
+    @OptionGroup var form: OutputOptions
+    @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+    func run() async throws {
+      let name: String = name
+      let reason: String = reason
+      let by: String = cluster.operatorName
+      try await cluster.withClient { client in
+        try await client.checkSource(name, or: "'configsync source list' names all")
+        try await SourceOperator(EtcdConfigTarget(client), clock: .system)
+          .retireReconciler(of: name, by: by, reason: reason)
+      }
+      try form.show(["source": name, "by": by]) {
+        print("source \(printableLine(name)) no longer needs a reconciler")
+      }
+    }
+  }
+}
