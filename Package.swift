@@ -124,7 +124,7 @@ targets += module("MetricsText", in: .shared)
 targets += module("HostSystem", in: .shared)
 targets += module("HostProcess", in: .shared, ["CProcess", "HostSystem"])
 targets += module("JSONSchema", in: .config, ["ConfigModel"], testing: ["Compiler"])
-targets += module("Jsonnet", in: .config, ["HostProcess", "CJsonnet"])
+targets += module("Jsonnet", in: .config, ["HostProcess", "HostSystem", "CJsonnet"])
 targets += module(
   "Compiler", in: .config,
   ["TextCoding", "BinaryCoding", "ConfigModel", "JSONSchema", "Jsonnet", "CYAML", "CTOML"])

@@ -48,7 +48,7 @@ import Testing
     "HostSystem": ["CoreFoundation", "Foundation"],
     "HostProcess": ["CProcess", "Foundation", "HostSystem"],
     "JSONSchema": ["ConfigModel", "Foundation"],
-    "Jsonnet": ["HostProcess", "CJsonnet", "Glibc"],
+    "Jsonnet": ["HostProcess", "HostSystem", "CJsonnet", "Glibc"],
     "Compiler": [
       "TextCoding", "BinaryCoding", "CTOML", "CYAML", "ConfigModel", "Dispatch", "JSONSchema",
       "Jsonnet",

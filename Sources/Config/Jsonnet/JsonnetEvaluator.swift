@@ -1,3 +1,5 @@
+import HostSystem
+
 /// An evaluator for Jsonnet programs. It runs libjsonnet in a process with limited time and memory.
 ///
 /// A program has no access to clock, environment, network or files, except for the imports that
@@ -104,6 +106,7 @@ public struct JsonnetEvaluator {
       let process = try worker ?? WorkerProcess()
       worker = process
       let end = min(deadline.end, ContinuousClock.now + .seconds(seconds))
+      Watchdog.noteProgress(allowing: .seconds(seconds))
       let answer = try process.evaluate(program, by: end) { folder, path in
         imports.insert(JsonnetResult.ImportRequest(folder: folder, path: path))
         let found = load(folder, path)

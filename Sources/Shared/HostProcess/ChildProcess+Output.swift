@@ -1,5 +1,6 @@
 import CProcess
 import Foundation
+import HostSystem
 import Synchronization
 
 /// The exit code and the output of a program that has run to completion.
@@ -20,7 +21,8 @@ extension ChildProcess {
   /// Runs a program and collects its output. If the task is cancelled, the program gets SIGTERM and,
   /// shortly after, SIGKILL.
   ///
-  /// This returns when the program exits, even if a descendant still holds its output open.
+  /// This returns when the program exits, even if a descendant still holds its output open. A program
+  /// in a session of its own counts as progress for the task's `Watchdog` while it does any I/O.
   ///
   /// - Parameters:
   ///   - options: `output` and `error` are ignored.
@@ -32,12 +34,25 @@ extension ChildProcess {
   ) async throws -> ProgramOutput {
     try Task.checkCancellation()
     let collector: OutputCollector = try OutputCollector(words, options: options, limit: limit)
+    async let _: Void = options.group == .session ? reportActivity(of: collector.child.id) : ()
+    defer { Watchdog.noteProgress() }
     return try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { continuation in
         Thread.detachNewThread { continuation.resume(with: Result { try collector.collect() }) }
       }
     } onCancel: {
       collector.cancel()
+    }
+  }
+
+  /// Interval at which a running program is checked for I/O.
+  private static let activityInterval: Duration = .milliseconds(500)
+
+  /// Notes progress whenever a process of the session has done I/O, until the task is cancelled.
+  private static func reportActivity(of session: pid_t) async {
+    var activity: SessionActivity = SessionActivity(session: session)
+    while (try? await Task.sleep(for: activityInterval)) != nil {
+      if activity.hasChanged() { Watchdog.noteProgress() }
     }
   }
 }
@@ -50,7 +65,7 @@ private final class OutputCollector: Sendable {
   private static let pollMilliseconds: Int32 = 50
   private static let chunkBytes: Int = 64 << 10
 
-  private let child: ChildProcess
+  let child: ChildProcess
   private let readEnds: [Int32]
   private let limit: Int
   private let killTime = Mutex<ContinuousClock.Instant?>(nil)

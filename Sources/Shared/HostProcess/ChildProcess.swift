@@ -101,8 +101,12 @@ package final class ChildProcess: Sendable {
     ChildProcess.addDescriptors(of: options, to: &actions)
     var id = pid_t()
     let program: String = options.executable ?? words[0]
-    let code = withExtendedLifetime(options) {
-      posix_spawnp(&id, program, &actions, &attributes, arguments + [nil], assignments + [nil])
+    let code: Int32 = ownChildren.withLock { children in
+      defer { withExtendedLifetime(options) {} }
+      let code: Int32 = posix_spawnp(
+        &id, program, &actions, &attributes, arguments + [nil], assignments + [nil])
+      if code == 0 { children.insert(id) }
+      return code
     }
     guard code == 0 else { throw ProgramError(code, program: program) }
     self.id = id
@@ -158,6 +162,7 @@ package final class ChildProcess: Sendable {
 
   private func noteExit(_ status: Int32) -> Int32 {
     waitStatus.withLock { $0 = status }
+    ownChildren.withLock { _ = $0.remove(id) }
     return status & 0x7f == 0 ? (status >> 8) & 0xff : 128 + status & 0x7f
   }
 

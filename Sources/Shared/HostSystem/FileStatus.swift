@@ -10,6 +10,8 @@ package struct FileStatus: Sendable {
 
   package let kind: Kind
   package let byteCount: Int
+  /// True if the file belongs to the effective user of this process.
+  package let isOwnedByThisUser: Bool
   private let device: dev_t
   private let inode: ino_t
 
@@ -32,6 +34,7 @@ package struct FileStatus: Sendable {
       default: .other
       }
     byteCount = Int(status.st_size)
+    isOwnedByThisUser = status.st_uid == geteuid()
     device = status.st_dev
     inode = status.st_ino
   }

@@ -1,4 +1,5 @@
 import Console
+import HostProcess
 import Logging
 import Server
 import ServiceLifecycle
@@ -15,6 +16,7 @@ func runService(
   _ logger: Logger, more: [UnixSignal] = [], _ body: @escaping @Sendable () async throws -> Void
 ) async throws {
   AllocatorSettings.apply()
+  OrphanReaper.startIfNeeded()
   let group = ServiceGroup(
     configuration: ServiceGroupConfiguration(
       services: [
