@@ -7,15 +7,16 @@ final class GitObjects: Sendable {
   /// A libgit2 repository. It is used only while `state` is locked.
   private struct Handle: @unchecked Sendable { let pointer: OpaquePointer }
 
-  /// Largest number of blob sizes in the cache. When it is reached, the cache is emptied.
-  private static let rememberedSizes = 1_000_000
-
   private struct State {
     let handle: Handle
     /// The handle for `withHistory`, created at its first call: the same object database, without
     /// the files of the repository around it.
     var history: Handle?
-    var sizes: [String: Int] = [:]
+    /// True from `close` until the object database is opened again.
+    var isClosed: Bool = false
+    /// A further directory with objects.
+    var alternate: String?
+    var hasFailed: Bool = false
   }
 
   private let state: Mutex<State>
@@ -32,18 +33,36 @@ final class GitObjects: Sendable {
     }
   }
 
+  /// Frees the object database with its descriptors, mappings and caches. The next read opens it
+  /// again.
+  func close() {
+    state.withLock { state in
+      var empty: OpaquePointer?
+      guard !state.isClosed, git_odb_new(&empty) == 0 else { return }
+      git_repository_free(state.history?.pointer)
+      git_repository_set_odb(state.handle.pointer, empty)
+      git_odb_free(empty)
+      state.history = nil
+      state.isClosed = true
+    }
+  }
+
+  /// Makes the objects in another directory readable, too.
+  func setAlternate(_ directory: String) {
+    state.withLock { $0.alternate = directory }
+    close()
+  }
+
+  /// True if an operation has failed since `forgetFailures`, which may be due to corruption.
+  var hasFailed: Bool { state.withLock { $0.hasFailed } }
+
+  func forgetFailures() { state.withLock { $0.hasFailed = false } }
+
   /// Runs `body` on the repository under the lock, so that calls run one at a time.
   func withRepository<Value: Sendable>(
     _ body: (OpaquePointer) throws(GitError) -> Value
   ) throws(GitError) -> Value {
-    let result: Result<Value, GitError> = withPointer { pointer in
-      do throws(GitError) {
-        return .success(try body(pointer))
-      } catch {
-        return .failure(error)
-      }
-    }
-    return try result.get()
+    try whileOpen { state throws(GitError) in try body(state.handle.pointer) }
   }
 
   /// Runs `body`, under the lock, on a handle that reports the parents of every commit, even if a
@@ -55,41 +74,59 @@ final class GitObjects: Sendable {
   func withHistory<Value: Sendable>(
     _ body: (OpaquePointer) throws(GitError) -> Value
   ) throws(GitError) -> Value {
+    try whileOpen { state throws(GitError) in
+      if let known = state.history { return try body(known.pointer) }
+      var (database, made) = (OpaquePointer?.none, OpaquePointer?.none)
+      try check(git_repository_odb(&database, state.handle.pointer), "open the object database")
+      defer { git_odb_free(database) }
+      try check(git_repository_wrap_odb(&made, database), "open the history")
+      guard let made else { preconditionFailure("libgit2 has made a repository") }
+      state.history = Handle(pointer: made)
+      return try body(made)
+    }
+  }
+
+  /// Runs `body` under the lock. It must not read objects, since the database may be closed.
+  func withPointer<Value: Sendable>(_ body: (OpaquePointer) -> Value) -> Value {
+    state.withLock { body($0.handle.pointer) }
+  }
+
+  private func whileOpen<Value: Sendable>(
+    _ body: (inout State) throws(GitError) -> Value
+  ) throws(GitError) -> Value {
     let result: Result<Value, GitError> = state.withLock { state in
       do throws(GitError) {
-        if let known = state.history { return .success(try body(known.pointer)) }
-        var (database, made) = (OpaquePointer?.none, OpaquePointer?.none)
-        try check(
-          git_repository_odb(&database, state.handle.pointer), "open the object database")
-        defer { git_odb_free(database) }
-        try check(git_repository_wrap_odb(&made, database), "open the history")
-        guard let made else { preconditionFailure("libgit2 has made a repository") }
-        state.history = Handle(pointer: made)
-        return .success(try body(made))
+        if state.isClosed { try GitObjects.open(&state) }
+        return .success(try body(&state))
       } catch {
+        state.hasFailed = true
         return .failure(error)
       }
     }
     return try result.get()
   }
 
-  func withPointer<Value: Sendable>(_ body: (OpaquePointer) -> Value) -> Value {
-    state.withLock { body($0.handle.pointer) }
+  /// Opens the object database. The repository itself stays open, because opening one with
+  /// extensions leaks memory in libgit2 1.5.
+  private static func open(_ state: inout State) throws(GitError) {
+    let directory: String = String(cString: git_repository_commondir(state.handle.pointer))
+    var database: OpaquePointer?
+    try check(git_odb_open(&database, directory + "objects"), "open the object database")
+    defer { git_odb_free(database) }
+    if let alternate: String = state.alternate {
+      try check(git_odb_add_disk_alternate(database, alternate), "read what is pushed")
+    }
+    try check(git_repository_set_odb(state.handle.pointer, database), "open the object database")
+    state.isClosed = false
   }
 
   /// Returns the size of a blob in bytes.
   func size(ofBlob id: String) throws(GitError) -> Int {
-    if let known = state.withLock({ $0.sizes[id] }) { return known }
-    let size = try withRepository { repository throws(GitError) in
+    try withRepository { repository throws(GitError) in
       var oid = git_oid()
       git_oid_fromstr(&oid, id)
       return try GitObjects.size(of: &oid, in: repository)
     }
-    state.withLock { state in
-      if state.sizes.count >= GitObjects.rememberedSizes { state.sizes.removeAll() }
-      state.sizes[id] = size
-    }
-    return size
   }
 
   private static func size(

@@ -14,11 +14,19 @@ public final class GitRepository: Sendable {
   /// newest.
   let recentTrees = Mutex<[RecentTree]>([])
 
+  /// Size of one mapped part of a pack, and limit of all of them in the process.
+  private static let (windowBytes, mappedBytes): (Int, Int) = (8 << 20, 64 << 20)
+  /// Limit of the packs that the process keeps open. Beyond either limit, libgit2 closes the least
+  /// recently used.
+  private static let openPacks: Int = 16
+
   private static let library: Int32 = {
     let count = git_libgit2_init()
     // If libgit2 does not accept the extensions, it refuses to open a repository that uses one, and
     // names the extension.
     _ = configsync_know_extensions()
+    // This also disables the object cache: `recentTrees` and the compiler keep what is read again.
+    configsync_limit_resources(windowBytes, mappedBytes, openPacks)
     return count
   }()
 
@@ -59,7 +67,7 @@ public final class GitRepository: Sendable {
     }
     self.path = path
     objects = GitObjects(repository)
-    try addQuarantine()
+    addQuarantine()
   }
 
   /// True if the user's or the system's configuration has `safe.directory = *`. libgit2 itself
@@ -84,20 +92,21 @@ public final class GitRepository: Sendable {
 
   /// Makes pushed objects readable if this process runs in a `pre-receive` hook. Git keeps them in
   /// a folder of their own until the hook accepts the push (git-receive-pack(1)).
-  private func addQuarantine() throws(GitError) {
+  private func addQuarantine() {
     guard let folder = ProcessInfo.processInfo.environment["GIT_QUARANTINE_PATH"] else { return }
-    try withRepository { repository throws(GitError) in
-      // The variable belongs to the hook's repository. This one may be another.
-      guard let own = git_repository_path(repository).map({ String(cString: $0) }),
-        URL(fileURLWithPath: folder).resolvingSymlinksInPath().path.hasPrefix(
-          URL(fileURLWithPath: own).resolvingSymlinksInPath().path + "/")
-      else { return }
-      var database: OpaquePointer?
-      try check(git_repository_odb(&database, repository), "open the object database")
-      defer { git_odb_free(database) }
-      try check(git_odb_add_disk_alternate(database, folder), "read what is pushed")
-    }
+    // The variable belongs to the hook's repository. This one may be another.
+    guard let own = objects.withPointer({ git_repository_path($0).map { String(cString: $0) } }),
+      URL(fileURLWithPath: folder).resolvingSymlinksInPath().path.hasPrefix(
+        URL(fileURLWithPath: own).resolvingSymlinksInPath().path + "/")
+    else { return }
+    objects.setAlternate(folder)
   }
+
+  /// Closes the packs and frees the memory that reading them took. The next read opens them again.
+  ///
+  /// libgit2 never closes a pack that Git has deleted, so a long-running process calls this between
+  /// uses.
+  package func closeFiles() { objects.close() }
 
   /// Creates a repository at `path` with the branch `main`. An existing repository stays as it is.
   public static func create(at path: String) throws(GitError) {
@@ -146,7 +155,9 @@ public final class GitRepository: Sendable {
         throw .unbornBranch(name: GitRepository.headName(repository))
       }
       var object: OpaquePointer?
-      guard git_revparse_single(&object, repository, revision) == 0 else {
+      guard !GitRepository.isMissingReference(revision, in: repository),
+        git_revparse_single(&object, repository, revision) == 0
+      else {
         throw .unknownRevision(revision)
       }
       defer { git_object_free(object) }
@@ -157,6 +168,19 @@ public final class GitRepository: Sendable {
       defer { git_object_free(commit) }
       return GitRepository.id(git_object_id(commit))
     }
+  }
+
+  /// Returns true if a revision can only be the name of a reference, and there is no such reference.
+  ///
+  /// libgit2 1.5 would go on to match it against a regular expression, and leaks memory on each
+  /// mismatch.
+  private static func isMissingReference(_ revision: String, in repository: OpaquePointer) -> Bool {
+    let mayBeID: Bool = revision.contains(#/(^|-g)[0-9a-fA-F]+$/#)
+    guard !mayBeID, revision != "@", git_reference_is_valid_name("refs/heads/" + revision) == 1
+    else { return false }
+    var reference: OpaquePointer?
+    defer { git_reference_free(reference) }
+    return git_reference_dwim(&reference, repository, revision) != 0
   }
 
   /// Returns the name of the branch that a revision names; nil if it names no branch. `HEAD` names

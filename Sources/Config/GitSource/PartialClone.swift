@@ -55,15 +55,18 @@ extension GitRepository {
       var configuration: OpaquePointer?
       guard git_repository_config_snapshot(&configuration, repository) == 0 else { return nil }
       defer { git_config_free(configuration) }
-      var names = git_strarray()
-      guard git_remote_list(&names, repository) == 0 else { return nil }
-      defer { git_strarray_dispose(&names) }
-      for index in 0..<names.count {
-        guard let name = names.strings[index].map({ String(cString: $0) }) else { continue }
+      // `git_remote_list` would be shorter, but it leaks memory in libgit2 1.5.
+      var iterator: OpaquePointer?
+      guard git_config_iterator_new(&iterator, configuration) == 0 else { return nil }
+      defer { git_config_iterator_free(iterator) }
+      var entry: UnsafeMutablePointer<git_config_entry>?
+      while git_config_next(&entry, iterator) == 0 {
+        guard let key: String = entry?.pointee.name.map({ String(cString: $0) }),
+          key.hasPrefix("remote."), key.hasSuffix(".promisor")
+        else { continue }
         var isPromisor: Int32 = 0
-        let key = "remote.\(name).promisor"
         if git_config_get_bool(&isPromisor, configuration, key) == 0, isPromisor != 0 {
-          return name
+          return String(key.dropFirst("remote.".count).dropLast(".promisor".count))
         }
       }
       return nil

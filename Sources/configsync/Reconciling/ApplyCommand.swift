@@ -61,19 +61,20 @@ struct ApplyCommand: AsyncParsableCommand {
       isSilent: form.output == .json)
     let report = try await cluster.withClient { client in
       ProgressLine.show("reading the repository")
-      try await source.refresh()
-      let progress = ProgressLine("applying")
-      defer { progress.clear() }
-      let reconciler = SourceReconciler(source, into: client, cache: cache, secrets: secrets)
-      let finished = { (facts: CommitFacts, result: CommitResult) in
-        progress.clear()
-        printer.note(facts, result)
-        progress.advance()
+      return try await source.withLatestCommits {
+        let progress = ProgressLine("applying")
+        defer { progress.clear() }
+        let reconciler = SourceReconciler(source, into: client, cache: cache, secrets: secrets)
+        let finished = { (facts: CommitFacts, result: CommitResult) in
+          progress.clear()
+          printer.note(facts, result)
+          progress.advance()
+        }
+        guard let plan else {
+          return try await reconciler.run(chosen, began: progress.begin, finished: finished)
+        }
+        return try await reconciler.apply(plan, chosen, began: progress.begin, finished: finished)
       }
-      guard let plan else {
-        return try await reconciler.run(chosen, began: progress.begin, finished: finished)
-      }
-      return try await reconciler.apply(plan, chosen, began: progress.begin, finished: finished)
     }
     try form.show(ApplyAnswer(report, printer.results)) { show(report) }
     if let problem = report.secretProblem {
@@ -129,7 +130,18 @@ struct ApplyAnswer: Encodable {
     /// Revision that applied the commit; nil if it was refused.
     var revision: Int64?
     /// Reasons of a refusal.
-    var findings: [RefusalRecord.Finding]
+    var findings: [RefusalRecord.Finding] = []
+
+    init(_ facts: CommitFacts, _ result: CommitResult) {
+      commit = facts.commit.text
+      author = facts.author.name
+      subject = facts.subject
+      switch result {
+      case .applied(let revision, _): self.revision = revision
+      case .refused(let diagnostics):
+        findings = RefusalRecord(facts: facts, diagnostics: diagnostics).findings
+      }
+    }
   }
 
   var source: String
@@ -145,19 +157,10 @@ struct ApplyAnswer: Encodable {
   /// The reason why secrets were not compared with the store; nil if all were.
   var secretProblem: String?
 
-  init(_ report: ReconcileReport, _ results: [(CommitFacts, CommitResult)]) {
+  init(_ report: ReconcileReport, _ commits: [Commit]) {
     source = report.source
     head = report.head?.text
-    commits = results.map { facts, result in
-      var commit = Commit(
-        commit: facts.commit.text, author: facts.author.name, subject: facts.subject, findings: [])
-      switch result {
-      case .applied(let revision, _): commit.revision = revision
-      case .refused(let findings):
-        commit.findings = RefusalRecord(facts: facts, diagnostics: findings).findings
-      }
-      return commit
-    }
+    self.commits = commits
     refreshed = report.drift.refreshed.isEmpty ? nil : report.drift.refreshed.map(\.text)
     secretProblem = report.secretProblem
     putBack = report.drift.corrected.map(\.path.text)

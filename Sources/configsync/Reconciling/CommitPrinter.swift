@@ -4,13 +4,13 @@ import GitSource
 import Reconciler
 import Synchronization
 
-/// Prints the result of each commit as it comes, and keeps all of them.
+/// Prints the result of each commit as it comes, or keeps a summary of each for JSON output.
 final class CommitPrinter: Sendable {
   private let repository: GitRepository
   private let style: HumanRenderer.Style
   private let isSilent: Bool
-  private let collected = Mutex<[(CommitFacts, CommitResult)]>([])
-  var results: [(CommitFacts, CommitResult)] { collected.withLock { $0 } }
+  private let collected = Mutex<[ApplyAnswer.Commit]>([])
+  var results: [ApplyAnswer.Commit] { collected.withLock { $0 } }
 
   /// - Parameter isSilent: true if the results are printed later, as JSON.
   init(repository: GitRepository, style: HumanRenderer.Style, isSilent: Bool) {
@@ -20,8 +20,7 @@ final class CommitPrinter: Sendable {
   }
 
   func note(_ facts: CommitFacts, _ result: CommitResult) {
-    collected.withLock { $0.append((facts, result)) }
-    if isSilent { return }
+    if isSilent { return collected.withLock { $0.append(ApplyAnswer.Commit(facts, result)) } }
     let (commit, author) = (facts.commit.short, printableLine(facts.author.name))
     let subject = printableLine(facts.subject)
     switch result {

@@ -101,20 +101,22 @@ struct PlanCommand: AsyncParsableCommand {
     let secrets = try secrets.settings()
     guard let base else {
       return try await cluster.withClient { client in
-        try await source.refresh()
-        return try await ProgressLine.counting(cache) {
-          try await SourceReconciler(source, into: client, cache: cache, secrets: secrets).plan(
-            options)
+        try await source.withLatestCommits {
+          try await ProgressLine.counting(cache) {
+            try await SourceReconciler(source, into: client, cache: cache, secrets: secrets).plan(
+              options)
+          }
         }
       }
     }
     do {
-      try await source.refresh()
-      return try await ProgressLine.counting(cache) {
-        try await SourceReconciler(
-          source: source, target: NoTarget(), clock: .system, cache: cache,
-          secrets: secrets.access(beside: nil)
-        ).plan(options, after: try source.repository.resolve(base))
+      return try await source.withLatestCommits {
+        try await ProgressLine.counting(cache) {
+          try await SourceReconciler(
+            source: source, target: NoTarget(), clock: .system, cache: cache,
+            secrets: secrets.access(beside: nil)
+          ).plan(options, after: try source.repository.resolve(base))
+        }
       }
     } catch let error as ReconcileError {
       throw CommandFailure(error.isRefusal ? .no : .unknown, "\(error)")

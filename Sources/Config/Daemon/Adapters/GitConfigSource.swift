@@ -40,6 +40,20 @@ public struct GitConfigSource: ConfigSource {
 
   public func refresh() async throws { _ = try await mirror?.fetch() }
 
+  public func closeFiles() { repository.closeFiles() }
+
+  /// Fetches new commits and runs `body`. If that fails because the mirror is corrupt, the mirror is
+  /// fetched again and `body` runs once more.
+  package func withLatestCommits<Value>(_ body: () async throws -> Value) async throws -> Value {
+    try await refresh()
+    do {
+      return try await body()
+    } catch {
+      guard try await mirror?.repair() == true else { throw error }
+      return try await body()
+    }
+  }
+
   public func tip() async throws -> CommitID {
     guard let mirror else { return try repository.resolve(following: revision) }
     guard let tip = try mirror.tip() else {

@@ -50,7 +50,7 @@ public struct SourceOpener: Sendable {
     let mirror = try GitMirror(
       of: remote, following: branch, with: credentials, in: mirrorFolder, limits: limits,
       depth: history == .head ? ReconcileOptions.firstSyncCommits + 1 : nil,
-      reportSharedName: warnOfSharedName)
+      reportSharedName: warnOfSharedName, warn: warn)
     return GitConfigSource(mirror, trusting: signers)
   }
 }

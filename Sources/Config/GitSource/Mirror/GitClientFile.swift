@@ -36,6 +36,7 @@ struct GitClientFile {
     // Git then refuses a tree with duplicate names, or with names that lead out of the tree.
     add("fetch", [("fsckObjects", "true"), ("writeCommitGraph", "false")])
     add("fetch \"fsck\"", GitClientFile.harmlessFaults.map { ($0, "ignore") })
+    add("fsck", GitClientFile.harmlessFaults.map { ($0, "ignore") })
     add("gc", [("autoDetach", "false")])
     add(
       "http",

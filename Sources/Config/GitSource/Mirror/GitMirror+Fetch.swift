@@ -29,7 +29,8 @@ extension GitMirror {
     try await git(arguments, for: purpose, client())
   }
 
-  func fetch(_ names: [String], _ options: [String]) async throws {
+  /// Fetches into the reference `incoming` of `target`: the mirror's repository or its replacement.
+  func fetch(_ names: [String], _ options: [String], into target: GitRepository) async throws {
     let client = try await client()
     func arguments(_ url: String) -> [String] {
       [
@@ -38,11 +39,11 @@ extension GitMirror {
       ] + options + ["--", url] + names.map { "+\($0):\(GitMirror.incoming)" }
     }
     let purpose = "fetch from \(remote.host)"
-    var outcome = try await git(arguments(remote.url), for: purpose, client)
+    var outcome = try await git(arguments(remote.url), for: purpose, client, in: target)
     if outcome.code != 0, GitMirror.isRedirected(outcome),
-      let url = try await redirection(client)
+      let url = try await redirection(client, in: target)
     {
-      outcome = try await git(arguments(url), for: purpose, client)
+      outcome = try await git(arguments(url), for: purpose, client, in: target)
     }
     guard outcome.code != GitMirror.busyCode else {
       throw GitError.failed(
@@ -72,12 +73,12 @@ extension GitMirror {
   /// Returns nil if there is none, or if it is on another host, which must not get the token.
   ///
   /// Git's own handling of redirections is off, because it would follow them to any host.
-  private func redirection(_ client: Client) async throws -> String? {
+  private func redirection(_ client: Client, in target: GitRepository) async throws -> String? {
     // Git shows the new URL only in its trace, where it leaves out passwords.
     let trace = client.scratch.path + "/trace"
     _ = try await git(
       ["ls-remote", "--heads", "--", remote.url], for: "ask where the repository is", client,
-      tracing: ["GIT_TRACE_CURL": trace, "GIT_TRACE_CURL_NO_DATA": "1"])
+      in: target, tracing: ["GIT_TRACE_CURL": trace, "GIT_TRACE_CURL_NO_DATA": "1"])
     guard let bytes = FileManager.default.contents(atPath: trace) else { return nil }
     let sign = "recv header: location: "
     let question = "/info/refs?service=git-upload-pack"
@@ -117,7 +118,8 @@ extension GitMirror {
   /// Runs Git on the mirror, with the configuration of `client` instead of the user's and the
   /// system's.
   func git(
-    _ arguments: [String], for purpose: String, _ client: Client, tracing: [String: String] = [:]
+    _ arguments: [String], for purpose: String, _ client: Client, in target: GitRepository? = nil,
+    tracing: [String: String] = [:]
   ) async throws -> ChildProgram.Outcome {
     var environment = client.secrets.merging(tracing) { $1 }.merging([
       "HOME": client.scratch.path, "LC_ALL": "C", "GIT_CONFIG_NOSYSTEM": "1",
@@ -142,7 +144,7 @@ extension GitMirror {
         "prlimit", "--core=0",
         "--fsize=\(limits.packBytes)",
         // Git 3 does not discover a bare repository by itself.
-        "git", "--git-dir", repository.path,
+        "git", "--git-dir", (target ?? repository).path,
       ] + arguments, environment: environment, deadline: limits.deadline
     ).run()
   }

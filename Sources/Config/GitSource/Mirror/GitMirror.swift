@@ -2,8 +2,6 @@ import CLibGit2
 public import ConfigModel
 import Crypto
 import Foundation
-import Glibc
-import HostSystem
 
 /// A bare copy of a remote repository. Only one process at a time may write to it.
 ///
@@ -26,10 +24,6 @@ public actor GitMirror {
   static let incoming = "refs/configsync/incoming"
   /// The reference whose commit is served.
   private static let tracked = "refs/configsync/tracked"
-  /// Moves of `tracked` after which the mirror is tidied at the next quiet moment.
-  private static let movesBetweenTidying = 50
-  /// Moves of `tracked` after which the mirror is tidied at once, even if fetches never pause.
-  private static let mostMoves = 500
   /// Time without a fetch before the mirror is tidied, so that tidying does not delay the use of a
   /// new commit.
   private static let quietTime = Duration.seconds(1)
@@ -47,15 +41,14 @@ public actor GitMirror {
   let limits: Limits
   private let depth: Int?
   private let reportSharedName: @Sendable () -> Void
+  private let warn: @Sendable (String) -> Void
   let folder: String
   private var lock: FolderLock
-  /// Moves of `tracked` since the mirror was tidied last.
-  private var moves = 0
   private var tidying: Task<Void, Never>?
-  /// True if the folder was removed and no fetch has succeeded since. `repository` may then still
-  /// find commits in open files of the removed folder, which the new one lacks.
-  private var isAnew = false
   private var isTidying = false
+  private var integrity: IntegritySchedule = IntegritySchedule()
+  /// True from a failed integrity check until the repository has been replaced.
+  private var isCorrupt: Bool = false
   /// The commit that was served when `deepen` last fetched the missing history.
   private var deepened: CommitID?
   /// `refs/heads/` or `refs/tags/`, whichever has the followed name; nil before the first fetch.
@@ -81,15 +74,18 @@ public actor GitMirror {
   ///     fetches the older ones.
   ///   - reportSharedName: called by the first fetch if the remote has both a branch and a tag of
   ///     this name. The branch is followed.
+  ///   - warn: gets a line of text when a corrupt mirror has been replaced.
   /// - Throws: `GitError` if `revision` is no valid name, the folder can't be used, or another
   ///   process uses the mirror.
   public init(
     of remote: GitRemote, following revision: String = "HEAD", with credentials: GitCredentials,
     in folder: String, limits: Limits = Limits(), depth: Int? = nil,
-    reportSharedName: @escaping @Sendable () -> Void = {}
+    reportSharedName: @escaping @Sendable () -> Void = {},
+    warn: @escaping @Sendable (String) -> Void = { _ in }
   ) throws(GitError) {
     self.depth = depth
     self.reportSharedName = reportSharedName
+    self.warn = warn
     self.remote = remote
     self.credentials = credentials
     self.limits = limits
@@ -134,7 +130,7 @@ public actor GitMirror {
       lock = try FolderLock(folder + "/configsync.lock")
     }
     _ = try GitRepository.bare(at: repository.path)
-    (moves, deepened, space, isAnew) = (0, nil, nil, true)
+    (deepened, space) = (nil, nil)
   }
 
   private static func parse(_ text: String) throws(GitError) -> Revision {
@@ -149,6 +145,11 @@ public actor GitMirror {
 
   /// The commit that is served; nil before the first fetch.
   public nonisolated func tip() throws(GitError) -> CommitID? {
+    try GitMirror.tip(of: repository)
+  }
+
+  private static func tip(of repository: GitRepository) throws(GitError) -> CommitID? {
+    guard repository.hasReference(GitMirror.tracked) else { return nil }
     do {
       return try repository.resolve(GitMirror.tracked)
     } catch .unknownRevision {
@@ -156,13 +157,14 @@ public actor GitMirror {
     }
   }
 
-  /// Fetches the newest commit and serves it from then on.
+  /// Fetches the newest commit and serves it from then on. A corrupt mirror is fetched again.
   ///
   /// - Throws: `GitError` or `CancellationError`. The mirror then serves the same commit as before.
   public func fetch() async throws -> CommitID {
     do {
-      let tip = try await fetchTip()
+      let tip: CommitID = try await fetchOrReplace()
       failure = nil
+      await repackIfDue()
       return tip
     } catch let error as GitError {
       failure = error
@@ -170,30 +172,75 @@ public actor GitMirror {
     }
   }
 
-  private func fetchTip() async throws -> CommitID {
-    defer { if moves >= GitMirror.movesBetweenTidying { tidyWhenQuiet() } }
+  /// Fetches the mirror again if a read has failed because the mirror is corrupt.
+  ///
+  /// - Returns: true if the mirror was replaced, so that the read can be retried.
+  /// - Throws: `GitError` or `CancellationError`.
+  package func repair() async throws -> Bool {
+    guard repository.objects.hasFailed, try await detectCorruption() else { return false }
+    _ = try await fetch()
+    return true
+  }
+
+  private func fetchOrReplace() async throws -> CommitID {
+    await pauseTidying()
+    repository.closeFiles()
     try restoreFolder()
-    if case .commit(let commit) = revision, !isAnew, try repository.holds(commit) {
-      try repository.setReference(GitMirror.tracked, to: commit)
-      return commit
+    let hasReadFailed: Bool = repository.objects.hasFailed
+    if isCorrupt { return try await replace() }
+    if hasReadFailed, try await detectCorruption() { return try await replace() }
+    do {
+      let tip: CommitID = try await fetchTip(into: repository)
+      if !hasReadFailed { integrity.noteSuccess() }
+      return tip
+    } catch let error as GitError {
+      // Git's message does not reliably say on which side the fault is.
+      guard try await detectCorruption() else { throw error }
+      return try await replace()
     }
+  }
+
+  /// Checks the mirror after a failure, unless it was checked too recently.
+  private func detectCorruption() async throws -> Bool {
+    guard integrity.noteFailure(at: .now) else { return false }
+    await pauseTidying()
+    repository.objects.forgetFailures()
+    isCorrupt = try await !isIntact()
+    return isCorrupt
+  }
+
+  /// Fetches into a new repository, which replaces the corrupt one only once it is complete. Until
+  /// then, everything that is still readable is served.
+  private func replace() async throws -> CommitID {
+    try removeLeftovers()
+    // The next fetch removes whatever is left if this fails.
+    defer { try? FileManager.default.removeItem(atPath: replacementPath) }
+    let tip: CommitID = try await fetchTip(into: GitRepository.bare(at: replacementPath))
+    try repository.replace(withRepositoryAt: replacementPath)
+    repository.objects.forgetFailures()
+    deepened = nil
+    isCorrupt = false
+    warn("the mirror of \(remote.host) in '\(folder)' was corrupt and has been fetched again")
+    return tip
+  }
+
+  private func fetchTip(into target: GitRepository) async throws -> CommitID {
+    if target === repository { try removeLeftovers() }
+    let served: CommitID? = try GitMirror.tip(of: target)
     let tip: CommitID
-    if let depth, try self.tip() == nil {
+    if case .commit(let commit) = revision, try target.holds(commit) {
+      tip = commit
+    } else if let depth, served == nil {
       do {
-        tip = try await fetch(with: ["--depth=\(depth)"])
+        tip = try await fetch(with: ["--depth=\(depth)"], into: target)
       } catch GitError.failed(_, let reason) where reason.contains("shallow") {
         // The server does not support shallow fetches.
-        tip = try await fetch(with: [])
+        tip = try await fetch(with: [], into: target)
       }
     } else {
-      tip = try await fetch(with: [])
+      tip = try await fetch(with: [], into: target)
     }
-    isAnew = false
-    if try self.tip() != tip {
-      try repository.setReference(GitMirror.tracked, to: tip)
-      moves += 1
-      if moves >= GitMirror.mostMoves { await tidy() }
-    }
+    if served != tip { try target.setReference(GitMirror.tracked, to: tip) }
     return tip
   }
 
@@ -207,7 +254,9 @@ public actor GitMirror {
     guard try !repository.shallowCommits().isEmpty, deepened == nil || deepened != tip else {
       return false
     }
-    let newest = try await fetch(with: ["--unshallow"])
+    await pauseTidying()
+    try removeLeftovers()
+    let newest = try await fetch(with: ["--unshallow"], into: repository)
     // Git completes only the history of the commit that the remote names at this moment. The served
     // commit is another one if the branch was rewritten, and its history may still be cut.
     guard try repository.shallowCommits().isEmpty || newest == tip else {
@@ -220,57 +269,57 @@ public actor GitMirror {
   }
 
   /// Fetches into `incoming`, and returns its commit, which is not served yet.
-  private func fetch(with options: [String]) async throws -> CommitID {
-    // If tidying has begun, wait for its end. If it still waits for a quiet moment, cancel it;
-    // `fetchTip` schedules the next one.
-    if isTidying { await tidying?.value } else { tidying?.cancel() }
-    try removeLeftovers()
+  private func fetch(with options: [String], into target: GitRepository) async throws -> CommitID {
     switch revision {
-    case .head: try await fetch(["HEAD"], options)
-    case .commit(let commit): try await fetch([commit.text], options)
-    case .name(let name): try await fetch(name: name, options)
+    case .head: try await fetch(["HEAD"], options, into: target)
+    case .commit(let commit): try await fetch([commit.text], options, into: target)
+    case .name(let name): try await fetch(name: name, options, into: target)
     }
     do {
-      return try repository.resolve(GitMirror.incoming)
+      return try target.resolve(GitMirror.incoming)
     } catch GitError.unknownRevision {
       throw GitError.failed(
         operation: "fetch from \(remote.host)", reason: "what it names is no commit")
     }
   }
 
-  private func tidyWhenQuiet() {
-    tidying = Task { [weak self] in
+  /// Waits for tidying that has begun, and cancels tidying that still waits for a quiet moment.
+  private func pauseTidying() async {
+    if isTidying { await tidying?.value } else { tidying?.cancel() }
+  }
+
+  private func repackIfDue() async {
+    let packs: Int = packCount
+    guard packs >= GitMirror.packsBeforeRepacking else { return }
+    guard packs < GitMirror.packLimit else { return await repack() }
+    // Detached, so that it does not count as progress of the caller's `Watchdog`.
+    tidying = Task.detached { [weak self] in
       do { try await Task.sleep(for: GitMirror.quietTime) } catch { return }
       await self?.tidy()
     }
   }
 
-  /// Runs `git gc --auto`, which packs the objects of many fetches if Git finds that worthwhile.
   private func tidy() async {
     guard !Task.isCancelled else { return }
-    (moves, isTidying) = (0, true)
+    isTidying = true
     defer { isTidying = false }
-    do {
-      _ = try await git(
-        ["gc", "--auto", "--quiet"], for: "tidy the mirror", Client(GitClientFile(for: remote)))
-    } catch {
-      // A failure does no harm: the mirror works untidied, and is tidied after further moves.
-    }
+    await repack()
   }
 
   /// Fetches the branch `name`, or the tag if there is no such branch.
-  private func fetch(name: String, _ options: [String]) async throws {
+  private func fetch(name: String, _ options: [String], into target: GitRepository) async throws {
     for exact in ["refs/heads/", "refs/tags/"] where name.hasPrefix(exact) {
-      return try await fetch([name], options)
+      return try await fetch([name], options, into: target)
     }
     // Once a branch was followed, a tag of the same name must not replace it: people who may not
     // push the branch may be allowed to push tags.
     let kind = folder + "/kind"
-    let known = try space ?? kindOnDisk(kind)
-    let spaces = known.map { [$0] } ?? ["refs/heads/", "refs/tags/"]
+    let known = space ?? kindOnDisk(kind)
+    let isKindLost: Bool = known == nil && FileManager.default.fileExists(atPath: kind)
+    let spaces = known.map { [$0] } ?? ["refs/heads/"] + (isKindLost ? [] : ["refs/tags/"])
     for (index, candidate) in spaces.enumerated() {
       do {
-        try await fetch([candidate + name], options)
+        try await fetch([candidate + name], options, into: target)
         if known == nil {
           do {
             try candidate.write(toFile: kind, atomically: true, encoding: .utf8)
@@ -285,84 +334,20 @@ public actor GitMirror {
         return
       } catch let error as GitError {
         guard case .remoteLacks = error else { throw error }
+        if isKindLost {
+          throw GitError.failed(
+            operation: "read '\(kind)'",
+            reason: "it is corrupt, and there is no branch '\(name)': to follow a tag, remove it")
+        }
         if index == spaces.count - 1 { throw GitError.remoteLacks(name: name, host: remote.host) }
       }
     }
   }
 
   /// Reads from a file whether a branch or a tag was followed before: `refs/heads/` or
-  /// `refs/tags/`, and nil before the first fetch.
-  private func kindOnDisk(_ path: String) throws(GitError) -> String? {
-    guard FileManager.default.fileExists(atPath: path) else { return nil }
-    guard let kind = try? String(contentsOfFile: path, encoding: .utf8),
-      ["refs/heads/", "refs/tags/"].contains(kind)
-    else {
-      throw .failed(
-        operation: "read '\(path)'",
-        reason: "it does not say whether a branch or a tag is followed: remove the mirror's folder")
-    }
-    return kind
-  }
-
-  /// Removes the temporary files and locks that a killed fetch has left. None of them is in use,
-  /// because the mirror belongs to this process and no fetch is running.
-  ///
-  /// If a lock can't be removed, the next fetch fails and reports it.
-  ///
-  /// - Throws: `GitError` if a fetch that an earlier process has started is still running.
-  private func removeLeftovers() throws(GitError) {
-    let path = repository.path
-    let running = try FolderLock(
-      folder + "/fetch.lock", "an earlier fetch is still running: it ends by itself")
-    defer { withExtendedLifetime(running) {} }
-    let pack = path + "/objects/pack"
-    let files = FileManager.default
-    for name in (try? files.contentsOfDirectory(atPath: pack)) ?? [] where name.hasPrefix("tmp_") {
-      try? files.removeItem(atPath: pack + "/" + name)
-    }
-    for name in (try? files.contentsOfDirectory(atPath: path + "/objects")) ?? []
-    where name.hasPrefix("incoming-") || name.hasPrefix("tmp_objdir-") {
-      try? files.removeItem(atPath: path + "/objects/" + name)
-    }
-    for name in [
-      "shallow.lock", "packed-refs.lock", GitMirror.incoming + ".lock", GitMirror.tracked + ".lock",
-    ] {
-      try? files.removeItem(atPath: path + "/" + name)
-    }
-  }
-}
-
-/// An exclusive lock on a file (flock(2)), held until `deinit`.
-final class FolderLock: Sendable {
-  private let descriptor: Int32
-
-  /// Creates the file if it is missing, and locks it.
-  ///
-  /// - Parameter reason: the error's text if the file is locked already.
-  /// - Throws: `GitError` if the file can't be opened, or is locked by another process or by
-  ///   another `FolderLock` of this one.
-  init(_ path: String, _ reason: String = "another process uses this mirror") throws(GitError) {
-    descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else {
-      throw .failed(operation: "open '\(path)'", reason: String(cString: strerror(errno)))
-    }
-    // Swift calls `deinit` after this error, which closes the file. Closing it here, too, could close a
-    // file that another thread has just opened.
-    guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
-      throw .failed(operation: "use '\(path)'", reason: reason)
-    }
-  }
-
-  /// Returns whether the locked file is still the one at `path`, and was not removed or replaced.
-  func isAt(_ path: String) -> Bool {
-    guard let held = FileStatus(descriptor: descriptor) else { return false }
-    return FileStatus(resolving: path)?.isSameFile(as: held) ?? false
-  }
-
-  /// Unlocks the file before closing it. Closing alone might keep the lock: while another thread
-  /// starts a program, the new process holds a copy of the descriptor for a moment (flock(2)).
-  deinit {
-    flock(descriptor, LOCK_UN)
-    close(descriptor)
+  /// `refs/tags/`, and nil before the first fetch or if the file is corrupt.
+  private func kindOnDisk(_ path: String) -> String? {
+    let kind: String? = try? String(contentsOfFile: path, encoding: .utf8)
+    return kind.flatMap { ["refs/heads/", "refs/tags/"].contains($0) ? $0 : nil }
   }
 }

@@ -4,7 +4,33 @@ import Foundation
 
 extension GitRepository {
   /// Opens the bare repository at `path`, and creates it first if it is missing.
+  ///
+  /// A corrupt `HEAD` or `config` is written again, since neither holds any state of a mirror.
   static func bare(at path: String) throws(GitError) -> GitRepository {
+    if let repository = try? initializeBare(at: path) { return repository }
+    // If a removal fails, the second attempt reports the cause.
+    for name in ["HEAD", "config", "config.lock"] {
+      try? FileManager.default.removeItem(atPath: path + "/" + name)
+    }
+    if let repository = try? initializeBare(at: path) { return repository }
+    try? FileManager.default.removeItem(atPath: path)
+    return try initializeBare(at: path)
+  }
+
+  /// Replaces the files of this bare repository with those of another, which is moved.
+  func replace(withRepositoryAt other: String) throws(GitError) {
+    defer { closeFiles() }
+    do {
+      if FileManager.default.fileExists(atPath: path) {
+        try FileManager.default.removeItem(atPath: path)
+      }
+      try FileManager.default.moveItem(atPath: other, toPath: path)
+    } catch {
+      throw .failed(operation: "replace '\(path)'", reason: error.localizedDescription)
+    }
+  }
+
+  private static func initializeBare(at path: String) throws(GitError) -> GitRepository {
     var options = git_repository_init_options()
     git_repository_init_options_init(&options, UInt32(GIT_REPOSITORY_INIT_OPTIONS_VERSION))
     options.flags = GIT_REPOSITORY_INIT_MKPATH.rawValue | GIT_REPOSITORY_INIT_BARE.rawValue
@@ -42,6 +68,10 @@ extension GitRepository {
     }
     let file = (folder ?? path + "/") + "shallow"
     guard FileManager.default.fileExists(atPath: file) else { return [] }
+    return try withRepository { _ throws(GitError) in try GitRepository.commits(inShallow: file) }
+  }
+
+  private static func commits(inShallow file: String) throws(GitError) -> Set<CommitID> {
     guard let text = try? String(contentsOfFile: file, encoding: .utf8) else {
       // Git removes the file once the history is complete, perhaps just after the check above.
       guard FileManager.default.fileExists(atPath: file) else { return [] }
@@ -52,9 +82,17 @@ extension GitRepository {
     guard !commits.contains(nil) else {
       throw .failed(
         operation: "read '\(file)'",
-        reason: "it is damaged: remove the mirror's folder, which is then fetched anew")
+        reason: "it is corrupt")
     }
     return Set(commits.compactMap(\.self))
+  }
+
+  /// Returns true unless the reference is known not to exist. A corrupt one exists.
+  func hasReference(_ name: String) -> Bool {
+    objects.withPointer { repository in
+      var oid = git_oid()
+      return git_reference_name_to_id(&oid, repository, name) != GIT_ENOTFOUND.rawValue
+    }
   }
 
   func setReference(_ name: String, to commit: CommitID) throws(GitError) {

@@ -1,9 +1,10 @@
 package import ConfigModel
 import Foundation
+import Synchronization
 
 /// A bare clone with all branches of a repository, in which commits for pull requests are written. Its
 /// owner runs one fetch or push at a time.
-package struct BranchClone: Sendable {
+package final class BranchClone: Sendable {
   /// The time limit of a fetch or push.
   private static let deadline = Duration.seconds(300)
   /// The number of branches that are listed, the newest first.
@@ -14,6 +15,7 @@ package struct BranchClone: Sendable {
   private let url: String
   /// The holder of the credentials; nil for a repository on this machine.
   private let mirror: GitMirror?
+  private let integrity = Mutex(IntegritySchedule())
 
   package init(of location: String, with credentials: GitCredentials, in folder: String) throws {
     guard let remote = try GitRemote(location) else {
@@ -30,11 +32,41 @@ package struct BranchClone: Sendable {
   }
 
   /// Fetches all branches, and returns their names and the commit of the followed branch, tag or commit.
+  /// A corrupt clone is emptied and fetched again.
   package func fetch(following revision: String) async throws -> (tip: CommitID, branches: [String])
   {
+    let hasReadFailed: Bool = repository.objects.hasFailed
+    if hasReadFailed { _ = try await emptyIfCorrupt() }
+    do {
+      let fetched = try await fetchBranches(following: revision)
+      if !hasReadFailed { integrity.withLock { $0.noteSuccess() } }
+      return fetched
+    } catch let error as GitError {
+      guard try await emptyIfCorrupt() else { throw error }
+      return try await fetchBranches(following: revision)
+    }
+  }
+
+  /// Checks the clone after a failure, unless it was checked too recently, and returns true if it
+  /// was corrupt.
+  private func emptyIfCorrupt() async throws -> Bool {
+    guard integrity.withLock({ $0.noteFailure(at: .now) }) else { return false }
+    repository.objects.forgetFailures()
+    // A failure of the check is its result.
+    if (try? await git(GitMirror.integrityCheck)) != nil { return false }
+    try Task.checkCancellation()
+    let empty: GitRepository = try GitRepository.bare(at: repository.path + ".empty")
+    try repository.replace(withRepositoryAt: empty.path)
+    return true
+  }
+
+  private func fetchBranches(
+    following revision: String
+  ) async throws -> (tip: CommitID, branches: [String]) {
     let options = [
       "fetch", "--quiet", "--prune", "--no-tags", "--no-recurse-submodules", "--", url,
     ]
+    try await mirror?.removeLeftovers()
     _ = try await git(
       options + ["+refs/heads/*:refs/heads/*", "+\(revision):\(BranchClone.followed)"])
     let branches = try await git([
@@ -43,8 +75,9 @@ package struct BranchClone: Sendable {
     ])
     // As for the reconciler, a branch counts before a tag of the same name.
     let tip =
-      try (try? repository.resolve("refs/heads/" + revision))
-      ?? repository.resolve(BranchClone.followed)
+      try repository.resolve(
+        repository.branchName(of: "refs/heads/" + revision).map { "refs/heads/" + $0 }
+          ?? BranchClone.followed)
     return (tip, branches)
   }
 

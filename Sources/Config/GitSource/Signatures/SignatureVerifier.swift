@@ -78,36 +78,3 @@ public struct SignatureVerifier: Sendable {
     ).run()
   }
 }
-
-/// A temporary folder for files that a child process reads. `deinit` removes the folder.
-final class ScratchFolder {
-  let path: String
-
-  init() throws(GitError) {
-    let folder = FileManager.default.temporaryDirectory
-      .appendingPathComponent("configsync-\(UUID().uuidString)")
-    path = folder.path
-    do {
-      try FileManager.default.createDirectory(
-        at: folder, withIntermediateDirectories: false,
-        attributes: [.posixPermissions: 0o700])
-    } catch {
-      throw .failed(
-        operation: "make a folder in \(folder.deletingLastPathComponent().path)", reason: "\(error)"
-      )
-    }
-  }
-
-  deinit { try? FileManager.default.removeItem(atPath: path) }
-
-  /// Writes a file into the folder and returns its path.
-  func write(_ bytes: [UInt8], as name: String) throws(GitError) -> String {
-    let file = path + "/" + name
-    do {
-      try Data(bytes).write(to: URL(fileURLWithPath: file))
-    } catch {
-      throw .failed(operation: "write \(file)", reason: "\(error)")
-    }
-    return file
-  }
-}

@@ -2,8 +2,8 @@ import ConfigModel
 import Foundation
 import Synchronization
 
-/// Recent verdicts on signatures. They save work because the reconciler checks a refused commit
-/// again and again.
+/// Recent verdicts on signatures. They save work because each poll checks whether the signatures
+/// of refused commits still have the same verdicts.
 ///
 /// A verdict is reused for a minute, since keys expire, and only while the files with the trusted
 /// keys are unchanged.
@@ -16,11 +16,17 @@ final class VerdictCache: Sendable {
 
   private struct State {
     var stamps: [Stamp] = []
+    var bytes: Int = 0
+    /// The time after which the next insertion empties the cache.
+    var expiry: ContinuousClock.Instant = .now + VerdictCache.age
     var verdicts: [CommitID: (verdict: SignatureVerdict, time: ContinuousClock.Instant)] = [:]
   }
 
   private static let age = Duration.seconds(60)
-  private static let limit = 100_000
+  /// Limit of the cache's estimated size. When it is reached, the cache is emptied.
+  private static let byteLimit: Int = 32 << 20
+  /// Estimated size of an entry, without the text of its verdict.
+  private static let entryBytes: Int = 192
 
   private let state = Mutex(State())
 
@@ -37,9 +43,10 @@ final class VerdictCache: Sendable {
 
   func remember(_ verdict: SignatureVerdict, of commit: CommitID, by stamps: [Stamp]) {
     state.withLock { state in
-      if state.stamps != stamps || state.verdicts.count >= VerdictCache.limit {
+      if state.stamps != stamps || state.bytes >= VerdictCache.byteLimit || state.expiry < .now {
         state = State(stamps: stamps)
       }
+      state.bytes += VerdictCache.entryBytes + "\(verdict)".utf8.count
       state.verdicts[commit] = (verdict, .now)
     }
   }

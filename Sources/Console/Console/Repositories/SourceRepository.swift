@@ -144,6 +144,7 @@ actor SourceRepository {
     if let forge, source.url.hasPrefix("https://") { credentials.passwordFile = forge.secretFile }
     let opened = try clone ?? BranchClone(of: source.url, with: credentials, in: folder)
     clone = opened
+    defer { opened.repository.closeFiles() }
     return try await work(opened)
   }
 }

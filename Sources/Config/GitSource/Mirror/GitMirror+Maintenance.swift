@@ -1,0 +1,75 @@
+import Foundation
+
+/// The upkeep of a mirror's files: repacking, leftovers of killed processes, and corruption.
+extension GitMirror {
+  /// Number of packs from which the mirror is repacked at the next quiet moment. Each fetch that
+  /// brings a commit adds one.
+  static let packsBeforeRepacking: Int = 16
+  /// Number of packs from which a fetch repacks before it returns: fetches may never pause, and
+  /// `apply` exits before a quiet moment.
+  static let packLimit: Int = 32
+  /// Arguments of Git that fail if a repository has a broken reference or a missing or corrupt
+  /// object.
+  static let integrityCheck: [String] = ["fsck", "--full", "--no-dangling", "--no-progress"]
+
+  /// The repository into which a corrupt mirror is fetched again.
+  var replacementPath: String { folder + "/replacement.git" }
+
+  var packCount: Int {
+    GitMirror.names(in: repository.path + "/objects/pack").count { $0.hasSuffix(".pack") }
+  }
+
+  /// Merges the small packs. Large ones stay, so the cost follows the new objects.
+  func repack() async {
+    // After a failure the mirror still works, and the next fetch triggers another attempt.
+    _ = try? await git(
+      ["repack", "-d", "-n", "--quiet", "--geometric=2", "--no-write-bitmap-index"],
+      for: "repack the mirror", Client(GitClientFile(for: remote)))
+  }
+
+  /// Returns false if Git finds the mirror corrupt, or can't complete the check. A false alarm only
+  /// costs a download.
+  ///
+  /// - Throws: `CancellationError`.
+  func isIntact() async throws -> Bool {
+    let outcome: ChildProgram.Outcome? = try? await git(
+      GitMirror.integrityCheck, for: "check the mirror", Client(GitClientFile(for: remote)))
+    try Task.checkCancellation()
+    return outcome?.code == 0 || outcome?.code == GitMirror.busyCode
+  }
+
+  /// Removes the temporary files and locks that a killed fetch or repack has left. None of them is
+  /// in use, because the mirror belongs to this process and Git is not running.
+  ///
+  /// If a lock can't be removed, the next fetch fails and reports it.
+  ///
+  /// - Throws: `GitError` if a fetch that an earlier process has started is still running.
+  func removeLeftovers() throws(GitError) {
+    let running = try FolderLock(
+      folder + "/fetch.lock", "an earlier fetch is still running: it ends by itself")
+    defer { withExtendedLifetime(running) {} }
+    let path: String = repository.path
+    let packs: Set<String> = Set(GitMirror.names(in: path + "/objects/pack"))
+    GitMirror.remove(in: path + "/objects/pack") { name in
+      // A fetch protects its pack with a `.keep` file, and writes the index last.
+      name.hasPrefix("tmp_") || name.hasPrefix(".tmp-") || name.hasSuffix(".keep")
+        || name.hasSuffix(".pack") && !packs.contains(name.dropLast("pack".count) + "idx")
+    }
+    GitMirror.remove(in: path + "/objects") {
+      $0.hasPrefix("incoming-") || $0.hasPrefix("tmp_objdir-")
+    }
+    GitMirror.remove(in: path) { $0.hasSuffix(".lock") || $0.hasPrefix("shallow_") }
+    GitMirror.remove(in: path + "/refs/configsync") { $0.hasSuffix(".lock") }
+    try? FileManager.default.removeItem(atPath: replacementPath)
+  }
+
+  private static func names(in directory: String) -> [String] {
+    (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
+  }
+
+  private static func remove(in directory: String, where isLeftover: (String) -> Bool) {
+    for name in names(in: directory) where isLeftover(name) {
+      try? FileManager.default.removeItem(atPath: directory + "/" + name)
+    }
+  }
+}
