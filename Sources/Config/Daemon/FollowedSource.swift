@@ -17,16 +17,22 @@ public struct FollowedSource: Sendable {
   let doorbell = Doorbell()
   let figures: SourceFigures
 
-  /// - Parameter open: opens the repository. It is called again while it fails.
+  /// - Parameters:
+  ///   - stallTimeout: time without progress after which the reconciler counts as stalled; nil for
+  ///     the default.
+  ///   - open: opens the repository. It is called again while it fails.
   public init(
     name: String, cache: CompileCache, options: ReconcileOptions,
     secrets: SecretSettings = SecretSettings(), interval: Duration,
-    logger: Logger, open: @escaping @Sendable () throws -> GitConfigSource
+    stallTimeout: Duration? = nil, logger: Logger,
+    open: @escaping @Sendable () throws -> GitConfigSource
   ) {
     (self.name, self.open, self.cache) = (name, open, cache)
     (self.options, self.interval, self.logger) = (options, interval, logger)
     self.secrets = secrets
-    figures = SourceFigures(name, now: ReconcilerClock.system.now)
+    let watchdog = Watchdog(
+      timeout: stallTimeout ?? Watchdog.defaultTimeout, uptime: ReconcilerClock.system.uptime)
+    figures = SourceFigures(name, now: ReconcilerClock.system.now, watchdog: watchdog)
   }
 
   /// Reconciles until the task is cancelled or the process shuts down.
@@ -37,9 +43,10 @@ public struct FollowedSource: Sendable {
       guard let source = await opened() else { return }
       let reconciler = SourceReconciler(source, into: client, cache: cache, secrets: secrets)
       async let _: Void = labelMetrics(of: reconciler)
-      await ReconcileLoop(
-        reconciler, options: options, interval: interval, doorbell: doorbell, lease: lease
-      ).run(logger: logger, announcer: announcer, figures: figures)
+      var loop = ReconcileLoop(
+        reconciler, options: options, interval: interval, doorbell: doorbell, lease: lease)
+      loop.watchdog = figures.watchdog
+      await loop.run(logger: logger, announcer: announcer, figures: figures)
     }
   }
 
@@ -61,7 +68,7 @@ public struct FollowedSource: Sendable {
     var backoff: Backoff = DaemonLimits.backoff
     while !Task.isCancelled {
       do {
-        return try open()
+        return try await figures.watchdog.monitoring { Result(catching: open) }.get()
       } catch {
         let retry: Duration = backoff.next()
         logger.error(

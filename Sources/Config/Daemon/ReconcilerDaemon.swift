@@ -39,10 +39,12 @@ public struct ReconcilerDaemon: Sendable {
 
   /// Creates a daemon for all sources of a file.
   ///
-  /// - Parameter cache: returns the cache of a source, by the source's name.
+  /// - Parameters:
+  ///   - cache: returns the cache of a source, by the source's name.
+  ///   - stallTimeout: see `FollowedSource`.
   public init(
     _ file: DaemonFile, opener: SourceOpener, cache: (_ name: String) throws -> CompileCache,
-    metricsAddress: String? = nil, logger: Logger
+    metricsAddress: String? = nil, stallTimeout: Duration? = nil, logger: Logger
   ) throws {
     let followed = try file.sources.map { entry in
       var logger = logger
@@ -53,7 +55,7 @@ public struct ReconcilerDaemon: Sendable {
         options: ReconcileOptions(
           name: entry.name, history: entry.history, requiresSignatures: entry.requiresSignatures,
           drift: entry.drift),
-        secrets: entry.secrets, interval: entry.interval, logger: logger
+        secrets: entry.secrets, interval: entry.interval, stallTimeout: stallTimeout, logger: logger
       ) {
         try opener.open(
           entry.url, branch: entry.branch, history: entry.history, with: entry.credentials,

@@ -9,6 +9,8 @@ public protocol ConfigSource: Sendable {
   var branch: String? { get }
   /// Fetches new commits. If that fails, the commits fetched before remain available.
   func refresh() async throws
+  /// Closes open files until the next read. The default does nothing.
+  func closeFiles()
   /// Returns the newest commit of the followed branch, as last fetched.
   func tip() async throws -> CommitID
   func facts(of commit: CommitID) async throws -> CommitFacts
@@ -54,6 +56,8 @@ public protocol ConfigTarget: Sendable {
 }
 
 extension ConfigSource {
+  public func closeFiles() {}
+
   public func hasFetched(_ commit: CommitID) async throws -> Bool { try await holds(commit) }
 
   /// Returns the commits to judge if the store holds `head`: `tip` and its first parents that contain

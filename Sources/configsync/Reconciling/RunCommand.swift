@@ -5,6 +5,7 @@ import Console
 import Daemon
 import Foundation
 public import GitSource
+import HostSystem
 import Identity
 import Logging
 import Reconciler
@@ -47,6 +48,10 @@ struct RunCommand: AsyncParsableCommand {
       """)
   var leaseTtl = environment("LEASE_TTL", TimeSpan(.seconds(15)))
 
+  @Option(
+    help: "The time without progress after which a reconciler fails /livez and releases its lease.")
+  var stallTimeout = environment("STALL_TIMEOUT", TimeSpan(Watchdog.defaultTimeout))
+
   @Option(help: "HOST:PORT of the metrics, at /metrics.")
   var listenMetrics = environment("LISTEN_METRICS", "")
 
@@ -71,6 +76,9 @@ struct RunCommand: AsyncParsableCommand {
     }
     guard (0...3600).contains(leaseTtl.seconds) else {
       throw ValidationError("--lease-ttl is from 0s to 1h")
+    }
+    guard (1...86_400).contains(stallTimeout.seconds) else {
+      throw ValidationError("--stall-timeout is from 1s to 24h")
     }
     if config != nil {
       guard secrets.isEmpty else {
@@ -117,14 +125,15 @@ struct RunCommand: AsyncParsableCommand {
       if let config {
         return try ReconcilerDaemon(
           DaemonSettings.read(config), opener: repository.opener, cache: cache.makeCache,
-          metricsAddress: metricsAddress, logger: logger)
+          metricsAddress: metricsAddress, stallTimeout: stallTimeout.duration, logger: logger)
       }
       let file = try single()
       let opened = try repository.open(
         branch: formerRev ?? rev, history: arguments.history, trusting: trust.signers)
       let followed = FollowedSource(
         name: file.sources[0].name, cache: try cache.makeCache(), options: arguments.options(),
-        secrets: try secrets.settings(), interval: interval.duration, logger: logger
+        secrets: try secrets.settings(), interval: interval.duration,
+        stallTimeout: stallTimeout.duration, logger: logger
       ) { opened }
       return try ReconcilerDaemon(file, [followed], metricsAddress: metricsAddress, logger: logger)
     } catch let failure as CommandFailure {

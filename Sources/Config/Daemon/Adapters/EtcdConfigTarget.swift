@@ -1,5 +1,6 @@
 import ConfigModel
 public import ConfigSyncClient
+import HostSystem
 public import Reconciler
 
 /// Target of the reconciler that writes to a store through the etcd API.
@@ -101,6 +102,8 @@ public struct EtcdConfigTarget: ConfigTarget {
   }
 
   static func translating<Value>(_ body: () async throws -> Value) async throws -> Value {
+    // A request that fails is progress, too: restarting the reconciler would not fix the store.
+    defer { Watchdog.noteProgress() }
     do {
       return try await body()
     } catch let error as ClientError {

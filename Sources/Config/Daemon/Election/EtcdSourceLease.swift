@@ -82,10 +82,16 @@ public actor EtcdSourceLease: SourceLease {
     guard held.remove(source) != nil, let lease else { return }
     let key = Array(ReservedKeys.lease(of: source).utf8)
     let mine = ClientCompare(key, .equal, .lease(lease.id))
-    // If this fails, no other reconciler takes over: this one finds its own key when it asks again,
-    // and works on.
-    _ = try? await client.transact(if: [mine], then: [.delete(.key(key))], else: [])
+    do {
+      _ = try await client.transact(if: [mine], then: [.delete(.key(key))], else: [])
+    } catch {
+      // No other reconciler can take over, so this one continues or releases the lease again.
+      if self.lease?.id == lease.id { held.insert(source) }
+    }
   }
+
+  /// Returns true if this reconciler has taken the lease of a source and not released it.
+  func holds(_ source: String) -> Bool { held.contains(source) }
 
   /// Renews the lease while `body` runs, then revokes it.
   public func whileKept(_ body: @escaping @Sendable () async throws -> Void) async throws {

@@ -20,9 +20,22 @@ public struct LeadershipLease: SourceLease {
     try await holder(of: source)
   }
 
-  /// Does nothing: the member keeps the leadership. If only this member can't read the source, an
-  /// operator has to move the leadership.
-  public func release(_ source: String) {}
+  /// Transfers the leadership to another voter, whose reconciler takes over.
+  ///
+  /// Only a reconciler that has worked since its last release does so. Otherwise the leadership
+  /// would circle among members whose reconcilers are all stalled.
+  public func release(_ source: String) async {
+    guard let presence, await presence.holds(source) else { return }
+    await presence.release(source)
+    // After a failure the member stays the leader, and `status` shows that the source has no
+    // reconciler.
+    guard let own: ClientStatus = try? await client.statuses().first?.status.get(),
+      own.leader == own.member, let members: [ClientMember] = try? await client.members()
+    else { return }
+    for member in members where member.id != own.member && !member.isLearner {
+      if (try? await client.moveLeader(to: member.id)) != nil { return }
+    }
+  }
 
   public func announce(_ source: String) async {
     // If this fails, the next turn tries again.

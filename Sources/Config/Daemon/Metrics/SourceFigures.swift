@@ -1,4 +1,5 @@
 import ConfigModel
+import HostSystem
 import MetricsText
 public import Reconciler
 import Synchronization
@@ -21,12 +22,19 @@ public final class SourceFigures: Sendable {
     var timings = ReconcileTimings()
   }
 
+  /// Detects that the source's reconciler has stopped making progress.
+  let watchdog: Watchdog
   private let label: Mutex<String>
   private let now: @Sendable () -> Int64
   private let state = Mutex(State())
 
   /// - Parameter now: returns the time in seconds since 1970.
-  public init(_ name: String, now: @escaping @Sendable () -> Int64) {
+  public convenience init(_ name: String, now: @escaping @Sendable () -> Int64) {
+    self.init(name, now: now, watchdog: Watchdog(uptime: ReconcilerClock.system.uptime))
+  }
+
+  init(_ name: String, now: @escaping @Sendable () -> Int64, watchdog: Watchdog) {
+    self.watchdog = watchdog
     self.label = Mutex(name)
     self.now = now
   }
@@ -85,6 +93,9 @@ public struct ReconcilerMetrics: Sendable {
     self.sources = sources
     self.feedback = feedback
   }
+
+  /// The names of the sources whose reconcilers have stopped making progress.
+  var stalledSources: [String] { sources.filter(\.watchdog.isStalled).map(\.name) }
 
   /// Metrics of the sources and of the process.
   public var wholeText: String { MetricFamily.process.map(\.text).joined() + text }

@@ -76,8 +76,8 @@ extension SmallHTTPServer {
     }
   }
 
-  /// Creates a server of metrics at `/metrics`. At `/livez` and `/health` it answers as long as the
-  /// process lives.
+  /// Creates a server of metrics at `/metrics`. `/livez` and `/health` fail while a reconciler is
+  /// stalled.
   convenience init(
     _ metrics: ReconcilerMetrics, on address: String, as identity: TLSIdentity? = nil
   ) async throws {
@@ -86,9 +86,14 @@ extension SmallHTTPServer {
       switch request.path.prefix(while: { $0 != "?" }) {
       case "/metrics":
         Answer(200, contentType: "text/plain; version=0.0.4; charset=utf-8", metrics.wholeText)
-      case "/livez", "/health": Answer(200, "ok\n")
+      case "/livez", "/health": SmallHTTPServer.liveness(stalled: metrics.stalledSources)
       default: Answer(404, "404 page not found\n")
       }
     }
+  }
+
+  private static func liveness(stalled sources: [String]) -> Answer {
+    guard !sources.isEmpty else { return Answer(200, "ok\n") }
+    return Answer(503, sources.map { "the reconciler of '\($0)' is stalled\n" }.joined())
   }
 }

@@ -42,8 +42,8 @@ public final class WebhookEndpoint: Sendable {
   fileprivate static let burst = 100.0
 
   fileprivate struct State {
-    /// Times at which deliveries came, by their digest, in seconds since 1970.
-    var seen: [[UInt8]: Int64] = [:]
+    /// Times at which deliveries came, in seconds since 1970, by the first bytes of their digest.
+    var seen: [UInt64: Int64] = [:]
     var buckets: [String: (tokens: Double, filled: Int64)] = [:]
   }
 
@@ -74,9 +74,10 @@ public final class WebhookEndpoint: Sendable {
     guard let known else { return .unauthorized }
     let stamp = Array((header("x-configsync-timestamp") ?? "").utf8)
     let digest = WebhookVerifier.digest(of: Array(path.utf8) + [0] + stamp + [0] + body)
+    let id: UInt64 = digest.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
     let answer = state.withLock { state -> WebhookAnswer in
       guard state.take(at: now, from: known.source) else { return .tooMany }
-      return state.remember(digest, at: now) ? .accepted : .repeated
+      return state.remember(id, at: now) ? .accepted : .repeated
     }
     guard answer == .accepted else { return answer }
     known.doorbell.ring(.source)
@@ -104,7 +105,7 @@ extension WebhookEndpoint.State {
   /// Remembers a delivery.
   ///
   /// - Returns: false if the same one came within `memorySeconds`.
-  fileprivate mutating func remember(_ digest: [UInt8], at now: Int64) -> Bool {
+  fileprivate mutating func remember(_ digest: UInt64, at now: Int64) -> Bool {
     if let time = seen[digest], abs(now - time) <= WebhookEndpoint.memorySeconds { return false }
     if seen.count >= WebhookEndpoint.rememberedDeliveries {
       seen = seen.filter { abs(now - $0.value) <= WebhookEndpoint.memorySeconds }

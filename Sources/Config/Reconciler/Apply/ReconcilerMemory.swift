@@ -1,3 +1,4 @@
+import Compiler
 import ConfigModel
 import Synchronization
 
@@ -8,8 +9,10 @@ final class ReconcilerMemory: Sendable {
     var actual: ActualState?
     var secrets: SecretStage?
     var name: String?
+    var settings: (tip: CommitID, settings: Settings)?
   }
 
+  let refusals = RefusalCache()
   private let state = Mutex(State())
 
   /// Removes and returns the content. A run that fails does not put it back, so that the next one
@@ -30,6 +33,12 @@ final class ReconcilerMemory: Sendable {
   var secrets: SecretStage? {
     get { state.withLock { $0.secrets } }
     set { state.withLock { $0.secrets = newValue } }
+  }
+
+  /// The settings that were last found for a tip of the branch.
+  var settings: (tip: CommitID, settings: Settings)? {
+    get { state.withLock { $0.settings } }
+    set { state.withLock { $0.settings = newValue } }
   }
 
   /// The name of the source in the last run that succeeded.

@@ -93,12 +93,21 @@ extension SourceReconciler {
   /// Returns the settings of the newest commit whose configsync.yaml can be read, so that a broken file
   /// does not change the source's name.
   private func settings(at tip: CommitID) async throws -> Settings {
+    if let known = memory.settings, known.tip == tip { return known.settings }
+    var isLasting: Bool = true
     var next: CommitID? = tip
     for _ in 0..<SourceReconciler.settingsSearch {
       guard let commit = next else { break }
-      if let settings = readSettings(try await source.tree(of: commit)) { return settings }
+      let tree: SourceTree = try await source.tree(of: commit)
+      if let settings = readSettings(tree) {
+        if isLasting { memory.settings = (tip, settings) }
+        return settings
+      }
+      // An invalid file stays invalid, but an I/O error may pass.
+      isLasting = isLasting && (try? tree.file(at: Settings.fileName)?.bytes()) != nil
       next = try await source.facts(of: commit).parents.first
     }
+    if isLasting { memory.settings = (tip, Settings()) }
     return Settings()
   }
 }

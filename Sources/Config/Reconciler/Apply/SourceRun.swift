@@ -1,5 +1,6 @@
 import Compiler
 import ConfigModel
+import HostSystem
 
 /// A run of a reconciler: it applies the commits that the store lacks, then restores the keys that
 /// other clients have changed.
@@ -10,6 +11,7 @@ struct SourceRun {
   let source: any ConfigSource
   let target: any ConfigTarget
   let cache: CompileCache
+  let refusalCache: RefusalCache
   let clock: ReconcilerClock
   let options: ReconcileOptions
   let reader: StateReader
@@ -28,6 +30,7 @@ struct SourceRun {
     (cache, clock) = (reconciler.cache, reconciler.clock)
     (self.options, self.reader, tip) = (options, reader, opening.tip)
     self.actual = actual
+    refusalCache = reconciler.memory.refusals
     secrets = reconciler.memory.secrets ?? SecretStage(reconciler.secrets)
     report = ReconcileReport(
       source: opening.name, head: actual.head, tip: opening.tip, staleness: options.staleness,
@@ -80,11 +83,13 @@ struct SourceRun {
     let judge = CommitJudge(
       source: source, cache: cache, requiresSignatures: options.requiresSignatures,
       takesUnchecked: options.takesUnchecked, acceptsLostHead: options.acceptsLostHead)
+    if !commits.isEmpty { try await revalidateRefusalCache() }
     for commit in commits {
       try Task.checkCancellation()
-      let facts = try await source.facts(of: commit)
-      let ruling = try await judge.ruling(on: facts, after: actual.head)
-      let freeze = try clock.freeze(by: ruling?.freezes ?? [])
+      Watchdog.noteProgress()
+      let summary: RefusalCache.Summary = try await summary(of: commit, by: judge)
+      let facts: CommitFacts = summary.facts
+      let freeze = try clock.freeze(by: summary.freezes)
       if freeze != nil, options.freezeOverride == nil {
         report.freeze = freeze
         if !options.plansAhead { break }
@@ -103,24 +108,31 @@ struct SourceRun {
     if let rejection = actual.rejections[facts.commit] {
       return try await refuse(facts, [rejection.finding(of: facts.commit)])
     }
+    if let known: [Diagnostic] = refusalCache.diagnostics(of: facts.commit) {
+      return try await refuse(facts, known)
+    }
     let start = clock.uptime()
     let verdict = try await judge.verdict(on: facts, after: actual.head)
     let judged = clock.uptime()
     report.timings.compile += judged - start
     defer { report.timings.commit += clock.uptime() - judged }
     guard let keySpace = verdict.compilation.keySpace else {
-      return try await refuse(facts, verdict.compilation.diagnostics)
+      return try await refuse(facts, verdict.compilation.diagnostics, after: verdict)
     }
     let prefix = verdict.compilation.settings.prefix
-    if let finding = try await overlap(of: prefix) { return try await refuse(facts, [finding]) }
+    if let finding = try await overlap(of: prefix) {
+      return try await refuse(facts, [finding], after: verdict, given: [.overlap(prefix, finding)])
+    }
     let settings = verdict.compilation.settings
     let access = try await planAccess(settings.access)
     if let access, let finding = try await refusal(of: access, in: settings) {
-      return try await refuse(facts, [finding])
+      return try await refuse(facts, [finding], after: verdict, given: [.access(settings, finding)])
     }
     if report.applied == 0 { try options.checkItems(actual) }
     let writes = try await secretWrites(of: verdict.compilation)
-    guard writes.findings.isEmpty else { return try await refuse(facts, writes.findings) }
+    guard writes.findings.isEmpty else {
+      return try await refuse(facts, writes.findings, after: verdict, given: secrets.premises)
+    }
     let applied = try await apply(keySpace, facts, verdict, writes, access, over: freeze)
     report.prefix = prefix
     return .applied(revision: applied.revision, applied.plan)
@@ -131,7 +143,7 @@ struct SourceRun {
   /// - Returns: the finding that refuses the commit if another source publishes there; else nil.
   /// - Throws: `ReconcileError.overlaps` for the first commit of a source, since the whole source is
   ///   misplaced then.
-  private mutating func overlap(of prefix: ConfigPath) async throws -> Diagnostic? {
+  mutating func overlap(of prefix: ConfigPath) async throws -> Diagnostic? {
     do {
       try await reader.include(prefix, in: &actual)
       return nil

@@ -16,6 +16,8 @@ struct CommitJudge {
     /// The trusted signer; nil if signatures are not required or the commit has none.
     var signer: Signer?
     var authorship: Authorship
+    /// The signatures that the verdict depends on.
+    var signatures: [(commit: CommitID, verdict: SignatureVerdict)]
   }
 
   let source: any ConfigSource
@@ -36,7 +38,8 @@ struct CommitJudge {
   ///   `noSigners` if signatures are required and no keys are trusted.
   func verdict(on facts: CommitFacts, after head: CommitID?) async throws -> Verdict {
     let base = try await base(of: facts, head)
-    let (signer, findings) = try await signatures(of: facts, after: head, base)
+    let checked: SignatureCheck.Answer = try await signatures(of: facts, after: head, base)
+    let (signer, findings) = (checked.signer, checked.findings)
     let carried = try await carried(by: facts, since: head, areSigned: signer != nil)
     let history = try await history(of: facts, signer, head, base, carried)
     let tree = try await source.tree(of: facts.commit)
@@ -49,7 +52,9 @@ struct CommitJudge {
     if let head, !carried.isEmpty {
       authorship = Authorship(of: tree, after: carried, since: try await source.tree(of: head))
     }
-    return Verdict(compilation: compilation, signer: signer, authorship: authorship)
+    return Verdict(
+      compilation: compilation, signer: signer, authorship: authorship, signatures: checked.verdicts
+    )
   }
 
   /// Returns the refused commits between `head` and this one, newest first; none if the first
@@ -99,12 +104,12 @@ struct CommitJudge {
 
   private func signatures(
     of facts: CommitFacts, after head: CommitID?, _ base: CommitID?
-  ) async throws -> (signer: Signer?, findings: [Diagnostic]) {
+  ) async throws -> SignatureCheck.Answer {
     let isRequired =
       if requiresSignatures { true } else {
         try await ruling(on: facts, after: head)?.requiresSignatures ?? false
       }
-    guard isRequired else { return (nil, []) }
+    guard isRequired else { return .none }
     // A first sync does not check the signatures of earlier commits.
     let answer = try await SignatureCheck(of: source).check(
       facts.commit, after: head == nil ? facts.parents.first : base)
@@ -112,7 +117,7 @@ struct CommitJudge {
     guard !isUnchecked || takesUnchecked else {
       throw ReconcileError.noSigners
     }
-    return (answer.signer, answer.findings)
+    return answer
   }
 
   // MARK: - Earlier commits

@@ -7,6 +7,8 @@ public struct SignatureCheck: Sendable {
     /// The trusted signer of the change itself; nil if it has none.
     public var signer: Signer?
     public var findings: [Diagnostic]
+    /// The verdict on each commit that was checked.
+    var verdicts: [(commit: CommitID, verdict: SignatureVerdict)] = []
 
     /// The answer if signatures are not required.
     public static let none = Answer(signer: nil, findings: [])
@@ -25,11 +27,13 @@ public struct SignatureCheck: Sendable {
   public func check(_ commit: CommitID, after base: CommitID?) async throws -> Answer {
     var commits: [SignedCommit] = []
     var signer: Signer?
+    var verdicts: [(commit: CommitID, verdict: SignatureVerdict)] = []
     for id in try await source.commits(reachableFrom: commit, butNotFrom: base) {
       let verdict = try await source.signature(of: id)
       if id == commit, case .trusted(let known) = verdict { signer = known }
+      verdicts.append((id, verdict))
       commits.append(SignedCommit(try await source.facts(of: id), verdict))
     }
-    return Answer(signer: signer, findings: signatureFindings(commits))
+    return Answer(signer: signer, findings: signatureFindings(commits), verdicts: verdicts)
   }
 }

@@ -27,8 +27,8 @@ public final class EventJournal: Sendable {
   /// - Parameter tell: gets each event, in order. It must not block.
   public init(_ tell: @escaping @Sendable (SourceEvent) -> Void) { self.tell = tell }
 
-  /// Reports the result of a commit. A refused commit is judged again in each run, but reported
-  /// only if its reason is new.
+  /// Reports the result of a commit. Each run repeats the result of a refused commit, which is
+  /// reported only if its reason is new.
   public func note(_ facts: CommitFacts, _ result: CommitResult) {
     var event: SourceEvent
     switch result {
@@ -37,7 +37,8 @@ public final class EventJournal: Sendable {
       event = SourceEvent(
         .applied, "applied as revision \(revision): \(puts) put, \(deletes) deleted")
       (event.revision, event.puts, event.deletes) = (revision, puts, deletes)
-      state.withLock { $0.refused.remove(facts.commit) }
+      // The refusals so far were relative to the previous head.
+      state.withLock { $0.refused = ToldRefusals() }
     case .refused(let findings):
       let errors = findings.filter { $0.severity == .error }
       event = SourceEvent(.refused, errors.first.map(EventJournal.line) ?? "refused")
@@ -170,20 +171,15 @@ public final class EventJournal: Sendable {
   }
 }
 
-/// The reported refusals with their reasons. The oldest are forgotten, and would be reported again.
+/// The reported refusals with hashes of their reasons. The oldest are forgotten, and would be reported again.
 private struct ToldRefusals {
   /// Commits in each of the two generations.
   private static let limit = 50_000
 
-  private var young: [CommitID: String] = [:]
-  private var old: [CommitID: String] = [:]
+  private var young: [CommitID: Int] = [:]
+  private var old: [CommitID: Int] = [:]
 
   func has(_ commit: CommitID) -> Bool { young[commit] != nil || old[commit] != nil }
-
-  mutating func remove(_ commit: CommitID) {
-    young[commit] = nil
-    old[commit] = nil
-  }
 
   /// Adds a refusal.
   ///
@@ -191,7 +187,7 @@ private struct ToldRefusals {
   mutating func add(_ commit: CommitID, _ reason: String) -> Bool {
     let known = young[commit] ?? old[commit]
     if young[commit] == nil, young.count >= ToldRefusals.limit { (old, young) = (young, [:]) }
-    young[commit] = reason
-    return known != reason
+    young[commit] = reason.hashValue
+    return known != reason.hashValue
   }
 }

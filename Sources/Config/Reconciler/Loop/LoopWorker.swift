@@ -1,4 +1,5 @@
 import ConfigModel
+import HostSystem
 
 /// A worker that carries out the actions of a `LoopState`.
 struct LoopWorker {
@@ -6,6 +7,7 @@ struct LoopWorker {
   let options: ReconcileOptions
   let doorbell: Doorbell
   let listener: StoreListener
+  let monitor: StallMonitor?
   /// Nil if this reconciler always works.
   var election: Election?
   let finished: @Sendable (CommitFacts, CommitResult) -> Void
@@ -16,6 +18,7 @@ struct LoopWorker {
   mutating func perform(
     _ action: LoopState.Action, on clock: some Clock<Duration>
   ) async -> LoopState.Event? {
+    Watchdog.noteProgress()
     switch action {
     case .fetch(let pause):
       if pause > .zero, (try? await clock.sleep(for: pause)) == nil { return nil }
@@ -30,6 +33,8 @@ struct LoopWorker {
       return .resigned
     case .wait(let end):
       let left = max(.zero, end - reconciler.clock.uptime())
+      reconciler.source.closeFiles()
+      Watchdog.noteProgress(allowing: left)
       let reasons = await doorbell.wait(atMost: left, on: clock)
       return .woke(reasons, keysHaveChanged: !listener.changes.seen.isEmpty)
     }
@@ -71,6 +76,7 @@ struct LoopWorker {
       let opening = if let known = run.opening { known } else { try await reconciler.open(options) }
       tip = opening.tip
       listener.follow(source: opening.name)
+      monitor?.follow(source: opening.name)
       await election?.announce(opening.name)
       let report = try await reconciler.run(options, from: opening, finished: finished)
       listener.changes.forget(own: report.revisions)

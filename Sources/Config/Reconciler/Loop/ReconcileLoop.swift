@@ -1,4 +1,5 @@
 public import ConfigModel
+package import HostSystem
 
 /// A loop that reconciles a source after each interval, when the doorbell rings, and after a failure
 /// with growing pauses.
@@ -29,6 +30,8 @@ public struct ReconcileLoop: Sendable {
   private let interval: Duration
   private let doorbell: Doorbell
   private let lease: (any SourceLease)?
+  /// Detects that the loop is stuck; nil for no detection.
+  package var watchdog: Watchdog?
 
   /// - Parameter lease: decides which of several reconcilers works; nil if this one always works.
   public init(
@@ -51,25 +54,41 @@ public struct ReconcileLoop: Sendable {
     var options = options
     options.isRepeated = true
     let listener = StoreListener(target: reconciler.target, doorbell: doorbell)
+    let monitor: StallMonitor? = watchdog.map {
+      StallMonitor(watchdog: $0, lease: lease, source: options.name)
+    }
     var worker = LoopWorker(
       reconciler: reconciler, options: options, doorbell: doorbell, listener: listener,
+      monitor: monitor,
       election: lease.map { Election($0, reconciler, options) }, finished: finished)
-    var state = LoopState(interval: interval, pause: lease?.pause)
     await withTaskGroup(of: Void.self) { group in
       group.addTask { [reconciler] in
         await listener.watchKeys(on: clock) { reconciler.mayPublish($0) }
       }
       if lease != nil { group.addTask { await listener.watchRings(on: clock) } }
-      var event = LoopState.Event.started
-      while !Task.isCancelled {
-        let moment = LoopState.Moment(
-          now: reconciler.clock.uptime(), spread: Double.random(in: 0.9...1.1))
-        let step = state.step(event, at: moment)
-        for outcome in step.outcomes { ended(outcome) }
-        guard let next = await worker.perform(step.action, on: clock) else { break }
-        event = next
+      if let monitor, let watchdog {
+        group.addTask { await monitor.run(on: clock) { ended(.stalled($0, tip: nil)) } }
+        await watchdog.monitoring { await drive(&worker, on: clock, ended: ended) }
+      } else {
+        await drive(&worker, on: clock, ended: ended)
       }
       group.cancelAll()
+    }
+  }
+
+  /// Passes actions to the worker and its results to the state, until the task is cancelled.
+  private func drive(
+    _ worker: inout LoopWorker, on clock: some Clock<Duration>, ended: (Outcome) -> Void
+  ) async {
+    var state = LoopState(interval: interval, pause: lease?.pause)
+    var event = LoopState.Event.started
+    while !Task.isCancelled {
+      let moment = LoopState.Moment(
+        now: reconciler.clock.uptime(), spread: Double.random(in: 0.9...1.1))
+      let step = state.step(event, at: moment)
+      for outcome in step.outcomes { ended(outcome) }
+      guard let next = await worker.perform(step.action, on: clock) else { break }
+      event = next
     }
   }
 }

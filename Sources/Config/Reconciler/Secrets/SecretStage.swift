@@ -52,6 +52,22 @@ struct SecretStage: Sendable {
     }
   }
 
+  /// The results of the last `open` that another key or another state of an external store could
+  /// change, in the order of their keys.
+  var premises: [RefusalPremise] {
+    var seen: Set<Secret> = []
+    let secrets: [Secret] = templates.sorted { $0.key < $1.key }
+      .flatMap { $0.value.value.secrets.map(\.secret) }
+    return secrets.compactMap { secret in
+      guard seen.insert(secret).inserted, let result = results[secret] else { return nil }
+      switch (secret, result) {
+      case (_, .success(let opened)) where opened.version == nil: return nil
+      case (.sealed, .failure(let failure)) where failure.kind == .invalid: return nil
+      default: return .secret(secret, hash: result.hashValue)
+      }
+    }
+  }
+
   /// Opens the secrets of a valid commit, and completes the checks of its schemas.
   ///
   /// - Complexity: O(*s* log *s*) in the keys with secrets, plus the changes since the last call.

@@ -1,0 +1,75 @@
+import Compiler
+import ConfigModel
+
+extension SourceRun {
+  /// Time after which a commit that hit a Jsonnet limit is validated again. The machine may only
+  /// have been busy.
+  static let limitRetryDelay: Duration = .seconds(3600)
+
+  /// Empties the refusal cache if anything that its results depend on has changed.
+  mutating func revalidateRefusalCache() async throws {
+    refusalCache.enter(refusalScope)
+    if try await !hold(refusalCache.premises) { refusalCache.removeAll() }
+  }
+
+  /// Returns a commit's facts and the freeze windows that apply to it.
+  func summary(of commit: CommitID, by judge: CommitJudge) async throws -> RefusalCache.Summary {
+    refusalCache.enter(refusalScope)
+    if let known: RefusalCache.Summary = refusalCache.summary(of: commit) { return known }
+    let facts: CommitFacts = try await source.facts(of: commit)
+    let ruling: Settings? = try await judge.ruling(on: facts, after: actual.head)
+    let summary = RefusalCache.Summary(facts: facts, freezes: ruling?.freezes ?? [])
+    refusalCache.insert(summary)
+    return summary
+  }
+
+  /// Refuses a commit, and caches the result until one of its premises changes.
+  ///
+  /// - Parameter premises: the premises of `diagnostics` other than those of the verdict.
+  mutating func refuse(
+    _ facts: CommitFacts, _ diagnostics: [Diagnostic], after verdict: CommitJudge.Verdict,
+    given premises: [RefusalPremise] = []
+  ) async throws -> CommitResult {
+    var premises: [RefusalPremise] = premises
+    premises += verdict.signatures.map { .signature($0.commit, $0.verdict) }
+    if diagnostics.contains(where: { $0.code == .limitJsonnet }) {
+      premises.append(.retry(at: clock.uptime() + SourceRun.limitRetryDelay))
+    }
+    refusalCache.insert(diagnostics, of: facts.commit, given: premises)
+    return try await refuse(facts, diagnostics)
+  }
+
+  private var refusalScope: RefusalCache.Scope {
+    RefusalCache.Scope(
+      source: actual.source, head: actual.head, headRevision: actual.headRevision,
+      flags: [
+        options.requiresSignatures, options.takesUnchecked, options.acceptsRewrite,
+        options.acceptsLostHead, options.plansAhead,
+      ])
+  }
+
+  /// Returns true if all premises still hold. This compiles nothing.
+  private mutating func hold(_ premises: [RefusalPremise]) async throws -> Bool {
+    var opened: [(secret: Secret, hash: Int)] = []
+    for premise in premises {
+      switch premise {
+      case .signature(let commit, let verdict):
+        // After a rewrite the commit may be gone. Validation reports any error that remains.
+        guard (try? await source.signature(of: commit)) == verdict else { return false }
+      case .overlap(let prefix, let diagnostic):
+        guard try await overlap(of: prefix) == diagnostic else { return false }
+      case .access(let settings, let diagnostic):
+        guard let plan: AccessPlan = try await planAccess(settings.access),
+          try await refusal(of: plan, in: settings) == diagnostic
+        else { return false }
+      case .secret(let secret, let hash): opened.append((secret, hash))
+      case .retry(let time):
+        guard clock.uptime() < time else { return false }
+      }
+    }
+    guard !opened.isEmpty else { return true }
+    // One call for all secrets, so that each key file and service is read once.
+    let results = await secrets.access.open(opened.map(\.secret), actual.source)
+    return results.map(\.hashValue) == opened.map(\.hash)
+  }
+}
