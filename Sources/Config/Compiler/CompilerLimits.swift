@@ -14,7 +14,7 @@ public enum CompilerLimits {
   public static let expandedBytes = 64
   /// The size of the files whose results a cache keeps as recent. Older results of up to the same
   /// size are kept until the recent ones reach the limit again. Nothing is reported.
-  public static let rememberedBytes = 1 << 30
+  public static let rememberedBytes = 256 << 20
   /// The maximum number of published files.
   public static let files = 200_000
   /// The maximum length of a path.

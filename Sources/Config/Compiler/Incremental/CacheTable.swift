@@ -10,7 +10,12 @@ final class CacheTable<Name: Hashable & Sendable, Source: Hashable & Sendable, V
     var value: Value
   }
 
+  /// Estimated size of an entry, in addition to the size that the caller gives.
+  private static var entryBytes: Int { 512 }
+
   private let made = Mutex(Generations<Name, Made>())
+
+  var count: Int { made.withLock { $0.count } }
 
   /// Returns the result of a name and source, or makes it. Without a name or a source it is not kept.
   ///
@@ -33,10 +38,12 @@ final class CacheTable<Name: Hashable & Sendable, Source: Hashable & Sendable, V
   }
 
   func insert(_ value: Value, for name: Name, of source: Source, bytes: Int = 0) {
-    made.withLock { $0.insert(Made(source: source, value: value), for: name, bytes: bytes) }
+    made.withLock {
+      $0.insert(Made(source: source, value: value), for: name, bytes: bytes + Self.entryBytes)
+    }
   }
 
-  func removeAll(where isUseless: (Value) -> Bool) {
-    made.withLock { $0.removeAll { isUseless($0.value) } }
+  func removeAll(where isUseless: (Source, Value) -> Bool) {
+    made.withLock { $0.removeAll { isUseless($0.source, $0.value) } }
   }
 }

@@ -61,11 +61,46 @@ public final class CompileCache: Sendable {
   }
 
   func remember(_ state: CompiledState) {
-    states.withLock { states in
+    let trees: [SourceTree] = states.withLock { states in
       states.removeAll { state.tree.differences(from: $0.tree).isEmpty }
       if states.count >= CompileCache.rememberedStates { states.removeFirst() }
       states.append(state)
+      return states.map(\.tree)
     }
+    guard entryCount > pruningThreshold.load(ordering: .relaxed) else { return }
+    prune(keeping: trees)
+    // A pass over the trees is paid for by as many new entries.
+    let slack: Int = max(CompileCache.minimumSlack, state.tree.count)
+    pruningThreshold.store(entryCount + slack, ordering: .relaxed)
+  }
+
+  /// Fewest new entries between two calls of `prune`.
+  private static let minimumSlack: Int = 128
+  private let pruningThreshold = Atomic(CompileCache.minimumSlack)
+
+  /// The number of cached results.
+  var entryCount: Int {
+    files.count + parsed.count + checks.count + identifiers.count + programs.count
+      + schemas.withLock { $0.count }
+  }
+
+  /// Removes the results for files that none of the trees has, so that the cache follows the size of
+  /// the repository and not the length of its history.
+  private func prune(keeping trees: [SourceTree]) {
+    func isGone(_ path: ConfigPath) -> Bool { trees.allSatisfy { $0.file(at: path.text) == nil } }
+    files.removeAll { key, _ in isGone(key.path) }
+    parsed.removeAll { key, _ in isGone(key.path) }
+    programs.removeAll { key, _ in isGone(key.path) }
+    let kept: Set<ObjectIdentifier> = schemas.withLock { table in
+      table = table.filter { !isGone($0.key) }
+      return Set(table.values.map(ObjectIdentifier.init))
+    }
+    checks.removeAll { key, result in
+      isGone(key.path) || result.schema.map { !kept.contains(ObjectIdentifier($0)) } ?? true
+    }
+    guard identifiers.count > 0 else { return }
+    let objects: Set<String> = Set(trees.lazy.flatMap { $0.files.compactMap(\.objectID) })
+    identifiers.removeAll { name, _ in !objects.contains(name.objectID) }
   }
 
   private let made = Atomic(0)
@@ -95,12 +130,12 @@ public final class CompileCache: Sendable {
     guard let bytes = storage?.value(for: StoredFile.key(of: key)),
       let stored = try? StoredFile.memory(bytes, at: key.path)
     else { return nil }
-    programs.insert(stored, for: key.path, of: key)
+    programs.insert(stored, for: key.path, of: key, bytes: bytes.count)
     return stored
   }
 
-  func remember(_ memory: JsonnetStage.Memory, for key: JsonnetStage.Key) {
-    programs.insert(memory, for: key.path, of: key)
+  func remember(_ memory: JsonnetStage.Memory, for key: JsonnetStage.Key, bytes: Int) {
+    programs.insert(memory, for: key.path, of: key, bytes: bytes)
     guard let storage, let bytes = StoredFile.encode(memory) else { return }
     storage.store(bytes, for: StoredFile.key(of: key))
   }
@@ -132,7 +167,7 @@ public final class CompileCache: Sendable {
     }
     // The results of the old schema are useless, and would keep it in memory.
     if let old {
-      checks.removeAll { $0.schema === old }
+      checks.removeAll { $1.schema === old }
     }
     return schema
   }

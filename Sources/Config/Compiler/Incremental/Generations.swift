@@ -16,6 +16,8 @@ struct Generations<Key: Hashable & Sendable, Value: Sendable>: Sendable {
   private var youngBytes = 0
   private var old: [Key: Entry] = [:]
 
+  var count: Int { young.count + old.count }
+
   mutating func find(_ key: Key) -> Value? {
     if let known = young[key] { return known.value }
     guard let known = old.removeValue(forKey: key) else { return nil }

@@ -141,7 +141,7 @@ final class JsonnetStage {
       memory.objects[path] = object
     }
     memories[key.path] = memory
-    cache.remember(memory, for: key)
+    cache.remember(memory, for: key, bytes: (try? result.value.get().count) ?? 0)
   }
 
   /// Returns true if all imports still lead to the same files with the same content. The program's
