@@ -85,9 +85,12 @@ private final class StateWork: Sendable {
     }
   }
 
-  /// Returns freed memory to the system, if enough was written since the last time. The changes of a
+  /// Empties the writer's page cache, which would otherwise grow with the database up to its limit.
+  ///
+  /// Also returns freed memory to the system, if enough was written since the last time. The changes of a
   /// large commit leave much of it, which the allocator would keep for a while.
   func releaseMemory() {
+    store.releaseCache()
     guard writtenBytes.load(ordering: .relaxed) >= StateWork.releasedBytes else { return }
     writtenBytes.store(0, ordering: .relaxed)
     release()

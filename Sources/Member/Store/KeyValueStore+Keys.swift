@@ -43,7 +43,8 @@ extension KeyValueStore {
     if !query.isHistoric(at: newest.position), let result = newest.keys.range(query) {
       return (result, newest.position)
     }
-    guard query.isFiltered else { return try readRange(query, for: caller) }
+    let isPage: Bool = query.isPlain && query.limit != nil
+    guard query.isFiltered || isPage else { return try readRange(query, for: caller) }
     // The keys are selected in memory, so that the database reads only their values.
     return try readHistory { reading, newest in
       try newest.check(query, for: caller)

@@ -168,6 +168,9 @@ package final class KeyValueStore: Sendable {
   /// Continues the index of the history by key; returns false once it is complete.
   package func continueIndex() throws -> Bool { try newest.continueIndex() }
 
+  /// Frees the pages that the database's writer has cached.
+  package func releaseCache() { newest.releaseCache() }
+
   /// Copies the write-ahead log to the database file if it is long, and waits for the disk.
   package func checkpointIfDue() throws { try newest.checkpointIfDue() }
 

@@ -4,7 +4,7 @@
 //               | 0x30 lease | 0x2a length value
 //
 // Lengths and numbers are varints. As in every protobuf message, a lease of 0 and an empty value have no
-// field. The value comes last, which protobuf allows, because a value above `ItemField.inlineValueBytes` is
+// field. The value comes last, which protobuf allows, because a long or archived value is
 // stored elsewhere. The item then ends after the value's length, and the first length still counts the
 // value.
 
@@ -23,8 +23,7 @@ struct ItemField {
   private(set) var lease: Int64 = 0
   private(set) var value = 0
   private(set) var valueCount = 0
-
-  var hasInlineValue: Bool { valueCount <= ItemField.inlineValueBytes }
+  private(set) var hasInlineValue: Bool = true
 
   /// Finds the key of the item that begins at `start`.
   @inline(__always)
@@ -54,6 +53,7 @@ struct ItemField {
       case 0x30: lease = Int64(bitPattern: number)
       default:
         (value, valueCount) = (position, Int(number))
+        hasInlineValue = position < end
         return
       }
     }
@@ -96,8 +96,27 @@ struct ItemView {
   var version: Int64
   var lease: Int64
 
-  /// True if the value is too long for a leaf.
-  var hasLongValue: Bool { value.count > ItemField.inlineValueBytes }
+  /// The prefix of the reconciler's records, which grow by one with every commit.
+  private static let recordPrefix: [UInt8] = Array("/.configsync/sources/".utf8)
+  /// Longest record that is not worth archiving.
+  private static let shortRecordBytes: Int = 256
+
+  /// True if the value is not stored in the leaf.
+  var hasLongValue: Bool { value.count > ItemField.inlineValueBytes || isArchived }
+
+  /// True for a value that is kept only in the database: a record that was written once and has no
+  /// lease. Such records are never removed and seldom read.
+  var isArchived: Bool {
+    value.count > ItemView.shortRecordBytes && version == 1 && lease == 0
+      && key.starts(with: ItemView.recordPrefix)
+  }
+
+  /// Returns the place of a value that is not stored in the leaf; nil if it is.
+  ///
+  /// - Parameter copy: the bytes of the value.
+  func outsideValue(copy: @autoclosure () -> [UInt8]) -> OutsideValue? {
+    isArchived ? .archived : hasLongValue ? .inMemory(copy()) : nil
+  }
 
   /// The size of the item's message, with its value.
   private var messageBytes: Int {

@@ -5,7 +5,10 @@ enum OutsideValue: Sendable {
   case inMemory([UInt8])
   /// The tree holds as many long values as it may, so this one is only in the database.
   case inDatabase
+  /// The value is only in the database by design; see `ItemView.isArchived`.
+  case archived
 
+  var isInMemory: Bool { if case .inMemory = self { true } else { false } }
   var heldBytes: Int { if case .inMemory(let value) = self { value.count } else { 0 } }
 }
 

@@ -31,7 +31,7 @@ struct KeySelection: Sendable {
       byteCount += leaf.byteRange(of: items).count
       for outside in leaf.outsideValues(of: items) {
         byteCount += outside.value.heldBytes
-        if case .inDatabase = outside.value { isInMemory = false }
+        if !outside.value.isInMemory { isInMemory = false }
       }
       left -= items.count
       return isInMemory && left > 0 && byteCount <= maximumBytes

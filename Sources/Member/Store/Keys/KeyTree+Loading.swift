@@ -49,7 +49,7 @@ struct LoadedPart: Sendable {
   fileprivate var chunks: [[UInt8]] = []
   fileprivate var places: [(position: Int, place: Place)] = []
   /// The values that are too long for a leaf.
-  fileprivate var longValues: [[UInt8]] = []
+  fileprivate var longValues: [OutsideValue] = []
 
   /// Reads versions.
   ///
@@ -80,7 +80,7 @@ struct LoadedPart: Sendable {
       var writer = FieldWriter(UnsafeMutableRawBufferPointer(rebasing: bytes[start...]))
       item.writeField(to: &writer)
     }
-    if item.hasLongValue { longValues.append([UInt8](item.value)) }
+    if let value = item.outsideValue(copy: [UInt8](item.value)) { longValues.append(value) }
     let place = Place(
       chunk: UInt32(chunk), start: UInt32(start), count: UInt32(size),
       longValue: item.hasLongValue ? UInt32(longValues.count - 1) : nil)
@@ -92,7 +92,7 @@ struct LoadedPart: Sendable {
 struct LoadedItems {
   private var chunks: [[UInt8]] = []
   private var places: [LoadedPart.Place]
-  private var longValues: [[UInt8]] = []
+  private var longValues: [OutsideValue] = []
 
   /// - Parameter count: the number of positions, of which some may have no item.
   init(_ parts: [LoadedPart], count: Int) {
@@ -125,7 +125,7 @@ struct LoadedItems {
 
   /// Calls `body` with the bytes of an item, and with its value if that is too long for a leaf.
   func withItem<Value>(
-    _ position: Int, _ body: (UnsafeRawBufferPointer, [UInt8]?) -> Value
+    _ position: Int, _ body: (UnsafeRawBufferPointer, OutsideValue?) -> Value
   ) -> Value {
     let place = places[position]
     return chunks[Int(place.chunk)].withUnsafeBytes { bytes in

@@ -24,7 +24,7 @@ package final class KeyTree: @unchecked Sendable {
     root = .leaf(KeyLeaf(generation: generation))
   }
 
-  /// The number of long values that are only in the database.
+  /// The number of long values that are only in the database for lack of room.
   private var missingValues = 0
 
   /// The current keys, which the next change of the tree may change, too.
@@ -76,7 +76,7 @@ package final class KeyTree: @unchecked Sendable {
   func put(_ item: KeyValue) { put(item, at: place(for: item.key)) }
 
   func put(_ item: KeyValue, at place: Place) {
-    let value = item.value.count > ItemField.inlineValueBytes ? hold(item.value) : nil
+    let value = item.withView { $0.outsideValue(copy: item.value) }.map(hold)
     letGo(place.leaf.put(item, at: place.position, value: value))
     lastPut = place
     guard !place.position.isFound || place.leaf.isFull,
@@ -89,13 +89,13 @@ package final class KeyTree: @unchecked Sendable {
   }
 
   /// Returns the place of a value that is too long for a leaf.
-  private func hold(_ value: [UInt8]) -> OutsideValue {
-    guard heldBytes + value.count <= capacity else {
+  private func hold(_ value: OutsideValue) -> OutsideValue {
+    guard heldBytes + value.heldBytes <= capacity else {
       missingValues += 1
       return .inDatabase
     }
-    heldBytes += value.count
-    return .inMemory(value)
+    heldBytes += value.heldBytes
+    return value
   }
 
   /// Counts a long value no more that a change has replaced or removed.
@@ -103,7 +103,7 @@ package final class KeyTree: @unchecked Sendable {
     switch value {
     case .inMemory(let bytes): heldBytes -= bytes.count
     case .inDatabase: missingValues -= 1
-    case nil: break
+    case .archived, nil: break
     }
   }
 

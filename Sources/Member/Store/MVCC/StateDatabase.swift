@@ -124,6 +124,11 @@ final class StateDatabase: Sendable {
     return unindexed.withLock { $0 > 0 }
   }
 
+  /// Frees the writer's cached pages, except those that the open transaction has changed.
+  func releaseCache() {
+    pool.writeWithoutTransaction { _ = sqlite3_db_release_memory($0.sqliteConnection) }
+  }
+
   private func begin(_ db: Database) throws {
     if uncommitted.withLock({ $0 == nil }) {
       try db.beginTransaction(.immediate)
