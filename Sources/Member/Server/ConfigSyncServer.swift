@@ -251,7 +251,7 @@ package struct ConfigSyncServer: Sendable {
   ) async throws -> GRPCListener {
     try await listening(on: ConfigSyncServer.text(of: addresses, sockets)) {
       var limits = GRPCLimits()
-      let descriptors = DescriptorLimit.raise() - DescriptorLimit.reserved
+      let descriptors = DescriptorLimit.forClients(of: DescriptorLimit.raise())
       limits.connections = max(1, min(limits.connections, descriptors))
       return try await GRPCListener(
         services: services, http: http, webSocket: webSocket,

@@ -4,7 +4,10 @@ import Foundation
 enum DescriptorLimit {
   /// Descriptors that clients can't use: for the log, the database and the other members, with a
   /// reserve.
-  static let reserved = 256
+  private static let reserved = 256
+
+  /// Returns the number of descriptors that clients may use. Under a low limit they get half.
+  static func forClients(of limit: Int) -> Int { limit - min(reserved, limit / 2) }
 
   /// Raises the limit as far as the system allows, and returns it.
   static func raise() -> Int {
