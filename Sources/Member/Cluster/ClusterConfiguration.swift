@@ -96,6 +96,10 @@ package struct ClusterLimits: Hashable, Sendable {
   /// Payload bytes in memory above which the log is cut whatever its length. No entries are kept
   /// then.
   package var bytesBeforeCompaction = 256 << 20
+  /// Payload bytes in memory above which entries older than `entryAge` are dropped, unless this
+  /// member leads and a follower lacks them.
+  package var agedBytes: Int = 512 << 10
+  package var entryAge: Duration = .seconds(10)
   /// Sizes of the log's segment files.
   package var segments = SegmentLimits()
   /// Limits of the queues and messages of `RaftNode`.

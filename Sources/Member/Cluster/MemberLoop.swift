@@ -17,6 +17,7 @@ struct MemberLoop: InboxReader {
   private let elapsed: @Sendable () -> Duration
   /// Value of `elapsed` at the last tick.
   private var ticked = Duration.zero
+  private var retention: LogRetention
   private var isMakingDurable = false
   private var isRemovingCompacted = false
   private var lastLeader: MemberID?
@@ -44,6 +45,8 @@ struct MemberLoop: InboxReader {
     self.applied = recovered.applied
     self.committed = recovered.applied
     self.held = HeldProposals(limit: configuration.limits.heldProposals)
+    self.retention = LogRetention(
+      limits: configuration.limits, tickInterval: configuration.heartbeatInterval)
     self.elapsed = stopwatch(member.environment.clock)
     self.node = RaftNode(
       RaftConfiguration(
@@ -89,11 +92,14 @@ struct MemberLoop: InboxReader {
       removeCompacted()
       considerCheck()
       commit()
+      if retention.tick(applied: applied, log: .init(of: node)) { makeDurable() }
     case .raft(let event): node.step(event)
     case .applied(let index, let changesMembers):
       applied = max(applied, index)
       if changesMembers { refreshPeers() }
-      considerCompaction()
+      if retention.isFull(applied: applied, base: node.logBase, bytes: node.logBytes) {
+        makeDurable()
+      }
       removeCompacted()
       readLeases()
     case .durable(let index): compact(throughDurable: index)
@@ -369,24 +375,18 @@ struct MemberLoop: InboxReader {
     applier.submit(.removeCompacted)
   }
 
-  private mutating func considerCompaction() {
-    let limits = member.configuration.limits
-    let entries = applied.rawValue - min(applied, node.logBase).rawValue
-    guard !isMakingDurable,
-      entries >= limits.entriesBeforeCompaction + limits.entriesKept
-        || node.logBytes > limits.bytesBeforeCompaction
-    else { return }
+  /// Begins a compaction of the log, which may drop only entries whose effects are durable.
+  private mutating func makeDurable() {
+    guard !isMakingDurable else { return }
     isMakingDurable = true
     applier.submit(.makeDurable)
   }
 
   private mutating func compact(throughDurable durable: LogIndex) {
     isMakingDurable = false
-    let limits = member.configuration.limits
-    let kept = node.logBytes > limits.bytesBeforeCompaction ? 0 : limits.entriesKept
-    guard durable.rawValue > kept else { return }
-    let index = LogIndex(durable.rawValue - kept)
-    guard index > node.logBase, let term = node.term(at: index) else { return }
+    guard let index = retention.lastToDrop(durable: durable, log: .init(of: node)),
+      let term = node.term(at: index)
+    else { return }
     writer.submit(LogJob(compact: SnapshotMark(index: index, term: term)))
     node.step(.compacted(through: index))
   }

@@ -131,6 +131,11 @@ package struct RaftNode: Sendable {
   package var logBytes: Int { log.bytes }
   /// Last index that the log no longer holds.
   package var logBase: LogIndex { log.base.index }
+  /// Last index that every follower is known to have; nil unless this member leads followers.
+  package var replicatedIndex: LogIndex? {
+    guard case .leader(let state) = role else { return nil }
+    return state.progress.map(\.value.match).min()
+  }
 
   /// Returns the term of the entry at `index`; nil if it is before `logBase` or after the last
   /// entry.
