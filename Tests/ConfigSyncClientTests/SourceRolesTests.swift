@@ -19,12 +19,15 @@ struct SourceRolesTests {
     #expect(try permissions(of: "reconciler-shop", in: roles) == expected)
   }
 
-  @Test func anOperatorWritesOnlySuspensionsAndRejections() throws {
+  @Test func anOperatorWritesOnlySuspensionsRejectionsAndSyncRequests() throws {
     let roles: SourceRoles = SourceRoles(source: "shop", prefix: "/")
     let written: [String] = try permissions(of: "operator-shop", in: roles)
       .filter { $0.kind != .read }.map { String(decoding: $0.key, as: UTF8.self) }
     #expect(
-      written == ["/.configsync/sources/shop/suspension", "/.configsync/sources/shop/rejected/"])
+      written == [
+        "/.configsync/sources/shop/suspension", "/.configsync/sources/shop/rejected/",
+        "/.configsync/sources/shop/ring",
+      ])
   }
 
   @Test func usersOfOnePrefixShareARole() throws {

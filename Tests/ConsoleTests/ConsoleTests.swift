@@ -75,6 +75,13 @@ struct ConsoleTests {
         == #"[{"bytes":25,"text":"01234567…"},{"bytes":1},{"sealed":true},null]"#)
   }
 
+  @Test func aSearchResultShowsItsMatch() throws {
+    let value: [UInt8] = Array((String(repeating: "-", count: 500) + "Needle").utf8)
+    #expect(
+      try ReservedKeys.encode(ShownValue(.bytes(value), matching: "absent needle")).text
+        == #"{"bytes":506,"text":"…------------Needle"}"#)
+  }
+
   @Test func aRowIsComparedBeforeItsValuesAreCut() {
     let start: String = String(repeating: "-", count: 2 * ConsoleLimits.valueBytes)
     let row: Viewer.ChangeRow = Viewer.ChangeRow(

@@ -1,5 +1,6 @@
 import BinaryCoding
 import ConfigModel
+import Records
 import StoreModel
 import Testing
 
@@ -25,6 +26,7 @@ struct LedgerTests {
     func versions(of key: KeyBytes, at revision: Int64, limit: Int) -> [StoredItem] { [] }
     func author(of key: KeyBytes, at revision: Int64) -> String? { nil }
     func search(_ words: WordSearch, in span: KeySpan, limit: Int) -> [StoredItem]? { nil }
+    func requestSync(of source: String, _ request: SyncRecord) -> Bool { false }
   }
 
   @Test func recordsBeyondTheFirstPageAreRead() async throws {

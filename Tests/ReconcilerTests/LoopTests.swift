@@ -57,7 +57,9 @@ struct LoopTests {
       doorbell.ring(.source)
       repeat { _ = await outcomes.next() } while target.content != ["/a/x": "2"]
       // Without a watch, the change would have no effect until the next comparison of all keys.
-      while target.state.withLock({ $0.watchers.isEmpty }) { await Task.yield() }
+      while !target.state.withLock({ $0.watchers.contains { $0.prefix == Array("/".utf8) } }) {
+        await Task.yield()
+      }
       target.put("/a/x", "9")
       repeat { _ = await outcomes.next() } while target.content != ["/a/x": "2"]
       // The loop reports that the source can't be read, and still restores keys of the fetched

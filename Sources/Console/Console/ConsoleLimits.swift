@@ -9,12 +9,15 @@ package enum ConsoleLimits {
   /// The size at which a value is cut: in a list, and where it is the subject.
   static let briefBytes = 160
   static let valueBytes = 6_000
+  /// The bytes of a value that a search result shows before the match.
+  static let matchMargin: Int = 12
   /// The number of changed keys past which two revisions are not compared.
   package static let changedKeys = 500_000
   /// The number of matches at which a search ends, and the number that it shows.
   static let matches = 1_000
   static let shownMatches = 50
-  /// The number of keys after which a search ends that has to read them: in etcd, or in the past.
+  /// The number of keys after which a search ends that has to read them: in etcd, or in the past. A
+  /// comparison of prefixes continues on its next page.
   static let scannedKeys = 100_000
   /// The number of commits or revisions whose keys one request looks at. The next page goes on.
   static let scannedRevisions = 200

@@ -1,11 +1,15 @@
 import BinaryCoding
+import ConfigModel
 import Console
+import EtcdAPI
+import Records
 import Store
 import StoreModel
 
 /// A view of the member's store in the console's terms. An encrypted value ends here.
 struct MemberReader: StoreReader {
   let view: StoreView
+  let logins: MemberLogins
   let hasKeyring: Bool
   let isEncrypted: @Sendable (Key) -> Bool
 
@@ -52,6 +56,11 @@ struct MemberReader: StoreReader {
 
   func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredItem]? {
     try view.search(words, in: span.range, limit: limit).map(\.shown)
+  }
+
+  func requestSync(of source: String, _ request: SyncRecord) async throws -> Bool {
+    let key: Key = Key(Array(ReservedKeys.ring(of: source).utf8))
+    return try await logins.put(key, ReservedKeys.encode(request), for: view.caller)
   }
 
   private func translating<Value>(_ body: () throws -> Value) throws -> Value {

@@ -61,7 +61,8 @@ package struct MemberStore: ConsoleStore {
         .unavailable, "This member's data differ from the others'. Open the console of another.")
     }
     return MemberReader(
-      view: view, hasKeyring: member.store.keyring != nil, isEncrypted: running.encrypts)
+      view: view, logins: running.logins, hasKeyring: member.store.keyring != nil,
+      isEncrypted: running.encrypts)
   }
 
   package func health() async -> HealthTable {

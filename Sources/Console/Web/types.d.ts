@@ -1,6 +1,20 @@
 // The answers of /console/v1/, as Sources/Console/Console/Answers writes them, and the parts of a page.
 
-type Value = string | null | { sealed?: true; bytes?: number; text?: string };
+type Value = string | null | { sealed?: true; compacted?: true; bytes?: number; text?: string };
+type DiffLine = {
+  kind: 'same' | 'removed' | 'added';
+  segments: { text: string; isChanged: boolean }[];
+  isMoved: boolean;
+};
+type Diff = {
+  unit: 'value' | 'line' | 'json' | 'binary';
+  hunks: { oldLine: number; newLine: number; path?: string; lines: DiffLine[] }[];
+  added: number;
+  removed: number;
+  omitted: number;
+  isTruncated: boolean;
+  note?: string;
+};
 type Counts = { added: number; changed: number; removed: number };
 type Place = { file: string; line: number; value?: Value; role?: string };
 type Finding = Place & {
@@ -18,6 +32,8 @@ type Commit = {
   source?: string;
   author?: string;
   time?: string;
+  authored?: string;
+  committed?: string;
   body?: string;
   counts?: Counts;
   folder?: string;
@@ -34,7 +50,7 @@ type CommitList = {
   sources: string[];
   authors: string[];
 };
-type Change = { key: string; kind: keyof Counts; old: Value; new: Value; place?: Place };
+type Change = { key: string; kind: keyof Counts; old: Value; new: Value; diff?: Diff; place?: Place };
 type ChangedFolder = { path: string; counts: Counts; example: Change };
 type ChangeList = {
   total: number;
@@ -51,9 +67,19 @@ type ChangeList = {
   commits?: Commit[];
   findings?: Finding[];
 };
+type PrefixComparison = {
+  left: string;
+  right: string;
+  revision: number;
+  rows: Change[];
+  same: number;
+  secrets: number;
+  unreadable: number;
+  next?: string;
+};
 type KeyRow = { path: string; keys?: number; value?: Value; commit?: Commit };
 type KeyList = { total: number; rows: KeyRow[]; next?: string };
-type Version = { commit: Commit; value: Value; old?: Value };
+type Version = { commit: Commit; value: Value; old?: Value; diff?: Diff };
 type KeyPage = {
   value: Value;
   live: Value;
@@ -96,6 +122,14 @@ type Source = {
   hasRepository: boolean;
   opensPullRequests: boolean;
 };
+type Sync = {
+  requestedAt: string;
+  by?: string;
+  finishedAt?: string;
+  outcome?: 'synced' | 'refused' | 'held' | 'failed';
+  summary?: string;
+  commit?: string;
+};
 type Attention = {
   kind: string;
   source?: string;
@@ -131,6 +165,8 @@ type Answers = {
   commits: CommitList;
   [commit: `commits/${string}`]: { commit: Commit; older?: Commit; newer?: Commit };
   changes: ChangeList;
+  prefixes: PrefixComparison;
+  source: { source: Source; sync?: Sync };
   keys: KeyList;
   blame: KeyList;
   key: KeyPage;

@@ -15,7 +15,7 @@ final class Session: Sendable {
 
   init(of call: GRPCCall, base: ServiceBase) { (self.call, self.base, known) = (call, base, nil) }
 
-  private init(_ session: Session, knowing caller: Caller) {
+  init(_ session: Session, knowing caller: Caller) {
     (call, base, known) = (session.call, session.base, caller)
   }
 

@@ -9,10 +9,10 @@ extension AuthCommand {
         The users have no password: a certificate names them. What is there already stays, so the command \
         can be repeated. 'auth enable' then switches permissions on.
 
-        Only reconcilers can write the source's records from then on, and operators two kinds of them.
+        Only reconcilers can write the source's records from then on, and operators three kinds of them.
 
         reconciler  writes the keys of the source and its records
-        operator    reads every key, and may suspend the source and reject commits
+        operator    reads every key, and may sync or suspend the source and reject commits
         reader      reads the keys below one prefix
         consumer    reads them too, and tells 'status' and 'wait' which revision it uses
 

@@ -75,7 +75,7 @@ package struct SourceRoles: Sendable {
         role: "operator-\(source)",
         permissions: [
           all(.read, "/"), one(ReservedKeys.suspension(of: source)),
-          all(.readWrite, ReservedKeys.rejections(of: source)),
+          all(.readWrite, ReservedKeys.rejections(of: source)), one(ReservedKeys.ring(of: source)),
         ], users: `operator`),
     ]
     for (prefix, users) in byPrefix(reader) {

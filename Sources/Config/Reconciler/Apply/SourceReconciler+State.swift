@@ -1,4 +1,5 @@
 import ConfigModel
+import Records
 
 extension SourceReconciler {
   /// Fetches new commits of the source.
@@ -6,10 +7,10 @@ extension SourceReconciler {
 
   /// Asks the active reconciler of a source to fetch it, by a write to the store.
   func ring(_ name: String) async throws {
+    let request: [UInt8] = try ReservedKeys.encode(SyncRecord(requestedAt: now, by: nil))
     _ = try await target.commit(
       StoreTransaction(
-        fences: [], puts: [(Array(ReservedKeys.ring(of: name).utf8), Array(now.utf8))], deletes: [])
-    )
+        fences: [], puts: [(Array(ReservedKeys.ring(of: name).utf8), request)], deletes: []))
   }
 
   /// Returns true if one of the keys belongs to the source, or may do so. An empty list stands for

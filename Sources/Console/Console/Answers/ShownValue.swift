@@ -4,7 +4,7 @@ import Foundation
 import StoreModel
 
 /// A value in an answer: null, a text, `{"sealed": true}`, or `{"bytes": N}` for a value that is no text or
-/// too long, with its beginning as `text`.
+/// too long, with a part of it as `text`.
 struct ShownValue: Encodable {
   private enum CodingKeys: CodingKey { case sealed, bytes, text }
 
@@ -14,6 +14,19 @@ struct ShownValue: Encodable {
   init(_ content: StoredItem.Content, limit: Int = ConsoleLimits.briefBytes) {
     self.content = content
     part = 0..<min(content.bytes.count, limit)
+  }
+
+  /// Creates the value of a search result. The part begins shortly before the first word that it has.
+  init(_ content: StoredItem.Content, matching query: String) {
+    func lowercased(_ bytes: some Sequence<UInt8>) -> [UInt8] {
+      bytes.map { (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains($0) ? $0 | 0x20 : $0 }
+    }
+    let text: [UInt8] = lowercased(content.bytes)
+    let words: [ArraySlice<UInt8>] = lowercased(query.utf8).split(separator: UInt8(ascii: " "))
+    let match: Int = words.compactMap { text.firstRange(of: $0)?.lowerBound }.min() ?? 0
+    let start: Int = match > 2 * ConsoleLimits.matchMargin ? match - ConsoleLimits.matchMargin : 0
+    self.content = content
+    part = start..<min(text.count, start + ConsoleLimits.briefBytes)
   }
 
   func encode(to encoder: any Encoder) throws {
@@ -30,7 +43,9 @@ struct ShownValue: Encodable {
     try object.encode(bytes.count, forKey: .bytes)
     guard isText else { return }
     let text = Array(bytes[part]).text.trimmingCharacters(in: ["\u{fffd}"])
-    try object.encode(text + "…", forKey: .text)
+    try object.encode(
+      (part.lowerBound > 0 ? "…" : "") + text + (part.upperBound < bytes.count ? "…" : ""),
+      forKey: .text)
   }
 }
 

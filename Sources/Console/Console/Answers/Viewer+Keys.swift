@@ -163,7 +163,9 @@ extension Viewer {
     }
     return Matches(
       total: found.count, isWhole: isWhole,
-      keys: try ranked.map { KeyRow(path: $1.key.text, value: ShownValue($1.content)) }.fitting(),
+      keys: try ranked.map {
+        KeyRow(path: $1.key.text, value: ShownValue($1.content, matching: query["q"] ?? ""))
+      }.fitting(),
       commits: commits.prefix(5).map(CommitRow.init))
   }
 

@@ -139,6 +139,7 @@ final class Routes: Sendable {
     case _ where path.hasPrefix("commits/"):
       try await viewer.commit(String(path.trimmingPrefix("commits/")))
     case "changes": try await viewer.changes(query)
+    case "prefixes": try await viewer.prefixes(query)
     case "keys": try await viewer.level(query)
     case "blame": try await viewer.blame(query)
     case "key": try await viewer.key(query)

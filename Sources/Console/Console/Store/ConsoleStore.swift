@@ -1,9 +1,10 @@
 package import BinaryCoding
 package import GRPCServer
+package import Records
 package import StoreModel
 
 /// The store that a console shows: the member of its process, or a cluster behind the etcd API. Nothing
-/// here writes a key or decrypts a value.
+/// here decrypts a value, or writes anything but a request to sync.
 package protocol ConsoleStore: Sendable {
   /// The way to a reader with the rights that a user has at the time of the call. It throws
   /// `ConsoleError.signIn` once the user's login has ended.
@@ -46,6 +47,8 @@ package protocol StoreReader: Sendable {
   func author(of key: KeyBytes, at revision: Int64) async throws -> String?
   /// Returns the first of the newest keys that have the words; nil if the store can't search.
   func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredItem]?
+  /// Writes a request to sync a source as this user, and returns false if the store denies that.
+  func requestSync(of source: String, _ request: SyncRecord) async throws -> Bool
 }
 
 extension StoredItem {

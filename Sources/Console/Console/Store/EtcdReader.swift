@@ -1,6 +1,7 @@
 import BinaryCoding
 import ConfigModel
 import ConfigSyncClient
+import Records
 import StoreModel
 
 /// A reader that needs only range requests. A watch would tell changes at less cost, but etcd does not say
@@ -71,6 +72,18 @@ struct EtcdReader: StoreReader {
   func encrypts(_ key: KeyBytes) -> Bool { false }
 
   func search(_ words: WordSearch, in span: KeySpan, limit: Int) -> [StoredItem]? { nil }
+
+  func requestSync(of source: String, _ request: SyncRecord) async throws -> Bool {
+    let key: KeyBytes = Array(ReservedKeys.ring(of: source).utf8)
+    do {
+      _ = try await EtcdReader.translating {
+        try await client.put(key, ReservedKeys.encode(request))
+      }
+      return true
+    } catch let error as ClientError where error.cause == .permissionDenied {
+      return false
+    }
+  }
 
   private func keys(_ span: KeySpan, at revision: Int64, putAfter: Int64? = nil) async throws
     -> [ClientItem]

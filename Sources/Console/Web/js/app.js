@@ -10,8 +10,10 @@ import { compare } from './pages/compare.js';
 import { edit } from './pages/edit.js';
 import { home } from './pages/home.js';
 import { keys } from './pages/keys.js';
+import { prefixes } from './pages/prefixes.js';
 import { rollback } from './pages/rollback.js';
 import { signin } from './pages/signin.js';
+import { source } from './pages/source.js';
 import { setClock } from './words.js';
 
 /** Milliseconds: before a loading page shows its outline, between two updates, and before a new connection. */
@@ -29,6 +31,8 @@ const routes = [
   [/^\/keys:?(.*)$/, keys],
   [/^\/edit$/, edit],
   [/^\/compare$/, compare],
+  [/^\/compare\/prefixes$/, prefixes],
+  [/^\/sources\/([^/]+)$/, source],
   [/^\/cluster$/, cluster],
   [/^/, missing],
 ];

@@ -3,21 +3,33 @@
 import { get } from './api.js';
 import { asYouType, fill, h, icon, more, problem } from './dom.js';
 import { counts, keyPage, linePage } from './parts.js';
-import { beforeAfter, isDocument, lines, marked, textOf } from './values.js';
+import { beforeAfter, hasLines, lines, marked, textOf } from './values.js';
 import { count, number } from './words.js';
 
+/** @param {string} current the name of the tab that is open */
+export const compareTabs = (current) =>
+  h(
+    'nav.tabs',
+    { 'aria-label': 'Kind of comparison' },
+    Object.entries({ Revisions: '#/compare', Prefixes: '#/compare/prefixes' }).map(([name, href]) =>
+      h('a', { href, 'aria-current': name === current && 'true' }, name),
+    ),
+  );
+
 /** @param {Change} change @param {string} folder @param {string} [files] */
-function row({ key, kind, old, new: value, place }, folder, files) {
+export function changeRow({ key, kind, old, new: value, diff, place }, folder, files) {
   const label = h('a.key', { href: keyPage(key), 'data-row': true }, key.slice(folder.length) || key);
-  if (isDocument(old) && isDocument(value)) return h('li.change.document', label, lines(old, value));
-  const [before, after] = marked(old, value);
+  const origin =
+    place &&
+    h(files ? 'a.place' : 'span.place', { href: files && linePage(place, files) }, `${place.file}:${place.line}`);
+  if (hasLines(diff)) return h('li.change.document', label, origin, lines(diff));
+  const [before, after] = marked(old, value, diff);
   return h(
     `li.change.${kind}`,
     label,
     h('span.before', h('code', before)),
     h('span.after', h('span.unseen', 'becomes '), h('code', after)),
-    place &&
-      h(files ? 'a.place' : 'span.place', { href: files && linePage(place, files) }, `${place.file}:${place.line}`),
+    origin,
   );
 }
 
@@ -36,7 +48,7 @@ function groups(page) {
   if (byFolder.size > 30)
     return h(
       'ul',
-      page.rows.map((change) => row(change, '', page.files)),
+      page.rows.map((change) => changeRow(change, '', page.files)),
     );
   return [...byFolder].map(([folder, rows]) => {
     const sums = { added: 0, changed: 0, removed: 0 };
@@ -47,7 +59,7 @@ function groups(page) {
       h('summary', icon('fold'), h('code', folder), counts(sums)),
       h(
         'ul',
-        rows.map((change) => row(change, folder, page.files)),
+        rows.map((change) => changeRow(change, folder, page.files)),
       ),
     );
   });
@@ -55,7 +67,7 @@ function groups(page) {
 
 /** @type {(folder: ChangedFolder, page: ChangeList, query: Query) => Child} */
 function lazy({ path, counts: sums, example }, page, query) {
-  if (!path.endsWith('/') || path === page.under) return h('ul', row(example, page.under, page.files));
+  if (!path.endsWith('/') || path === page.under) return h('ul', changeRow(example, page.under, page.files));
   const content = h('.inside');
   const element = h(
     'details.group.lazy',
@@ -65,7 +77,7 @@ function lazy({ path, counts: sums, example }, page, query) {
       icon('fold'),
       h('code', path.slice(page.under.length)),
       counts(sums),
-      h('span.example', h('code', example.key.slice(path.length)), beforeAfter(example.old, example.new)),
+      h('span.example', h('code', example.key.slice(path.length)), beforeAfter(example.old, example.new, example.diff)),
     ),
     content,
   );
@@ -84,7 +96,7 @@ function body(page, query) {
     query.under
       ? h(
           'ul',
-          page.rows.map((change) => row(change, String(query.under), page.files)),
+          page.rows.map((change) => changeRow(change, String(query.under), page.files)),
         )
       : groups(page);
   return [
@@ -113,8 +125,8 @@ export function difference(first, query, before, after) {
   const total = h('strong', count(first.total, 'key'));
   const isLarge = !first.rows || first.next > 0;
   // Short values stand side by side, so that the eye need not travel. Long ones share the width.
-  const hasLong = first.rows?.some((change) =>
-    [change.old, change.new].some((value) => !isDocument(value) && textOf(value)?.length > 32),
+  const hasLong = first.rows?.some(
+    (change) => !hasLines(change.diff) && [change.old, change.new].some((value) => textOf(value)?.length > 32),
   );
   const heads = first.rows ? [isLarge ? 'Key' : total, before, after] : ['Folder', 'For example'];
   return h(

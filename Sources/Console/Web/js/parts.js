@@ -18,9 +18,18 @@ export const subjectLink = (c) => h('a', { href: commitPage(c) }, c.subject || '
 /** @param {string} commit */
 export const commitLink = (commit) => h('a.commit', { href: `#/commits/${commit}` }, h('code', short(commit)));
 /** @param {string} source */
-export const sourceLink = (source) => h('a', { href: `#/commits${queryText({ source })}` }, source);
+export const sourceLink = (source) => h('a', { href: `#/sources/${encodeURIComponent(source)}` }, source);
+/**
+ * Returns the name of the event that a commit's `time` refers to.
+ * @param {Commit} c
+ */
+export const timeLabel = (c) => (c.result === 'waiting' ? 'committed' : c.result);
 /** @param {Commit} c */
-export const byline = (c) => [h('bdi', c.author), c.author && c.time && ', ', timeAgo(c.time)];
+export const byline = (c) => [
+  c.commit && [h('code', short(c.commit)), ' '],
+  h('bdi', c.author),
+  c.time && [c.author && ', ', `${timeLabel(c)} `, timeAgo(c.time)],
+];
 /** @param {string} href @param {Child} text */
 export const out = (href, text) =>
   h('a.out', { href, rel: 'noreferrer', target: '_blank' }, text, icon('out', 'opens the forge'));

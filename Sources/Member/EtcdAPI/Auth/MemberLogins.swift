@@ -28,4 +28,20 @@ package struct MemberLogins: Sendable {
     let answer = try await services.unary(call, request.serializedBytes()).get()
     return try Etcdserverpb_AuthenticateResponse(serializedBytes: answer).token
   }
+
+  ///
+  /// - Returns: false if the caller may not write the key. The audit log records that.
+  package func put(_ key: Key, _ value: [UInt8], for caller: Caller) async throws -> Bool {
+    try base.checkVoter()
+    let call: GRPCCall = GRPCCall(path: "/etcdserverpb.KV/Put", metadata: [:])
+    let session: Session = Session(base.session(call), knowing: caller)
+    do {
+      _ = try await session.propose(.put(PutRequest(key, .set(value)))).result.get()
+      return true
+    } catch  where GRPCStatus(error).isRefusal {
+      let name: String = String(decoding: key.bytes, as: UTF8.self)
+      session.audit.note(caller.user?.description, error, about: ["key": name])
+      return false
+    }
+  }
 }

@@ -61,11 +61,17 @@ static const unsigned char js_pages_home_js[] = {
 static const unsigned char js_pages_keys_js[] = {
 #embed "../../../Console/Web/js/pages/keys.js"
 };
+static const unsigned char js_pages_prefixes_js[] = {
+#embed "../../../Console/Web/js/pages/prefixes.js"
+};
 static const unsigned char js_pages_rollback_js[] = {
 #embed "../../../Console/Web/js/pages/rollback.js"
 };
 static const unsigned char js_pages_signin_js[] = {
 #embed "../../../Console/Web/js/pages/signin.js"
+};
+static const unsigned char js_pages_source_js[] = {
+#embed "../../../Console/Web/js/pages/source.js"
 };
 static const unsigned char js_parts_js[] = {
 #embed "../../../Console/Web/js/parts.js"
@@ -112,8 +118,10 @@ static const struct cwebfiles_file files[] = {
     {"js/pages/edit.js", js_pages_edit_js, sizeof js_pages_edit_js},
     {"js/pages/home.js", js_pages_home_js, sizeof js_pages_home_js},
     {"js/pages/keys.js", js_pages_keys_js, sizeof js_pages_keys_js},
+    {"js/pages/prefixes.js", js_pages_prefixes_js, sizeof js_pages_prefixes_js},
     {"js/pages/rollback.js", js_pages_rollback_js, sizeof js_pages_rollback_js},
     {"js/pages/signin.js", js_pages_signin_js, sizeof js_pages_signin_js},
+    {"js/pages/source.js", js_pages_source_js, sizeof js_pages_source_js},
     {"js/parts.js", js_parts_js, sizeof js_parts_js},
     {"js/proposal.js", js_proposal_js, sizeof js_proposal_js},
     {"js/search.js", js_search_js, sizeof js_search_js},

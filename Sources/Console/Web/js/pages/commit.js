@@ -4,7 +4,7 @@ import { get } from '../api.js';
 import { consumers } from '../consumers.js';
 import { difference } from '../diff.js';
 import { copyButton, h, icon, problem } from '../dom.js';
-import { commitLink, commitPage, finding, firstFinding, out, sourceLink } from '../parts.js';
+import { commitLink, commitPage, finding, firstFinding, out, sourceLink, timeLabel } from '../parts.js';
 import { count, number, short, timeAgo, when } from '../words.js';
 
 /** @param {Commit} c @param {Visit['live']} live */
@@ -22,6 +22,20 @@ async function content(c, live) {
 /** @param {Commit} to @param {string} rel @param {string} text */
 const step = (to, rel, text) => to && h('a', { href: commitPage(to), rel, title: to.subject }, text);
 
+/**
+ * Returns the times of Git and of the store, each with its label.
+ * @param {Commit} c
+ */
+function times(c) {
+  const known = { authored: c.authored !== c.committed && c.authored, committed: c.committed, [timeLabel(c)]: c.time };
+  return h(
+    'p.dim.meta',
+    Object.entries(known).map(
+      ([label, time]) => time && h('span.labeled', `${label} ${when(time)} (`, timeAgo(time), ')'),
+    ),
+  );
+}
+
 /** @type {Page} */
 export async function commit({ part, live }) {
   const { commit: c, older, newer } = await get(`commits/${part}`);
@@ -38,10 +52,11 @@ export async function commit({ part, live }) {
         h('h1', c.subject || '(no subject)'),
         h(
           'p.dim.meta',
-          h('span', h('bdi', c.author), c.time && [`, ${when(c.time)} (`, timeAgo(c.time), ')']),
+          c.author && h('span', h('bdi', c.author)),
           c.source && h('span', 'in ', sourceLink(c.source)),
           c.commit && h('span', h('code', short(c.commit)), copyButton(c.commit, 'Copy the whole id')),
         ),
+        times(c),
         c.body && h('p.body', c.body),
         c.result === 'refused' &&
           h(

@@ -2,14 +2,15 @@
 
 import { get, queryText } from '../api.js';
 import { h, icon, more } from '../dom.js';
-import { commitLink, commitPage, counts, firstFinding } from '../parts.js';
-import { count, day, hour, number } from '../words.js';
+import { commitLink, commitPage, counts, firstFinding, timeLabel } from '../parts.js';
+import { count, day, hour, number, short, timeAgo } from '../words.js';
 
 /** @param {Commit} c @param {boolean} isNewest true for the newest refusal, whose finding is unfolded */
 function entry(c, isNewest) {
   const isRefused = c.result === 'refused';
   const facts = [
-    c.author && h('bdi', c.author),
+    c.commit && h('code', short(c.commit)),
+    c.author && [h('bdi', c.author), timeAgo(c.committed) && [', committed ', timeAgo(c.committed)]],
     c.source,
     isRefused && h('span.red', 'refused'),
     c.result === 'waiting' && 'waits',
@@ -31,7 +32,7 @@ function entry(c, isNewest) {
         (isNewest ? firstFinding(c) : h('details.rest', h('summary', c.findings[0].message), firstFinding(c))),
     ),
     h('span.sum', counts(c.counts)),
-    h('time.small', { datetime: c.time }, hour(c.time)),
+    h('time.small', { datetime: c.time, title: timeLabel(c) }, hour(c.time)),
   );
 }
 
@@ -116,7 +117,7 @@ function timeline(found, wanted) {
       h('span'),
       h('span', 'Commit'),
       h('span.sum', 'Keys'),
-      h('span.last', 'Time'),
+      h('span.last', 'Synced'),
     ),
     h('.timeline', days(found, wanted)),
   ];

@@ -1,7 +1,7 @@
 // The difference of two revisions, or the one that merging a branch would make.
 
 import { get, queryText } from '../api.js';
-import { difference } from '../diff.js';
+import { compareTabs, difference } from '../diff.js';
 import { add, command, h, icon, problem } from '../dom.js';
 import { isInvalid, verdict } from '../proposal.js';
 import { count, number } from '../words.js';
@@ -86,5 +86,5 @@ export async function compare({ query, status }) {
   const content = await result(from, to).catch((error) =>
     h('header.page', h('h1', "These can't be compared"), problem(error)),
   );
-  return [pickers(from, to, commits, status), content];
+  return [compareTabs('Revisions'), pickers(from, to, commits, status), content];
 }

@@ -5,6 +5,7 @@ import { difference } from '../diff.js';
 import { command, h, problem } from '../dom.js';
 import { keyPage } from '../parts.js';
 import { verdict, ways } from '../proposal.js';
+import { isEditable } from '../values.js';
 import { count } from '../words.js';
 
 /** @param {string} key @param {Place} [place] */
@@ -43,10 +44,13 @@ export async function edit({ query, status }) {
       command`configsync secret seal ${found.place?.file ?? 'FILE'} NAME`,
     ];
   }
-  if (!source?.hasRepository || typeof found.value !== 'string' || /\n|.{2000}/.test(found.value))
+  if (!source?.hasRepository || typeof found.value !== 'string' || !isEditable(found.value))
     return [
       head,
-      h('p.lead', "The console edits values of one line, if it has the source's repository."),
+      h(
+        'p.lead',
+        "The console edits only single-line strings, numbers and booleans, and needs the source's repository.",
+      ),
       byHand(key, found.place),
     ];
   const input = h('input', {

@@ -5,7 +5,7 @@ import { consumers } from '../consumers.js';
 import { all, copyButton, h, icon, more } from '../dom.js';
 import { byline, keyPage, placeLink, subjectLink, table } from '../parts.js';
 import { pane } from '../tree.js';
-import { beforeAfter, plainValue, pretty, textOf } from '../values.js';
+import { beforeAfter, hasLines, isEditable, lines, plainValue, pretty, textOf } from '../values.js';
 import { count, number } from '../words.js';
 
 /** @param {string} path @param {number} at @param {Status} status */
@@ -95,15 +95,17 @@ async function folderView(under, at) {
  * A short value stands alone, since the one before is next in the list.
  * @param {Version} version
  */
-function step({ commit, old, value }) {
-  const shown = old && textOf(value)?.length > 48 ? beforeAfter(old, value) : h('code.was', plainValue(value));
+function step({ commit, old, value, diff }) {
+  const isPair = diff && (diff.note || textOf(value)?.length > 48);
+  const brief = isPair ? beforeAfter(old, value, diff) : h('code.was', plainValue(value));
+  const shown = hasLines(diff) ? lines(diff) : brief;
   return h(
     `li.${commit.result}`,
     h('span.node', commit.result === 'hand' && icon('hand')),
     h(
       'div',
       value === null ? 'removed' : shown,
-      h('p.small.dim', subjectLink(commit), commit.author && ' · ', byline(commit)),
+      h('p.small.dim', subjectLink(commit), (commit.author || commit.time) && ' · ', byline(commit)),
     ),
   );
 }
@@ -159,7 +161,14 @@ async function keyView(key, at, status) {
           'section',
           h('h2', 'In the repository'),
           found.place && h('p', placeLink(found.place, found.files)),
-          h('p.by', h('a.button', { href: `#/edit${queryText({ key })}` }, 'Edit')),
+          h(
+            'p.by',
+            h(
+              'a.button',
+              { href: `#/edit${queryText({ key })}` },
+              isEditable(found.live) ? 'Edit' : 'How to change it',
+            ),
+          ),
           source.hasRepository && more('Show its layers', () => layers(key)),
         ),
     ),

@@ -1,0 +1,93 @@
+import ConfigModel
+import Records
+import Synchronization
+
+/// Writes the result of a requested sync to the store, where the requester waits for it.
+///
+/// A request is served only by a fetch that began after it was read, so the result covers every commit
+/// that was pushed before the request.
+final class SyncResponder: Sendable {
+  private struct Request {
+    var key: [UInt8]
+    var revision: Int64
+    var record: SyncRecord
+  }
+
+  private struct State {
+    /// The latest request without a result.
+    var pending: Request?
+    /// The request that was pending when the current turn began to fetch.
+    var served: Request?
+    var fetchError: String?
+  }
+
+  private let reconciler: SourceReconciler
+  private let state: Mutex<State> = Mutex(State())
+
+  init(_ reconciler: SourceReconciler) { self.reconciler = reconciler }
+
+  /// Reads the source's request from the store.
+  ///
+  /// - Returns: true if one is pending.
+  func readRequest(of source: String) async throws -> Bool {
+    let item: StoredItem? = try await reconciler.target.item(
+      Array(ReservedKeys.ring(of: source).utf8))
+    let request: Request? = item.map {
+      Request(key: $0.key, revision: $0.modRevision, record: SyncRecord(stored: $0.value))
+    }
+    let pending: Request? = request?.record.result == nil ? request : nil
+    state.withLock { $0.pending = pending }
+    return pending != nil
+  }
+
+  /// Follows the loop by one step, and writes the result if the step ends a turn that served a request.
+  func observe(_ step: LoopState.Step) async {
+    for outcome in step.outcomes {
+      switch outcome {
+      case .alone, .fetched: break
+      case .stale(let error): state.withLock { $0.fetchError = "\(error)" }
+      case .resting: state.withLock { $0.served = nil }
+      case .finished(let report): await respond { $0.describe(report) }
+      case .failed(let error, _), .stalled(let error, _):
+        await respond { $0.reason = oneLine("\(error)") }
+      }
+    }
+    if case .fetch = step.action {
+      state.withLock { $0 = State(pending: $0.pending, served: $0.pending) }
+    }
+  }
+
+  private func respond(_ describe: (inout SyncRecord.Result) -> Void) async {
+    let (served, fetchError): (Request?, String?) = state.withLock { state in
+      defer { state.served = nil }
+      return (state.served, state.fetchError)
+    }
+    guard var request = served else { return }
+    var result: SyncRecord.Result = SyncRecord.Result(
+      request: request.revision, finishedAt: reconciler.now, outcome: .failed)
+    if let fetchError { result.reason = oneLine(fetchError) } else { describe(&result) }
+    request.record.result = result
+    // The fence keeps a newer request. If the write fails, the request stays pending, and the next
+    // poll serves it.
+    _ = try? await reconciler.target.commit(
+      StoreTransaction(
+        fences: [StoreTransaction.Fence(key: request.key, modRevision: request.revision)],
+        puts: [(request.key, ReservedKeys.encode(request.record))], deletes: []))
+  }
+}
+
+extension SyncRecord.Result {
+  fileprivate mutating func describe(_ report: ReconcileReport) {
+    commit = report.tip
+    applied = report.applied
+    if report.head == report.tip {
+      outcome = .synced
+    } else if report.tipFindings != nil {
+      outcome = .refused
+    } else {
+      outcome = .held
+      let freeze: String? = report.freeze.map { "a freeze lasts until \($0.endText)" }
+      reason = report.suspension?.isSuspended == true ? "the source is suspended" : freeze
+    }
+  }
+}

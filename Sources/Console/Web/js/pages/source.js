@@ -1,0 +1,102 @@
+// One source: where its commits come from, who reconciles it, and "Sync now".
+
+import { get, queryText, send } from '../api.js';
+import { fill, h, problem } from '../dom.js';
+import { byline, commitLink, counts, keyPage, subjectLink } from '../parts.js';
+import { count, timeAgo } from '../words.js';
+
+/** @param {Sync} sync @param {Source} source */
+function outcome(sync, source) {
+  const asked = ['Requested ', timeAgo(sync.requestedAt), sync.by && [' by ', h('bdi', sync.by)]];
+  const waiting = source.daemon ? 'Waiting for the reconciler…' : 'No reconciler is running. The request is pending.';
+  const color = { synced: 'dim', refused: 'red', failed: 'red', held: 'amber' }[sync.outcome] ?? 'amber';
+  return [
+    h(
+      `p.${color}`,
+      h('bdi', sync.summary ?? waiting),
+      sync.outcome === 'refused' && [': see ', commitLink(sync.commit)],
+    ),
+    h('p.small.faint', asked),
+  ];
+}
+
+/** @param {Source} source @param {Sync} [sync] */
+function facts(source, sync) {
+  const { head } = source;
+  /** @type {Record<string, Child>} */
+  const known = {
+    Repository: source.repository && h('code', source.repository),
+    Branch: source.branch && h('code', source.branch),
+    Reconciler: source.daemon ? h('code', source.daemon) : 'None is running',
+    'Last poll': timeAgo(source.lastPoll),
+    'Live commit': head ? [commitLink(head.commit), ' ', subjectLink(head)] : 'None yet',
+    Committed: timeAgo(head?.committed),
+    Applied: timeAgo(head?.time),
+    Keys: head && [
+      h('a', { href: keyPage(source.prefix) }, count(source.keys, 'key')),
+      ' under ',
+      h('code', source.prefix),
+    ],
+    'Requested sync': sync && outcome(sync, source),
+  };
+  return h(
+    'dl.details',
+    Object.entries(known).map(([name, value]) => value && [h('dt', name), h('dd', value)]),
+  );
+}
+
+/** @param {string} name @param {Status} status */
+async function draw(name, status) {
+  const [{ source, sync }, { commits }] = await Promise.all([
+    get('source', { name }),
+    get('commits', { source: name, limit: 7 }),
+  ]);
+  const problems = status.report.problems.filter((found) => found.source === name);
+  return h(
+    '.columns',
+    h(
+      'section',
+      h(source.isHealthy ? 'h2' : 'h2.amber', source.stateText),
+      problems.map((found) => h('p.lead', h('bdi', found.message), h('br'), h('span.dim', 'Fix: ', found.fix))),
+      facts(source, sync),
+    ),
+    commits.length > 0 &&
+      h(
+        'section',
+        h('h2', 'Recent commits'),
+        h(
+          'ol.rail.brief.proposed',
+          commits.map((c) =>
+            h(
+              `li.${c.result === 'refused' ? 'waiting' : c.result}`,
+              h('span.node'),
+              h('div', subjectLink(c), h('p.small.faint', byline(c), ' ', counts(c.counts))),
+            ),
+          ),
+        ),
+        h('p', h('a', { href: `#/commits${queryText({ source: name })}` }, 'All commits')),
+      ),
+  );
+}
+
+/** @type {Page} */
+export async function source({ part: name, live }) {
+  const notice = h('div', { role: 'status' });
+  const button = h('button.main', { type: 'button' }, 'Sync now');
+  button.onclick = async () => {
+    fill(notice, h('p.dim', 'Requesting a sync…'));
+    // The store's next revision updates the page, first with the request and then with its result.
+    await send('POST', 'sync', { source: name }).then(
+      () => fill(notice, h('p.unseen', 'Sync requested')),
+      (error) => fill(notice, problem(error)),
+    );
+  };
+  return [
+    h(
+      'header.page.with-actions',
+      h('div', h('p.trail.small', h('a', { href: '#/' }, 'Sources')), h('h1', name), notice),
+      h('.actions', button),
+    ),
+    await live((status) => draw(name, status)),
+  ];
+}
