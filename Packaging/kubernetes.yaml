@@ -195,7 +195,7 @@ spec:
             - --peer-key-file=/etc/configsync/peer/tls.key
             - --peer-trusted-ca-file=/etc/configsync/peer/ca.crt
             - --auto-compaction-mode=periodic
-            - --auto-compaction-retention=0
+            - --auto-compaction-retention=720h
             - --log-level=info
             - --log-format=json
           env:

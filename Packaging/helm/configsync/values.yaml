@@ -18,8 +18,8 @@ initialClusterToken: configsync
 initialClusterState: new
 logLevel: info
 autoCompactionMode: periodic
-# The history to keep, like 720h. 0 keeps all of it.
-autoCompactionRetention: "0"
+# How long old values are kept; 0 keeps them all. The audit trail of commits is always kept.
+autoCompactionRetention: 720h
 
 # Both ports always use mutual TLS. Each secret has ca.crt, tls.crt and tls.key, as cert-manager writes them.
 # Name all four, or none: then the chart makes them, and keeps them through upgrades.

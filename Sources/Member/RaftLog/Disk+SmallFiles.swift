@@ -28,6 +28,6 @@ extension Disk {
 }
 
 /// Returns `lines` followed by the line `crc HEX`, their CRC-32C.
-func withChecksum(_ lines: String) -> String {
+package func withChecksum(_ lines: String) -> String {
   lines + "crc \(String(crc32c(Array(lines.utf8)[...]), radix: 16))\n"
 }
