@@ -12,6 +12,7 @@ struct ConfigurationService: Sendable {
   func register(in services: inout GRPCServices) {
     services.add("/configsync.v1.Configuration/Publish", base.encodedUnary(publish))
     services.add("/configsync.v1.Configuration/Authors", base.unary(authors))
+    services.add("/configsync.v1.Configuration/Origin", base.unary(origin))
   }
 
   /// Limit of the versions in a request, so that none keeps a connection for reads for long.
@@ -29,6 +30,16 @@ struct ConfigurationService: Sendable {
     }
     let authors = try await session.authors(of: versions)
     return .with { $0.users = authors.map { $0?.description ?? "" } }
+  }
+
+  private func origin(
+    _ request: Configsync_V1_OriginRequest, _ session: Session
+  ) async throws -> Configsync_V1_OriginResponse {
+    // A member that has joined since the restore learns of it with its first snapshot.
+    try await base.member.readBarrier()
+    _ = try await session.rights()
+    let restored: Revision? = try base.member.store.restoredRevision()
+    return .with { $0.restoredRevision = restored?.rawValue ?? 0 }
   }
 
   private func publish(

@@ -83,12 +83,26 @@ extension KeyValueStore {
           try Compaction(db: db).begin(at: state.revision, state: &state)
           try state.write(db)
         }
+        try db.execute(
+          sql: """
+            DROP TABLE IF EXISTS restore;
+            CREATE TABLE restore(revision INTEGER NOT NULL);
+            INSERT INTO restore(revision) SELECT revision FROM state;
+            """)
         return .commit
       }
       try db.execute(sql: "PRAGMA journal_mode = DELETE")
     }
     try queue.close()
     try StateDirectory(path: directory).keepRestored(path)
+  }
+
+  /// Returns the revision at which this cluster began after a restore; nil if it was not restored.
+  package func restoredRevision() throws -> Revision? {
+    try newest.readCommitted { db in
+      guard try db.tableExists("restore") else { return nil }
+      return try Int64.fetchOne(db, sql: "SELECT revision FROM restore").map { Revision($0) }
+    }
   }
 
   /// Renames a finished file or directory to its final path, and syncs the new name.

@@ -238,10 +238,24 @@ public enum Configsync_V1_Configuration: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "Origin" metadata.
+        public enum Origin: Sendable {
+            /// Request type for "Origin".
+            public typealias Input = Configsync_V1_OriginRequest
+            /// Response type for "Origin".
+            public typealias Output = Configsync_V1_OriginResponse
+            /// Descriptor for "Origin".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Configuration"),
+                method: "Origin",
+                type: .unary
+            )
+        }
         /// Descriptors for all methods in the "configsync.v1.Configuration" service.
         public static let descriptors: [GRPCCore.MethodDescriptor] = [
             Publish.descriptor,
-            Authors.descriptor
+            Authors.descriptor,
+            Origin.descriptor
         ]
     }
 }
@@ -306,6 +320,29 @@ extension Configsync_V1_Configuration {
             deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_AuthorsResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_AuthorsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "Origin" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Reports whether the cluster was restored from a backup. Any user may call it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_OriginRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_OriginRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_OriginResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func origin<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_OriginRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_OriginRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_OriginResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_OriginResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
     }
 
@@ -393,6 +430,40 @@ extension Configsync_V1_Configuration {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "Origin" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Reports whether the cluster was restored from a backup. Any user may call it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_OriginRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_OriginRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_OriginResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func origin<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_OriginRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_OriginRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_OriginResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_OriginResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Configsync_V1_Configuration.Method.Origin.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -453,6 +524,35 @@ extension Configsync_V1_Configuration.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_AuthorsRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_AuthorsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Origin" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Reports whether the cluster was restored from a backup. Any user may call it.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Configsync_V1_OriginRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func origin<Result>(
+        request: GRPCCore.ClientRequest<Configsync_V1_OriginRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_OriginResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.origin(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_OriginRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_OriginResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -523,6 +623,39 @@ extension Configsync_V1_Configuration.ClientProtocol {
             metadata: metadata
         )
         return try await self.authors(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Origin" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Reports whether the cluster was restored from a backup. Any user may call it.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func origin<Result>(
+        _ message: Configsync_V1_OriginRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_OriginResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Configsync_V1_OriginRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.origin(
             request: request,
             options: options,
             onResponse: handleResponse

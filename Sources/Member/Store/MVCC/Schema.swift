@@ -14,6 +14,8 @@
 //   between members.
 // - `integrity` has the newest integrity report of each member.
 // - `keyring` has one row once the cluster encrypts values: the wrapped data keys.
+// - `restore` exists only in a cluster that was restored from a backup. Its one row has the revision at
+//   which the cluster began.
 // - `membership` has one row: the membership in the log's own encoding, and the index of its log
 //   entry.
 // - `state` has one row: the position of the last applied entry, and the revision, which is never
