@@ -13,6 +13,8 @@ public struct Compilation: Sendable {
   /// The checks that the reconciler has to complete, once it has opened the secrets.
   public var deferredChecks: [DeferredCheck] = []
   public var extent = Extent.whole
+  /// The search that decides whether the commit is an exempt rollback; nil if that would change nothing.
+  public var rollbackSearch: RollbackSearch?
 
   /// The part of the tree that was compiled.
   public enum Extent: Hashable, Sendable {
@@ -112,9 +114,17 @@ extension Compilation {
   ) {
     var owners = OwnerStage(settings, tree)
     owners.check(keySpace, after: last, by: history.authors)
-    diagnostics += PruneStage.findings(keySpace, after: last, history, settings)
-    var policies = PolicyStage(tree, settings, by: deadline)
-    policies.check(keySpace, previous: last?.keySpace ?? .empty)
-    diagnostics = (diagnostics + owners.diagnostics + policies.diagnostics).sortedByPlace()
+    let policies: PolicyStage = PolicyStage(tree, settings, by: deadline)
+    var rules: [Diagnostic] =
+      PruneStage.findings(keySpace, after: last, history, settings)
+      + policies.findings(keySpace, previous: last?.keySpace ?? .empty)
+    if let last, rules.contains(where: \.mayBeWaivedForRollback) {
+      if history.isExemptRollback {
+        rules = RollbackExemption(of: keySpace, policies: policies).applied(to: rules)
+      } else if last.settings.exemptsRollbacks {
+        rollbackSearch = RollbackSearch(from: last.keySpace, to: keySpace)
+      }
+    }
+    diagnostics = (diagnostics + owners.diagnostics + rules).sortedByPlace()
   }
 }

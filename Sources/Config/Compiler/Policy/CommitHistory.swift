@@ -40,6 +40,8 @@ public struct CommitHistory {
   let allowsPrune: Bool
   /// True if the source has not published any keys, so that none can be deleted.
   let isFirst: Bool
+  /// True if the commit is a rollback that is exempt from rules about the size or direction of a change.
+  public var isExemptRollback: Bool = false
 
   /// - Parameter tree: throws if a commit exists but can't be read.
   public init(

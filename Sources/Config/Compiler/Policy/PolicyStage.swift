@@ -18,6 +18,13 @@ struct PolicyStage {
     self.settings = settings
   }
 
+  /// Returns the diagnostics of all policies; see `check`.
+  func findings(_ config: KeySpace, previous: KeySpace) -> [Diagnostic] {
+    var stage: PolicyStage = self
+    stage.check(config, previous: previous)
+    return stage.diagnostics
+  }
+
   /// Adds the findings of all policies.
   ///
   /// - Parameter previous: the keys of the last published commit; empty if there is none.

@@ -102,6 +102,10 @@ public enum ConfigurationSchema {
           "description": "Whether every commit must be signed, by SSH or OpenPGP, by somebody whom the reconciler trusts.",
           "enum": ["none", "required"], "default": "none"
         },
+        "rollbacks": {
+          "description": "With 'exempt', a commit that only restores previously live values is not stopped by prune or by policies that compare with previous.",
+          "enum": ["checked", "exempt"], "default": "checked"
+        },
         "freeze": {
           "description": "Times in which nothing is applied.",
           "type": "array", "maxItems": 100,

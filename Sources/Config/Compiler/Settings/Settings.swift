@@ -55,6 +55,8 @@ public struct Settings: Sendable {
   var protected: [ProtectedKeys] = []
   /// True if each commit must be signed by a signer whom the reconciler trusts.
   public internal(set) var requiresSignatures = false
+  /// True if rules about the size or direction of a change don't stop a rollback.
+  public internal(set) var exemptsRollbacks: Bool = false
   public internal(set) var freezes: [FreezeWindow] = []
   /// The content of access.yaml; nil if there is none, or if only configsync.yaml was read.
   public internal(set) var access: AccessPolicy?
@@ -83,7 +85,7 @@ public struct Settings: Sendable {
 struct SettingsReader {
   private static let known: Set<String> = [
     "apiVersion", "name", "root", "prefix", "encode", "files", "layers", "limits",
-    "policies", "owners", "prune", "protect", "signatures", "freeze",
+    "policies", "owners", "prune", "protect", "signatures", "freeze", "rollbacks",
   ]
 
   var settings = Settings()
@@ -153,6 +155,7 @@ struct SettingsReader {
     case "protect": readProtect(value)
     case "signatures": readSignatures(value)
     case "freeze": readFreeze(value)
+    case "rollbacks": readRollbacks(value)
     default: unknown(member, among: SettingsReader.known)
     }
   }

@@ -80,6 +80,14 @@ extension SettingsReader {
     }
   }
 
+  mutating func readRollbacks(_ value: ConfigValue) {
+    switch value.content {
+    case .string("checked"): settings.exemptsRollbacks = false
+    case .string("exempt"): settings.exemptsRollbacks = true
+    default: invalid(value.span, "rollbacks must be 'checked' or 'exempt'")
+    }
+  }
+
   /// Reads `owners`: for each prefix of keys the addresses of the authors who may change them.
   mutating func readOwners(_ value: ConfigValue) {
     guard case .map(let members) = value.content else {
