@@ -105,6 +105,7 @@ final class ModelTarget: ConfigTarget {
     var rivalHead: CommitID?
     /// Changes that another client makes right after the next look at users and roles.
     var rivals: [AccessChange] = []
+    var restoredRevision: Int64?
     var watchers: [(prefix: [UInt8], told: @Sendable (Int64, [[UInt8]]) -> Void)] = []
   }
   let state = Mutex(State())
@@ -114,6 +115,7 @@ final class ModelTarget: ConfigTarget {
       .sorted { $0.key.lexicographicallyPrecedes($1.key) }
   }
   func item(_ key: [UInt8]) throws -> StoredItem? { state.withLock { $0.items[key] } }
+  func restoredRevision() -> Int64? { state.withLock { $0.restoredRevision } }
   func access(unlessAt revision: UInt64?) throws -> StoredAccess? {
     try state.withLock { state in
       if state.hidesAccess { throw StoreFailure.refused("permission denied", cause: .rootRequired) }

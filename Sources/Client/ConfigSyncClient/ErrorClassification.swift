@@ -28,6 +28,8 @@ extension FailureCause {
     ("authentication failed", .wrongPassword),
     ("permission denied", .permissionDenied),
     ("authentication is not enabled", .authDisabled),
+    ("user name not found", .unknownUserOrRole),
+    ("role name not found", .unknownUserOrRole),
     ("root user does not exist", .rootMissing),
     ("required revision has been compacted", .compacted),
     ("required revision is a future revision", .futureRevision),

@@ -14,25 +14,28 @@ public enum AccessChange: Hashable, Sendable {
 }
 
 /// The changes of users and roles that belong to a transaction.
-public struct AccessEdit: Hashable, Sendable {
+public struct AccessEdit: Equatable, Sendable {
   /// The revision of the permissions for which the changes were made. If it has moved, the whole
   /// transaction is refused as if a fence did not hold.
   public var revision: UInt64
   public var changes: [AccessChange]
-  /// The key of the record that says which access.yaml the store follows.
-  public var recordKey: [UInt8]
-  /// The new content of that record; nil if it is deleted. A target that can't change keys and roles at
-  /// once writes it last, so that an interrupted change is known to be unfinished.
-  public var record: [UInt8]?
+  /// The writes of the records that say which access.yaml the store follows. A target that can't change
+  /// keys and roles at once makes them last, so that an interrupted change is known to be unfinished.
+  public var puts: [(key: [UInt8], value: [UInt8])]
+  public var deletes: [[UInt8]]
 
-  package init(revision: UInt64, changes: [AccessChange], recordKey: [UInt8], record: [UInt8]?) {
+  package init(
+    revision: UInt64, changes: [AccessChange], puts: [(key: [UInt8], value: [UInt8])],
+    deletes: [[UInt8]]
+  ) {
     self.revision = revision
     self.changes = changes
-    self.recordKey = recordKey
-    self.record = record
+    self.puts = puts
+    self.deletes = deletes
   }
 
-  /// The record as a part of a transaction.
-  public var puts: [(key: [UInt8], value: [UInt8])] { record.map { [(recordKey, $0)] } ?? [] }
-  public var deletes: [[UInt8]] { record == nil ? [recordKey] : [] }
+  public static func == (left: AccessEdit, right: AccessEdit) -> Bool {
+    left.revision == right.revision && left.changes == right.changes
+      && left.deletes == right.deletes && left.puts.elementsEqual(right.puts, by: ==)
+  }
 }

@@ -51,6 +51,8 @@ public struct FailureCause: Hashable, Sendable, CustomStringConvertible {
   public static let permissionDenied: FailureCause = FailureCause("permission-denied")
   /// The reconciler may not read users and roles, which needs the role `root`.
   package static let rootRequired: FailureCause = FailureCause("root-required")
+  /// The user or role that the request names does not exist.
+  package static let unknownUserOrRole: FailureCause = FailureCause("unknown-user-or-role")
   /// The request needs authentication to be enabled.
   public static let authDisabled: FailureCause = FailureCause("auth-disabled")
   /// Authentication can't be enabled before the user `root` exists.

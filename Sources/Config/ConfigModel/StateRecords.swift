@@ -5,6 +5,9 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
   public var reason: String
   /// The time in the format of RFC 3339.
   public var time: String
+  /// True if the store was restored from a backup and the source has not caught up yet; otherwise nil.
+  /// On a resumption, it makes the reconciler catch up in one step.
+  public var isAfterRestore: Bool?
 
   public init(isSuspended: Bool, by: String, reason: String, time: String) {
     self.isSuspended = isSuspended
@@ -15,6 +18,7 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
 
   private enum CodingKeys: String, CodingKey {
     case isSuspended = "suspended"
+    case isAfterRestore = "afterRestore"
     case by, reason, time
   }
 }

@@ -45,6 +45,11 @@ public protocol ConfigTarget: Sendable {
   func commit(_ transaction: StoreTransaction) async throws -> CommitOutcome
   /// Returns the users and roles; nil if the revision of the permissions is still `revision`.
   func access(unlessAt revision: UInt64?) async throws -> StoredAccess?
+  /// Returns at least the permissions of `roles` and the roles of `users`, for those that exist. The default
+  /// reads all users and roles.
+  func access(ofRoles roles: [String], users: [ExactText]) async throws -> StoredAccess
+  /// Returns the revision at which the store began after a restore; nil if it knows of none.
+  func restoredRevision() async throws -> Int64?
   /// Reports the revision and the keys of each change under a prefix, until the watch fails or is
   /// cancelled.
   ///
@@ -53,6 +58,14 @@ public protocol ConfigTarget: Sendable {
     under prefix: String,
     _ changed: @escaping @Sendable (_ revision: Int64, _ keys: [[UInt8]]) -> Void
   ) async throws
+}
+
+extension ConfigTarget {
+  public func access(ofRoles roles: [String], users: [ExactText]) async throws -> StoredAccess {
+    try await access(unlessAt: nil) ?? StoredAccess()
+  }
+
+  public func restoredRevision() async throws -> Int64? { nil }
 }
 
 extension ConfigSource {

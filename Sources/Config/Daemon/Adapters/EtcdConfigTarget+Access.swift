@@ -1,4 +1,4 @@
-import ConfigModel
+public import ConfigModel
 import ConfigSyncClient
 public import Reconciler
 
@@ -30,8 +30,25 @@ extension EtcdConfigTarget {
   }
 
   public func access(unlessAt revision: UInt64?) async throws -> StoredAccess? {
+    try await asRoot {
+      // The revision comes first: if something changes after it, the store refuses the plan.
+      let current: UInt64 = try await client.authStatus().revision
+      if current == revision { return nil }
+      return try await readAccess(
+        ofRoles: try await client.roles(), users: try await client.users(), at: current)
+    }
+  }
+
+  public func access(ofRoles roles: [String], users: [ExactText]) async throws -> StoredAccess {
+    try await asRoot {
+      let current: UInt64 = try await client.authStatus().revision
+      return try await readAccess(ofRoles: roles, users: users.map(\.description), at: current)
+    }
+  }
+
+  private func asRoot<Value>(_ body: () async throws -> Value) async throws -> Value {
     do {
-      return try await EtcdConfigTarget.translating { try await readAccess(unlessAt: revision) }
+      return try await EtcdConfigTarget.translating(body)
     } catch let failure as StoreFailure where failure.cause == .permissionDenied {
       throw StoreFailure.refused(
         "access.yaml changes users and roles, which needs the role 'root': 'configsync auth user "
@@ -39,23 +56,33 @@ extension EtcdConfigTarget {
     }
   }
 
-  private func readAccess(unlessAt revision: UInt64?) async throws -> StoredAccess? {
+  private func readAccess(
+    ofRoles roles: [String], users: [String], at revision: UInt64
+  ) async throws -> StoredAccess {
     var found = StoredAccess()
-    // The revision comes first: if something changes after it, the store refuses the plan.
-    found.revision = try await client.authStatus().revision
-    if found.revision == revision { return nil }
-    for role in try await client.roles() {
+    found.revision = revision
+    for role in roles {
+      guard let permissions = try await ifExists({ try await client.permissions(of: role) }) else {
+        continue
+      }
       found.roles[role] = [:]
-      for permission in try await client.permissions(of: role) {
+      for permission in permissions {
         found.roles[role]?[KeySpan(permission)] = AccessPolicy.Right(permission.kind)
       }
     }
-    for user in try await client.users() {
+    for user in users {
+      guard let held = try await ifExists({ try await client.roles(of: user) }) else { continue }
       found.users.insert(ExactText(user))
-      for role in try await client.roles(of: user) {
-        found.members[role, default: []].insert(ExactText(user))
-      }
+      for role in held { found.members[role, default: []].insert(ExactText(user)) }
     }
     return found
+  }
+
+  private func ifExists<Value>(_ read: () async throws -> Value) async throws -> Value? {
+    do {
+      return try await read()
+    } catch let error as ClientError where error.cause == .unknownUserOrRole {
+      return nil
+    }
   }
 }

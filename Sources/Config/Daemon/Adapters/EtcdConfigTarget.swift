@@ -27,6 +27,10 @@ public struct EtcdConfigTarget: ConfigTarget {
     }
   }
 
+  public func restoredRevision() async throws -> Int64? {
+    try await EtcdConfigTarget.translating { try await client.restoredRevision() }
+  }
+
   public func commit(_ transaction: StoreTransaction) async throws -> CommitOutcome {
     do {
       return try await EtcdConfigTarget.translating {

@@ -35,7 +35,9 @@ package struct JudgedTree {
         }
         return try earlier[ago - 1].map { try repository.tree(of: $0) }
       }
-      try self.init(tree, compile(tree, after: history, cache: cache))
+      let compilation: Compilation = try await LiveHistory(assumingAncestorsOf: head).compile(
+        tree, after: history, of: GitConfigSource(repository), cache: cache)
+      try self.init(tree, compilation)
     } catch let error as GitError {
       throw CheckoutError(.unknown, "\(error)")
     }

@@ -6,25 +6,31 @@ import ConfigModel
 /// A role in access.yaml has exactly the grants and members of the file. Other roles stay as they are.
 /// A user who is missing is created without a password, and no user is ever deleted. The role `root`
 /// can't stand in the file, so no commit can lock out an administrator or the reconciler.
-struct AccessPlan: Hashable {
+struct AccessPlan {
   private(set) var changes: [AccessChange] = []
   private let policy: AccessPolicy?
+  private let applied: AppliedAccess
   private let before: StoredAccess
   private var after: StoredAccess
 
   /// - Parameters:
-  ///   - former: the policy that the store follows. Its roles are deleted if `desired` lacks them.
+  ///   - applied: the policy that the store follows. Its roles are deleted if `desired` lacks them.
   ///   - desired: the new policy; nil without access.yaml.
+  ///   - scope: the only roles that may need a change, sorted; nil for all.
   /// - Complexity: O(*n* log *n*) in grants and members.
-  init(from actual: StoredAccess, after former: AccessPolicy?, to desired: AccessPolicy?) {
+  init(
+    from actual: StoredAccess, after applied: AppliedAccess, to desired: AccessPolicy?,
+    roles scope: [String]? = nil
+  ) {
     (before, after, policy) = (actual, actual, desired)
+    self.applied = applied
     let wanted = desired ?? AccessPolicy()
-    let roles = wanted.roles.keys.sorted()
+    let roles: [String] = scope?.filter { wanted.roles[$0] != nil } ?? wanted.roles.keys.sorted()
     // Additions come first: where the store carries the changes out one by one, nobody is without a
     // right that stays.
     for role in roles { add(role, wanted) }
     for role in roles { reduce(role, wanted) }
-    for role in (former?.roles ?? [:]).keys.sorted()
+    for role in scope ?? (applied.policy?.roles ?? [:]).keys.sorted()
     where wanted.roles[role] == nil && before.roles[role] != nil {
       note(.deleteRole(role))
     }
@@ -35,15 +41,9 @@ struct AccessPlan: Hashable {
     after.apply(change)
   }
 
-  private func ranges(_ role: String, _ policy: AccessPolicy) -> [KeySpan: AccessPolicy.Right] {
-    Dictionary(
-      (policy.roles[role] ?? []).map { (KeySpan($0.prefix), $0.access) },
-      uniquingKeysWith: { $0.joined(with: $1) })
-  }
-
   private mutating func add(_ role: String, _ wanted: AccessPolicy) {
     if before.roles[role] == nil { note(.addRole(role)) }
-    for (range, right) in ranges(role, wanted).sorted(by: { $0.key < $1.key })
+    for (range, right) in wanted.ranges(of: role).sorted(by: { $0.key < $1.key })
     where before.roles[role]?[range] != right {
       note(.grant(range, right, to: role))
     }
@@ -54,7 +54,7 @@ struct AccessPlan: Hashable {
   }
 
   private mutating func reduce(_ role: String, _ wanted: AccessPolicy) {
-    let kept = ranges(role, wanted)
+    let kept = wanted.ranges(of: role)
     for range in (before.roles[role] ?? [:]).keys.sorted() where kept[range] == nil {
       note(.revoke(range, from: role))
     }
@@ -76,10 +76,14 @@ struct AccessPlan: Hashable {
   ///
   /// - Throws: an error if the policy can't be encoded.
   func edit(of source: String) throws -> AccessEdit {
-    AccessEdit(
-      revision: before.revision, changes: changes,
-      recordKey: Array(ReservedKeys.access(of: source).utf8),
-      record: try policy.map { try ReservedKeys.encode($0) })
+    let update: AppliedAccess.Update = try update(of: source)
+    return AccessEdit(
+      revision: before.revision, changes: changes, puts: update.puts, deletes: update.deletes)
+  }
+
+  /// Returns the writes that record the new policy.
+  func update(of source: String) throws -> AppliedAccess.Update {
+    try applied.update(to: policy, of: source, at: after.revision)
   }
 
   /// Returns the finding that refuses the policy, because it takes something from a role that the
@@ -104,5 +108,14 @@ struct AccessPlan: Hashable {
         hint: "list that in the file, too, or take another name")
     }
     return nil
+  }
+}
+
+extension AccessPolicy {
+  /// Returns the permissions of a role, as the store has them.
+  func ranges(of role: String) -> [KeySpan: Right] {
+    Dictionary(
+      (roles[role] ?? []).map { (KeySpan($0.prefix), $0.access) },
+      uniquingKeysWith: { $0.joined(with: $1) })
   }
 }

@@ -1,6 +1,5 @@
 import Compiler
 import ConfigModel
-import Records
 
 extension SourceRun {
   /// Plans the changes of users and roles that a commit brings.
@@ -9,8 +8,16 @@ extension SourceRun {
   /// - Throws: `ReconcileError`.
   func planAccess(_ desired: AccessPolicy?) async throws -> AccessPlan? {
     guard desired != actual.access else { return nil }
+    let wanted: AccessPolicy = desired ?? AccessPolicy()
+    let changed: [String] = wanted.roles(differingFrom: actual.access)
     let stored: StoredAccess
     do {
+      if let part = try await reader.access(
+        concerning: changed, from: actual.appliedAccess, to: wanted)
+      {
+        if report.applied == 0 { try options.checkAccess(part) }
+        return AccessPlan(from: part, after: actual.appliedAccess, to: desired, roles: changed)
+      }
       stored = try await reader.access() ?? StoredAccess()
     } catch ReconcileError.target(let failure)
       where failure.cause == .rootRequired && options.plansAhead
@@ -19,7 +26,7 @@ extension SourceRun {
       stored = StoredAccess(following: actual.access)
     }
     if report.applied == 0 { try options.checkAccess(stored) }
-    return AccessPlan(from: stored, after: actual.access, to: desired)
+    return AccessPlan(from: stored, after: actual.appliedAccess, to: desired)
   }
 
   /// Returns the finding that refuses the plan; nil if there is none.
@@ -62,16 +69,22 @@ extension SourceRun {
   ) async throws {
     guard policy != nil || actual.access != nil else { return }
     let isUnfinished = policy != actual.access
+    let matched: UInt64? = isUnfinished ? nil : actual.appliedAccess.matchedRevision
     let stored: StoredAccess
     do {
-      stored = try await reader.access() ?? StoredAccess()
+      guard let changed = try await reader.access(unlessAt: matched) else {
+        actual.soundAccess = matched
+        return
+      }
+      stored = changed
     } catch ReconcileError.target(let failure) where failure.cause == .rootRequired && !isUnfinished
     {
       // Without the role root, a reconciler applies keys, and can't tell whether roles were changed.
       return
     }
-    let plan = AccessPlan(from: stored, after: actual.access, to: policy)
+    let plan = AccessPlan(from: stored, after: actual.appliedAccess, to: policy)
     guard isUnfinished || !plan.changes.isEmpty else {
+      actual.appliedAccess.matchedRevision = stored.revision
       actual.soundAccess = stored.revision
       return
     }
@@ -88,40 +101,7 @@ extension SourceRun {
     // a later one in force.
     report.revisions.append(try await putBack(drift, Correction(access: plan), of: head))
     report.corrected += drift
-    actual.access = try await reader.accessRecord()
-  }
-}
-
-extension StateReader {
-  /// Returns the users and roles; nil if the revision of the permissions is still `revision`.
-  func access(unlessAt revision: UInt64? = nil) async throws -> StoredAccess? {
-    do {
-      return try await target.access(unlessAt: revision)
-    } catch let error as StoreFailure {
-      throw ReconcileError.target(error)
-    }
-  }
-
-  /// Returns the access.yaml that the store follows; nil if there is none.
-  func accessRecord() async throws -> AccessPolicy? {
-    let key: String = ReservedKeys.access(of: source)
-    guard case .access(let policy)? = try await content(at: key) else { return nil }
-    return policy
-  }
-
-  /// Returns one of the roles that another source's access.yaml has made, and that source.
-  ///
-  /// - Complexity: O(*n*) in sources, if there are roles to look for.
-  func owner(ofOneOf roles: Set<String>) async throws -> (role: String, source: String)? {
-    guard !roles.isEmpty else { return nil }
-    for other in try await records.sources() where other != source {
-      guard
-        case .access(let policy)? = try await records.record(at: ReservedKeys.access(of: other))?
-          .content
-      else { continue }
-      if let role = roles.intersection(policy.roles.keys).min() { return (role, other) }
-    }
-    return nil
+    actual.appliedAccess = try await reader.appliedAccess(after: plan)
   }
 }
 

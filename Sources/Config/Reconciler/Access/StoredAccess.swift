@@ -29,7 +29,7 @@ public struct StoredAccess: Hashable, Sendable {
 
   /// The users and roles that a store has if it follows a policy.
   init(following policy: AccessPolicy?) {
-    let plan = AccessPlan(from: StoredAccess(), after: nil, to: policy)
+    let plan = AccessPlan(from: StoredAccess(), after: AppliedAccess(), to: policy)
     for change in plan.changes { apply(change) }
   }
 

@@ -9,6 +9,7 @@ final class ReconcilerMemory: Sendable {
     var actual: ActualState?
     var secrets: SecretStage?
     var name: String?
+    var watermark: Watermark?
     var settings: (tip: CommitID, settings: Settings)?
   }
 
@@ -39,6 +40,12 @@ final class ReconcilerMemory: Sendable {
   var settings: (tip: CommitID, settings: Settings)? {
     get { state.withLock { $0.settings } }
     set { state.withLock { $0.settings = newValue } }
+  }
+
+  /// The latest state that a run has seen. Unlike the content, it survives a run that fails.
+  var watermark: Watermark? {
+    get { state.withLock { $0.watermark } }
+    set { state.withLock { $0.watermark = newValue } }
   }
 
   /// The name of the source in the last run that succeeded.

@@ -32,7 +32,7 @@ extension SourceOperator {
     // The roles go first, as long as the record tells which they are.
     if !keepsKeys, actual.access != nil {
       let stored = try await reader.access() ?? StoredAccess()
-      let plan = AccessPlan(from: stored, after: actual.access, to: nil)
+      let plan = AccessPlan(from: stored, after: actual.appliedAccess, to: nil)
       try await commit([], deletes: [], headRevision: actual.headRevision, of: name, plan)
     }
     // The head goes last, with the record of the removal: until then the source exists, and the

@@ -19,12 +19,47 @@ public struct SourceOperator: Sendable {
   /// Suspends or resumes a source. After a suspension returns, no reconciler applies anything to
   /// the source.
   ///
+  /// - Parameter catchUp: how a source that is resumed after a restore applies the commits it lacks.
+  /// - Returns: the record that was written.
   /// - Throws: `ReconcileError`.
-  public func setSuspended(_ isSuspended: Bool, of name: String, by: String, reason: String)
-    async throws
-  {
-    let record = SuspensionRecord(isSuspended: isSuspended, by: by, reason: reason, time: now)
+  @discardableResult
+  public func setSuspended(
+    _ isSuspended: Bool, of name: String, by: String, reason: String, catchUp: CatchUp = .inOneStep
+  ) async throws -> SuspensionRecord {
+    var record = SuspensionRecord(isSuspended: isSuspended, by: by, reason: reason, time: now)
+    if catchUp == .inOneStep, try await isAwaitingCatchUp(name) { record.isAfterRestore = true }
     try await write(record, to: ReservedKeys.suspension(of: name))
+    return record
+  }
+
+  /// The way in which a restored source applies the commits that came after the backup.
+  public enum CatchUp: Sendable {
+    /// Only the last valid commit is applied, so services see none of the states in between.
+    case inOneStep
+    /// Each commit gets its own revision and record again.
+    case byReplay
+  }
+
+  /// Returns true if the store was restored, and the source has applied no commit and was not
+  /// resumed with a replay since.
+  private func isAwaitingCatchUp(_ name: String) async throws -> Bool {
+    do {
+      guard let head = try await target.item(Array(ReservedKeys.head(of: name).utf8)) else {
+        return false
+      }
+      let decision = try await target.item(Array(ReservedKeys.suspension(of: name).utf8))
+      // A corrupt record is about to be replaced.
+      if let decision, decision.modRevision > head.modRevision,
+        (try? ReservedKeys.decode(SuspensionRecord.self, from: decision.value))?.isAfterRestore
+          == true
+      {
+        return true
+      }
+      let restored: Int64 = try await target.restoredRevision() ?? 0
+      return restored >= max(head.modRevision, decision?.modRevision ?? 0)
+    } catch let failure as StoreFailure {
+      throw ReconcileError.target(failure)
+    }
   }
 
   /// Marks a commit so that reconcilers skip it.

@@ -1,5 +1,6 @@
 import Compiler
 import ConfigModel
+import Records
 
 extension SourceReconciler {
   /// Commits searched for the newest configsync.yaml that can be read.
@@ -21,7 +22,7 @@ extension SourceReconciler {
   func open(_ options: ReconcileOptions) async throws -> Opening {
     let tip = try await tip(options)
     let settings = try await settings(at: tip)
-    let name = options.name ?? settings.name
+    let name: String = try await name(options, declared: settings.name, at: tip)
     try await recordingStops(options) {
       guard options.name == nil else { return }
       try await checkName(name)
@@ -87,7 +88,25 @@ extension SourceReconciler {
   /// Returns the source's name in the store.
   package func name(_ options: ReconcileOptions) async throws -> String {
     if let name = options.name { return name }
-    return try await settings(at: try await source.tip()).name
+    let tip: CommitID = try await source.tip()
+    return try await name(options, declared: try await settings(at: tip).name, at: tip)
+  }
+
+  /// Returns the name in the options, else the declared one. A repository with the default name means the
+  /// store's only source, provided that the store's commit is part of its history.
+  private func name(
+    _ options: ReconcileOptions, declared: String, at tip: CommitID
+  ) async throws -> String {
+    if let name = options.name { return name }
+    guard declared == Settings().name else { return declared }
+    if let known = memory.name { return known }
+    let records: RecordReader = StateReader(target: target, source: declared).records
+    guard try await records.head(of: declared) == nil else { return declared }
+    let sources: [String] = try await records.sources()
+    guard sources.count == 1, let head = try await records.head(of: sources[0]),
+      try await source.hasFetched(head.commit), try await source.isAncestor(head.commit, of: tip)
+    else { return declared }
+    return sources[0]
   }
 
   /// Returns the settings of the newest commit whose configsync.yaml can be read, so that a broken file

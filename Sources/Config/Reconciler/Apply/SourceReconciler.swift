@@ -49,6 +49,8 @@ public struct SourceReconciler: Sendable {
       // The state is kept again at the end of the run. After a failure, the next run reads the store.
       let actual = try await reader.read(knowing: memory.take())
       var run = SourceRun(self, options, reader, to: opening, from: actual)
+      try await run.suspendIfRestored()
+      defer { run.noteWatermark() }
       try await run.complete(began: began, finished: finished)
       memory.keep(run.actual)
       run.secrets.endRun()

@@ -37,9 +37,9 @@ extension SourceRun {
         plan.transaction(record, access: access, on: actual), facts.commit)
     }
     actual.headRecord = record
-    if access != nil {
-      // Some targets change users and roles after the keys, and may have been interrupted.
-      (actual.access, actual.soundAccess) = (try await reader.accessRecord(), nil)
+    if let access {
+      actual.appliedAccess = try await reader.appliedAccess(after: access)
+      actual.soundAccess = nil
     }
     actual.take(plan, revision: revision)
     actual.published = desired

@@ -11,7 +11,7 @@ struct SourceRun {
   let source: any ConfigSource
   let target: any ConfigTarget
   let cache: CompileCache
-  let refusalCache: RefusalCache
+  let memory: ReconcilerMemory
   let clock: ReconcilerClock
   let options: ReconcileOptions
   let reader: StateReader
@@ -30,12 +30,14 @@ struct SourceRun {
     (cache, clock) = (reconciler.cache, reconciler.clock)
     (self.options, self.reader, tip) = (options, reader, opening.tip)
     self.actual = actual
-    refusalCache = reconciler.memory.refusals
+    memory = reconciler.memory
     secrets = reconciler.memory.secrets ?? SecretStage(reconciler.secrets)
     report = ReconcileReport(
       source: opening.name, head: actual.head, tip: opening.tip, staleness: options.staleness,
       prefix: opening.prefix)
   }
+
+  var refusalCache: RefusalCache { memory.refusals }
 
   var now: String { timestamp(secondsSince1970: clock.now()) }
 
@@ -63,7 +65,9 @@ struct SourceRun {
       options.looksForDrift || secrets.nextLook.map { $0 <= clock.uptime() } == true
     if !looksForDrift { looksForDrift = try await hasAccessMoved() }
     if looksForDrift { actual.forgetItems() }
-    let commits = try await commits()
+    var commits = try await commits()
+    let catchUp: CatchUp? = try await catchUp(through: commits)
+    if let catchUp { commits = Array(commits.drop { $0 != catchUp.commit }) }
     began(commits.count)
     if actual.head != nil, !commits.isEmpty || looksForDrift {
       try await reader.readItems(report.prefix, into: &actual)
@@ -72,17 +76,22 @@ struct SourceRun {
       if isFirstRead, actual.hasForeignWrites { try await reader.checkOverlap(report.prefix) }
     }
     try options.checkItems(actual)
-    try await judge(commits, finished)
+    try await judge(commits, after: catchUp, finished)
     if looksForDrift { try await restoreKeys() }
+  }
+
+  func makeJudge() -> CommitJudge {
+    CommitJudge(
+      source: source, cache: cache, requiresSignatures: options.requiresSignatures,
+      takesUnchecked: options.takesUnchecked, acceptsLostHead: options.acceptsLostHead,
+      live: LiveHistory(recordedBy: reader))
   }
 
   /// Judges commits in order and applies the valid ones, until changes are frozen.
   private mutating func judge(
-    _ commits: [CommitID], _ finished: (CommitFacts, CommitResult) -> Void
+    _ commits: [CommitID], after catchUp: CatchUp?, _ finished: (CommitFacts, CommitResult) -> Void
   ) async throws {
-    let judge = CommitJudge(
-      source: source, cache: cache, requiresSignatures: options.requiresSignatures,
-      takesUnchecked: options.takesUnchecked, acceptsLostHead: options.acceptsLostHead)
+    let judge: CommitJudge = makeJudge()
     if !commits.isEmpty { try await revalidateRefusalCache() }
     for commit in commits {
       try Task.checkCancellation()
@@ -95,24 +104,29 @@ struct SourceRun {
         if !options.plansAhead { break }
       }
       let override = freeze == nil ? nil : options.freezeOverride
-      let result = try await settle(facts, by: judge, over: override)
+      let ready: CommitJudge.Verdict? = catchUp?.commit == commit ? catchUp?.verdict : nil
+      let result = try await settle(facts, by: judge, validated: ready, over: override)
       report.count(result, of: commit)
       finished(facts, result)
     }
   }
 
   /// Applies one commit if it is valid, and records its findings if it is not.
+  ///
+  /// - Parameter ready: the verdict, if the commit has been validated already.
   private mutating func settle(
-    _ facts: CommitFacts, by judge: CommitJudge, over freeze: CommitRecord.Override?
+    _ facts: CommitFacts, by judge: CommitJudge, validated ready: CommitJudge.Verdict?,
+    over freeze: CommitRecord.Override?
   ) async throws -> CommitResult {
     if let rejection = actual.rejections[facts.commit] {
       return try await refuse(facts, [rejection.finding(of: facts.commit)])
     }
-    if let known: [Diagnostic] = refusalCache.diagnostics(of: facts.commit) {
+    if ready == nil, let known: [Diagnostic] = refusalCache.diagnostics(of: facts.commit) {
       return try await refuse(facts, known)
     }
     let start = clock.uptime()
-    let verdict = try await judge.verdict(on: facts, after: actual.head)
+    let verdict: CommitJudge.Verdict =
+      if let ready { ready } else { try await judge.verdict(on: facts, after: actual.head) }
     let judged = clock.uptime()
     report.timings.compile += judged - start
     defer { report.timings.commit += clock.uptime() - judged }

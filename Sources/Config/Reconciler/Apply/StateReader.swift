@@ -31,10 +31,11 @@ struct StateReader {
   /// state.
   func read() async throws -> ActualState {
     var actual = ActualState(source: source)
-    for key in [ReservedKeys.head, ReservedKeys.state, ReservedKeys.access].map({ $0(source) }) {
+    for key in [ReservedKeys.head, ReservedKeys.state].map({ $0(source) }) {
       guard let item = try await target.item(Array(key.utf8)) else { continue }
       try StateReader.take(StoredRecord(item), &actual)
     }
+    actual.appliedAccess = try await appliedAccess(of: source)
     if let head = actual.head { actual.headRecord = try await record(of: head) }
     actual.ownership.baseline = actual.headRevision
     try await readDecisions(into: &actual)
@@ -89,9 +90,9 @@ struct StateReader {
     case .state:
       if case .state(let state)? = try? content(of: record) { actual.state = state }
       actual.stateRevision = record.modRevision
-    case .commits, .corrections, .lease, .reconciler, .reconcilers, .refused, .ring: break
+    case .access, .commits, .corrections, .lease, .reconciler, .reconcilers, .refused, .ring: break
     case .rejected where CommitID(key.item) == nil: break
-    case .access, .rejected, .suspension:
+    case .rejected, .suspension:
       take(try content(of: record), at: record.modRevision, into: &actual)
     }
   }
@@ -104,8 +105,8 @@ struct StateReader {
       actual.suspension = suspension
       actual.suspensionRevision = revision
     case .rejection(let commit, let rejection): actual.rejections[commit] = rejection
-    case .access(let policy): actual.access = policy
-    case .commit, .correction, .head, .lease, .presence, .refusal, .registration, .ring, .state:
+    case .access, .commit, .correction, .head, .lease, .presence, .refusal, .registration, .ring,
+      .state:
       break
     }
   }

@@ -30,6 +30,7 @@ struct CommitJudge {
   /// Accepts a rewritten branch even if the source no longer has the commit that the store holds.
   /// Then the settings of that commit no longer limit the new ones.
   let acceptsLostHead: Bool
+  var live: LiveHistory
 
   /// Compiles a commit and checks its signatures.
   ///
@@ -43,7 +44,9 @@ struct CommitJudge {
     let carried = try await carried(by: facts, since: head, areSigned: signer != nil)
     let history = try await history(of: facts, signer, head, base, carried)
     let tree = try await source.tree(of: facts.commit)
-    var compilation = compile(tree, after: history, cache: cache)
+    // Before the first sync there are no records, and the latest commit may well be a rollback.
+    let live: LiveHistory = head == nil ? LiveHistory(assumingAncestorsOf: base) : live
+    var compilation = try await live.compile(tree, after: history, of: source, cache: cache)
     // The compiler reached no result. That is not the commit's fault, and a later run may succeed.
     if let finding = compilation.unknown { throw ReconcileError.uncompiled(finding.message) }
     compilation.diagnostics = (compilation.diagnostics + findings).sortedByPlace()

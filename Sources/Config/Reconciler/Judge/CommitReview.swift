@@ -36,17 +36,23 @@ public struct CommitReview: Sendable {
   ///   valid.
   public func judge(_ tip: CommitID, after base: CommitID?) async throws -> Compilation {
     guard let base else {
-      return try await verdict(on: tip, after: try await lastValid(before: tip))
+      let head: CommitID? = try await lastValid(before: tip)
+      return try await verdict(on: tip, after: head, LiveHistory(assumingAncestorsOf: head))
     }
     guard let first = try await newCommits(after: base, to: tip).first else {
       throw Failure.nothingNew(tip: tip, base: base)
     }
     var live = base
-    var compilation = try await verdict(on: first, after: live)
-    if compilation.keySpace != nil { live = first }
+    var history: LiveHistory = LiveHistory(assumingAncestorsOf: base)
+    var compilation = try await verdict(on: first, after: live, history)
+    var judged: CommitID = first
     for commit in try await newCommits(after: base, to: tip).dropFirst() {
-      compilation = try await verdict(on: commit, after: live)
-      if compilation.keySpace != nil { live = commit }
+      if compilation.keySpace != nil {
+        live = judged
+        history.add(judged)
+      }
+      compilation = try await verdict(on: commit, after: live, history)
+      judged = commit
     }
     return compilation
   }
@@ -87,10 +93,12 @@ public struct CommitReview: Sendable {
     return nil
   }
 
-  private func verdict(on commit: CommitID, after head: CommitID?) async throws -> Compilation {
+  private func verdict(on commit: CommitID, after head: CommitID?, _ live: LiveHistory) async throws
+    -> Compilation
+  {
     let judge = CommitJudge(
       source: source, cache: cache, requiresSignatures: false, takesUnchecked: true,
-      acceptsLostHead: false)
+      acceptsLostHead: false, live: live)
     return try await judge.verdict(on: try await source.facts(of: commit), after: head).compilation
   }
 }

@@ -25,8 +25,9 @@ public struct ActualState: Sendable {
   public var suspensionRevision: Int64 = 0
   public var state: StateRecord?
   public var stateRevision: Int64 = 0
+  var appliedAccess: AppliedAccess = AppliedAccess()
   /// The access.yaml that was applied last; nil if there was none.
-  var access: AccessPolicy?
+  var access: AccessPolicy? { appliedAccess.policy }
   /// The revision of the store's permissions at which its roles were last compared with `access`; nil if
   /// they never were.
   var soundAccess: UInt64?

@@ -14,6 +14,8 @@ final class PlanningTarget: ConfigTarget {
     var revision: Int64 = 1 << 62
     /// The users and roles of the store, and with the changes made here; nil if never asked for.
     var access: (stored: StoredAccess, planned: StoredAccess)?
+    /// The revision of the store's permissions, if it was confirmed without reading them.
+    var confirmedAccess: UInt64?
   }
 
   private let store: (any ConfigTarget)?
@@ -91,26 +93,36 @@ final class PlanningTarget: ConfigTarget {
 
   func access(unlessAt revision: UInt64?) async throws -> StoredAccess? {
     if let known = state.withLock({ $0.access?.planned }) { return known }
-    let stored = try await store?.access(unlessAt: nil) ?? StoredAccess()
+    let found: StoredAccess? = try await store?.access(unlessAt: revision)
+    if store != nil, found == nil {
+      state.withLock { $0.confirmedAccess = revision }
+      return nil
+    }
+    let stored: StoredAccess = found ?? StoredAccess()
     state.withLock { $0.access = (stored, stored) }
     return stored
   }
 
   /// The revision that the permissions of the store had; nil if never asked for.
-  var accessRevision: UInt64? { state.withLock { $0.access?.stored.revision } }
+  var accessRevision: UInt64? {
+    state.withLock { $0.access?.stored.revision ?? $0.confirmedAccess }
+  }
 
   /// Changes of what users may do. If the user may not see users and roles, these are the changes of
   /// access.yaml.
   var accessChanges: [AccessDifference] {
     state.withLock { state in
       if let access = state.access { return access.planned.differences(from: access.stored) }
-      func policy(_ item: StoredItem?) -> AccessPolicy? {
-        item.flatMap { try? ReservedKeys.decode(from: $0.value) }
-      }
-      guard let (key, item) = state.written.first(where: { RecordKey($0.key)?.kind == .access })
+      guard let source = state.written.keys.compactMap(AppliedAccess.source(ofChangesKey:)).min()
       else { return [] }
-      return AccessRights(policy(item)).differences(
-        from: AccessRights(policy(state.original[key])))
+      let keys: (whole: [UInt8], changes: [UInt8]) = AppliedAccess.keys(of: source)
+      func rights(_ item: ([UInt8]) -> StoredItem?) -> AccessRights {
+        // The reconciler has decoded these records already.
+        AccessRights(
+          (try? AppliedAccess(whole: item(keys.whole), changes: item(keys.changes)))?.policy)
+      }
+      return rights { state.written[$0] ?? state.original[$0] }
+        .differences(from: rights { state.original[$0] })
     }
   }
 

@@ -82,7 +82,8 @@ extension SourceReconciler {
     let facts = try await source.facts(of: base)
     let policy = compilation.settings.access
     let access = AccessPlan(
-      from: try await store.access(unlessAt: nil) ?? StoredAccess(), after: nil, to: policy)
+      from: try await store.access(unlessAt: nil) ?? StoredAccess(), after: AppliedAccess(),
+      to: policy)
     var stage = SecretStage(secrets)
     let opened = await stage.open(compilation, of: actual.source)
     let values = opened.keys.reduce(into: [:]) {

@@ -1,0 +1,101 @@
+import ConfigModel
+import Records
+import Synchronization
+import Testing
+
+@testable import Reconciler
+
+/// Tests of a source whose store is restored from a backup.
+struct RestoreTests {
+  private var source: ScriptedSource = ScriptedSource()
+  private let target: ModelTarget = ModelTarget()
+  private var onCall: SourceOperator { SourceOperator(target, clock: fixedClock()) }
+  private static let files: [String: String] = [
+    "configsync.yaml": "apiVersion: configsync/v1\npolicies: [.rules/*.jsonnet]\n",
+    ".rules/steps.jsonnet": """
+    function(config, previous)
+      if '/a/n' in previous && config.a.n > previous.a.n + 1 then [{key: '/a/n', message: 'too fast'}] else []
+    """,
+  ]
+
+  private mutating func commit(_ number: Int, _ other: String = "good", by author: String = "a@b")
+    -> CommitID
+  {
+    let files: [String: String] = ["a.yaml": "n: \(number)", "b.yaml": "m: \(other)"]
+    return source.commit(files.merging(RestoreTests.files) { $1 }, by: author)
+  }
+
+  private func run() async throws -> ReconcileReport {
+    try await reconciler(source, target).run(ReconcileOptions())
+  }
+
+  /// Applies a first commit, restores the store, and returns the revision at which it begins.
+  private mutating func restore() async throws -> Int64 {
+    _ = commit(1)
+    _ = try await run()
+    target.state.withLock { $0.restoredRevision = $0.revision }
+    return target.revision
+  }
+
+  @Test mutating func aRestoredSourceWaitsAndThenCatchesUpInOneStep() async throws {
+    _ = try await restore()
+    _ = commit(2, "bad")
+    _ = commit(3, "bad", by: "grace@b")
+    let fixed: CommitID = commit(3)
+    let rejected: CommitID = commit(4)
+    #expect(try await run().suspension?.reason.contains("restored from a backup") == true)
+    #expect(try await run().applied == 0 && target.content["/a/n"] == "1")
+
+    try await onCall.reject(rejected, of: "default", by: "ada", reason: "again")
+    try await onCall.setSuspended(false, of: "default", by: "ada", reason: "checked")
+    let report: ReconcileReport = try await run()
+    #expect(
+      report.applied == 1 && report.head == fixed, "each step is validated, and one is applied")
+    #expect(target.content == ["/a/n": "3", "/b/m": "good"])
+    let record: CommitRecord? = try await StateReader(target: target, source: "default")
+      .record(of: fixed)
+    #expect(record?.credits?.map(\.facts.author.email) == ["grace@b"])
+
+    _ = commit(4, "one")
+    _ = commit(4, "two")
+    #expect(try await run().applied == 2, "later commits are applied one by one")
+  }
+
+  @Test mutating func anOperatorCanAskForAReplay() async throws {
+    _ = try await restore()
+    _ = commit(2)
+    _ = commit(3)
+    try await onCall.setSuspended(false, of: "default", by: "ada", reason: "r", catchUp: .byReplay)
+    #expect(try await run().applied == 2)
+  }
+
+  @Test mutating func commitsAfterTheResumptionAreNotSkipped() async throws {
+    _ = try await restore()
+    try await SourceOperator(target, clock: fixedClock(at: -1))
+      .setSuspended(false, of: "default", by: "ada", reason: "r")
+    _ = commit(2)
+    _ = commit(3)
+    #expect(try await run().applied == 2)
+  }
+
+  /// A restore of etcd leaves no trace in the store.
+  @Test mutating func aDaemonNoticesThatTheStoreWentBack() async throws {
+    let shared: SharedSource = SharedSource()
+    let daemon: SourceReconciler = SourceReconciler(
+      source: shared, target: target, clock: fixedClock())
+    var options: ReconcileOptions = ReconcileOptions()
+    options.isRepeated = true
+    _ = commit(1)
+    shared.change { $0 = source }
+    _ = try await daemon.run(options)
+    let backup: ModelTarget.State = target.state.withLock { $0 }
+    _ = commit(2)
+    shared.change { $0 = source }
+    #expect(try await daemon.run(options).applied == 1)
+
+    target.state.withLock { $0 = backup }
+    #expect(try await daemon.run(options).suspension != nil && target.content["/a/n"] == "1")
+    try await onCall.setSuspended(false, of: "default", by: "ada", reason: "checked")
+    #expect(try await daemon.run(options).applied == 1)
+  }
+}

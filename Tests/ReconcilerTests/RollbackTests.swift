@@ -1,0 +1,130 @@
+import Compiler
+import ConfigModel
+import Testing
+
+@testable import Reconciler
+
+/// Tests of `rollbacks: exempt`.
+struct RollbackTests {
+  private static let exempt: String = "rollbacks: exempt\n"
+  private static let doubling: String = """
+    function(config, previous) [
+      {key: key, message: 'more than doubled'} for key in std.objectFields(config)
+      if std.startsWith(key, '/app/') && key in previous && config[key] > 2 * previous[key]
+    ]
+    """
+
+  /// A repository whose commits are applied as they are made.
+  private struct Repository {
+    var source: ScriptedSource = ScriptedSource()
+    let target: ModelTarget = ModelTarget()
+    var files: [String: String]
+
+    init(_ settings: String = exempt, policy: String = doubling, _ first: [String: String])
+      async throws
+    {
+      files = [
+        "configsync.yaml": "apiVersion: configsync/v1\npolicies: [.rules/*.jsonnet]\n" + settings,
+        ".rules/policy.jsonnet": policy,
+      ]
+      #expect(try await push(first.mapValues { $0 }) == [])
+    }
+
+    /// Commits changes of files, and returns the codes of the errors that refuse the commit.
+    mutating func push(_ changes: [String: String?], by author: String = "a@b") async throws
+      -> [DiagnosticCode]
+    {
+      for (path, text) in changes { files[path] = text }
+      _ = source.commit(files, by: author)
+      let report: ReconcileReport = try await reconciler(source, target).run(ReconcileOptions())
+      return (report.tipFindings ?? []).filter { $0.severity == .error }.map(\.code)
+    }
+
+    /// Validates the last commit without the store.
+    func review() async throws -> Compilation {
+      try await CommitReview(of: source, cache: CompileCache()).judge(try source.tip(), after: nil)
+    }
+  }
+
+  @Test(arguments: [exempt, "rollbacks: checked\n", ""])
+  func onlyTheSettingExemptsARollback(_ settings: String) async throws {
+    var repository: Repository = try await Repository(settings, ["app.yaml": "n: 8"])
+    #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
+    #expect(try await repository.push(["other.yaml": "m: 1"]) == [])
+    let isExempt: Bool = settings == RollbackTests.exempt
+    #expect(try await repository.push(["app.yaml": "n: 8"]) == (isExempt ? [] : [.policyViolation]))
+    #expect(repository.target.content["/app/n"] == (isExempt ? "8" : "1"))
+    #expect(
+      try await repository.review().diagnostics.map(\.severity) == [isExempt ? .note : .error])
+  }
+
+  @Test func aCommitCantExemptItself() async throws {
+    var repository: Repository = try await Repository("", ["app.yaml": "n: 8"])
+    #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
+    let settings: String = repository.files["configsync.yaml", default: ""] + RollbackTests.exempt
+    #expect(
+      try await repository.push(["app.yaml": "n: 8", "configsync.yaml": settings]) == [
+        .policyViolation
+      ])
+  }
+
+  @Test func aRefusedValueWasNeverLive() async throws {
+    var repository: Repository = try await Repository(RollbackTests.exempt, ["app.yaml": "n: 1"])
+    #expect(try await repository.push(["app.yaml": "n: 8"]) == [.policyViolation])
+    #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
+    #expect(try await repository.push(["app.yaml": "n: 8"]) == [.policyViolation])
+    #expect(try await repository.review().keySpace == nil)
+  }
+
+  @Test func aNewValueCantRideAlong() async throws {
+    var repository: Repository = try await Repository(
+      RollbackTests.exempt, ["app.yaml": "n: 8\nm: 1"])
+    #expect(try await repository.push(["app.yaml": "n: 1\nm: 1"]) == [])
+    #expect(try await repository.push(["app.yaml": "n: 8\nm: 2"]) == [.policyViolation])
+  }
+
+  @Test func invariantsAndOwnersStillApply() async throws {
+    var repository: Repository = try await Repository(
+      RollbackTests.exempt + "owners: {/app/: [a@b]}\n", ["app.yaml": "n: 8"])
+    #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
+    var other: Repository = repository
+    #expect(try await other.push(["app.yaml": "n: 8"], by: "c@d").count == 1)
+    #expect(repository.target.content["/app/n"] == "1")
+    repository.source.salt = "1"
+    let limit: String = """
+      function(config, previous) if config.app.n > 5 then [{key: '/app/n', message: 'over 5'}] else []
+      """
+    #expect(
+      try await repository.push(["app.yaml": "n: 8", ".rules/limit.jsonnet": limit]) == [
+        .policyViolation
+      ])
+    #expect(try await repository.review().diagnostics.map(\.message) == ["over 5"])
+  }
+
+  /// The first policy also objects if nothing changes. The second fails on the bad live value.
+  @Test(arguments: [
+    (
+      "if '/app/n' in previous && config.app.n <= previous.app.n then [{key: '/app/n', message: 'must grow'}] else []",
+      "9"
+    ),
+    ("if '/app/n' in previous && previous.app.n * 2 < 0 then error 'negative' else []", "many"),
+  ])
+  func unusualPoliciesDontBlockARollback(_ body: String, _ bad: String) async throws {
+    var repository: Repository = try await Repository(
+      policy: "function(config, previous) " + body, ["app.yaml": "n: 8"])
+    #expect(try await repository.push(["app.yaml": "n: \(bad)"]) == [])
+    #expect(try await repository.push(["app.yaml": "n: 8"]) == [])
+  }
+
+  @Test func pruneLetsOnlyAWholeAdditionBeUndone() async throws {
+    let settings: String = RollbackTests.exempt + "prune: {maxDeletes: 1}\nprotect: [/c/x]\n"
+    var repository: Repository = try await Repository(settings, ["first.yaml": "x: 1\ny: 1"])
+    #expect(try await repository.push(["a.yaml": "x: 1\ny: 1", "b.yaml": "x: 1\ny: 1"]) == [])
+    #expect(try await repository.push(["a.yaml": nil]) == [.pruneLimit])
+    #expect(try await repository.push(["b.yaml": nil]) == [])
+    #expect(try await repository.push(["c.yaml": "x: 1\ny: 1"]) == [])
+    #expect(try await repository.push(["c.yaml": nil]) == [.pruneProtected])
+    #expect(
+      try await repository.push(["c.yaml": "x: 1\ny: 1", "first.yaml": nil]) == [.pruneLimit])
+  }
+}
