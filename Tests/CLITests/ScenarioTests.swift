@@ -61,6 +61,13 @@ private func run(_ scenario: String) async throws {
   func alone(_ name: String) async throws { try await run("Health/" + name) }
 }
 
+@Suite(.serialized) struct RecoveryScenarioTests {
+  @Test(arguments: ["rollback", "restore"])
+  func alone(_ name: String) async throws { try await run("Recovery/" + name) }
+
+  @Test func costOfAccessChanges() async throws { try await run("Health/access") }
+}
+
 @Suite(.serialized) struct MemberScenarioTests {
   @Test(arguments: ["lost-disk", "second-bootstrap"])
   func alone(_ name: String) async throws { try await run("Members/" + name) }

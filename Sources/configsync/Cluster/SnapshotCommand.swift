@@ -146,6 +146,8 @@ struct SnapshotCommand: AsyncParsableCommand {
         The snapshot may also be one of etcd 3.5. Run the command for each member with the flags that its server will have. The new cluster has another \
         id, so that no member or client takes it for the old one.
 
+        Sources in the backup are suspended until 'configsync resume'.
+
         Example:
           configsync snapshot restore backup.snapshot --data-dir restored
         """)
@@ -184,6 +186,10 @@ struct SnapshotCommand: AsyncParsableCommand {
           "configsync: warning: the new cluster has the id of the saved one, so that watches go on as if nothing had "
             + "happened, and may miss changes: another --initial-cluster-token gives it another")
       }
+      printError(
+        "note: sources in this backup stay suspended, because it lacks later rejections and "
+          + "suspensions. Once the cluster runs, check 'configsync plan', reject any bad commit "
+          + "again, and run 'configsync resume'")
       try form.show(SnapshotAnswer(options.dataDirectory, facts)) {
         print(
           """

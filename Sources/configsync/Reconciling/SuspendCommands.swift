@@ -9,8 +9,8 @@ import Records
 
 /// Flags that name a source, and the operator and reason to record.
 struct OperatorOptions: ParsableArguments {
-  @Option(help: "The source's name in the store.")
-  var source = OperatorOptions.standardSource
+  @Option(help: "The source's name in the store. Default: the store's only source.")
+  var source: String?
 
   @Option(name: [.long, .customShort("m")], help: "The reason. It is recorded.")
   var reason: String
@@ -20,15 +20,27 @@ struct OperatorOptions: ParsableArguments {
 
   /// The source that CONFIGSYNC_SOURCE names. For 'server' the variable may hold a URL or a path,
   /// which is ignored here.
-  private static var standardSource: String {
-    environment("SOURCE").flatMap { $0.isEmpty || $0.contains("/") ? nil : $0 } ?? "default"
+  private static var environmentSource: String? {
+    environment("SOURCE").flatMap { $0.isEmpty || $0.contains("/") ? nil : $0 }
+  }
+
+  /// Returns the source that the command acts on.
+  ///
+  /// - Parameter isNew: true if the source may be unknown, as before its first commit.
+  fileprivate func source(in client: ConfigClient, isNew: Bool) async throws -> String {
+    let named: String? = source ?? OperatorOptions.environmentSource
+    if isNew { return named ?? "default" }
+    guard let named else { return try await client.defaultSource() }
+    try await client.checkSource(
+      named, or: "nothing was changed; --new accepts one that is yet to come")
+    return named
   }
 
   func validate() throws {
     guard !reason.trimmingCharacters(in: .whitespaces).isEmpty else {
       throw ValidationError("--reason needs a text")
     }
-    guard SourceName.isValid(source) else {
+    guard (source ?? OperatorOptions.environmentSource).map(SourceName.isValid) ?? true else {
       throw ValidationError("--source is \(SourceName.rule)")
     }
     guard reason.utf8.count <= 4096, (by ?? "").utf8.count <= 256 else {
@@ -58,9 +70,9 @@ struct SuspendCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    try await who.setSuspended(true, isNew: new, cluster)
-    try form.show(SuspensionAnswer(source: who.source, suspended: true, by: who.name(cluster))) {
-      print("source \(who.source) is suspended by \(printableLine(who.name(cluster)))")
+    let source: String = try await who.setSuspended(true, isNew: new, cluster).source
+    try form.show(SuspensionAnswer(source: source, suspended: true, by: who.name(cluster))) {
+      print("source \(source) is suspended by \(printableLine(who.name(cluster)))")
     }
   }
 }
@@ -69,9 +81,15 @@ struct ResumeCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "resume", abstract: "Apply the commits of a suspended source again.",
     discussion: """
+      After a restore, the source catches up to its latest valid commit in one revision, so \
+      services don't see the commits in between again.
+
       Example:
         configsync resume --source acme --reason 'incident 42 is over'
       """)
+
+  @Flag(help: "After a restore, apply each commit since the backup again, bad ones included.")
+  var replay: Bool = false
 
   @OptionGroup var who: OperatorOptions
   @Flag(help: "Accept a source that the store does not know yet.") var new = false
@@ -79,9 +97,13 @@ struct ResumeCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    try await who.setSuspended(false, isNew: new, cluster)
-    try form.show(SuspensionAnswer(source: who.source, suspended: false, by: who.name(cluster))) {
-      print("source \(who.source) is resumed by \(printableLine(who.name(cluster)))")
+    let (source, record) = try await who.setSuspended(
+      false, isNew: new, catchUp: replay ? .byReplay : .inOneStep, cluster)
+    try form.show(SuspensionAnswer(source: source, suspended: false, by: who.name(cluster))) {
+      print("source \(source) is resumed by \(printableLine(who.name(cluster)))")
+      if record.isAfterRestore == true {
+        print("the store was restored, so the source catches up to its latest valid commit at once")
+      }
     }
   }
 }
@@ -96,21 +118,36 @@ private struct SuspensionAnswer: Encodable {
 extension OperatorOptions {
   /// - Parameter isNew: true if the source may be unknown, as before its first commit.
   fileprivate func setSuspended(
-    _ isSuspended: Bool, isNew: Bool, _ cluster: ClusterOptions
-  ) async throws {
-    let (source, who, reason) = (source, name(cluster), reason)
+    _ isSuspended: Bool, isNew: Bool, catchUp: SourceOperator.CatchUp = .inOneStep,
+    _ cluster: ClusterOptions
+  ) async throws -> (source: String, record: SuspensionRecord) {
     try await cluster.withClient { client in
-      if !isNew {
-        try await client.checkSource(
-          source, or: "nothing was changed; --new accepts one that is yet to come")
-      }
-      try await SourceOperator(EtcdConfigTarget(client), clock: .system)
-        .setSuspended(isSuspended, of: source, by: who, reason: reason)
+      let source: String = try await source(in: client, isNew: isNew)
+      let record: SuspensionRecord = try await SourceOperator(
+        EtcdConfigTarget(client), clock: .system
+      )
+      .setSuspended(isSuspended, of: source, by: name(cluster), reason: reason, catchUp: catchUp)
+      return (source, record)
     }
   }
 }
 
 extension ConfigClient {
+  /// Returns the source of a command that names none: the store's only source, else `default`.
+  ///
+  /// - Throws: `CommandFailure` if the store has neither.
+  func defaultSource() async throws -> String {
+    let known: [String] = try await records().sources()
+    if known.count == 1 { return known[0] }
+    if known.contains("default") { return "default" }
+    throw CommandFailure(
+      .unknown,
+      known.isEmpty
+        ? "the store has no source yet; --new accepts one that is yet to come"
+        : "the store has \(known.count) sources: choose one of 'configsync source list' with --source"
+    )
+  }
+
   /// Checks that the store knows a source.
   ///
   /// - Throws: `CommandFailure` with the most similar name.
@@ -154,14 +191,12 @@ struct RejectCommand: AsyncParsableCommand {
         throw CommandFailure(.unknown, "\(error)")
       }
     }
-    let (source, name, reason, isNew) = (who.source, who.name(cluster), who.reason, new)
-    try await cluster.withClient { client in
-      if !isNew {
-        try await client.checkSource(
-          source, or: "nothing was changed; --new accepts one that is yet to come")
-      }
+    let name: String = who.name(cluster)
+    let source: String = try await cluster.withClient { client in
+      let source: String = try await who.source(in: client, isNew: new)
       try await SourceOperator(EtcdConfigTarget(client), clock: .system)
-        .reject(id, of: source, by: name, reason: reason)
+        .reject(id, of: source, by: name, reason: who.reason)
+      return source
     }
     try form.show(["source": source, "commit": id.text, "by": name]) {
       print("commit \(id.short) is skipped by source \(source) from now on")

@@ -18,6 +18,7 @@ extension InitCommand {
         - match: "*/api.yaml"
           schema: schemas/api.schema.json
       policies: [policies/*.jsonnet]
+      rollbacks: exempt
 
       """
     ),

@@ -1,8 +1,10 @@
 import ArgumentParser
 import Compiler
 import ConfigModel
+import ConfigSyncClient
 import Daemon
 import GitSource
+import Records
 
 struct RollbackCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -11,32 +13,50 @@ struct RollbackCommand: AsyncParsableCommand {
       The new commit is reconciled like any other, and survives every later sync. If the \
       reconciler would refuse it, nothing is written.
 
+      A number is a revision, as 'configsync log' prints it; only then is the cluster contacted. \
+      With a URL as --repo, the command works in a temporary clone and needs --push.
+
       Exit code 1: it conflicts with later changes, or would be refused.
 
       Examples:
         configsync rollback 3f2a91c
         configsync rollback --to v1.4
+        configsync rollback 42 --repo https://git.example.com/acme/config --push
       """)
 
   /// Trailer that allows a commit to delete more keys than the `prune` limit.
   private static let pruneTrailer = "\nConfigsync-Allow-Prune: true\n"
+  /// Git abbreviates commit ids to at least this many digits, so a shorter number is a revision.
+  private static let shortestCommitID: Int = 7
 
-  @OptionGroup var repository: RepositoryOptions
+  @Option(help: "The Git repository: a path or a URL.")
+  var repo: String = environment("REPO", ".")
 
-  @Argument(help: "The commit to undo.")
+  @Argument(help: "The commit or revision to undo.")
   var commit: String?
 
-  @Option(help: "Restore the whole state of this commit instead.")
+  @Option(help: "Restore the whole state of this commit or revision instead.")
   var to: String?
+
+  @Option(
+    help:
+      "With a URL: the branch. Default: the one the revision came from, else the default branch.")
+  var branch: String?
 
   @Flag(help: "Let the commit delete more keys than 'prune' allows.")
   var allowPrune = false
 
-  @Flag(help: "Write the commit though the reconciler would refuse it.")
+  @Flag(help: "Write the commit without validating it. The reconciler still validates it.")
   var force = false
 
   @Flag(help: "Push the commit to where the branch came from.")
   var push = false
+
+  @OptionGroup(title: "Git credentials, instead of those of your Git configuration")
+  var git: GitCredentialOptions
+  @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+  private var name: String { commit ?? to ?? "HEAD" }
 
   func validate() throws {
     guard (commit == nil) != (to == nil) else {
@@ -45,8 +65,24 @@ struct RollbackCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let repository = try repository.open()
-    guard try await write(repository), push else { return }
+    do {
+      if try GitRemote(repo) == nil { try await runInClone() } else { try await runWithURL() }
+    } catch let error as GitError {
+      let isConflict = if case .conflicts = error { true } else { false }
+      throw CommandFailure(isConflict ? .no : .unknown, error.description)
+    }
+  }
+
+  private func runInClone() async throws {
+    guard branch == nil else {
+      throw CommandFailure(.unknown, "--branch needs a URL; in a clone, check the branch out")
+    }
+    let repository: GitRepository = try GitRepository(repo)
+    let applied: AppliedCommit? = try await appliedCommit(in: repository)
+    guard let written = try await write(applied, in: repository) else { return }
+    try repository.advance(to: written)
+    try report(written, in: repository)
+    guard push else { return }
     do {
       try await repository.push()
     } catch {
@@ -56,66 +92,110 @@ struct RollbackCommand: AsyncParsableCommand {
     print("pushed")
   }
 
-  /// Writes the commit that undoes changes.
-  ///
-  /// - Returns: false if there was nothing to undo.
-  private func write(_ repository: GitRepository) async throws -> Bool {
-    do {
-      var undoing =
-        if let commit {
-          try repository.undoing(try repository.resolve(commit))
-        } else {
-          try repository.restoring(try repository.resolve(to ?? "HEAD"))
-        }
-      guard !undoing.changesNothing else {
-        print("nothing to undo: the newest commit has that content already")
-        return false
+  private func runWithURL() async throws {
+    guard push else {
+      throw CommandFailure(.unknown, "with a URL there is no clone to keep the commit: add --push")
+    }
+    let credentials: GitCredentials? = git.credentials == GitCredentials() ? nil : git.credentials
+    let clone: TemporaryClone = try await TemporaryClone(of: repo, with: credentials)
+    let applied: AppliedCommit? = try await appliedCommit(in: clone.repository)
+    try await clone.checkOut(branch ?? applied?.record.branch ?? "HEAD")
+    guard let written = try await write(applied, in: clone.repository) else { return }
+    try await clone.push(written)
+    try report(written, in: clone.repository)
+    print("pushed")
+  }
+
+  private func report(_ commit: CommitID, in repository: GitRepository) throws {
+    print("\(commit.short)  \(printableLine(try repository.facts(of: commit).subject))")
+  }
+
+  /// Returns the commit of the revision that the command names; nil if it names something in Git.
+  private func appliedCommit(in repository: GitRepository) async throws -> AppliedCommit? {
+    guard name.allSatisfy(\.isNumber), let revision = Int64(name) else { return nil }
+    var meanings: [String] = ["refs/tags/" + name, "refs/heads/" + name]
+    if name.count >= RollbackCommand.shortestCommitID { meanings.append(name) }
+    guard meanings.allSatisfy({ (try? repository.resolve($0)) == nil }) else { return nil }
+    return try await cluster.withReadingClient { client in
+      let found: AppliedCommit? = try await client.records().commits(at: [revision])[revision]
+      // A correction of drift has a revision too, but undoing it must not revert the whole commit.
+      let isApplication: Bool =
+        found?.revision == revision || found?.record.earlier?.contains(revision) == true
+      guard let found, isApplication || to != nil else {
+        throw CommandFailure(
+          .unknown,
+          "no commit was applied at revision \(revision); 'configsync log' lists the revisions")
       }
-      if allowPrune { undoing.message += RollbackCommand.pruneTrailer }
-      let written = try await repository.write(undoing)
-      if !force { try await judge(written) }
-      try repository.advance(to: written)
-      print("\(written.short)  \(printableLine(try repository.facts(of: written).subject))")
-      return true
-    } catch let error as GitError {
-      let isConflict = if case .conflicts = error { true } else { false }
-      throw CommandFailure(isConflict ? .no : .unknown, error.description)
+      return found
     }
   }
 
-  /// Compiles a commit and checks it as the reconciler does, except for its signature.
+  /// Writes and validates the commit that undoes changes. No branch contains it yet.
   ///
+  /// - Returns: nil if there is nothing to undo.
+  private func write(_ applied: AppliedCommit?, in repository: GitRepository) async throws
+    -> CommitID?
+  {
+    let target: CommitID = try applied?.record.facts.commit ?? repository.resolve(name)
+    if let applied,
+      try !repository.holds(target) || !repository.isAncestor(target, of: repository.resolve())
+    {
+      throw CommandFailure(
+        .unknown,
+        "revision \(name) is commit \(target.short) of source '\(printableLine(applied.source))', "
+          + "which this branch does not contain; pull, or check --repo and --branch")
+    }
+    var undoing: GitRepository.Undoing =
+      try to == nil ? repository.undoing(target) : repository.restoring(target)
+    guard !undoing.changesNothing else {
+      print("nothing to undo: the newest commit has that content already")
+      return nil
+    }
+    if allowPrune { undoing.message += RollbackCommand.pruneTrailer }
+    let written: CommitID = try await repository.write(undoing)
+    if !force { try await check(written, of: target, in: repository) }
+    return written
+  }
+
   /// - Throws: `CommandFailure` if the reconciler would refuse the commit.
-  private func judge(_ commit: CommitID) async throws {
-    let compilation: Compilation
+  private func check(_ written: CommitID, of target: CommitID, in repository: GitRepository)
+    async throws
+  {
+    let refusal: RollbackRefusal?
     do {
       let judged: JudgedTree = try await JudgedTree(
-        of: commit.text, in: try repository.open(), CompileCache())
+        of: written.text, in: repository, CompileCache())
       judged.noteMissingParent()
-      compilation = judged.compilation
+      refusal = try await RollbackRefusal(
+        of: judged, commit: written,
+        returningTo: to == nil ? try repository.resolve(target.text + "^") : target, in: repository)
     } catch {
       // The commit is written even if it can't be checked: the operator may be handling an
       // incident.
       return printError("note: it is unknown whether the reconciler takes the commit: \(error)")
     }
-    // Only the reconciler knows which keys may sign commits. A missing signature is wrong anyway.
-    let errors = compilation.diagnostics.filter {
-      $0.severity == .error && !$0.code.isOfSignatures
-    }
-    guard let first = errors.first else { return }
-    let way =
-      errors.allSatisfy { $0.code == .pruneLimit }
-      ? "if the keys are to go, say so with --allow-prune" : "--force writes it all the same"
+    guard let refusal, let first = refusal.errors.first else { return }
+    let more: String = refusal.errors.count > 1 ? " (and \(refusal.errors.count - 1) more)" : ""
     throw CommandFailure(
       .no,
-      "the reconciler would refuse this commit, so that nothing was written: "
-        + "\(printableLine(first.message)) [\(first.code.rawValue)]; \(way)")
+      "nothing was written, because the reconciler would refuse this rollback: "
+        + "\(printableLine(first.span.file)): \(printableLine(first.message)) "
+        + "[\(first.code.rawValue)]\(more). \(advice(refusal.remedy, target: target))")
   }
-}
 
-extension DiagnosticCode {
-  /// True for findings that depend on the trusted keys.
-  fileprivate var isOfSignatures: Bool {
-    [.signatureUntrusted, .signatureInvalid, .signatureUnchecked].contains(self)
+  private func advice(_ remedy: RollbackRefusal.Remedy, target: CommitID) -> String {
+    switch remedy {
+    case .allowPrune: "To delete these keys, add --allow-prune"
+    case .exemptRollbacks:
+      "This rule limits the change, not its result. To exempt rollbacks from such rules, commit "
+        + "'rollbacks: exempt' to configsync.yaml, then run "
+        + "'configsync rollback \(to == nil ? "" : "--to ")\(target.short)'"
+    case .restoreRecentValues(let commits):
+      "'rollbacks: exempt' only covers values that were live in the last \(commits) commits. "
+        + "Make the change in smaller steps, or change the policy in the same commit"
+    case .fixErrors:
+      "Rollbacks are never exempt from this check. Run 'git revert --no-commit', and fix what "
+        + "'configsync validate' reports"
+    }
   }
 }

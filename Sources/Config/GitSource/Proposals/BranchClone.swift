@@ -12,14 +12,17 @@ package final class BranchClone: Sendable {
   private static let followed = "refs/configsync/followed"
 
   package let repository: GitRepository
-  private let url: String
-  /// The holder of the credentials; nil for a repository on this machine.
+  let url: String
+  /// The holder of the credentials; nil if Git uses the user's own configuration.
   private let mirror: GitMirror?
   private let integrity = Mutex(IntegritySchedule())
 
-  package init(of location: String, with credentials: GitCredentials, in folder: String) throws {
-    guard let remote = try GitRemote(location) else {
-      (url, mirror) = (try GitRepository(location).path, nil)
+  /// - Parameter credentials: nil for those of the user's own Git configuration.
+  package init(of location: String, with credentials: GitCredentials?, in folder: String) throws {
+    let remote: GitRemote? = try GitRemote(location)
+    guard let remote, let credentials else {
+      url = try remote?.url ?? GitRepository(location).path
+      mirror = nil
       try FileManager.default.createDirectory(
         atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
       repository = try GitRepository.bare(at: folder + "/repository.git")
@@ -88,13 +91,13 @@ package final class BranchClone: Sendable {
     return line?.firstMatch(of: #/^ref: refs/heads/(\S+)/#).map { String($0.1) } ?? revision
   }
 
-  /// Creates a branch in the repository, without force.
+  /// Creates or advances a branch in the repository, without force.
   package func push(_ commit: CommitID, as branch: String) async throws {
     _ = try await git(["push", "--quiet", "--", url, "\(commit):refs/heads/\(branch)"])
   }
 
   /// Returns the lines that a command of Git prints.
-  private func git(_ arguments: [String]) async throws -> [String] {
+  func git(_ arguments: [String]) async throws -> [String] {
     let outcome =
       if let mirror {
         try await mirror.git(arguments, for: arguments[0])

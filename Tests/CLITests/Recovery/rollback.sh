@@ -1,0 +1,69 @@
+#!/usr/bin/env bash
+# An operator rolls back by revision, with and without a clone, in the repository that `init` writes.
+# shellcheck source=Tests/CLITests/scenario.sh
+source "${0%/*}/../scenario.sh"
+replicas() { sed -i "s/^replicas: .*/replicas: $1/" config/production/api.yaml && commit && git push -q; }
+sync() { configsync apply --repo "$work/origin.git" --branch live "$@" >/dev/null; }
+url=git://127.0.0.1:${ports[2]}/origin.git
+
+configsync init "$work/clone" >/dev/null
+cd "$work/clone"
+git checkout -q -B live
+commit
+# The remote's HEAD names a branch that does not exist.
+git init -q --bare -b unused "$work/origin.git"
+git remote add origin "$work/origin.git"
+git push -qu origin live
+background git git daemon --export-all --enable=receive-pack --base-path="$work" --listen=127.0.0.1 --port="${ports[2]}"
+eventually git ls-remote "$url"
+serve_plain
+sync --source shop
+good=$(revision_of /production/api/replicas)
+
+# Commands that name no source mean the only one.
+replicas 1
+sync
+says 0 'source shop is suspended' configsync suspend --reason incident
+says 0 'source shop is resumed' configsync resume --reason over
+bad=$(revision_of /production/api/replicas)
+
+cd "$work"
+says 2 'add --push' configsync rollback "$bad" --repo "$url"
+says 2 'no commit was applied at revision' configsync rollback $((bad + 1)) --repo "$url" --push
+says 2 'name one with --branch' configsync rollback HEAD --repo "$url" --push
+says 0 pushed configsync rollback "$bad" --repo "$url" --push
+sync
+has /production/api/replicas 3
+says 0 pushed configsync rollback --to "$bad" --repo "$url" --push --git-user unused
+sync
+has /production/api/replicas 1
+says 1 '' compgen -G "$TMPDIR/configsync-*/clone"
+
+# A clone that is behind can't undo a revision that it lacks.
+cd "$work/clone"
+says 2 'does not contain' configsync rollback "$(revision_of /production/api/replicas)"
+git pull -q
+says 0 pushed configsync rollback --to "$good" --push
+sync
+has /production/api/replicas 3
+
+# Without the setting, the refusal names a way that works.
+sed -i '/^rollbacks:/d' configsync.yaml
+commit
+replicas 1
+sync
+bad=$(git rev-parse --short=9 HEAD)
+says 1 "commit 'rollbacks: exempt' to configsync.yaml, then run 'configsync rollback $bad'" configsync rollback HEAD
+says 1 '' grep -e --force "$work/commands.log"
+echo 'rollbacks: exempt' >>configsync.yaml
+commit
+says 0 pushed configsync rollback "$bad" --push
+sync
+has /production/api/replicas 3
+
+# The pre-commit hook accepts a manual rollback, too.
+replicas 1
+sed -i 's/^replicas: .*/replicas: 3/' config/production/api.yaml
+says 0 'waived' configsync validate
+sed -i 's/^replicas: .*/replicas: 4/' config/production/api.yaml
+says 1 'at most double' configsync validate
