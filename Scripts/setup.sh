@@ -117,6 +117,8 @@ python_client kubernetes kubernetes-validate==1.37.0 pyyaml
 # CI may go without this one: see Tests/allowed-skips.txt.
 Scripts/newest-etcd.sh >/dev/null 2>&1 || echo "the newest etcd could not be unpacked (Scripts/newest-etcd.sh says why): tests against it are skipped" >&2
 
+quietly Scripts/prometheus.sh || not_installed "Prometheus"
+
 # Programs that neither Debian nor PyPI has.
 for package in vault traefik kubernetes-helm; do
   name=${package#*-}

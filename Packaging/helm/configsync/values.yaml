@@ -90,6 +90,14 @@ startFromSnapshot:
   existingClaim: ""
   snapshotFilename: ""
 
+# `podMonitor` and `prometheusRule` need the Prometheus Operator, and labels that its Prometheus selects.
+metrics:
+  podMonitor: {enabled: false, interval: 10s, additionalLabels: {}}
+  # The alerts of monitoring/alerts.yaml.
+  prometheusRule: {enabled: false, additionalLabels: {}}
+  # A ConfigMap with monitoring/dashboard.json, for Grafana's sidecar.
+  dashboard: {enabled: false, labels: {grafana_dashboard: "1"}}
+
 # The reconciler. It runs if `config` has sources.
 run:
   replicaCount: 2

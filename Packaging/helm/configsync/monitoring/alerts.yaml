@@ -1,0 +1,149 @@
+# Prometheus alerts for configsync. Scrape every member and reconciler in jobs whose names contain "configsync".
+# configsync_health_problems counts the problems that `configsync status` lists, which also names the fix for each.
+groups:
+  - name: configsync
+    rules:
+      - alert: ProcessDown
+        expr: |
+          up{job=~".*configsync.*"} == 0
+            or up == 0 and on (job, instance) count_over_time(configsync_raft_term[6h])
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is down, or can't be scraped."
+          description: Start the process, or look in its log for the reason why it exited.
+      - alert: AllProcessesDown
+        expr: |
+          count by (cluster, namespace, job) (count_over_time(up{job=~".*configsync.*"}[1h]))
+            unless max by (cluster, namespace, job) (up{job=~".*configsync.*"}) == 1
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: All processes of the job {{ $labels.job }} are down or gone.
+          description: Commits don't reach services, which keep their current values. Start the processes.
+      - alert: MetricsMissing
+        expr: absent(up{job=~".*configsync.*"}) and on () absent(configsync_health_problems)
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus scrapes no member and no reconciler.
+          description: An outage would go unnoticed. Check the scrape configuration and the service discovery.
+      - alert: NoLeader
+        expr: |
+          etcd_server_has_leader{job=~".*configsync.*"} == 0
+            or on (job, instance) configsync_health_problems{cause="no_leader"} > 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: Member {{ $labels.instance }} has no leader.
+          description: Start the other members, and check the network between them.
+      - alert: FaultToleranceLost
+        expr: |
+          max by (cluster, namespace, cause) (
+            configsync_health_problems{cause=~"member_unreachable|member_not_started|no_fault_tolerance"}) > 0
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: The cluster is missing a member ({{ $labels.cause }}).
+          description: Run 'configsync status' to see which member to start, add or promote.
+      - alert: DataDiffer
+        expr: max by (cluster, namespace) (configsync_health_problems{cause="data_differ"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A member's data differ from the other members'.
+          description: Run 'configsync status' to see which member to replace.
+      - alert: MemberFenced
+        expr: configsync_member_fenced == 1
+        labels: {severity: critical}
+        annotations:
+          summary: Member {{ $labels.instance }} is fenced and serves no clients.
+          description: Keep a copy of its data directory, then replace the member.
+      - alert: QuotaFull
+        expr: max by (cluster, namespace) (configsync_health_problems{cause="quota_full"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The database has exceeded its quota, so the cluster refuses writes.
+          description: Compact the history or raise the quota, then run 'configsync alarm disarm'.
+      - alert: MemberUnhealthy
+        expr: configsync_health_problems{cause=~"member_alarm|records_unreadable"} > 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: Member {{ $labels.instance }} can't use its master key or read its records ({{ $labels.cause }}).
+          description: Run 'configsync status', and read the member's log.
+      - alert: CertificateExpiring
+        expr: |
+          max by (cluster, namespace, source, cause) (
+            configsync_health_problems{cause=~".+_certificate_expiring"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A certificate has expired, or expires within 14 days ({{ $labels.cause }}).
+          description: Run 'configsync status' to see whose it is. New files are loaded without a restart.
+      - alert: ReconcilerLost
+        expr: max by (cluster, namespace, source) (configsync_health_problems{cause="reconciler_lost"}) > 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: Source {{ $labels.source }} has no active reconciler.
+          description: Start 'configsync run', or run 'configsync source retire' if the source needs none any more.
+      - alert: SourceNeedsAttention
+        expr: |
+          max by (cluster, namespace, source) (
+            configsync_health_problems{cause=~"reconciler_failing|reconciler_stalled|source_stale|source_stopped"}
+              or configsync_source_state{state=~"failing|stale|stopped"}) > 0
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: A reconciler of source {{ $labels.source }} can't reach Git or the store, is stalled, or has stopped.
+          description: Run 'configsync status', and read the reconciler's log.
+      - alert: CommitRefused
+        expr: max by (cluster, namespace, source) (configsync_health_problems{cause="commit_refused"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The latest commit of source {{ $labels.source }} was refused.
+          description: Run 'configsync status' to see the error, and push a commit that fixes or reverts it.
+      - alert: SourceDrifted
+        expr: max by (cluster, namespace, source) (configsync_health_problems{cause="source_drifted"}) > 0
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: Keys of source {{ $labels.source }} differ from its commit.
+          description: Commit the new values, or revert them with 'configsync apply'.
+      - alert: SourcePaused
+        expr: |
+          max by (cluster, namespace, source, cause) (
+            configsync_health_problems{cause=~"source_suspended|source_frozen"}) > 0
+        labels: {severity: info}
+        annotations:
+          summary: Commits of source {{ $labels.source }} are on hold ({{ $labels.cause }}).
+          description: Run 'configsync resume' once the reason is gone, or wait for the freeze to end.
+      - alert: ConsumerRejected
+        expr: max by (cluster, namespace) (configsync_health_problems{cause="consumer_rejected"}) > 0
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: A consumer has rejected the latest keys, and keeps its previous ones.
+          description: Run 'configsync status' to see the reason, and push a fix or run 'configsync rollback'.
+      - alert: DatabaseNearQuota
+        expr: |
+          etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*configsync.*"} / etcd_server_quota_backend_bytes > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The database of member {{ $labels.instance }} uses more than 80% of its quota.
+          description: Shorten --auto-compaction-retention, or raise --quota-backend-bytes.
+      - alert: ManyElections
+        expr: increase(etcd_server_leader_changes_seen_total{job=~".*configsync.*"}[15m]) > 3
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.instance }} has seen more than 3 leader changes in 15 minutes.
+          description: Check the members' disks and the network between them.
+      - alert: SlowDisk
+        expr: |
+          histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*configsync.*"}[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The disk of member {{ $labels.instance }} takes more than 100 ms to sync.
+          description: Every write waits for it. Move the data directory to a faster disk.

@@ -1,0 +1,40 @@
+{{- if .Values.metrics.podMonitor.enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ include "name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{ toJson .Values.metrics.podMonitor.additionalLabels }}
+spec:
+  selector:
+    matchLabels: {app.kubernetes.io/name: configsync, app.kubernetes.io/instance: {{ .Release.Name | quote }}}
+  podMetricsEndpoints:
+    - port: metrics
+      interval: {{ .Values.metrics.podMonitor.interval | quote }}
+      # The alerts select jobs whose names contain "configsync", and group by `cluster`.
+      relabelings:
+        - {sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], targetLabel: job, replacement: configsync-$1}
+        - {targetLabel: cluster, replacement: {{ include "name" . | quote }}}
+{{- end }}
+{{- if .Values.metrics.prometheusRule.enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ include "name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{ toJson .Values.metrics.prometheusRule.additionalLabels }}
+spec: {{- .Files.Get "monitoring/alerts.yaml" | nindent 2 }}
+{{- end }}
+{{- if .Values.metrics.dashboard.enabled }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "name" . }}-dashboard
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{ toJson .Values.metrics.dashboard.labels }}
+data:
+  configsync.json: | {{- .Files.Get "monitoring/dashboard.json" | nindent 4 }}
+{{- end }}

@@ -1,0 +1,222 @@
+# Unit tests of the shipped alerts: promtool test rules Tests/Monitoring/alerts_test.yaml
+# Most failures begin at 1m and end at 2m. Each check lists all alerts that fire, so an extra one fails it too.
+rule_files: [../../Packaging/helm/configsync/monitoring/alerts.yaml]
+evaluation_interval: 15s
+tests:
+  - name: everything is down
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x3 0x600'}
+      - {series: 'up{job="configsync-run",instance="r"}', values: '1x3 0x600'}
+    promql_expr_test:
+      - {expr: &firing 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="ProcessDown"}', value: 2}, {labels: '{alertname="AllProcessesDown"}', value: 2}]}
+      - {expr: *firing, eval_time: 2h, exp_samples: [{labels: '{alertname="ProcessDown"}', value: 2}, {labels: '{alertname="AllProcessesDown"}', value: 2}]}
+  - name: everything vanishes from service discovery
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x3 stale'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="AllProcessesDown"}', value: 1}, {labels: '{alertname="MetricsMissing"}', value: 1}]}
+      - {expr: *firing, eval_time: 2h, exp_samples: [{labels: '{alertname="MetricsMissing"}', value: 1}]}
+  - name: one of two jobs vanishes
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'up{job="configsync-run",instance="r"}', values: '1x3 stale'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="AllProcessesDown"}', value: 1}]}
+  - name: nothing was ever scraped
+    interval: 15s
+    input_series: []
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="MetricsMissing"}', value: 1}]}
+  - name: members in a job named etcd are covered, and a real etcd is not
+    interval: 15s
+    input_series:
+      - {series: 'up{job="etcd",instance="a"}', values: '1x3 0x3'}
+      - {series: 'configsync_raft_term{job="etcd",instance="a"}', values: '2x3 stale'}
+      - {series: 'configsync_health_problems{job="etcd",instance="b",cause="no_leader"}', values: '0x3 1x3'}
+      - {series: 'up{job="kube-etcd",instance="k"}', values: '0x7'}
+      - {series: 'etcd_server_has_leader{job="kube-etcd",instance="l"}', values: '0x7'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="ProcessDown"}', value: 1}, {labels: '{alertname="NoLeader"}', value: 1}]}
+  - name: one member is down
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'up{job="configsync",instance="b"}', values: '1x3 0x3 1x3'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="member_unreachable"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="ProcessDown"}', value: 1}, {labels: '{alertname="FaultToleranceLost"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a restart between two scrapes is no alert
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'up{job="configsync",instance="b"}', values: '1x3 0 1x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m, exp_samples: []}
+      - {expr: *firing, eval_time: 1m15s, exp_samples: []}
+  - name: only two voters remain
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="no_fault_tolerance"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="FaultToleranceLost"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: quorum is lost
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'etcd_server_has_leader{job="configsync",instance="a"}', values: '1x3 0x3 1x3'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="no_leader"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="NoLeader"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a member is fenced
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_member_fenced{job="configsync",instance="b"}', values: '0x3 1x3 0x3'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="data_differ"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="MemberFenced"}', value: 1}, {labels: '{alertname="DataDiffer"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: the quota is full
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="quota_full"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="QuotaFull"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: the master key is unavailable
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="member_alarm"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="MemberUnhealthy"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: certificates expire
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="member_certificate_expiring"}', values: '0x3 1x3 0x3'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="consumer_certificate_expiring"}', values: '0x3 1x3 0x3'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",source="s",cause="reconciler_certificate_expiring"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="CertificateExpiring"}', value: 3}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: several members report one lost reconciler
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",source="s",cause="reconciler_lost"}', values: '0x3 1x3 0x3'}
+      - {series: 'configsync_health_problems{job="configsync",instance="b",source="s",cause="reconciler_lost"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="ReconcilerLost"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: Git is unreachable
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",source="s",cause="source_stale"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="SourceNeedsAttention"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a reconciler is stalled
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync-run",instance="r",source="s",cause="reconciler_stalled"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="SourceNeedsAttention"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a reconciler has lost the store
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_source_state{job="configsync-run",instance="r",source="s",state="failing"}', values: '0x3 1x3 0x3'}
+      - {series: 'configsync_health_problems{job="configsync-run",instance="r",source="s",cause="reconciler_failing"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="SourceNeedsAttention"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a refusal fires for as long as it lasts
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x600'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",source="s",cause="commit_refused"}', values: '0x3 1x500 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="CommitRefused"}', value: 1}]}
+      - {expr: *firing, eval_time: 2h, exp_samples: [{labels: '{alertname="CommitRefused"}', value: 1}]}
+      - {expr: *firing, eval_time: 2h7m, exp_samples: []}
+  - name: keys drift
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",source="s",cause="source_drifted"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="SourceDrifted"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a source is suspended
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",source="s",cause="source_suspended"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="SourcePaused"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a consumer rejects its keys
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="consumer_rejected"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="ConsumerRejected"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: the database nears its quota
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="configsync",instance="a"}', values: '79x39 81x39'}
+      - {series: 'etcd_server_quota_backend_bytes{job="configsync",instance="a"}', values: '100x80'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m, exp_samples: []}
+      - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="DatabaseNearQuota"}', value: 1}]}
+  - name: leaders keep changing
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'etcd_server_leader_changes_seen_total{job="configsync",instance="a"}', values: '1x39 1+1x39'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m, exp_samples: []}
+      - {expr: *firing, eval_time: 18m, exp_samples: [{labels: '{alertname="ManyElections"}', value: 1}]}
+  - name: the disk is slow
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="configsync",instance="a",le="0.064"}', values: '0x80'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="configsync",instance="a",le="0.512"}', values: '0+9x80'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="configsync",instance="a",le="+Inf"}', values: '0+9x80'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m, exp_samples: []}
+      - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="SlowDisk"}', value: 1}]}
