@@ -32,20 +32,30 @@ public struct FollowedSource: Sendable {
     self.secrets = secrets
     let watchdog = Watchdog(
       timeout: stallTimeout ?? Watchdog.defaultTimeout, uptime: ReconcilerClock.system.uptime)
-    figures = SourceFigures(name, now: ReconcilerClock.system.now, watchdog: watchdog)
+    figures = SourceFigures(
+      name, configuredName: options.name, now: ReconcilerClock.system.now, watchdog: watchdog)
   }
 
   /// Reconciles until the task is cancelled or the process shuts down.
+  ///
+  /// - Parameter repository: the URL or path that readers of the store are shown.
   func run(
-    _ client: ConfigClient, lease: (any SourceLease)?, announcer: Announcer
+    in process: ProcessPresence, repository: String?, lease: (any SourceLease)?,
+    announcer: Announcer
   ) async {
     await cancelWhenGracefulShutdown {
+      let presence: SourcePresence = figures.presence
+      let client: ConfigClient = process.client
+      async let _: Void = PresencePublisher(
+        presence, of: process, repository: repository, interval: interval
+      ).run()
       guard let source = await opened() else { return }
       let reconciler = SourceReconciler(source, into: client, cache: cache, secrets: secrets)
       async let _: Void = labelMetrics(of: reconciler)
       var loop = ReconcileLoop(
         reconciler, options: options, interval: interval, doorbell: doorbell, lease: lease)
       loop.watchdog = figures.watchdog
+      loop.willRun = { await presence.activate(source: $0, branch: source.branch) }
       await loop.run(logger: logger, announcer: announcer, figures: figures)
     }
   }

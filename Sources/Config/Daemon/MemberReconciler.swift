@@ -2,6 +2,7 @@ public import ConfigSyncClient
 import HostSystem
 public import Identity
 public import Logging
+import Reconciler
 import ServiceLifecycle
 import Synchronization
 
@@ -21,7 +22,7 @@ public final class MemberReconciler: Sendable {
     self.open = open
   }
 
-  /// The metrics of the sources in Prometheus' format; empty before the daemon was created.
+  /// The metrics of the sources in Prometheus' format; empty before the first attempt to start.
   public var metricsText: String { metrics.withLock { $0?.text ?? "" } }
 
   /// Runs until the task is cancelled or the process shuts down.
@@ -50,6 +51,7 @@ public final class MemberReconciler: Sendable {
         } catch {
           guard !Task.isCancelled else { return }
           let retry: Duration = backoff.next()
+          self.reportFailure(error)
           self.logger.error(
             "the reconciler failed; retrying",
             metadata: ["error": "\(error)", "retry": "\(retry)"])
@@ -57,5 +59,14 @@ public final class MemberReconciler: Sendable {
         }
       }
     }
+  }
+
+  /// Makes the metrics show a reconciler that could not start, which has no figures of its own.
+  private func reportFailure(_ error: any Error) {
+    let figures: SourceFigures = SourceFigures("default", now: ReconcilerClock.system.now)
+    figures.note(.stalled(error, tip: nil))
+    // Without destinations there is nothing that could fail.
+    guard let feedback = try? Feedback([], logger: logger) else { return }
+    metrics.withLock { $0 = ReconcilerMetrics([figures], feedback) }
   }
 }

@@ -11,6 +11,8 @@ import ServiceLifecycle
 /// it receives, its metrics, and the reports on commits that it sends.
 public struct ReconcilerDaemon: Sendable {
   private let followed: [FollowedSource]
+  /// The URL or path of each source, by its name.
+  private let repositories: [String: String]
   private let webhooks: WebhookEndpoint
   private let webhookAddress: String?
   private let metricsAddress: String?
@@ -25,6 +27,9 @@ public struct ReconcilerDaemon: Sendable {
     _ file: DaemonFile, _ followed: [FollowedSource], metricsAddress: String? = nil, logger: Logger
   ) throws {
     self.followed = followed
+    repositories = Dictionary(
+      file.sources.compactMap { source in source.location.map { (source.name, $0) } }
+    ) { first, _ in first }
     self.metricsAddress = metricsAddress
     webhooks = try ReconcilerDaemon.endpoint(file, followed)
     webhookAddress = file.webhookAddress
@@ -71,18 +76,26 @@ public struct ReconcilerDaemon: Sendable {
   /// - Throws: `DaemonError` if an address can't be listened on.
   public func run(_ client: ConfigClient, lease: (any SourceLease)?) async throws {
     let listeners = try await listen()
+    let process: ProcessPresence = ProcessPresence(client, election: lease, listener: identity)
+    try await process.lease.whileKept { await run(in: process, lease: lease) }
+    for listener in listeners { try await listener.shutDown() }
+  }
+
+  private func run(in process: ProcessPresence, lease: (any SourceLease)?) async {
     await withTaskGroup(of: Void.self) { group in
       group.addTask { await cancelWhenGracefulShutdown { await feedback.run() } }
       group.addTask {
         await cancelWhenGracefulShutdown { await identity?.keepReloading(logger: logger) }
       }
+      group.addTask { await cancelWhenGracefulShutdown { await process.warnOfExpiry(logger) } }
       for source in followed {
         group.addTask {
-          await source.run(client, lease: lease, announcer: feedback.announcer(of: source.name))
+          await source.run(
+            in: process, repository: repositories[source.name], lease: lease,
+            announcer: feedback.announcer(of: source.name))
         }
       }
     }
-    for listener in listeners { try await listener.shutDown() }
   }
 
   /// The metrics of all sources.

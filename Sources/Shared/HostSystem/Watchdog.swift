@@ -24,9 +24,12 @@ package final class Watchdog: Sendable {
   }
 
   /// True if the monitored task has made no progress for longer than `timeout`.
-  package var isStalled: Bool {
-    guard let due: Duration = deadline.withLock({ $0 }) else { return false }
-    return uptime() > due
+  package var isStalled: Bool { idleTime > timeout }
+
+  /// The time for which the monitored task has made no progress, not counting announced pauses.
+  package var idleTime: Duration {
+    guard let due: Duration = deadline.withLock({ $0 }) else { return .zero }
+    return max(.zero, uptime() - due + timeout)
   }
 
   /// Runs `body` as the monitored task. Its child tasks report to this watchdog, too.

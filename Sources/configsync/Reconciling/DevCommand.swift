@@ -60,8 +60,8 @@ struct DevCommand: AsyncParsableCommand {
     let source = GitConfigSource(try repository.open(), trusting: trust.signers)
     let settings = (0..<members).map(options)
     let endpoints = settings.flatMap(\.advertiseClientURLs)
-    let (reconcile, interval) = (arguments.options(), interval.duration)
-    let (logging, secrets) = (logging, try secrets.settings())
+    let daemon: ReconcilerDaemon = try daemon(of: source, logger: logger)
+    let logging: LoggingOptions = logging
     do {
       try FileManager.default.createDirectory(
         atPath: dataDir, withIntermediateDirectories: true)
@@ -94,19 +94,24 @@ struct DevCommand: AsyncParsableCommand {
           try Task.checkCancellation()
           logger.notice("ready", metadata: ["endpoints": "\(endpoints.joined(separator: ","))"])
           try await ClusterOptions.withClient(endpoints) { client in
-            let reconciler = SourceReconciler(
-              source, into: client, cache: CompileCache(), secrets: secrets)
             let lease = EtcdSourceLease(client, takesOver: true)
-            try await lease.whileKept {
-              await ReconcileLoop(reconciler, options: reconcile, interval: interval, lease: lease)
-                .run(logger: logger)
-            }
+            try await lease.whileKept { try await daemon.run(client, lease: lease) }
           }
         }
         // The first error ends the whole group.
         while try await group.next() != nil {}
       }
     }
+  }
+
+  private func daemon(of source: GitConfigSource, logger: Logger) throws -> ReconcilerDaemon {
+    var file: DaemonFile = DaemonFile()
+    file.sources = [DaemonFile.Source(name: "default", url: source.repository.path)]
+    let followed: FollowedSource = FollowedSource(
+      name: "default", cache: CompileCache(), options: arguments.options(),
+      secrets: try secrets.settings(), interval: interval.duration, logger: logger
+    ) { source }
+    return try ReconcilerDaemon(file, [followed], logger: logger)
   }
 
   private func consoleSettings(_ path: String) throws -> ConsoleSettings? {

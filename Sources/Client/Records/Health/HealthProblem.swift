@@ -29,6 +29,13 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     case suspended = "source_suspended"
     case frozen = "source_frozen"
 
+    /// The causes without a source that a member can observe. The others take a client that probes
+    /// every member.
+    package static let ofCluster: [Cause] = [
+      .notStarted, .unreachable, .noLeader, .alarm, .quotaFull, .dataDiffer, .memberCertificate,
+      .noFaultTolerance, .recordsUnreadable, .consumerRejected, .consumerCertificate,
+    ]
+
     /// The causes whose problems name a source.
     package static let ofSources: [Cause] = [
       .reconcilerLost, .reconcilerStalled, .reconcilerFailing, .reconcilerCertificate,

@@ -21,7 +21,7 @@ public actor EtcdSourceLease: SourceLease {
 
   private let client: ConfigClient
   private let name: String
-  private let seconds: Int64
+  nonisolated let seconds: Int64
   private let takesOver: Bool
   private let now: @Sendable () -> Duration
   private var lease: (id: Int64, end: Duration)?
@@ -102,6 +102,9 @@ public actor EtcdSourceLease: SourceLease {
       group.cancelAll()
     }
   }
+
+  /// Returns the id of the store's lease, for other keys that are to expire with this process.
+  func id() async throws -> Int64 { try await valid() }
 
   /// Releases the leases of all sources.
   func releaseAll() async {

@@ -2,31 +2,35 @@ import MetricsText
 package import Records
 
 extension HealthReport {
-  /// The number of problems by cause and source, in Prometheus' format. A cause without a problem has a
-  /// sample of 0, so that no series appears only in an emergency.
+  /// The number of problems by cause and source, in Prometheus' format.
   package var metricsText: String {
-    func samples(
-      _ causes: [HealthProblem.Cause], among problems: [HealthProblem],
-      labels: [(name: String, value: String)]
-    ) -> [MetricFamily.Sample] {
-      causes.map { cause in
-        MetricFamily.Sample(
-          labels: labels + [("cause", cause.rawValue)],
-          value: "\(problems.count { $0.cause == cause })")
-      }
-    }
-    let general: [HealthProblem.Cause] = HealthProblem.Cause.allCases.filter {
-      !HealthProblem.Cause.ofSources.contains($0)
-    }
-    return MetricFamily(
-      "configsync_health_problems", .gauge,
-      "The problems that 'configsync status' reports, as this member sees them.",
-      samples(general, among: problems, labels: [])
-        + sources.flatMap { source in
-          samples(
-            HealthProblem.Cause.ofSources, among: problems(of: source),
-            labels: [("source", source.name)])
+    MetricFamily.healthProblems(
+      MetricFamily.samples(of: problems.map(\.cause), source: nil)
+        + sources.flatMap {
+          MetricFamily.samples(of: problems(of: $0).map(\.cause), source: $0.name)
         }
     ).text
+  }
+}
+
+extension MetricFamily {
+  static func healthProblems(_ samples: [Sample]) -> MetricFamily {
+    MetricFamily(
+      "configsync_health_problems", .gauge,
+      "The problems that 'configsync status' lists, as far as this process can see them.", samples)
+  }
+
+  /// Counts each cause. One that did not occur has a sample of 0, so that no series appears only in an
+  /// emergency.
+  ///
+  /// - Parameter source: nil for the causes that concern the cluster and consumers.
+  static func samples(of found: [HealthProblem.Cause], source: String?) -> [Sample] {
+    let causes: [HealthProblem.Cause] =
+      source == nil ? HealthProblem.Cause.ofCluster : HealthProblem.Cause.ofSources
+    return causes.map { cause in
+      Sample(
+        labels: (source.map { [("source", $0)] } ?? []) + [("cause", cause.rawValue)],
+        value: "\(found.count { $0 == cause })")
+    }
   }
 }

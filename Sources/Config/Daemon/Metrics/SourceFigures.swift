@@ -2,6 +2,7 @@ import ConfigModel
 import HostSystem
 import MetricsText
 public import Reconciler
+import Records
 import Synchronization
 
 /// The metrics of one source: its state, and counters of the reconciler's work.
@@ -20,34 +21,57 @@ public final class SourceFigures: Sendable {
     var failures = 0
     var failedFetches = 0
     var timings = ReconcileTimings()
+    var causes: Set<HealthProblem.Cause> = []
   }
 
   /// Detects that the source's reconciler has stopped making progress.
   let watchdog: Watchdog
+  let presence: SourcePresence
   private let label: Mutex<String>
   private let now: @Sendable () -> Int64
   private let state = Mutex(State())
 
   /// - Parameter now: returns the time in seconds since 1970.
   public convenience init(_ name: String, now: @escaping @Sendable () -> Int64) {
-    self.init(name, now: now, watchdog: Watchdog(uptime: ReconcilerClock.system.uptime))
+    self.init(
+      name, configuredName: name, now: now,
+      watchdog: Watchdog(uptime: ReconcilerClock.system.uptime))
   }
 
-  init(_ name: String, now: @escaping @Sendable () -> Int64, watchdog: Watchdog) {
+  /// - Parameter configuredName: the source's name in the store; nil if a commit gives it.
+  init(
+    _ name: String, configuredName: String?, now: @escaping @Sendable () -> Int64,
+    watchdog: Watchdog
+  ) {
+    presence = SourcePresence(source: configuredName, watchdog: watchdog, now: now)
     self.watchdog = watchdog
     self.label = Mutex(name)
     self.now = now
   }
 
-  var current: State { state.withLock { $0 } }
+  /// The figures at this moment. The state is `failing` for as long as attempts fail, even on standby.
+  var current: State {
+    var current: State = state.withLock { $0 }
+    current.causes = presence.causes(in: current.kind.flatMap { .init(rawValue: $0.rawValue) })
+    if current.kind != .stopped,
+      !current.causes.isDisjoint(with: [.reconcilerFailing, .reconcilerStalled])
+    {
+      current.kind = .failing
+    }
+    return current
+  }
 
   /// The value of the `source` label.
   var name: String { label.withLock { $0 } }
 
-  func label(as name: String) { label.withLock { $0 = name } }
+  func label(as name: String) {
+    label.withLock { $0 = name }
+    presence.update { $0.condition.source = name }
+  }
 
   public func note(_ outcome: ReconcileLoop.Outcome) {
     if case .finished(let report) = outcome { label(as: report.source) }
+    presence.note(outcome)
     let now = now()
     state.withLock { state in
       switch outcome {
@@ -61,7 +85,9 @@ public final class SourceFigures: Sendable {
       case .fetched(let time):
         state.lastFetch = now
         state.timings.fetch += time
-      case .resting: (state.isActive, state.kind) = (false, nil)
+      case .resting(.some): (state.isActive, state.kind) = (false, nil)
+      // The state holds until another reconciler has taken over.
+      case .resting(nil): state.isActive = false
       case .alone: break
       case .stale: state.failedFetches += 1
       case .failed, .stalled: state.failures += 1
@@ -98,7 +124,17 @@ public struct ReconcilerMetrics: Sendable {
   var stalledSources: [String] { sources.filter(\.watchdog.isStalled).map(\.name) }
 
   /// Metrics of the sources and of the process.
-  public var wholeText: String { MetricFamily.process.map(\.text).joined() + text }
+  public var wholeText: String {
+    (MetricFamily.process + [problems]).map(\.text).joined() + text
+  }
+
+  /// The problems that this process knows of. A member exports this metric itself, from the store.
+  private var problems: MetricFamily {
+    MetricFamily.healthProblems(
+      sources.flatMap { source in
+        MetricFamily.samples(of: Array(source.current.causes), source: source.name)
+      })
+  }
 
   public var text: String {
     guard !sources.isEmpty else { return "" }

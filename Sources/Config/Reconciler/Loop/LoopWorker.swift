@@ -8,6 +8,7 @@ struct LoopWorker {
   let doorbell: Doorbell
   let listener: StoreListener
   let monitor: StallMonitor?
+  let willRun: (@Sendable (_ source: String) async -> Void)?
   /// Nil if this reconciler always works.
   var election: Election?
   let finished: @Sendable (CommitFacts, CommitResult) -> Void
@@ -64,6 +65,13 @@ struct LoopWorker {
     }
   }
 
+  /// Returns false if the store's source of that name may belong to another repository. The run then
+  /// reports why.
+  private func isOwnSource(_ opening: SourceReconciler.Opening) async -> Bool {
+    if options.name != nil { return true }
+    return (try? await reconciler.kinship(opening, isFresh: true)) == .ours
+  }
+
   private func reconcile(_ run: LoopState.Run) async -> LoopState.Event? {
     let changes = listener.changes.seen
     var options = options
@@ -78,6 +86,7 @@ struct LoopWorker {
       listener.follow(source: opening.name)
       monitor?.follow(source: opening.name)
       await election?.announce(opening.name)
+      if let willRun, await isOwnSource(opening) { await willRun(opening.name) }
       let report = try await reconciler.run(options, from: opening, finished: finished)
       listener.changes.forget(own: report.revisions)
       if report.lookedForDrift { listener.changes.forget(changes) }

@@ -32,6 +32,8 @@ public struct ReconcileLoop: Sendable {
   private let lease: (any SourceLease)?
   /// Detects that the loop is stuck; nil for no detection.
   package var watchdog: Watchdog?
+  /// Is awaited before each run, with the name of the source, once this reconciler is known to belong to it.
+  package var willRun: (@Sendable (_ source: String) async -> Void)?
 
   /// - Parameter lease: decides which of several reconcilers works; nil if this one always works.
   public init(
@@ -59,7 +61,7 @@ public struct ReconcileLoop: Sendable {
     }
     var worker = LoopWorker(
       reconciler: reconciler, options: options, doorbell: doorbell, listener: listener,
-      monitor: monitor,
+      monitor: monitor, willRun: willRun,
       election: lease.map { Election($0, reconciler, options) }, finished: finished)
     await withTaskGroup(of: Void.self) { group in
       group.addTask { [reconciler] in
