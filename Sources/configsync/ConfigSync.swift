@@ -30,7 +30,9 @@ struct ConfigSync: AsyncParsableCommand {
         ]),
       CommandGroup(
         name: "Bring it live",
-        subcommands: [PlanCommand.self, ApplyCommand.self, RunCommand.self, DevCommand.self]),
+        subcommands: [
+          PlanCommand.self, ApplyCommand.self, RunCommand.self, SyncCommand.self, DevCommand.self,
+        ]),
       CommandGroup(
         name: "Bring it to services",
         subcommands: [ExecCommand.self, RenderCommand.self, FlagsCommand.self, WaitCommand.self]),

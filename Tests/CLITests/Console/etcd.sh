@@ -15,6 +15,10 @@ has /web/token canary-secret
 eventually answers status '.sources[0].hasRepository' true
 browse beside_etcd
 answers 'search?q=canary' .total 0
+answers 'prefixes?left=/api&right=/web' '[.same, [.rows[].key]]' '[1,["a","c","d","token"]]'
+post sync '{"source": "acme"}'
+eventually answers 'source?name=acme' .sync.outcome synced
+says 0 'in sync at' configsync sync
 
 add_users /web/
 says 22 'Sign in first' ask status
@@ -23,6 +27,11 @@ for _ in {1..100}; do says 22 'do not match' post session '{"name": "guest", "pa
 post session '{"name": "guest", "password": "guestpw"}'
 answers status '[.keys, .sources]' '[4,[]]'
 answers 'changes?from=1&to=live' '[.rows[].new]' '["1","1","1",{"sealed":true}]'
+etcdctl role grant-permission guest read /.configsync/sources/ --prefix
+eventually says 22 'Permission denied' post sync '{"source": "acme"}'
+etcdctl role grant-permission guest write /.configsync/sources/acme/ring
+eventually post sync '{"source": "acme"}'
+eventually answers 'source?name=acme' '[.sync.by, .sync.outcome]' '["guest","synced"]'
 etcdctl role revoke-permission guest /web/ --prefix
 says 22 'permission denied' ask blame 2>/dev/null || answers blame .total 0
 etcdctl user delete guest

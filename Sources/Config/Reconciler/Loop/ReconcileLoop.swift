@@ -56,6 +56,9 @@ public struct ReconcileLoop: Sendable {
     var options = options
     options.isRepeated = true
     let listener = StoreListener(target: reconciler.target, doorbell: doorbell)
+    let responder: SyncResponder = SyncResponder(reconciler)
+    // A sync can then be served even if the repository was never fetched.
+    if let name = options.name { listener.follow(source: name) }
     let monitor: StallMonitor? = watchdog.map {
       StallMonitor(watchdog: $0, lease: lease, source: options.name)
     }
@@ -67,12 +70,12 @@ public struct ReconcileLoop: Sendable {
       group.addTask { [reconciler] in
         await listener.watchKeys(on: clock) { reconciler.mayPublish($0) }
       }
-      if lease != nil { group.addTask { await listener.watchRings(on: clock) } }
+      group.addTask { await listener.watchRings(on: clock, responder: responder) }
       if let monitor, let watchdog {
         group.addTask { await monitor.run(on: clock) { ended(.stalled($0, tip: nil)) } }
-        await watchdog.monitoring { await drive(&worker, on: clock, ended: ended) }
+        await watchdog.monitoring { await drive(&worker, responder, on: clock, ended: ended) }
       } else {
-        await drive(&worker, on: clock, ended: ended)
+        await drive(&worker, responder, on: clock, ended: ended)
       }
       group.cancelAll()
     }
@@ -80,7 +83,8 @@ public struct ReconcileLoop: Sendable {
 
   /// Passes actions to the worker and its results to the state, until the task is cancelled.
   private func drive(
-    _ worker: inout LoopWorker, on clock: some Clock<Duration>, ended: (Outcome) -> Void
+    _ worker: inout LoopWorker, _ responder: SyncResponder, on clock: some Clock<Duration>,
+    ended: (Outcome) -> Void
   ) async {
     var state = LoopState(interval: interval, pause: lease?.pause)
     var event = LoopState.Event.started
@@ -89,6 +93,7 @@ public struct ReconcileLoop: Sendable {
         now: reconciler.clock.uptime(), spread: Double.random(in: 0.9...1.1))
       let step = state.step(event, at: moment)
       for outcome in step.outcomes { ended(outcome) }
+      await responder.observe(step)
       guard let next = await worker.perform(step.action, on: clock) else { break }
       event = next
     }

@@ -1,7 +1,7 @@
 import ConfigModel
 
-/// A listener that watches the store for one source: for keys that other clients change, and for rings
-/// that resting reconcilers pass on. Both ring the doorbell.
+/// A listener that watches the store for one source: for keys that other clients change, and for
+/// requests to sync. Both ring the doorbell.
 struct StoreListener: Sendable {
   /// Limit of this reconciler's own revisions that are kept, to recognize other clients' changes.
   private static let rememberedRevisions = 10_000
@@ -24,15 +24,23 @@ struct StoreListener: Sendable {
 
   func follow(source: String) { names.continuation.yield(source) }
 
-  /// Rings the doorbell when another reconciler passes a ring on.
-  func watchRings(on clock: some Clock<Duration>) async {
+  /// Rings the doorbell when a user or a standby reconciler requests a sync.
+  func watchRings(on clock: some Clock<Duration>, responder: SyncResponder) async {
     guard let name = await names.stream.first(where: { _ in true }) else { return }
-    while !Task.isCancelled {
-      try? await target.watch(under: ReservedKeys.ring(of: name)) { _, _ in
-        doorbell.ring(.passedOn)
+    let writes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    await withDiscardingTaskGroup { group in
+      group.addTask {
+        // Results are written to the same key. If it can't be read, one poll too many does no harm.
+        for await _ in writes.stream where (try? await responder.readRequest(of: name)) ?? true {
+          doorbell.ring(.passedOn)
+        }
       }
-      // A ring in this pause is missed. The next interval makes up for it.
-      do { try await clock.sleep(for: StoreListener.retry) } catch { return }
+      // A new watch also reports itself, so a request that was made during the pause is found.
+      repeat {
+        try? await target.watch(under: ReservedKeys.ring(of: name)) { _, _ in
+          writes.continuation.yield()
+        }
+      } while (try? await clock.sleep(for: StoreListener.retry)) != nil && !Task.isCancelled
     }
   }
 

@@ -1,0 +1,64 @@
+import ArgumentParser
+import ConfigModel
+import ConfigSyncClient
+import Foundation
+import Records
+import StoreModel
+
+struct SyncCommand: AsyncParsableCommand {
+  /// Pause between two reads of the result.
+  private static let pollInterval: Duration = .milliseconds(100)
+
+  static let configuration = CommandConfiguration(
+    commandName: "sync", abstract: "Make the reconciler poll Git now, and wait for the result.",
+    discussion: """
+      Exit code 0: the store holds the latest commit; 1: it does not; 2: no reconciler responded in \
+      time.
+
+      Example:
+        git push && configsync sync --source acme
+      """)
+
+  @Option(help: "The source's name in the store. Default: the store's only source.")
+  var source: String?
+  @Option(help: "The time to wait for the result.")
+  var timeout: TimeSpan = TimeSpan(.seconds(60))
+  @OptionGroup var form: OutputOptions
+  @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+  func run() async throws {
+    let result: SyncRecord.Result = try await cluster.withClient { client in
+      let name: String = if let source { source } else { try await client.defaultSource() }
+      try await client.checkSource(name, or: "no sync was requested")
+      let key: [UInt8] = Array(ReservedKeys.ring(of: name).utf8)
+      let request: SyncRecord = SyncRecord(
+        requestedAt: Date().formatted(.iso8601), by: cluster.operatorName)
+      do {
+        let revision: Int64 = try await client.put(key, ReservedKeys.encode(request))
+        return try await self.result(of: revision, at: key, client)
+      } catch let error as ClientError where error.cause == .permissionDenied {
+        throw CommandFailure(.no, "permission denied: \(SyncRecord.permissionHint(for: name))")
+      }
+    }
+    try form.show(result) { print(result.summary) }
+    if result.outcome != .synced { throw CommandFailure(.no, "") }
+  }
+
+  /// Waits for the result of a request, or of a later one that has replaced it.
+  private func result(
+    of request: Int64, at key: [UInt8], _ client: ConfigClient
+  ) async throws -> SyncRecord.Result {
+    let deadline: ContinuousClock.Instant = .now + timeout.duration
+    repeat {
+      try await Task.sleep(for: Self.pollInterval)
+      let value: [UInt8]? = try await client.range(.key(key)).items.first?.value
+      if let result = value.flatMap({ SyncRecord(stored: $0).result }), result.request >= request {
+        return result
+      }
+    } while .now < deadline
+    throw CommandFailure(
+      .unknown,
+      "no reconciler responded within \(timeout); the request stays pending. "
+        + "'configsync status' shows whether one is running")
+  }
+}
