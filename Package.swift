@@ -243,7 +243,7 @@ targets += module(
   "MemberConsole", in: .console,
   [
     "BinaryCoding", "Cluster", "Console", "EtcdAPI", "GRPCServer", "Raft", "Server", "Store",
-    "Records", "StoreModel",
+    "Identity", "Records", "StoreModel",
   ])
 
 targets += module(

@@ -1,4 +1,5 @@
 import BinaryCoding
+import Cluster
 import ConfigModel
 import Console
 import EtcdAPI
@@ -12,6 +13,8 @@ struct MemberReader: StoreReader {
   let logins: MemberLogins
   let hasKeyring: Bool
   let isEncrypted: @Sendable (Key) -> Bool
+  /// The member, which asks the leader about leases; nil for a bare store.
+  var member: ClusterMember?
 
   var user: String? { view.caller.user?.description }
   var revision: Int64 { view.position.revision.rawValue }
@@ -61,6 +64,10 @@ struct MemberReader: StoreReader {
   func requestSync(of source: String, _ request: SyncRecord) async throws -> Bool {
     let key: Key = Key(Array(ReservedKeys.ring(of: source).utf8))
     return try await logins.put(key, ReservedKeys.encode(request), for: view.caller)
+  }
+
+  func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64? {
+    try await member?.leaseTimeLeft(id).map { max(0, $0.ttl - $0.left) }
   }
 
   private func translating<Value>(_ body: () throws -> Value) throws -> Value {

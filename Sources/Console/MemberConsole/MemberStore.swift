@@ -2,17 +2,21 @@ import Cluster
 package import Console
 import EtcdAPI
 package import GRPCServer
-import Raft
-import Records
+package import Identity
 package import Server
 import Store
 
 /// The member of this process as the store of a console.
 package struct MemberStore: ConsoleStore {
-  private let running: RunningMember
-  private var member: ClusterMember { running.member }
+  let running: RunningMember
+  /// The files with which this member reaches the client ports of the others.
+  let tls: TLSSettings
+  var member: ClusterMember { running.member }
 
-  package init(_ running: RunningMember) { self.running = running }
+  package init(_ running: RunningMember, tls: TLSSettings = TLSSettings()) {
+    self.running = running
+    self.tls = tls
+  }
 
   package func access(of request: HTTPRequest) -> Access {
     let call = GRPCCall(path: request.path, metadata: [:], peer: request.peer)
@@ -62,48 +66,6 @@ package struct MemberStore: ConsoleStore {
     }
     return MemberReader(
       view: view, logins: running.logins, hasKeyring: member.store.keyring != nil,
-      isEncrypted: running.encrypts)
-  }
-
-  package func health() async -> HealthTable {
-    // A database that can't be read stops the member.
-    let (known, alarms) = ((try? member.members()) ?? [], (try? member.store.alarms()) ?? [])
-    let probes: [EndpointProbe] = await withTaskGroup(of: EndpointProbe?.self) { group in
-      for stored in known { group.addTask { await probe(stored, alarms: alarms) } }
-      return await group.reduce(into: []) { probes, probe in
-        if let probe { probes.append(probe) }
-      }
-    }
-    let status = member.status
-    let listed: [ListedMember] = known.map { stored in
-      ListedMember(
-        id: stored.id, name: stored.name, clientURLs: stored.clientURLs,
-        isLearner: status.isLearner(stored.id))
-    }
-    var health: HealthTable = HealthTable(ClusterHealth(members: listed, probes: probes))
-    health.compacted = member.store.current.compactRevision.rawValue
-    health.quotaBytes = member.configuration.limits.quotaBytes
-    return health
-  }
-
-  /// Asks a member over the peer protocol. Its response names no leader, so this member's is used.
-  ///
-  /// - Returns: nil if the member does not respond.
-  private func probe(_ stored: MemberDescription, alarms: [Alarm]) async -> EndpointProbe? {
-    let start: ContinuousClock.Instant = .now
-    let peer: Peer = Peer(id: MemberID(stored.id), name: stored.name, urls: stored.peerURLs)
-    guard let response = await running.report(of: peer) else { return nil }
-    let status = member.status
-    var report: MemberReport = MemberReport(
-      member: stored.id, leader: status.leader, term: status.term)
-    report.appliedIndex = response.applied.rawValue
-    report.databaseBytes = response.databaseBytes
-    report.upSeconds = response.upSeconds
-    report.responseTime = start.duration(to: .now)
-    report.errors = alarms.filter { $0.member == stored.id }.map {
-      $0.kind == .noSpace
-        ? "Its data are above the quota, so writes are refused" : "Its data differ from the others'"
-    }
-    return EndpointProbe(endpoint: String(stored.id, radix: 16), response: .report(report))
+      isEncrypted: running.encrypts, member: member)
   }
 }

@@ -121,6 +121,11 @@ type Source = {
   url?: string;
   hasRepository: boolean;
   opensPullRequests: boolean;
+  repository?: string;
+  branch?: string;
+  lastPoll?: string;
+  stateText: string;
+  isHealthy: boolean;
 };
 type Sync = {
   requestedAt: string;
@@ -140,6 +145,7 @@ type Attention = {
   consumers?: Consumer[];
   count?: number;
 };
+type Issue = { cause: string; source?: string; message: string; detail?: string; fix: string };
 type Pulse = { revision: number; rights: string; states: string };
 type Status = {
   cluster: string;
@@ -149,7 +155,15 @@ type Status = {
   revision: number;
   keys: number;
   root: string;
-  health: { members: Member[]; quorum: Quorum; compacted?: number; quotaBytes?: number };
+  health: {
+    headline: string;
+    summary: string;
+    members: Member[];
+    quorum: Quorum;
+    compacted?: number;
+    quotaBytes?: number;
+  };
+  report: { ok: boolean; headline: string; issues: Issue[]; unchecked: string[] };
   attention: Attention[];
   attentionCount: number;
   sources: Source[];

@@ -209,7 +209,7 @@ struct ServerCommand: AsyncParsableCommand {
             }
           }
         }
-        try await server.run { await console?.show(MemberStore($0)) }
+        try await server.run { await console?.show(MemberStore($0, tls: own)) }
         group.cancelAll()
       }
     }

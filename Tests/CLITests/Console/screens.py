@@ -89,12 +89,12 @@ def things_wait(page: Page) -> None:
     shows(page, "commit says info, services read debug by root")
     shell(f"sed -i 's/^log/lgo/' {FILE}")
     shell("git -c user.name='Tomás Arriaga' commit -am 'Tidy up checkout'")
-    shows(page, "Three things wait", f"{FILE}:2", "replicas: 8")
+    shows(page, "3 issues need attention", f"{FILE}:2", "replicas: 8")
     expect(page.locator(".wrong mark")).to_have_text("lgo")
     inspect(page, "home")
     visit(page, "/commits", "Changed by hand", "1 refused")
     inspect(page, "commits")
-    visit(page, "/cluster", "All 3 members are in step. One may fail.")
+    visit(page, "/cluster", "The cluster is healthy", "can tolerate 1 failure")
     inspect(page, "cluster")
 
 
@@ -165,9 +165,9 @@ def one_prefix(page: Page) -> None:
 def no_majority(page: Page) -> None:
     """The page says what still works, and keys can be read."""
     shell("kill -KILL $OTHERS")
-    expect(page.locator("#notice")).to_contain_text("No majority")
+    expect(page.locator("#notice")).to_contain_text("No quorum")
     use(page, "What still works")
-    shows(page, "No majority: 1 of 3 members up", "keep the values they hold")
+    shows(page, "No quorum", "needs 2 of 3 voters", "keep the values they hold")
     inspect(page, "no-majority")
     visit(page, f"/keys{KEY}", SUBJECT)
 
@@ -179,7 +179,7 @@ with opened() as tab:
     shows(tab, "do not match")
     inspect(tab, "sign-in")
     sign_in(tab, "root", "rootpw")
-    shows(tab, "Nothing waits. Every source is in step.")
+    shows(tab, "Healthy", "in sync")
     for step in (
         a_commit_arrives,
         pull_requests,

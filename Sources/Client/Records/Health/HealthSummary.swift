@@ -41,6 +41,14 @@ extension ClusterHealth {
       + (unhealthy == 0 ? "" : " (\(unhealthy) unhealthy)")
   }
 
+  /// The verdict on the members in a few words.
+  package var headline: String {
+    if !hasQuorum { return respondingVoters < quorum ? "No quorum" : "No leader" }
+    if refusesWrites { return "The cluster refuses writes" }
+    return isHealthy && toleranceProblem == nil
+      ? "The cluster is healthy" : "The cluster is degraded"
+  }
+
   /// The member counts and the fault tolerance for people.
   package var summaryText: String { "\(countsText); \(toleranceText)" }
 

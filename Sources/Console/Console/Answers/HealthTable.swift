@@ -21,13 +21,26 @@ package struct HealthTable: Sendable, Encodable {
     var writable: Bool
   }
 
+  let cluster: ClusterHealth
+  /// The parts of the members' health that could not be inspected.
+  package var unchecked: [String] = []
+  /// The cluster's verdict in a few words, and its member counts and fault tolerance.
+  var headline: String
+  var summary: String
   var members: [Member]
   var quorum: Quorum
   /// The oldest revision and the limit of the data; nil if the store does not tell them.
   package var compacted: Int64?
   package var quotaBytes: Int64?
 
+  private enum CodingKeys: CodingKey {
+    case headline, summary, members, quorum, compacted, quotaBytes
+  }
+
   package init(_ health: ClusterHealth) {
+    cluster = health
+    headline = health.headline
+    summary = health.summaryText
     members = health.members.sorted { $0.name < $1.name }.map { member in
       // If no member has a leader, the quorum says so.
       let isCutOff: Bool = member.condition == .noLeader && health.hasLeader

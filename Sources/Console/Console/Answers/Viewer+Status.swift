@@ -15,6 +15,8 @@ extension Viewer {
     /// The folder that has all keys: `/`, or the empty text if a key begins otherwise.
     var root: String
     var health: HealthTable
+    var report: HealthSummary
+    /// Details of those problems of the report for which the page has more to show.
     var attention: [Attention]
     var sources: [SourceRow]
     /// The numbers of all entries, of which the two lists may have only the first.
@@ -46,6 +48,14 @@ extension Viewer {
     var url: String?
     var hasRepository: Bool
     var opensPullRequests: Bool
+    /// The URL or path that the reconciler polls, without credentials.
+    var repository: String?
+    var branch: String?
+    /// The time of the last successful poll of Git.
+    var lastPoll: String?
+    /// The state for people, such as `in sync`.
+    var stateText: String
+    var isHealthy: Bool
   }
 
   /// A thing that waits for a person.
@@ -74,14 +84,18 @@ extension Viewer {
     states.combine(sources.map { repositories[$0.name]?.known.recent.first?.commit })
     states.combine(health.quorum)
     states.combine(health.members.map { [$0.name, $0.role.rawValue] + $0.alarms })
+    states.combine(health.cluster.problems.map(\.cause))
+    // A certificate becomes a problem without any change in the store.
+    states.combine(Viewer.currentSecond / 3600)
     return Pulse(revision: now, rights: "\(readable.hashValue)", states: "\(states.finalize())")
   }
 
   /// Answers `status`.
   func status(_ settings: ConsoleSettings, _ health: HealthTable) async throws -> Status {
+    let report: HealthReport = try await report(health)
     var (rows, attention) = ([SourceRow](), [Attention]())
     for source in sources {
-      if rows.count < ConsoleLimits.rows { rows.append(try await row(of: source)) }
+      if rows.count < ConsoleLimits.rows { rows.append(try await row(of: source, in: report)) }
       if let refused = source.refused, let row = try await row(at: refused.revision) {
         attention.append(
           Attention(kind: "refused", source: source.name, since: row.time, commit: row))
@@ -90,34 +104,65 @@ extension Viewer {
         attention.append(try await self.attention(for: state, of: source))
       }
     }
-    let rejecting = try await consumerRecords().filter { $0.rejected != nil }
+    let rejecting = (report.consumers ?? []).filter { $0.rejected != nil }
     if !rejecting.isEmpty {
       let first = rejecting.prefix(StateRecord.namedKeys).map { ConsumerRow($0, .rejected) }
       attention.append(Attention(kind: "rejected", consumers: first, count: rejecting.count))
     }
     let keys = try await count(in: .all, at: now)
+    var summary: HealthSummary = HealthSummary(report)
+    summary.issues = try summary.issues.fitting(25_000)
+    summary.problems = summary.issues.map(\.text)
     return try await Status(
       cluster: settings.name, version: settings.version, user: reader.user,
       now: Date().formatted(.iso8601),
       revision: now, keys: keys,
       root: count(in: KeySpan(prefix: "/".utf8), at: now) == keys ? "/" : "",
-      health: health, attention: attention.fitting(25_000), sources: rows.fitting(),
-      attentionCount: attention.count, sourceCount: sources.count,
+      health: health, report: summary, attention: attention.fitting(25_000),
+      sources: rows.fitting(),
+      attentionCount: report.problems.count, sourceCount: sources.count,
       hidesSources: sources.count < ledger.sources.count, pulse: pulse(health))
   }
 
-  private func row(of source: Ledger.Source) async throws -> SourceRow {
+  private static var currentSecond: Int64 { Int64(Date().timeIntervalSince1970) }
+
+  /// Returns the health of the cluster, and of the sources and consumers that this user may see.
+  func report(_ health: HealthTable) async throws -> HealthReport {
+    var report: HealthReport = HealthReport(
+      cluster: health.cluster,
+      records: .read(sources: sources.map(\.status), consumers: try await consumerRecords()),
+      now: Viewer.currentSecond)
+    report.removeDetails(unless: readsAll(of:))
+    for part in health.unchecked { report.noteUnchecked(part) }
+    if sources.count < ledger.sources.count
+      || !readable.covers(KeySpan(prefix: ReservedKeys.consumers().utf8))
+    {
+      report.noteUnchecked("sources and consumers that this user may not read")
+    }
+    return report
+  }
+
+  func row(of source: Ledger.Source, in report: HealthReport) async throws -> SourceRow {
+    let lastPoll: String? = await source.status.lastPoll(now: Viewer.currentSecond) { lease in
+      // Only the leader knows, and the page is of use without it.
+      report.cluster.hasQuorum ? try? await reader.secondsSinceRenewal(ofLease: lease) : nil
+    }
     let repository = repository(of: source.name)
     return SourceRow(
       name: source.name, prefix: source.prefix,
-      state: source.state?.kind.rawValue ?? (source.refused == nil ? "running" : "refused"),
+      state: source.state == nil && source.refused != nil
+        ? "refused" : report.state(of: source.status).rawValue,
       head: source.head.map(CommitRow.init),
       keys: source.head == nil
         ? 0 : try await count(in: KeySpan(prefix: source.prefix.utf8), at: now),
       waiting: waitingRows(of: source).count, daemon: source.daemon,
       committed: source.head?.facts?.committer.time,
       url: repository?.source.url, hasRepository: repository != nil,
-      opensPullRequests: repository?.forge != nil)
+      opensPullRequests: repository?.forge != nil,
+      repository: readsAll(of: source.name) ? source.status.repository : nil,
+      branch: source.status.branch, lastPoll: lastPoll,
+      stateText: report.summary(of: source.status),
+      isHealthy: report.isWorking(source.status))
   }
 
   private func attention(for state: StateRecord, of source: Ledger.Source) async throws -> Attention

@@ -32,6 +32,7 @@ struct Ledger: Sendable {
     var refused: Entry?
     var state: StateRecord?
     var daemon: String?
+    var status: SourceStatus
 
     /// The folder of its keys; all keys before its first commit.
     var prefix: String { head?.applied?.path.inside ?? "" }
@@ -133,7 +134,7 @@ struct Ledger: Sendable {
         Source(
           name: status.name, head: status.head.flatMap { byRevision[$0.revision] },
           refused: status.openRefusals.first.flatMap { byRevision[$0.revision] },
-          state: status.state, daemon: status.reconciler)
+          state: status.state, daemon: status.reconciler, status: status)
       }
   }
 }

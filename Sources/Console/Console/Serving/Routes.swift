@@ -59,7 +59,8 @@ final class Routes: Sendable {
     async let fetching: Void = fetchWhileVisited()
     // A cluster that has just started has no leader yet, and soon has one.
     while (try? await Task.sleep(
-      for: health.withLock(\.quorum.writable) ? ConsoleLimits.healthPause : ConsoleLimits.eventPause
+      for: health.withLock(\.cluster.hasQuorum)
+        ? ConsoleLimits.healthPause : ConsoleLimits.eventPause
     )) != nil {
       let found = await store.health()
       health.withLock { $0 = found }

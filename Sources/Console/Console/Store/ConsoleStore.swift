@@ -49,6 +49,12 @@ package protocol StoreReader: Sendable {
   func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredItem]?
   /// Writes a request to sync a source as this user, and returns false if the store denies that.
   func requestSync(of source: String, _ request: SyncRecord) async throws -> Bool
+  /// Returns the time since a lease was renewed; nil if it has expired. It needs a leader.
+  func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64?
+}
+
+extension StoreReader {
+  package func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64? { nil }
 }
 
 extension StoredItem {

@@ -85,6 +85,10 @@ struct EtcdReader: StoreReader {
     }
   }
 
+  func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64? {
+    try await client.secondsSinceRenewal(ofLease: id)
+  }
+
   private func keys(_ span: KeySpan, at revision: Int64, putAfter: Int64? = nil) async throws
     -> [ClientItem]
   {

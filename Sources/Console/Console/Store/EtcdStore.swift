@@ -3,7 +3,7 @@ package import ConfigSyncClient
 import Daemon
 package import GRPCServer
 package import Identity
-import Records
+package import Records
 import StoreModel
 import Synchronization
 
@@ -98,13 +98,23 @@ package final class EtcdStore: ConsoleStore {
     // A second probe of an endpoint must not be shadowed by the failure of the first.
     probes.removeAll { $0.report == nil }
     for member in listed where !probes.contains(where: { $0.report?.member == member.id }) {
-      guard let url = member.clientURLs.first else { continue }
       // A member without a probe counts as unreachable.
-      let more: [EndpointStatus]? = try? await withConfigClient(
-        endpoints: [url], tls: tls, timeout: ConsoleLimits.healthPause
-      ) { await $0.statuses() }
-      probes += (more ?? []).map(EndpointProbe.init)
+      if let probe = await EndpointProbe(of: member, tls: tls) { probes.append(probe) }
     }
     return HealthTable(ClusterHealth(members: listed, probes: probes))
+  }
+}
+
+extension EndpointProbe {
+  /// Asks a member for its status at its client URL.
+  ///
+  /// - Returns: nil if it has no client URL, or if the TLS files can't be read.
+  package init?(of member: ListedMember, tls: TLSSettings) async {
+    guard let url = member.clientURLs.first else { return nil }
+    let found: [EndpointStatus]? = try? await withConfigClient(
+      endpoints: [url], tls: tls, timeout: ConsoleLimits.healthPause
+    ) { await $0.statuses() }
+    guard let status = found?.first else { return nil }
+    self.init(status)
   }
 }

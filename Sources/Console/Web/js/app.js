@@ -54,15 +54,15 @@ function take(status) {
   shown.status = status;
   setClock(status.now);
   renew(top, bar(status, shown.path));
-  const { up, of, needed, writable } = status.health.quorum;
+  const { up, needed, writable } = status.health.quorum;
   renew(
     notice,
     !writable &&
       shown.path !== '/cluster' &&
       band(
-        up < needed ? `No majority: ${up} of ${of} members up.` : 'The cluster has no leader.',
+        `${status.health.headline}.`,
         'Services keep the values they hold. New commits wait. ',
-        h('a', { href: '#/cluster' }, 'What still works'),
+        h('a', { href: '#/cluster' }, up < needed ? 'What still works' : 'Details'),
       ),
   );
   if (stream || document.hidden) return;

@@ -45,7 +45,7 @@ export const bar = (status, here) => [
         h('span', name),
         path === '/' &&
           status.attentionCount > 0 &&
-          h('span.waits', { title: 'Waiting for someone' }, number(status.attentionCount)),
+          h('span.waits', { title: status.report.headline }, number(status.attentionCount)),
       ),
     ),
   ),

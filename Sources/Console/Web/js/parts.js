@@ -121,3 +121,13 @@ export function firstFinding(c) {
     c.findingCount > 1 && h('p.small', h('a', { href: commitPage(c) }, count(c.findingCount - 1, 'more finding'))),
   ];
 }
+
+/**
+ * Returns a problem of the health report with its cause and its fix.
+ * @param {Issue} issue
+ */
+export const issueText = ({ message, detail, fix }) => [
+  h('h2', h('bdi', message)),
+  detail && h('p', h('bdi', detail)),
+  h('p.dim', 'Fix: ', fix),
+];

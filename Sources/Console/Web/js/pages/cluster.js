@@ -1,19 +1,8 @@
-// The members: whether one may fail, which leads, which is behind, and what is full.
+// The members: their health, which leads, which is behind, and what is full.
 
 import { command, h, icon } from '../dom.js';
-import { table } from '../parts.js';
-import { bytes, count, number, span, timeAgo } from '../words.js';
-
-/** The entries that a member may lack before the heading names it. */
-const LAG = 1000;
-
-/** @param {Quorum} quorum @param {string[]} lagging */
-function answer({ up, of, needed, writable }, lagging) {
-  if (!writable) return up < needed ? `No majority: ${up} of ${of} members up` : 'The members elect a leader';
-  if (lagging.length) return `${lagging.join(' and ')} ${lagging.length > 1 ? 'are' : 'is'} behind`;
-  if (of === 1) return 'The only member is up. It must not fail.';
-  return `${up === of ? `All ${of} members are in step` : `${up} of ${of} members are up`}. ${['None', 'One', 'Two'][up - needed] ?? up - needed} may fail.`;
-}
+import { issueText, table } from '../parts.js';
+import { bytes, number, span, timeAgo } from '../words.js';
 
 /** @param {number} revision */
 const works = (revision) =>
@@ -25,9 +14,9 @@ const works = (revision) =>
       [
         ['check', 'Services', 'keep the values they hold'],
         ['check', 'This console and “get --serializable”', `show revision ${number(revision)}`],
-        ['suspended', 'New commits', 'wait in Git and are applied by themselves later'],
+        ['suspended', 'New commits', 'wait in Git and are applied automatically later'],
         ['suspended', 'Rollbacks', 'can be written now, and take effect later'],
-        ['refused', 'Other reads, writes, leases and sign-ins by password', 'fail until a majority is back'],
+        ['refused', 'Other reads, writes, leases and sign-ins by password', 'fail until quorum is restored'],
       ].map(([image, what, how]) => h(`li.${image}`, icon(image), h('span', h('strong', what), ` ${how}`))),
     ),
   );
@@ -56,17 +45,17 @@ function row(member, newest) {
 const reconcilers = (sources) =>
   h(
     'section.reconcilers',
-    h('h2', 'Who follows the repositories'),
+    h('h2', 'Reconcilers'),
     table(
       'daemons',
-      ['Source', 'Works now', 'Last applied', 'From commit to store'],
-      sources.map(({ name, daemon, head, committed }) =>
+      ['Source', 'Active reconciler', 'Last poll', 'Last applied'],
+      sources.map(({ name, daemon, head, lastPoll }) =>
         h(
           'tr',
           h('th', { scope: 'row' }, name),
-          h('td', daemon ? h('code', daemon) : 'No reconciler is known'),
+          h('td', daemon ? h('code', daemon) : 'None'),
+          h('td.dim', timeAgo(lastPoll)),
           h('td.dim', timeAgo(head?.time)),
-          h('td.num', head && span((Date.parse(head.time) - Date.parse(committed)) / 1000)),
         ),
       ),
     ),
@@ -92,27 +81,17 @@ function facts({ revision, keys, version, health: { members, quotaBytes, compact
 function draw(status) {
   const { members, quorum } = status.health;
   const newest = Math.max(0, ...members.map((member) => member.appliedIndex ?? 0));
-  const lagging = members.filter((member) => newest - member.appliedIndex > LAG).map((member) => member.name);
-  const alarms = members.flatMap(({ name, alarms }) =>
-    alarms.map((text) => h('li.amber', icon('drifted'), h('span', h('strong', name), `: ${text}`))),
-  );
+  const issues = status.report.issues.filter(({ source, cause }) => !source && !cause.startsWith('consumer'));
   const other = members.find((member) => member.role === 'follower' && member.appliedIndex);
   const endpoints = members.map((member) => member.address).join(',');
   return [
-    h(
-      'header.page',
+    h('header.page', h('h1', status.health.headline), h('p.dim', status.health.summary)),
+    issues.length > 0 &&
       h(
-        'h1',
-        quorum.writable && alarms.length ? `The cluster has ${count(alarms.length, 'alarm')}` : answer(quorum, lagging),
+        'ol.desk',
+        issues.map((issue) => h('li.stopped', h('span.kind', icon('refused')), h('div', issueText(issue)))),
       ),
-      h(
-        'p.dim',
-        `A commit takes ${quorum.needed} of ${quorum.of}.`,
-        quorum.up < quorum.needed && ' Start the others, and everything goes on by itself.',
-      ),
-    ),
-    alarms.length > 0 && h('ul.alarms', alarms),
-    !quorum.writable && works(status.revision),
+    quorum.up < quorum.needed && works(status.revision),
     h(
       'section',
       h('h2.unseen', 'Members'),

@@ -1,4 +1,4 @@
-// The things that wait for a person, then everything else.
+// The issues of the health report, then everything else. The server words the verdicts.
 
 import { get } from '../api.js';
 import { consumerTable } from '../consumers.js';
@@ -8,6 +8,7 @@ import {
   commitLink,
   counts,
   firstFinding,
+  issueText,
   keyPage,
   linePage,
   sourceLink,
@@ -18,18 +19,13 @@ import { plainValue } from '../values.js';
 import { count, number, timeAgo } from '../words.js';
 
 /**
- * The icon and the words of each state.
+ * For each cause that has a card of its own, the kind of the entry with its details, and its icon.
  * @type {Record<string, string[]>}
  */
-const states = {
-  running: ['check', 'In step'],
-  refused: ['refused', 'Newest commit refused'],
-  drifted: ['drifted', 'Changed by hand'],
-  suspended: ['suspended', 'Suspended'],
-  stopped: ['refused', 'Stopped'],
-  frozen: ['suspended', 'Frozen'],
-  stale: ['drifted', 'Out of date'],
-  rejected: ['refused'],
+const detailed = {
+  commit_refused: ['refused', 'refused'],
+  source_drifted: ['drifted', 'drifted'],
+  consumer_rejected: ['rejected', 'refused'],
 };
 
 /** @type {Record<string, (item: Attention, source?: Source) => Child>} */
@@ -74,34 +70,24 @@ const cases = {
       command`configsync apply --repo ${source?.url ?? '.'} --source ${item.source}`,
     ),
   ],
-  suspended: (item, source) => [
-    cases.other(item, source),
-    h(
-      'details.act',
-      h('summary', 'Resume'),
-      command`configsync resume --source ${item.source} --reason 'the reason is gone'`,
-    ),
-  ],
   rejected: (item) => [
     h('h2.lead', `${count(item.count, 'consumer has', 'consumers have')} rejected the newest keys`),
     consumerTable(item.consumers),
   ],
-  other: (item, source) => [
-    h(
-      'h2',
-      `${item.source} is ${states[item.kind][1].toLowerCase()}`,
-      source?.waiting > 0 && `, ${count(source.waiting, 'commit waits', 'commits wait')}`,
-    ),
-    h('p.dim', timeAgo(item.since), item.message && [', ', h('bdi', item.message)]),
-  ],
 };
 
-/** @param {Source} source */
-function stateOf({ state, waiting, daemon }) {
-  const isIdle = state === 'running' && (waiting > 0 || !daemon);
-  const [image, text] = isIdle ? ['suspended', waiting ? 'Behind' : 'No reconciler is known'] : states[state];
-  return h(`span.state.${state}`, icon(image), text);
+/** @param {Issue} issue @param {Status} status */
+function card(issue, status) {
+  const [kind, image] = detailed[issue.cause] ?? ['stopped', 'refused'];
+  const item = status.attention.find((found) => found.kind === kind && found.source === issue.source);
+  const source = status.sources.find(({ name }) => name === issue.source);
+  const body = (item && cases[kind]?.(item, source)) ?? issueText(issue);
+  return h(`li.${kind}`, h('span.kind', icon(image)), h('div', body));
 }
+
+/** @param {Source} source */
+const stateOf = ({ isHealthy, stateText }) =>
+  h(`span.state.${isHealthy ? 'running' : 'refused'}`, icon(isHealthy ? 'check' : 'refused'), stateText);
 
 /** @param {Status} status */
 function sources(status) {
@@ -121,7 +107,7 @@ function sources(status) {
   return [
     table(
       'sources',
-      ['Source', 'State', 'The store holds', 'Since', 'Behind', 'Keys'],
+      ['Source', 'State', 'Live commit', 'Applied', 'Last poll', 'Behind', 'Keys'],
       status.sources.map((source) =>
         h(
           'tr',
@@ -129,6 +115,7 @@ function sources(status) {
           h('td', stateOf(source)),
           h('td.subject', source.head ? subjectLink(source.head) : 'No commit'),
           h('td.nowrap.dim', timeAgo(source.head?.time)),
+          h('td.nowrap.dim', timeAgo(source.lastPoll) || '–'),
           h('td.nowrap.dim', source.waiting ? count(source.waiting, 'commit') : '–'),
           h('td.num', h('a', { href: keyPage(source.prefix) }, number(source.keys))),
         ),
@@ -140,40 +127,19 @@ function sources(status) {
 }
 
 /** @param {Status} status */
-function answer({ attentionCount: n, health, sources, hidesSources, keys }) {
-  if (n)
-    return `${['One', 'Two', 'Three', 'Four', 'Five'][n - 1] ?? n} ${n > 1 ? 'things wait' : 'thing waits'} for someone`;
-  if (!health.quorum.writable || health.quorum.up < health.quorum.of || health.members.some((m) => m.alarms.length))
-    return 'The cluster needs someone';
-  if (!sources.length)
-    return hidesSources || keys ? `You can read ${count(keys, 'key')}` : 'The store is ready and empty';
-  return hidesSources || sources.some((source) => source.waiting || !source.daemon)
-    ? 'Nothing waits for you'
-    : 'Nothing waits. Every source is in step.';
-}
-
-/** @param {Status} status */
 async function draw(status) {
   const { commits } = await get('commits', { result: 'applied', limit: 7 });
-  const { up, of } = status.health.quorum;
-  const desk = status.attention.map((item) =>
-    h(
-      `li.${item.kind}`,
-      h('span.kind', icon(states[item.kind][0])),
-      h(
-        'div',
-        (cases[item.kind] ?? cases.other)(
-          item,
-          status.sources.find(({ name }) => name === item.source),
-        ),
-      ),
-    ),
-  );
+  const { headline, issues, unchecked } = status.report;
+  const desk = issues.map((issue) => card(issue, status));
   const applied = commits.map((c) =>
     h('li.applied', h('span.node'), h('div', subjectLink(c), h('p.small.faint', byline(c), ' ', counts(c.counts)))),
   );
   return [
-    h('header.page', h('h1', answer(status))),
+    h(
+      'header.page',
+      h('h1', headline),
+      unchecked.map((part) => h('p.dim', `Not checked: ${part}.`)),
+    ),
     h(
       '.columns',
       h('div', desk.length > 0 && h('ol.desk', desk), h('section', h('h2', 'Sources'), sources(status))),
@@ -182,8 +148,8 @@ async function draw(status) {
         h(
           'section',
           h('h2', 'Cluster'),
-          h('p', h('a', { href: '#/cluster' }, `${up} of ${count(of, 'member')} up`)),
-          h('p.dim', `${count(status.keys, 'key')} at revision ${number(status.revision)}`),
+          h('p', h('a', { href: '#/cluster' }, status.health.summary)),
+          h('p.dim', `You can read ${count(status.keys, 'key')} at revision ${number(status.revision)}`),
         ),
         applied.length > 0 &&
           h(

@@ -51,7 +51,7 @@ async function draw(name, status) {
     get('source', { name }),
     get('commits', { source: name, limit: 7 }),
   ]);
-  const problems = status.report.problems.filter((found) => found.source === name);
+  const problems = status.report.issues.filter((found) => found.source === name);
   return h(
     '.columns',
     h(
