@@ -14,7 +14,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs upgrade test scenario debian check demo bench simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -92,6 +92,12 @@ bench: setup
 	@Tests/Benchmarks/latency.py
 	@Tests/Benchmarks/reload.py
 	@.build-etcd/clients/browser/bin/python Tests/Benchmarks/console.py
+
+# One daemon fetches 5,000 commits, and its resources and those of the members must stay flat. `make test` has a short form.
+COMMITS ?= 5000
+soak: setup
+	$(RELEASE) --product configsync
+	@ulimit -n 256 && Tests/Benchmarks/soak.py --commits $(COMMITS)
 
 # 32 readers of the Swift library under the thread sanitizer, while the leader is killed every five seconds.
 readers: setup release
