@@ -288,7 +288,8 @@ targets += [
   .testTarget(
     name: "CLITests", dependencies: ["configsync", "ConfigSyncClient", "Identity", "TestSupport"],
     exclude: [
-      "Console", "Consumers", "Failover", "Health", "Import", "Install", "Members", "Recovery",
+      "Console", "Consumers", "Daemon", "Failover", "Health", "Import", "Install", "Members",
+      "Recovery",
       "Secrets",
       "scenario.sh",
     ],

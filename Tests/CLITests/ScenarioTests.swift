@@ -56,6 +56,13 @@ private func run(_ scenario: String) async throws {
   func withThreeMembers(_ name: String) async throws { try await run("Failover/" + name) }
 }
 
+@Suite(.serialized) struct DaemonScenarioTests {
+  @Test(arguments: ["stall", "descriptors", "soak"])
+  func alone(_ name: String) async throws { try await run("Daemon/" + name) }
+
+  @Test(.needsNamespaces) func asProcessOne() async throws { try await run("Daemon/orphans") }
+}
+
 @Suite(.serialized) struct HealthScenarioTests {
   @Test(arguments: ["members", "records"])
   func alone(_ name: String) async throws { try await run("Health/" + name) }

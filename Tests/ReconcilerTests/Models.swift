@@ -215,6 +215,7 @@ final class SharedSource: ConfigSource {
 
   private let source = Mutex(ScriptedSource())
   let isAway = Mutex(false)
+  let treeReads = Mutex(0)
   /// Called before each fetch.
   let onRefresh = Mutex<@Sendable () -> Void>({})
 
@@ -230,7 +231,10 @@ final class SharedSource: ConfigSource {
     try source.withLock { try $0.resolve(revision) }
   }
   func facts(of id: CommitID) throws -> CommitFacts { try source.withLock { try $0.facts(of: id) } }
-  func tree(of id: CommitID) throws -> SourceTree { try source.withLock { try $0.tree(of: id) } }
+  func tree(of id: CommitID) throws -> SourceTree {
+    treeReads.withLock { $0 += 1 }
+    return try source.withLock { try $0.tree(of: id) }
+  }
   func holds(_ id: CommitID) -> Bool { source.withLock { $0.holds(id) } }
   func firstParents(from tip: CommitID, until end: CommitID?, limit: Int) throws -> [CommitID] {
     try source.withLock { try $0.firstParents(from: tip, until: end, limit: limit) }
@@ -241,5 +245,7 @@ final class SharedSource: ConfigSource {
   func commits(reachableFrom tip: CommitID, butNotFrom end: CommitID?) throws -> [CommitID] {
     try source.withLock { try $0.commits(reachableFrom: tip, butNotFrom: end) }
   }
-  func signature(of commit: CommitID) -> SignatureVerdict { .missing }
+  func signature(of commit: CommitID) -> SignatureVerdict {
+    source.withLock { $0.signature(of: commit) }
+  }
 }
