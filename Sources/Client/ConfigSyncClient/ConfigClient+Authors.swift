@@ -18,17 +18,28 @@ extension ConfigClient {
           .with { ($0.key, $0.modRevision) = (Data(version.key), version.revision) }
         }
       }
-      let response: Configsync_V1_AuthorsResponse? = try await repeatable { [self] connection in
-        do {
-          let client = Configsync_V1_Configuration.Client(wrapping: connection.client)
-          return try await client.authors(request, options: options)
-        } catch let error as RPCError where error.code == .unimplemented {
-          return nil
-        }
-      }
-      guard let response else { return versions.map { _ in nil } }
+      guard let response = try await self.authors(request) else { return versions.map { _ in nil } }
       authors += response.users.map { $0.isEmpty ? nil : $0 }
     }
     return authors
+  }
+
+  /// Returns true if the cluster runs configsync, and false for a real etcd.
+  package func isConfigsync() async throws -> Bool {
+    try await authors(Configsync_V1_AuthorsRequest()) != nil
+  }
+
+  /// - Returns: nil if the cluster lacks the method.
+  private func authors(
+    _ request: Configsync_V1_AuthorsRequest
+  ) async throws -> Configsync_V1_AuthorsResponse? {
+    try await repeatable { [self] connection in
+      do {
+        let client = Configsync_V1_Configuration.Client(wrapping: connection.client)
+        return try await client.authors(request, options: options)
+      } catch let error as RPCError where error.code == .unimplemented {
+        return nil
+      }
+    }
   }
 }

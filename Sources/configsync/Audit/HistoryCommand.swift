@@ -7,48 +7,74 @@ struct HistoryCommand: AsyncParsableCommand {
   private struct Row: Encodable {
     var change: PrintedCommit
     /// New value; nil for a deletion.
-    var value: PrintedValue?
+    var value: PastValue?
+    /// True if the store has compacted the value, and it was read from Git; otherwise nil.
+    var fromGit: Bool?
   }
-
-  /// Limit of printed versions; older ones are left out.
-  private static let limit = 1000
 
   static let configuration = CommandConfiguration(
     commandName: "history", abstract: "List the values that a key has had, newest first.",
     discussion: """
+      Values that the store has compacted are read from the repository, if it has their commits.
+
       Example:
         configsync history /production/api/replicas
       """)
 
   @Argument var key: String
+  @OptionGroup var repository: RepositoryOptions
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
     let bytes = Array(key.utf8)
-    let (events, byRevision, users) = try await cluster.withReadingClient { client in
-      let events = try await client.knownHistory(of: .key(bytes))
-      let revisions: Set<Int64> = Set(events.map(\.modRevision))
-      let byRevision = try await client.records().commits(at: revisions)
-      let users = try await client.users(
-        behind: events.map { ($0.key, $0.modRevision) }, byRevision)
-      return (events, byRevision, users)
+    var (history, changes) = try await cluster.withReadingClient { client in
+      let history: KeyHistory = try await KeyHistory(of: bytes, in: client)
+      let revisions: [Int64] = history.versions.map(\.revision)
+      let commits = try await client.records().commits(at: Set(revisions))
+      let users = try await client.users(behind: revisions.map { (bytes, $0) }, commits)
+      let changes: [PrintedCommit] = revisions.map {
+        PrintedCommit(revision: $0, commits[$0]?.credited(for: bytes), by: users[$0]?[bytes])
+      }
+      return (history, changes)
     }
-    guard !events.isEmpty else {
-      throw CommandFailure(.no, "there never was a key '\(printableLine(key))'")
+    if history.compacted > 0 { await history.recover(bytes, from: try CommitValues(repository)) }
+    let values: [PastValue] = history.versions.map(\.value)
+    if !values.isEmpty {
+      let rows: [Row] = zip(changes, values).map {
+        Row(change: $0, value: $1.ifPresent, fromGit: $1.isFromGit ? true : nil)
+      }
+      try form.show(rows) { printVersions(values, by: changes) }
     }
-    let rows = events.suffix(HistoryCommand.limit).reversed().map { event in
-      Row(
-        change: PrintedCommit(
-          revision: event.modRevision, byRevision[event.modRevision]?.credited(for: bytes),
-          by: users[event.modRevision]?[bytes]),
-        value: event.kind == .delete ? nil : PrintedValue(event.value))
+    try reportGaps(in: history)
+  }
+
+  private func printVersions(_ values: [PastValue], by commits: [PrintedCommit]) {
+    let changes: [ValueChange] = ValueChange.history(newestFirst: values.map(\.bytes))
+    printTable(
+      values.indices.map { index in
+        [String(commits[index].revision)] + commits[index].cells
+          + [values[index] == .compacted ? values[index].excerpt : changes[index].version]
+      }, details: changes.map { $0.details(.plain) })
+  }
+
+  /// Says which changes may be missing.
+  ///
+  /// - Throws: `CommandFailure` if no version is known.
+  private func reportGaps(in history: KeyHistory) throws {
+    let name: String = "'\(printableLine(key))'"
+    if history.horizon > history.compacted {
+      printError("configsync: etcd can't list the manual writes of a key that does not exist now")
+    } else if history.compacted > 0 {
+      printError(
+        "configsync: the history up to revision \(history.compacted) was compacted, so earlier manual writes may be missing"
+      )
     }
-    try form.show(rows) {
-      let changes: [ValueChange] = ValueChange.history(newestFirst: rows.map(\.value?.bytes))
-      printTable(
-        zip(rows, changes).map { [String($0.change.revision)] + $0.change.cells + [$1.version] },
-        details: changes.map { $0.details(.plain) })
-    }
+    noteOrigin(of: history.versions.map(\.value))
+    warnOfUndecided(history.undecided, changing: "'\(key)'")
+    guard history.versions.isEmpty else { return }
+    guard history.horizon > 0 else { throw CommandFailure(.no, "there never was a key \(name)") }
+    throw CommandFailure(
+      history.compacted > 0 ? .unknown : .no, "there is no key \(name) now, and no record lists it")
   }
 }

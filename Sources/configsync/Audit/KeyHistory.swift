@@ -1,53 +1,77 @@
+import ConfigModel
 import ConfigSyncClient
+import Records
+import StoreModel
 
-/// The changes of a range that the store still has.
-struct RetainedHistory: Sendable {
-  /// The changes after `compacted`, oldest first.
-  let events: [ClientEvent]
-  /// The revision up to which the history was compacted; 0 if it is complete.
+/// The versions of one key: from the store's history as far as it reaches, and before that from the records.
+struct KeyHistory: Sendable {
+  struct Version: Sendable {
+    let revision: Int64
+    var value: PastValue
+    /// The commit whose value was written, if a record names it.
+    var commit: CommitID?
+  }
+
+  /// The maximum number of versions. Older ones are left out.
+  static let limit: Int = 1000
+
+  /// Latest first.
+  private(set) var versions: [Version] = []
+  /// The revision up to which the store's history was compacted; 0 if it was not.
   let compacted: Int64
-}
+  /// The revision up to which manual writes may be missing; 0 if none is.
+  private(set) var horizon: Int64
+  /// Revisions of commits that may have changed the key, and whose records don't tell.
+  private(set) var undecided: [Int64] = []
 
-extension ConfigClient {
-  /// The number of times that a read starts again because a compaction overtook it. Then it fails.
-  private static let compactionAttempts: Int = 3
-
-  /// Returns the changes of a range that the store still has.
-  ///
-  /// Those of the compacted revision itself are left out: they have lost their previous values, and etcd
-  /// may have dropped the deletions among them.
-  func retainedHistory(of range: ClientRange) async throws -> RetainedHistory {
-    let now: Int64 = try await self.range(range, limit: 1, secrets: .hidden).revision
-    return try await followingCompaction { compacted in
-      let collected: Collector = Collector()
-      // Reading the history, rather than one version after the other, also gives the deletions.
-      try await history(of: range, from: max(2, compacted), through: now, secrets: .hidden) {
-        collected.add($0.events)
+  init(of key: [UInt8], in client: ConfigClient) async throws {
+    let live: ClientRangeResult = try await client.range(.key(key), secrets: .hidden)
+    compacted = try await client.compactedRevision(probing: key, upTo: live.revision)
+    horizon = compacted
+    if let events = try await client.changes(of: key, after: compacted, upTo: live) {
+      versions = events.reversed().map { event in
+        Version(
+          revision: event.modRevision, value: event.kind == .put ? .stored(event.value) : .absent)
       }
-      return RetainedHistory(
-        events: collected.events.filter { $0.modRevision > compacted }, compacted: compacted)
+    } else {
+      horizon = live.revision
+    }
+    if horizon > 0, versions.count < KeyHistory.limit { try await addRecorded(of: key, in: client) }
+    versions = Array(versions.prefix(KeyHistory.limit))
+  }
+
+  /// Replaces compacted values with those in Git.
+  mutating func recover(_ key: [UInt8], from git: CommitValues) async {
+    // A store may encrypt a key that Git has in plaintext.
+    let isSecret: Bool = versions.contains { $0.value == .stored(PastValue.redacted) }
+    for (index, version) in versions.enumerated() where version.value == .compacted {
+      guard let commit = version.commit, let keys = await git.keys(of: commit) else { continue }
+      versions[index].value = PastValue(of: key, in: keys, isSecret: isSecret)
     }
   }
 
-  /// Calls `read` with 0, and again with the compacted revision whenever a watch reports one.
-  func followingCompaction<Value>(
-    _ read: (_ compacted: Int64) async throws -> Value
-  ) async throws -> Value {
-    var compacted: Int64 = 0
-    for _ in 0..<ConfigClient.compactionAttempts {
-      do {
-        return try await read(compacted)
-      } catch let error as ClientError {
-        guard let revision = error.compactRevision else { throw error }
-        compacted = revision
-      }
+  private mutating func addRecorded(of key: [UInt8], in client: ConfigClient) async throws {
+    let records: RecordReader = client.records()
+    let trail: KeyTrail = try await records.trail(
+      of: key, before: horizon + 1, in: try await records.sources(publishing: KeySpan(key: key)),
+      limit: KeyHistory.limit - versions.count)
+    var found: [Int64: Version] = [:]
+    for version in trail.versions {
+      found[version.revision] = Version(
+        revision: version.revision, value: version.isDeletion ? .absent : .compacted,
+        commit: version.commit)
     }
-    return try await read(compacted)
-  }
-}
-
-extension ConfigClient {
-  func knownHistory(of range: ClientRange) async throws -> [ClientEvent] {
-    try await retainedHistory(of: range).events
+    // A compaction keeps the version that was live at its revision.
+    let readable: [Int64] = (Array(found.keys) + trail.undecided).filter { $0 > compacted }
+    for revision in readable + (compacted > 0 ? [compacted] : []) {
+      guard let item = try await client.range(.key(key), at: revision, secrets: .hidden).items.first
+      else { continue }
+      for revision in [item.createRevision, item.modRevision] where found[revision] == nil {
+        found[revision] = Version(revision: revision, value: .compacted)
+      }
+      found[item.modRevision]?.value = .stored(item.value)
+    }
+    versions += found.values.sorted { $0.revision > $1.revision }
+    undecided = trail.undecided.filter { found[$0] == nil }
   }
 }

@@ -23,16 +23,14 @@ struct PrefixLog: Sendable {
     if sources == nil { sources = try await records.sources(publishing: span) }
     var cursor: AuditCursor = records.entries(
       .older, than: .max, of: sources, pageSize: min(limit, .max - 1) + 1)
-    var retained: (revisions: Set<Int64>, compacted: Int64)?
+    var isRetained: Bool = true
     while let entry = try await cursor.next() {
       guard !entry.isReapplied, let commit = AppliedCommit(entry) else { continue }
       var match: ChangedKeys.Match = entry.changedKeys.match(span)
-      if match == .unknown, retained == nil {
-        let history: RetainedHistory = try await client.retainedHistory(of: .prefix(prefix))
-        retained = (Set(history.events.map(\.modRevision)), history.compacted)
-      }
-      if match == .unknown, let retained, entry.revision > retained.compacted {
-        match = retained.revisions.contains(entry.revision) ? .yes : .no
+      if match == .unknown, isRetained {
+        let didChange: Bool? = try await client.didChange(prefix, at: entry.revision)
+        match = didChange.map { $0 ? .yes : .no } ?? .unknown
+        isRetained = didChange != nil
       }
       switch match {
       case .no: break

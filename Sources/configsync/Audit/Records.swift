@@ -37,11 +37,15 @@ extension ConfigClient {
   ///
   /// - Throws: `CommandFailure` if the number is below 1 or no single commit matches.
   func revision(named name: String) async throws -> Int64 {
-    if name.count < 7 || CommitID(name) == nil, let revision = Int64(name) {
-      guard revision > 0 else { throw CommandFailure(.unknown, "revisions begin at 1") }
-      return revision
+    let number: Int64? = Int64(name)
+    // An abbreviated id may consist only of digits.
+    let found: [AppliedCommit] =
+      number != nil && name.count < 7
+      ? [] : try await records().commits(startingWith: name.lowercased())
+    if let number, found.isEmpty {
+      guard number > 0 else { throw CommandFailure(.unknown, "revisions begin at 1") }
+      return number
     }
-    let found = try await records().commits(startingWith: name)
     switch found.count {
     case 1: return found[0].revision
     case 0: throw CommandFailure(.no, "the store has applied no commit '\(name)'")

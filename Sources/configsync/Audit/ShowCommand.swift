@@ -9,9 +9,11 @@ struct ShowCommand: AsyncParsableCommand {
   private struct Change: Encodable {
     var key: String
     var kind: String
-    var value: PrintedValue?
-    var previous: PrintedValue?
+    var value: PastValue?
+    var previous: PastValue?
     var diff: ValueDiff?
+    /// True if the store has compacted one of the values, and it was read from Git; otherwise nil.
+    var fromGit: Bool?
   }
   private struct Shown: Encodable {
     var change: PrintedCommit
@@ -20,11 +22,17 @@ struct ShowCommand: AsyncParsableCommand {
     var event: RecordedEvent?
     /// Changes of what users may do.
     var access: [AccessDifference]
+    /// True if the store has compacted the revision, so that `keys` come from its record.
+    var isCompacted: Bool
+    /// False if the revision may have changed more keys than `keys`.
+    var isComplete: Bool
   }
 
   static let configuration = CommandConfiguration(
     commandName: "show", abstract: "Show what a revision, or a commit, changed.",
     discussion: """
+      Values that the store has compacted are read from the repository, if it has their commits.
+
       Examples:
         configsync show 42
         configsync show 3f2a91c
@@ -32,44 +40,13 @@ struct ShowCommand: AsyncParsableCommand {
 
   @Argument(help: "A revision, or a commit that the store has applied or refused.")
   var name: String
+  @OptionGroup var repository: RepositoryOptions
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    let name = name
-    let (shown, events) = try await cluster.withReadingClient { client in
-      let records: RecordReader = client.records()
-      let revision: Int64 = try await Self.revision(named: name, in: client)
-      let now = try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision
-      guard revision <= now, revision > 1 else {
-        throw CommandFailure(.no, "there is no revision \(revision): the newest is \(now)")
-      }
-      let collected = Collector()
-      func collect(below prefix: String) async throws {
-        try await client.history(
-          of: .prefix(Array(prefix.utf8)), from: revision, through: revision, secrets: .hidden
-        ) { collected.add($0.events) }
-      }
-      do {
-        try await collect(below: "")
-      } catch let error as ClientError where error.cause == .permissionDenied {
-        // Few may read keys without a leading slash, and few have any.
-        try await collect(below: "/")
-      }
-      let changes = collected.events.filter {
-        !$0.key.starts(with: Array(ReservedKeys.prefix.utf8))
-      }
-      let commits: [Int64: AppliedCommit] = try await records.commits(at: [revision])
-      let written: [SourceRecord] = try await records.records(writtenAt: revision)
-      let commit: AppliedCommit? = commits[revision]
-      let users = try await client.users(
-        behind: changes.prefix(1).map { ($0.key, revision) }, commits)
-      let shown = Shown(
-        change: PrintedCommit(revision: revision, commit, by: users[revision]?.values.first),
-        keys: changes.map(Self.change),
-        event: commit == nil ? written.compactMap(RecordedEvent.init).first : nil,
-        access: written.compactMap(\.accessChanges).first ?? [])
-      return (shown, changes)
+    let (shown, found) = try await cluster.withReadingClient { [self] client in
+      try await read(from: client)
     }
     try form.show(shown) {
       if let event = shown.event {
@@ -84,9 +61,47 @@ struct ShowCommand: AsyncParsableCommand {
         print("revision \(shown.change.revision)  \(shown.change.cells.joined(separator: "  "))")
         if let subject = shown.change.subject { print("    \(printableLine(subject))") }
       }
-      for event in events { show(event) }
+      for line in found.changes.flatMap(\.lines) { print("  " + line) }
       for change in shown.access { print("  \(printableLine(change.text))") }
     }
+    let revision: Int64 = shown.change.revision
+    if !found.isComplete {
+      printError(
+        "configsync: revision \(revision) was compacted, and not all of its keys were recorded: it may have changed more"
+      )
+    }
+    if shown.change.commit != nil { noteOrigin(of: found.changes.flatMap { [$0.old, $0.new] }) }
+  }
+
+  private func read(from client: ConfigClient) async throws -> (Shown, RevisionChanges) {
+    let records: RecordReader = client.records()
+    let revision: Int64 = try await Self.revision(named: name, in: client)
+    let now = try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision
+    guard revision <= now, revision > 1 else {
+      throw CommandFailure(.no, "there is no revision \(revision): the newest is \(now)")
+    }
+    let commits: [Int64: AppliedCommit] = try await records.commits(at: [revision])
+    let entry: AuditEntry? = try await records.entries(at: [revision])[revision]
+    let written: [SourceRecord] = try await records.records(writtenAt: revision)
+    var found: RevisionChanges = try await RevisionChanges(
+      at: revision, now: now, entry: entry, hasRecord: entry != nil || !written.isEmpty, in: client)
+    if found.isCompacted, let entry {
+      try await found.recover(entry, from: try CommitValues(repository), in: client)
+    } else if !found.isComplete, found.changes.isEmpty {
+      throw CommandFailure(
+        .unknown,
+        "revision \(revision) was compacted and has no record, so it is unknown what it changed")
+    }
+    let commit: AppliedCommit? = commits[revision]
+    let users = try await client.users(
+      behind: found.changes.prefix(1).map { ($0.key, revision) }, commits)
+    let shown: Shown = Shown(
+      change: PrintedCommit(revision: revision, commit, by: users[revision]?.values.first),
+      keys: found.changes.map(Self.change),
+      event: commit == nil ? written.compactMap(RecordedEvent.init).first : nil,
+      access: written.compactMap(\.accessChanges).first ?? [], isCompacted: found.isCompacted,
+      isComplete: found.isComplete)
+    return (shown, found)
   }
 
   /// Returns the revision of an applied commit, or else that of the record of a refused one.
@@ -100,18 +115,12 @@ struct ShowCommand: AsyncParsableCommand {
     return try await client.revision(named: name)
   }
 
-  private static func change(_ event: ClientEvent) -> Change {
+  private static func change(_ change: RevisionChanges.Change) -> Change {
     Change(
-      key: String(decoding: event.key, as: UTF8.self), kind: event.kind == .put ? "put" : "delete",
-      value: event.kind == .put ? PrintedValue(event.value) : nil,
-      previous: event.previous.map { PrintedValue($0) },
-      diff: ValueChange.report(old: event.previous, new: event.kind == .put ? event.value : nil))
-  }
-
-  private func show(_ event: ClientEvent) {
-    let key = printableLine(event.key)
-    let change: ValueChange = ValueChange(
-      old: event.previous, new: event.kind == .put ? event.value : nil)
-    for line in change.lines(key: key, .plain) { print("  " + line) }
+      key: String(decoding: change.key, as: UTF8.self),
+      kind: change.new == .absent ? "delete" : "put", value: change.new.ifPresent,
+      previous: change.old.ifPresent,
+      diff: ValueChange.report(old: change.old.bytes, new: change.new.bytes),
+      fromGit: change.old.isFromGit || change.new.isFromGit ? true : nil)
   }
 }

@@ -1,0 +1,76 @@
+import Compiler
+import ConfigModel
+import GitSource
+
+/// The value that a key had at some revision. In JSON, a compacted one is `{"compacted": true}`.
+enum PastValue: Hashable, Sendable, Encodable {
+  /// The key did not exist.
+  case absent
+  case stored([UInt8])
+  /// The store has compacted the value, and this is the value in the commit.
+  case fromGit([UInt8])
+  case compacted
+
+  static let redacted: [UInt8] = Array(Plaintext.redacted.utf8)
+
+  /// Creates the value of a key in a commit. It stays compacted if the commit lacks the key.
+  ///
+  /// - Parameter isSecret: true if the store encrypts the key, whatever Git has.
+  init(of key: [UInt8], in keys: KeySpace, isSecret: Bool) {
+    let item: KeySpace.Item? = keys[ConfigPath(key: String(decoding: key, as: UTF8.self))]
+    self =
+      item.map { .fromGit(isSecret || $0.secret != nil ? Self.redacted : $0.value) } ?? .compacted
+  }
+
+  var bytes: [UInt8]? {
+    switch self {
+    case .stored(let bytes), .fromGit(let bytes): bytes
+    case .absent, .compacted: nil
+    }
+  }
+
+  /// The value for an optional field of JSON output; nil if the key did not exist.
+  var ifPresent: PastValue? { self == .absent ? nil : self }
+
+  var isFromGit: Bool { if case .fromGit = self { true } else { false } }
+
+  /// The beginning of the value, for a line of text.
+  var excerpt: String {
+    self == .compacted ? "(compacted)" : ValueChange(old: nil, new: bytes).excerpt
+  }
+
+  func encode(to encoder: any Encoder) throws {
+    guard let bytes else { return try ["compacted": true].encode(to: encoder) }
+    try PrintedValue(bytes).encode(to: encoder)
+  }
+}
+
+/// The keys of commits, from the repository that `--repo` names or the current directory is in.
+struct CommitValues {
+  private let repository: GitRepository?
+  private let cache: CompileCache = CompileCache()
+
+  /// - Throws: `CommandFailure` if a repository was named and can't be opened.
+  init(_ options: RepositoryOptions) throws {
+    // The current directory need not be a repository.
+    repository = options.repo == "." ? try? options.open() : try options.open()
+  }
+
+  /// Returns the keys of a commit; nil if the repository lacks it, or if it no longer compiles.
+  func keys(of commit: CommitID) async -> KeySpace? {
+    guard let repository, (try? repository.holds(commit)) == true,
+      let tree = try? await repository.tree(at: commit.text)
+    else { return nil }
+    return compileValues(tree, cache: cache).keySpace
+  }
+}
+
+/// Says where the values of a compacted revision come from, or how to get them.
+func noteOrigin(of values: [PastValue]) {
+  if values.contains(where: \.isFromGit) {
+    printError("configsync: compacted values were read from Git")
+  } else if values.contains(.compacted) {
+    printError(
+      "configsync: to read compacted values from Git, name a clone of the source with --repo")
+  }
+}
