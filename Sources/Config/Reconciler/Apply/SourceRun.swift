@@ -66,6 +66,7 @@ struct SourceRun {
     if !looksForDrift { looksForDrift = try await hasAccessMoved() }
     if looksForDrift { actual.forgetItems() }
     var commits = try await commits()
+    if !commits.isEmpty { try await revalidateRefusalCache() }
     let catchUp: CatchUp? = try await catchUp(through: commits)
     if let catchUp { commits = Array(commits.drop { $0 != catchUp.commit }) }
     began(commits.count)
@@ -92,7 +93,6 @@ struct SourceRun {
     _ commits: [CommitID], after catchUp: CatchUp?, _ finished: (CommitFacts, CommitResult) -> Void
   ) async throws {
     let judge: CommitJudge = makeJudge()
-    if !commits.isEmpty { try await revalidateRefusalCache() }
     for commit in commits {
       try Task.checkCancellation()
       Watchdog.noteProgress()

@@ -77,7 +77,8 @@ extension SourceRun {
       let facts: CommitFacts = try await source.facts(of: commit)
       if facts.isNewer(than: resumption.time) { break }
       let tree: SourceTree = try await source.tree(of: commit)
-      if actual.rejections[commit] == nil {
+      let isRefused: Bool = found == nil && refusalCache.diagnostics(of: commit) != nil
+      if actual.rejections[commit] == nil, !isRefused {
         var verdict = try await judge.verdict(on: facts, after: found?.commit ?? head)
         if verdict.compilation.keySpace != nil {
           verdict.authorship = Authorship(of: tree, after: skipped, since: published)
