@@ -115,7 +115,7 @@ spec:
             - {name: CONFIGSYNC_KEY, value: /etc/configsync/user/tls.key}
           ports:
             - {name: metrics, containerPort: 2381}
-          livenessProbe: {httpGet: {path: /metrics, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
+          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
           resources:
             requests:
               cpu: 100m

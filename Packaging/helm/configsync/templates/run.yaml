@@ -37,7 +37,7 @@ spec:
           env: {{- include "client" . | nindent 12 }}
           ports:
             - {name: metrics, containerPort: 2381}
-          livenessProbe: {httpGet: {path: /metrics, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
+          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
           resources: {{- toYaml .Values.run.resources | nindent 12 }}
           volumeMounts:
             - {name: mirrors, mountPath: /var/lib/configsync}
