@@ -117,7 +117,9 @@ struct ImportScenarioTests {
 }
 
 @Suite(.serialized) struct ConsoleScenarioTests {
-  @Test(.enabled(if: pythonOfClient("browser") != nil), arguments: ["cluster", "signin", "etcd"])
+  @Test(
+    .enabled(if: pythonOfClient("browser") != nil),
+    arguments: ["cluster", "signin", "etcd", "sources"])
   func inChromium(_ name: String) async throws { try await run("Console/" + name) }
 
   @Test func endpoints() async throws { try await run("Console/endpoints") }

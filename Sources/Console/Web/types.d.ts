@@ -141,7 +141,7 @@ type Attention = {
   since?: string;
   message?: string;
   commit?: Commit;
-  keys?: { key: string; live: Value; committed?: Value; by?: string }[];
+  keys?: { key: string; live: Value; committed?: Value; diff?: Diff; by?: string }[];
   consumers?: Consumer[];
   count?: number;
 };

@@ -1,3 +1,4 @@
+import Compiler
 import ConfigModel
 import Daemon
 import Foundation
@@ -64,6 +65,7 @@ extension Viewer {
       var key: String
       var live: ShownValue
       var committed: ShownValue?
+      var diff: ValueDiff?
       var by: String?
     }
 
@@ -178,7 +180,8 @@ extension Viewer {
       let committed = try await unlessCompacted { try await content(of: key, at: head.revision) }
       var drift = Attention.Drift(
         key: key.text, live: ShownValue(last?.content ?? .absent),
-        committed: committed.map { ShownValue($0) })
+        committed: committed.map { ShownValue($0) },
+        diff: ValueDiff(from: committed, to: last?.content ?? .absent, limits: .brief))
       if let last { drift.by = try await reader.author(of: key, at: last.modRevision) }
       item.keys?.append(drift)
     }

@@ -3,6 +3,7 @@ import Daemon
 import GRPCServer
 import Logging
 import NIOHTTP1
+import Records
 import Synchronization
 
 /// The endpoints below `/console/v1/`, and what their requests share.
@@ -127,6 +128,8 @@ final class Routes: Sendable {
         "the console has opened a pull request",
         metadata: ["user": "\(viewer.reader.user ?? "")", "url": "\(opened["url"] ?? "")"])
       return try .json(opened)
+    case (.POST, "sync"):
+      return try await .json(viewer(for: request).requestSync(Query(json: request.body)))
     case (.GET, _): return try await .json(read(path, Query(request.query), viewer(for: request)))
     default: throw ConsoleError(.missing, "There is no such endpoint.")
     }
@@ -141,6 +144,7 @@ final class Routes: Sendable {
       try await viewer.commit(String(path.trimmingPrefix("commits/")))
     case "changes": try await viewer.changes(query)
     case "prefixes": try await viewer.prefixes(query)
+    case "source": try await viewer.source(query, health.withLock { $0 })
     case "keys": try await viewer.level(query)
     case "blame": try await viewer.blame(query)
     case "key": try await viewer.key(query)

@@ -1,7 +1,7 @@
 // The members: their health, which leads, which is behind, and what is full.
 
 import { command, h, icon } from '../dom.js';
-import { issueText, table } from '../parts.js';
+import { issueText, sourceLink, table } from '../parts.js';
 import { bytes, number, span, timeAgo } from '../words.js';
 
 /** @param {number} revision */
@@ -25,15 +25,12 @@ const works = (revision) =>
 function row(member, newest) {
   const name = h('th', { scope: 'row' }, member.name, h('span.small.faint.address', member.address));
   if (member.appliedIndex === undefined)
-    return h('tr', name, h('td', { colspan: 6 }, h('span.state.refused', icon('refused'), 'Does not answer')));
+    return h('tr', name, h('td', { colspan: 5 }, h('span.state.refused', icon('refused'), 'Unreachable')));
   const behind = newest - member.appliedIndex;
-  const track = h('.progress', { role: 'img', 'aria-label': `${number(behind)} entries behind` }, h('i'));
-  track.style.setProperty('--share', String(Math.max(0.05, 1 - Math.log10(1 + behind) / 6)));
   return h(
     'tr',
     name,
     h('td', { leader: h('strong', 'Leader'), follower: 'Follower', learner: 'Learner' }[member.role]),
-    h('td.log', track),
     h('td.num', behind ? `${number(behind)} behind` : number(newest)),
     h('td.num', member.answerMs === undefined ? '–' : `${member.answerMs.toFixed(1)} ms`),
     h('td.num', bytes(member.databaseBytes)),
@@ -52,7 +49,7 @@ const reconcilers = (sources) =>
       sources.map(({ name, daemon, head, lastPoll }) =>
         h(
           'tr',
-          h('th', { scope: 'row' }, name),
+          h('th', { scope: 'row' }, sourceLink(name)),
           h('td', daemon ? h('code', daemon) : 'None'),
           h('td.dim', timeAgo(lastPoll)),
           h('td.dim', timeAgo(head?.time)),
@@ -97,7 +94,7 @@ function draw(status) {
       h('h2.unseen', 'Members'),
       table(
         'members',
-        ['Member', 'Role', 'Log', 'Entry', 'Answers in', 'Size', 'Up for'],
+        ['Member', 'Role', 'Applied index', 'Latency', 'Size', 'Uptime'],
         members.map((member) => row(member, newest)),
       ),
     ),

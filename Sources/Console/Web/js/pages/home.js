@@ -15,7 +15,7 @@ import {
   subjectLink,
   table,
 } from '../parts.js';
-import { plainValue } from '../values.js';
+import { hasLines, lines, marked, plainValue } from '../values.js';
 import { count, number, timeAgo } from '../words.js';
 
 /**
@@ -27,6 +27,26 @@ const detailed = {
   source_drifted: ['drifted', 'drifted'],
   consumer_rejected: ['rejected', 'refused'],
 };
+
+/** @param {Attention['keys'][number]} found */
+function drift({ key, committed, live, diff, by }) {
+  const link = h('a', { href: keyPage(key) }, h('code', key));
+  const author = by && [' by ', h('bdi', by)];
+  if (hasLines(diff)) return [h('p.drift', link, h('span', 'changed', author)), lines(diff)];
+  const isPlain = typeof committed === 'string' && typeof live === 'string' && !diff?.note;
+  const [wanted, found] = isPlain ? [plainValue(committed), plainValue(live)] : marked(committed, live, diff);
+  return h(
+    'p.drift',
+    link,
+    h(
+      'span',
+      committed !== undefined && ['commit says ', h('code.said', wanted), ', '],
+      'services read ',
+      h('code.said.other', found),
+      author,
+    ),
+  );
+}
 
 /** @type {Record<string, (item: Attention, source?: Source) => Child>} */
 const cases = {
@@ -50,19 +70,7 @@ const cases = {
   drifted: (item, source) => [
     h('h2', `${item.count ? count(item.count, 'key') : 'Keys'} changed by hand`),
     h('p.dim', timeAgo(item.since), ` in ${item.source}. `, !item.keys?.length && item.message),
-    item.keys?.map((key) =>
-      h(
-        'p.drift',
-        h('a', { href: keyPage(key.key) }, h('code', key.key)),
-        h(
-          'span',
-          key.committed !== undefined && ['commit says ', h('code.said', plainValue(key.committed)), ', '],
-          'services read ',
-          h('code.said.other', plainValue(key.live)),
-          key.by && [' by ', h('bdi', key.by)],
-        ),
-      ),
-    ),
+    item.keys?.map(drift),
     h(
       'details.act',
       h('summary', 'Keep or put back'),

@@ -1,8 +1,8 @@
 // One source: where its commits come from, who reconciles it, and "Sync now".
 
 import { get, queryText, send } from '../api.js';
-import { fill, h, problem } from '../dom.js';
-import { byline, commitLink, counts, keyPage, subjectLink } from '../parts.js';
+import { fill, h, icon, problem } from '../dom.js';
+import { byline, commitLink, counts, issueText, keyPage, subjectLink } from '../parts.js';
 import { count, timeAgo } from '../words.js';
 
 /** @param {Sync} sync @param {Source} source */
@@ -25,6 +25,7 @@ function facts(source, sync) {
   const { head } = source;
   /** @type {Record<string, Child>} */
   const known = {
+    State: h(source.isHealthy ? 'strong' : 'strong.red', source.stateText),
     Repository: source.repository && h('code', source.repository),
     Branch: source.branch && h('code', source.branch),
     Reconciler: source.daemon ? h('code', source.daemon) : 'None is running',
@@ -56,8 +57,11 @@ async function draw(name, status) {
     '.columns',
     h(
       'section',
-      h(source.isHealthy ? 'h2' : 'h2.amber', source.stateText),
-      problems.map((found) => h('p.lead', h('bdi', found.message), h('br'), h('span.dim', 'Fix: ', found.fix))),
+      problems.length > 0 &&
+        h(
+          'ol.desk',
+          problems.map((found) => h('li.stopped', h('span.kind', icon('refused')), h('div', issueText(found)))),
+        ),
       facts(source, sync),
     ),
     commits.length > 0 &&

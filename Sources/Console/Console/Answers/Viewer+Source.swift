@@ -1,0 +1,59 @@
+import ConfigModel
+import Foundation
+import Records
+import StoreModel
+
+extension Viewer {
+  /// The latest request to sync a source.
+  struct SyncRow: Encodable {
+    var requestedAt: String
+    var by: String?
+    /// The remaining fields are nil while the request is pending.
+    var finishedAt: String?
+    var outcome: SyncRecord.Result.Outcome?
+    var summary: String?
+    var commit: CommitID?
+  }
+
+  struct SourcePage: Encodable {
+    var source: SourceRow
+    var sync: SyncRow?
+  }
+
+  /// Answers `source?name`.
+  func source(_ query: Query, _ health: HealthTable) async throws -> SourcePage {
+    let source: Ledger.Source = try source(named: query.required("name"))
+    return try await SourcePage(
+      source: row(of: source, in: report(health)), sync: latestSync(of: source.name))
+  }
+
+  /// Answers `POST sync {source}`. The request is written as the user, so the store decides who may ask.
+  func requestSync(_ query: Query) async throws -> SyncRow {
+    let name: String = try source(named: query.required("source")).name
+    let request: SyncRecord = SyncRecord(requestedAt: Date().formatted(.iso8601), by: reader.user)
+    guard try await reader.requestSync(of: name, request) else {
+      throw ConsoleError(.forbidden, "Permission denied: \(SyncRecord.permissionHint(for: name)).")
+    }
+    return SyncRow(requestedAt: request.requestedAt, by: request.by)
+  }
+
+  private func source(named name: String) throws -> Ledger.Source {
+    guard let source = sources.first(where: { $0.name == name }) else {
+      throw ConsoleError(
+        .missing, "There is no source \(oneLine(name, bytes: 100)) that you may see.")
+    }
+    return source
+  }
+
+  private func latestSync(of source: String) async throws -> SyncRow? {
+    let key: KeySpan = KeySpan(key: Array(ReservedKeys.ring(of: source).utf8))
+    guard let item = try await reader.items(in: key, at: now, limit: 1).first else { return nil }
+    var record: SyncRecord = SyncRecord(stored: item.content.bytes)
+    // An error may name keys.
+    if !readsAll(of: source) { record.result?.reason = nil }
+    return SyncRow(
+      requestedAt: record.requestedAt, by: record.by.map { oneLine($0) },
+      finishedAt: record.result?.finishedAt, outcome: record.result?.outcome,
+      summary: record.result?.summary, commit: record.result?.commit)
+  }
+}
