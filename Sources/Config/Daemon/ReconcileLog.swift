@@ -76,6 +76,9 @@ private final class ReconcileLog: Sendable {
       isBlind.withLock { $0 = true }
       logger.warning("the source can't be read here", metadata: ["error": "\(error)"])
     case .fetched: isBlind.withLock { $0 = false }
+    case .stalled(let error, _) where error is StallError && rests.withLock({ $0 != nil }):
+      // The journal reports only for the active reconciler.
+      logger.error("this standby is stalled", metadata: ["error": "\(error)"])
     case .alone, .stalled: break
     }
     figures?.note(outcome)
