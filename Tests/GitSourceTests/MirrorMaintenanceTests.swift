@@ -33,9 +33,9 @@ struct MirrorMaintenanceTests {
         atPath: link, withDestinationPath: git.path + "/.git")
     }
 
-    func mirror() throws -> GitMirror {
+    func mirror(following revision: String = "main") throws -> GitMirror {
       try GitMirror(
-        of: try #require(try GitRemote(url)), following: "main", with: GitCredentials(),
+        of: try #require(try GitRemote(url)), following: revision, with: GitCredentials(),
         in: scratch.path + "/mirrors")
     }
   }
@@ -127,6 +127,28 @@ struct MirrorMaintenanceTests {
       #expect(await mirror.packCount < GitMirror.packLimit)
       #expect(try content(of: "a.yaml", in: mirror) == "x: \(number)\n")
     }
+  }
+
+  @Test func onlyTheLatestUnusedMirrorsOfCommitsAndTagsAreKept() async throws {
+    let origin = try Origin()
+    let branch: String = try await Self.fetchOnce(origin.mirror())
+    let inUse: GitMirror = try origin.mirror(following: origin.git.run("rev-parse", "HEAD"))
+    _ = try await inUse.fetch()
+    var pinned: [String] = []
+    for number in 0..<GitMirror.pinnedMirrorLimit + 2 {
+      let commit: String = try origin.git.commit(["a.yaml": "x: \(number)\n"], "Change")
+      try origin.git.run("tag", "v\(number)")
+      let revision: String = number.isMultiple(of: 2) ? commit : "v\(number)"
+      pinned.append(try await Self.fetchOnce(origin.mirror(following: revision)))
+    }
+    #expect(pinned.filter(FileManager.default.fileExists) == Array(pinned.dropFirst(2)))
+    #expect([branch, inUse.repository.path].allSatisfy(FileManager.default.fileExists))
+  }
+
+  /// Fetches, and returns the path of the mirror's repository.
+  private static func fetchOnce(_ mirror: GitMirror) async throws -> String {
+    _ = try await mirror.fetch()
+    return mirror.repository.path
   }
 
   @Test func closedPacksAreOpenedOnDemand() async throws {

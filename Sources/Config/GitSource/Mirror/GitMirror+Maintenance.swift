@@ -8,6 +8,8 @@ extension GitMirror {
   /// Number of packs from which a fetch repacks before it returns: fetches may never pause, and
   /// `apply` exits before a quiet moment.
   static let packLimit: Int = 32
+  /// Number of mirrors of single commits or tags that are kept for a remote, besides those in use.
+  static let pinnedMirrorLimit: Int = 4
   /// Arguments of Git that fail if a repository has a broken reference or a missing or corrupt
   /// object.
   static let integrityCheck: [String] = ["fsck", "--full", "--no-dangling", "--no-progress"]
@@ -61,6 +63,26 @@ extension GitMirror {
     GitMirror.remove(in: path) { $0.hasSuffix(".lock") || $0.hasPrefix("shallow_") }
     GitMirror.remove(in: path + "/refs/configsync") { $0.hasSuffix(".lock") }
     try? FileManager.default.removeItem(atPath: replacementPath)
+  }
+
+  /// Marks this mirror as that of one commit or tag, and removes the least recently used such mirrors
+  /// of the remote. A pipeline that applies each commit by its id would otherwise leave one for each.
+  ///
+  /// Errors are ignored, since they only leave a mirror in place.
+  func removeOldPinnedMirrors() {
+    let files: FileManager = .default
+    let marker: String = "/pinned-" + GitMirror.fileName(for: remote.url)
+    try? Data().write(to: URL(filePath: folder + marker))
+    let parent: String = URL(filePath: folder).deletingLastPathComponent().path
+    let pinned: [(used: Date, path: String)] = GitMirror.names(in: parent).compactMap { name in
+      let path: String = parent + "/" + name
+      let used = try? files.attributesOfItem(atPath: path + marker)[.modificationDate] as? Date
+      return used.map { ($0, path) }
+    }
+    for mirror in pinned.sorted(by: >).dropFirst(GitMirror.pinnedMirrorLimit) {
+      guard let lock = try? FolderLock(mirror.path + "/configsync.lock") else { continue }
+      withExtendedLifetime(lock) { try? files.removeItem(atPath: mirror.path) }
+    }
   }
 
   private static func names(in directory: String) -> [String] {

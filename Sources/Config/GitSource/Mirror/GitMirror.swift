@@ -46,6 +46,7 @@ public actor GitMirror {
   private var lock: FolderLock
   private var tidying: Task<Void, Never>?
   private var isTidying = false
+  private var hasFetched: Bool = false
   private var integrity: IntegritySchedule = IntegritySchedule()
   /// True from a failed integrity check until the repository has been replaced.
   private var isCorrupt: Bool = false
@@ -96,9 +97,7 @@ public actor GitMirror {
       case .name(let name): name.hasPrefix("refs/heads/") ? String(name.dropFirst(11)) : name
       case .commit: nil
       }
-    let digest = SHA256.hash(data: Data("\(remote.url)\n\(revision)".utf8))
-    let name = digest.prefix(12).map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }
-    let path = folder + "/" + name.joined()
+    let path = folder + "/" + GitMirror.fileName(for: "\(remote.url)\n\(revision)")
     do {
       try FileManager.default.createDirectory(
         atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
@@ -108,6 +107,18 @@ public actor GitMirror {
     self.folder = path
     lock = try FolderLock(path + "/configsync.lock")
     repository = try GitRepository.bare(at: path + "/repository.git")
+  }
+
+  /// Returns a file name that identifies a string without revealing it.
+  static func fileName(for text: String) -> String {
+    SHA256.hash(data: Data(text.utf8)).prefix(12)
+      .map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
+  }
+
+  /// True if the mirror follows a commit or a tag. That may be unknown before the first fetch.
+  private var isPinned: Bool {
+    guard let branch else { return true }
+    return space == "refs/tags/" || branch.hasPrefix("refs/tags/")
   }
 
   /// Creates the mirror again, without commits, if its folder was removed, for example when an
@@ -164,6 +175,8 @@ public actor GitMirror {
     do {
       let tip: CommitID = try await fetchOrReplace()
       failure = nil
+      if !hasFetched, isPinned { removeOldPinnedMirrors() }
+      hasFetched = true
       await repackIfDue()
       return tip
     } catch let error as GitError {
