@@ -1,6 +1,7 @@
 import Cluster
 package import Console
 import EtcdAPI
+import GRPCServer
 import Raft
 import Records
 import Server
@@ -34,9 +35,14 @@ extension MemberStore {
     return health
   }
 
+  /// Returns the health report as metrics. It asks no other member, so a scrape never waits for one.
+  package func healthMetrics(_ metrics: HealthMetrics) async -> String {
+    await offEventLoop { await metrics.text(cluster: localHealth, store: self) }
+  }
+
   /// The health of the members as far as this one knows it without a request: a peer is up while it
   /// is connected. Each member knows its own certificates and master key.
-  var localHealth: ClusterHealth {
+  private var localHealth: ClusterHealth {
     // A database that can't be read stops the member.
     let known: [MemberDescription] = (try? member.members()) ?? []
     let reachable: Set<UInt64> = running.connectedPeers.union([member.id])

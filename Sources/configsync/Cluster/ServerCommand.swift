@@ -193,10 +193,12 @@ struct ServerCommand: AsyncParsableCommand {
     // The port is this process's own, so its certificate need not be checked.
     let own = options.clientTLS.trustingAnyone
     let (ports, started) = AsyncStream.makeStream(of: [Int].self)
+    let health: HealthMetrics = HealthMetrics()
     let server = ConfigSyncServer(
       options, logger: logger, failStop: { stop($0, logger: logger) },
       started: { started.yield($0) }, ready: { tellServiceManager("READY=1", logger: logger) },
-      moreMetrics: { _ in reconciler?.metricsText ?? "" })
+      moreMetrics: { await MemberStore($0).healthMetrics(health) + (reconciler?.metricsText ?? "") }
+    )
     var shown = try console.settings(
       tls: options.clientTLS, in: options.dataDirectory, sources: source.sources)
     shown?.issuer = issuer.forConsole

@@ -77,10 +77,12 @@ struct DevCommand: AsyncParsableCommand {
         for options in settings {
           let logger = logging.makeLogger("configsync.\(options.name)")
           group.addTask {
+            let health: HealthMetrics = HealthMetrics()
             do {
               try await ConfigSyncServer(
                 options, logger: logger, failStop: { stop($0, logger: logger) },
-                ready: { signal.yield() }
+                ready: { signal.yield() },
+                moreMetrics: { await MemberStore($0).healthMetrics(health) }
               ).run { if options.name == settings[0].name { await console?.show(MemberStore($0)) } }
             } catch let removed as RemovedError {
               // The cluster goes on without the removed member.
