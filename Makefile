@@ -14,7 +14,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -98,6 +98,10 @@ COMMITS ?= 5000
 soak: setup
 	$(RELEASE) --product configsync
 	@ulimit -n 256 && Tests/Benchmarks/soak.py --commits $(COMMITS)
+
+# Injects failures, and prints how long `status`, `check`, the console and Prometheus take to report each.
+failures: setup build
+	@Tests/Monitoring/failures.py .build/debug/configsync
 
 # 32 readers of the Swift library under the thread sanitizer, while the leader is killed every five seconds.
 readers: setup release

@@ -64,8 +64,14 @@ private func run(_ scenario: String) async throws {
 }
 
 @Suite(.serialized) struct HealthScenarioTests {
-  @Test(arguments: ["members", "records"])
+  @Test(arguments: ["members", "records", "sources", "certificates"])
   func alone(_ name: String) async throws { try await run("Health/" + name) }
+
+  @Test(
+    .enabled(
+      if: FileManager.default.fileExists(
+        atPath: repository.path + "/.build-etcd/prometheus/usr/bin/promtool")))
+  func monitoring() async throws { try await run("Health/monitoring") }
 }
 
 @Suite(.serialized) struct RecoveryScenarioTests {
