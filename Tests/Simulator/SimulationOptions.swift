@@ -124,6 +124,9 @@ package struct SimulationOptions: Hashable, Sendable {
   /// any.
   package var copiedBytes: Int { [0, 200, .max][segmentBytes % 3] }
 
+  /// Log size above which entries are dropped by age (`ClusterLimits.agedBytes`): any, or never.
+  var agedBytes: Int { appendBytes % 4 == 0 ? 0 : .max }
+
   func has(_ fault: Fault) -> Bool { faults.contains(fault) }
 
   /// The settings in one line, with the fault classes first.

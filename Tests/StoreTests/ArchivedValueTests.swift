@@ -35,6 +35,12 @@ struct ArchivedValueTests {
     }
   }
 
+  @Test func aPutOfARecordDoesNotRunOnTheEventLoop() {
+    let put = PutRequest(key(1), .set([1]))
+    let command = Command(request: RequestID(member: 1, number: 1), action: .put(put))
+    #expect(!Command.isSmallPut(command.encoded()))
+  }
+
   @Test func aRecordThatChangesMovesIntoMemory() throws {
     let applied = try AppliedStore()
     try applied.put(key(1), text(1))

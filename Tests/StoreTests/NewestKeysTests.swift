@@ -8,13 +8,18 @@ import Testing
 
 /// The keys that a store has in memory, beside those in its database.
 struct NewestKeysTests {
-  private func query(_ random: inout SeededRandomNumbers, at revision: Revision) -> RangeQuery {
+  private func query(
+    _ random: inout SeededRandomNumbers, at revision: Revision, under prefix: String
+  ) -> RangeQuery {
     let (one, other) = (
       Int.random(in: 0..<9, using: &random), Int.random(in: 0..<9, using: &random)
     )
     var query = RangeQuery(
-      [.single(Key("k\(one)")), .between(Key("k\(one)"), Key("k\(other)")), .from("k")]
-        .randomElement(using: &random) ?? .from("k"))
+      [
+        .single(Key("\(prefix)\(one)")), .between(Key("\(prefix)\(one)"), Key("\(prefix)\(other)")),
+        .from(Key(prefix)),
+      ]
+      .randomElement(using: &random) ?? .from(Key(prefix)))
     query.limit = [nil, nil, 1, 3, 9].randomElement(using: &random) ?? nil
     query.content = [.full, .full, .keysOnly, .countOnly].randomElement(using: &random) ?? .full
     if one == other {
@@ -50,12 +55,12 @@ struct NewestKeysTests {
   }
 
   /// A read from memory must give the same result as a read from the database.
-  @Test(arguments: [0, 20_000, .max])
-  func theKeysInMemoryAreThoseOfTheDatabase(longValueBytes: Int) throws {
+  @Test(arguments: [(0, "k"), (20_000, "k"), (Int.max, "k"), (Int.max, "/.configsync/sources/s/k")])
+  func theKeysInMemoryAreThoseOfTheDatabase(longValueBytes: Int, prefix: String) throws {
     var random = SeededRandomNumbers(seed: 7)
     let store = try AppliedStore(longValueBytes: longValueBytes)
     try store.apply(.lease(.grant(id: 1, ttl: 60)))
-    let keys = (0..<9).map { Key("k\($0)") }
+    let keys = (0..<9).map { Key("\(prefix)\($0)") }
     for step in 0..<1_500 {
       let key = keys[Int.random(in: 0..<9, using: &random)]
       let other = keys[Int.random(in: 0..<9, using: &random)]
@@ -84,7 +89,7 @@ struct NewestKeysTests {
       default: try store.apply(.put(put))
       }
       for _ in 0..<3 {
-        let query = query(&random, at: store.store.current.revision)
+        let query = query(&random, at: store.store.current.revision, under: prefix)
         let (found, read) = (try store.store.range(query), try store.store.readRange(query))
         #expect(found.result == read.result, "step \(step): \(query)")
         #expect(found.state == read.state)
@@ -95,8 +100,8 @@ struct NewestKeysTests {
       directory: store.folder.path, cluster: 1, longValueBytes: longValueBytes)
     try reopened.checkKeys(.withValues)
     #expect(
-      try reopened.range(RangeQuery(.from("k"))).result
-        == store.store.range(RangeQuery(.from("k"))).result)
+      try reopened.range(RangeQuery(.from(Key(prefix)))).result
+        == store.store.range(RangeQuery(.from(Key(prefix)))).result)
   }
 
   @Test func aRefusedTransactionLeavesTheKeysAsTheyWere() throws {

@@ -93,7 +93,8 @@ extension Command {
     guard bytes.count <= smallPutBytes, let command = try? Command(decoding: bytes),
       case .put(let put) = command.action, case .set = put.value
     else { return false }
-    return !put.returnsPrevious
+    // Replacing an archived record reads the database.
+    return !put.returnsPrevious && !put.key.bytes.starts(with: ItemView.recordPrefix)
   }
 
   private static let smallPutBytes = 8 << 10

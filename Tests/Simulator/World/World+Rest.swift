@@ -21,6 +21,8 @@ extension World {
     tuned.leaseCheckpointInterval = .milliseconds(options.checkpointMilliseconds)
     tuned.heartbeatInterval = .milliseconds(options.heartbeatMilliseconds)
     tuned.electionTimeout = tuned.heartbeatInterval * options.electionTicks
+    tuned.limits.agedBytes = options.agedBytes
+    tuned.limits.entryAge = tuned.electionTimeout
     // The interval is short, so that members are compared in every seed.
     tuned.integrityInterval = tuned.electionTimeout * 10
     return tuned

@@ -97,7 +97,7 @@ struct ItemView {
   var lease: Int64
 
   /// The prefix of the reconciler's records, which grow by one with every commit.
-  private static let recordPrefix: [UInt8] = Array("/.configsync/sources/".utf8)
+  static let recordPrefix: [UInt8] = Array("/.configsync/sources/".utf8)
   /// Longest record that is not worth archiving.
   private static let shortRecordBytes: Int = 256
 
