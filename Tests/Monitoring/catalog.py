@@ -28,12 +28,22 @@ class Failure:
 
 def stop(*names: str) -> Step:
     """Returns a step that kills processes."""
-    return lambda site: [site.stop(name) for name in names]
+
+    def step(site: Deployment) -> None:
+        for name in names:
+            site.stop(name)
+
+    return step
 
 
 def start(*names: str) -> Step:
     """Returns a step that starts processes again."""
-    return lambda site: [site.start(name) for name in names]
+
+    def step(site: Deployment) -> None:
+        for name in names:
+            site.start(name)
+
+    return step
 
 
 def send(name: str, number: signal.Signals) -> Step:

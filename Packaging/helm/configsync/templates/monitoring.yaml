@@ -1,4 +1,5 @@
-{{- if .Values.metrics.podMonitor.enabled }}
+{{- /* An upgrade with --reuse-values from an earlier chart has no `metrics`. */}}
+{{- if ((.Values.metrics).podMonitor).enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -17,7 +18,7 @@ spec:
         - {sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], targetLabel: job, replacement: configsync-$1}
         - {targetLabel: cluster, replacement: {{ include "name" . | quote }}}
 {{- end }}
-{{- if .Values.metrics.prometheusRule.enabled }}
+{{- if ((.Values.metrics).prometheusRule).enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -27,7 +28,7 @@ metadata:
   labels: {{ toJson .Values.metrics.prometheusRule.additionalLabels }}
 spec: {{- .Files.Get "monitoring/alerts.yaml" | nindent 2 }}
 {{- end }}
-{{- if .Values.metrics.dashboard.enabled }}
+{{- if ((.Values.metrics).dashboard).enabled }}
 ---
 apiVersion: v1
 kind: ConfigMap
