@@ -1,5 +1,6 @@
 import BinaryCoding
 import Foundation
+import Records
 import TestSupport
 import Testing
 
@@ -46,7 +47,11 @@ import Testing
     #expect(throws: StoreError.self) {
       try view.count(in: .prefix("/"), at: view.position.revision)
     }
-    let viewer = Viewer(MemberReader(view: view, hasKeyring: false) { _ in false }, Ledger(), [:])
+    let own: MemberReader = MemberReader(
+      view: try StoreView(of: store, for: .cluster), logins: nil, isEncrypted: { _ in false })
+    let viewer = Viewer(
+      MemberReader(view: view, logins: nil, isEncrypted: { _ in false }), Ledger(),
+      RecordReader(own), [:])
     for (at, state) in models {
       #expect(try await viewer.blame(Query("at=\(at)")).rows.map(\.path) == state.keys.sorted())
       #expect(

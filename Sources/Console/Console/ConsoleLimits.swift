@@ -23,8 +23,16 @@ package enum ConsoleLimits {
   static let scannedRevisions = 200
   /// The number of records of consumers past which the console reports an error.
   static let records = 200_000
-  /// The number of records of sources that one request reads. The store's quota bounds their total.
-  static let recordPage: Int = 10_000
+  /// The number of changed records past which all sources are read again.
+  static let changedRecords: Int = 200
+  /// The number of records that one request filters. The next page continues.
+  static let scannedEntries: Int = 5_000
+  /// The number of latest commits that a search covers, and the number of matches that it shows.
+  static let searchedEntries: Int = 1_000
+  static let shownCommits: Int = 5
+  /// The number of latest commits whose authors the filter offers, and of later commits among which a
+  /// revert is found.
+  static let nearbyEntries: Int = 100
   /// The number of requests under way, of sign-ins, and of streams of events. A further one gets 503.
   static let requests = 64
   static let signIns = 16
@@ -71,6 +79,8 @@ package struct ConsoleError: Error, CustomStringConvertible {
   package static let signIn = ConsoleError(.unknownUser, "Sign in first.")
   package static let wrongPassword = ConsoleError(
     .unknownUser, "This name and password do not match.")
+  static let lagging: ConsoleError = ConsoleError(
+    .unavailable, "The member that has answered lags behind. Try again.")
   package static let compacted = ConsoleError(
     .compacted, "The store no longer has the history of this revision.")
   package static let tooManyChanges = ConsoleError(

@@ -10,8 +10,8 @@ import StoreModel
 /// A view of the member's store in the console's terms. An encrypted value ends here.
 struct MemberReader: StoreReader {
   let view: StoreView
-  let logins: MemberLogins
-  let hasKeyring: Bool
+  /// The means to write as the view's user; nil for a bare store.
+  let logins: MemberLogins?
   let isEncrypted: @Sendable (Key) -> Bool
   /// The member, which asks the leader about leases; nil for a bare store.
   var member: ClusterMember?
@@ -26,6 +26,24 @@ struct MemberReader: StoreReader {
     try translating {
       try view.items(in: span.range, at: Revision(revision), limit: limit).map(\.shown)
     }
+  }
+
+  func records(matching query: RecordQuery) throws -> RecordPage {
+    var range: RangeQuery = RangeQuery(
+      query.span.range, limit: query.limit, content: query.content == .keys ? .keysOnly : .full)
+    if query.order != .byKey {
+      range.sort = RangeQuery.Sort(.mod, query.order == .newestFirst ? .descending : .ascending)
+    }
+    range.modBounds.minimum = query.minModRevision.map { Revision($0) }
+    range.modBounds.maximum = query.maxModRevision.map { Revision($0) }
+    range.createBounds.maximum = query.maxCreateRevision.map { Revision($0) }
+    let found: RangeResult = try view.range(range)
+    let records: [StoredRecord] = found.items.map { item in
+      StoredRecord(
+        key: item.key.bytes, value: item.value, createRevision: item.createRevision.rawValue,
+        modRevision: item.modRevision.rawValue)
+    }
+    return RecordPage(records: records, count: found.count)
   }
 
   func count(in span: KeySpan, at revision: Int64) throws -> Int {
@@ -63,7 +81,7 @@ struct MemberReader: StoreReader {
 
   func requestSync(of source: String, _ request: SyncRecord) async throws -> Bool {
     let key: Key = Key(Array(ReservedKeys.ring(of: source).utf8))
-    return try await logins.put(key, ReservedKeys.encode(request), for: view.caller)
+    return try await logins?.put(key, ReservedKeys.encode(request), for: view.caller) ?? false
   }
 
   func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64? {

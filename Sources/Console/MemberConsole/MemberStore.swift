@@ -65,7 +65,7 @@ package struct MemberStore: ConsoleStore {
         .unavailable, "This member's data differ from the others'. Open the console of another.")
     }
     return MemberReader(
-      view: view, logins: running.logins, hasKeyring: member.store.keyring != nil,
+      view: view, logins: running.logins,
       isEncrypted: running.encrypts, member: member)
   }
 }

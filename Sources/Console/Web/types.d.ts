@@ -49,6 +49,7 @@ type CommitList = {
   totals: Record<string, number>;
   sources: string[];
   authors: string[];
+  note?: string;
 };
 type Change = { key: string; kind: keyof Counts; old: Value; new: Value; diff?: Diff; place?: Place };
 type ChangedFolder = { path: string; counts: Counts; example: Change };
@@ -62,6 +63,7 @@ type ChangeList = {
   next?: number;
   files?: string;
   again?: number;
+  note?: string;
   problem?: string;
   proposal?: string;
   commits?: Commit[];
@@ -84,6 +86,7 @@ type KeyPage = {
   value: Value;
   live: Value;
   history: Version[];
+  note?: string;
   next?: number;
   source?: string;
   place?: Place;

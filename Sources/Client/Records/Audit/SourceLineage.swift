@@ -73,13 +73,18 @@ extension RecordReader {
   package func sources(publishing span: KeySpan) async throws -> [String] {
     try await collectFromSources { source -> [String] in
       guard let head = try await head(of: source) else { return [] }
-      guard let record = try await commit(head.commit, of: source)?.record,
-        let lineage = record.lineage
-      else { return [source] }
-      let overlaps: Bool = ([record.prefix] + (lineage.prefixes ?? [])).contains { prefix in
-        KeySpan(prefix: prefix.utf8).within(span) != nil
-      }
-      return overlaps ? [source] : []
+      let record: CommitRecord? = try await commit(head.commit, of: source)?.record
+      return record?.mayHavePublished(span) ?? true ? [source] : []
+    }
+  }
+}
+
+extension CommitRecord {
+  /// Returns false if neither this commit nor an earlier one of its source published a key of the span.
+  package func mayHavePublished(_ span: KeySpan) -> Bool {
+    guard let lineage else { return true }
+    return ([prefix] + (lineage.prefixes ?? [])).contains {
+      KeySpan(prefix: $0.utf8).within(span) != nil
     }
   }
 }

@@ -17,6 +17,20 @@ extension RecordReader {
       .compactMap(RefusedCommit.init)
   }
 
+  /// Returns the latest revision at which one of the sources applied or refused a commit whose id begins with
+  /// `prefix`; nil if there is none.
+  package func latestRevision(ofCommit prefix: String, in sources: [String]) async throws -> Int64?
+  {
+    let directories: [String] = sources.flatMap {
+      [ReservedKeys.commits(of: $0), ReservedKeys.refusals(of: $0)]
+    }
+    return try await collect(from: directories) { directory in
+      var query: RecordQuery = RecordQuery(prefix: directory + prefix)
+      query.content = .keys
+      return try await all(matching: query).map(\.modRevision)
+    }.max()
+  }
+
   /// Returns the latest applied commits, latest first, and the number of all applied commits.
   ///
   /// - Parameter source: nil for all sources.

@@ -1,5 +1,6 @@
 import ConfigModel
 import GitSource
+import Records
 
 /// A commit, or another change of the store, in an answer.
 struct CommitRow: Encodable, Sendable {
@@ -57,7 +58,7 @@ struct CommitRow: Encodable, Sendable {
 
 extension CommitRow {
   /// Creates the row of an entry, with nothing about keys.
-  init(_ entry: Ledger.Entry) {
+  init(_ entry: AuditEntry) {
     self.init(result: .applied, subject: "", revision: entry.revision, source: entry.source)
     switch entry.event {
     case .applied(let record): time = record.appliedAt

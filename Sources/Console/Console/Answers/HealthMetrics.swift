@@ -31,7 +31,7 @@ package final class HealthMetrics: Sendable {
     var known: Cache = cache.withLock { $0 }
     guard known.ledger.revision != reader.revision else { return known.reading }
     try await known.ledger.update(by: reader)
-    let viewer: Viewer = Viewer(reader, known.ledger, [:])
+    let viewer: Viewer = Viewer(reader, known.ledger, RecordReader(reader), [:])
     known.reading = .read(
       sources: viewer.sources.map(\.status), consumers: try await viewer.consumerRecords())
     cache.withLock { $0 = known }

@@ -3,10 +3,10 @@ import ConfigModel
 import Foundation
 import StoreModel
 
-/// A value in an answer: null, a text, `{"sealed": true}`, or `{"bytes": N}` for a value that is no text or
-/// too long, with a part of it as `text`.
+/// A value in an answer: null, a text, `{"sealed": true}`, `{"compacted": true}`, or `{"bytes": N}` for a value
+/// that is no text or too long, with a part of it as `text`.
 struct ShownValue: Encodable {
-  private enum CodingKeys: CodingKey { case sealed, bytes, text }
+  private enum CodingKeys: CodingKey { case sealed, compacted, bytes, text }
 
   private let content: StoredItem.Content
   private let part: Range<Int>
@@ -35,11 +35,12 @@ struct ShownValue: Encodable {
       !bytes[part].contains { $0 < 0x20 && ![9, 10, 13].contains($0) }
       && String(validating: bytes, as: UTF8.self) != nil
     if content == .absent { return try String?.none.encode(to: encoder) }
-    if content != .sealed, isText, part == bytes.indices {
+    if case .bytes = content, isText, part == bytes.indices {
       return try bytes.text.encode(to: encoder)
     }
     var object = encoder.container(keyedBy: CodingKeys.self)
     if content == .sealed { return try object.encode(true, forKey: .sealed) }
+    if content == .compacted { return try object.encode(true, forKey: .compacted) }
     try object.encode(bytes.count, forKey: .bytes)
     guard isText else { return }
     let text = Array(bytes[part]).text.trimmingCharacters(in: ["\u{fffd}"])

@@ -1,6 +1,7 @@
 import BinaryCoding
 import Compiler
 import ConfigModel
+import Records
 import StoreModel
 
 extension Viewer {
@@ -41,6 +42,8 @@ extension Viewer {
     var proposal: CommitID?
     var commits: [CommitRow]?
     var findings: [RefusalRecord.Finding]?
+    /// For a compacted revision: where its keys and values come from, and what is unknown.
+    var note: String?
   }
 
   /// The keys that differ between a revision and another state, ascending.
@@ -56,6 +59,8 @@ extension Viewer {
     var places: [KeyBytes: Place] = [:]
     /// The part of the answer that is about all changes.
     var list = ChangeList()
+    /// The source of the values if the store has compacted them; otherwise nil.
+    var commitKeys: CommitKeys?
   }
 
   /// Answers `changes?from&to&value&under&text&after`.
@@ -106,15 +111,20 @@ extension Viewer {
 
   private func difference(from: Int64, to: Int64, under folder: KeyBytes) async throws -> Difference
   {
-    let written = try await changes(under: folder, after: min(from, to), through: max(from, to))
     guard to == from + 1 else {
+      let written = try await changes(under: folder, after: min(from, to), through: max(from, to))
       return Difference(
         changes: try await differing(written.map(\.key), from: from, to: .revision(to)), from: from,
         to: .revision(to))
     }
+    let written: [KeyChange]? = try await unlessCompacted {
+      try await changes(under: folder, after: from, through: to)
+    }
+    guard let written else { return try await recordedDifference(at: to) }
+    let entry: AuditEntry? = try await entry(at: to)
     return Difference(
-      changes: written, from: from, to: .revision(to), places: try await places(at: to),
-      list: ChangeList(files: files(at: to)))
+      changes: written, from: from, to: .revision(to), places: places(of: entry),
+      list: ChangeList(files: files(of: entry)))
   }
 
   /// Returns those of some keys whose values differ. A sealed value counts as different from any.
@@ -153,8 +163,15 @@ extension Viewer {
     -> [ChangeRow]
   {
     let keys = changes.map(\.key)
-    let pairs = try await zip(
-      contents(of: keys, in: .revision(difference.from)), contents(of: keys, in: difference.to))
+    let pairs: [(StoredItem.Content, StoredItem.Content)] =
+      if let commitKeys = difference.commitKeys {
+        try await contents(of: changes, at: difference.from + 1, from: commitKeys)
+      } else {
+        try await Array(
+          zip(
+            contents(of: keys, in: .revision(difference.from)),
+            contents(of: keys, in: difference.to)))
+      }
     return zip(changes, pairs).map { change, pair in
       var ((old, new), place) = (pair, difference.places[change.key])
       if case .proposed(let space) = difference.to,

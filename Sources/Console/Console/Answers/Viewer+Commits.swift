@@ -1,17 +1,8 @@
-import BinaryCoding
 import ConfigModel
+import Records
 import StoreModel
 
 extension Viewer {
-  struct CommitList: Encodable {
-    var commits: [CommitRow] = []
-    /// The value of `after` for the next page; nil on the last one.
-    var next: Int64?
-    var totals: [String: Int]
-    var sources: [String]
-    var authors: [String]
-  }
-
   struct CommitPage: Encodable {
     var commit: CommitRow
     var older: CommitRow?
@@ -21,111 +12,85 @@ extension Viewer {
   /// The size of the findings of a commit in a list.
   private static let listedFindingBytes = 2_000
 
-  /// The entries that the user may see, newest first.
-  var entries: [Ledger.Entry] {
-    let names = Set(sources.map(\.name))
-    return ledger.entries.filter { $0.revision <= now && names.contains($0.source) }
+  /// Returns a cursor over the entries that the user may see.
+  ///
+  /// - Parameter source: nil for all sources.
+  func cursor(
+    _ direction: AuditCursor.Direction, than revision: Int64, of source: String? = nil,
+    pageSize: Int
+  ) -> AuditCursor {
+    let names: [String] = sources.map(\.name).filter { $0 == source ?? $0 }
+    let isAll: Bool = source == nil && readable.covers(Ledger.span)
+    return records.entries(direction, than: revision, of: isAll ? nil : names, pageSize: pageSize)
   }
 
-  /// Answers `commits?source&author&path&result&after&limit`.
-  func commits(_ query: Query) async throws -> CommitList {
-    func isWanted(_ row: CommitRow) -> Bool {
-      [("source", row.source), ("author", row.author), ("result", row.result.rawValue)]
-        .allSatisfy { query[$0] == nil || query[$0] == $1 }
-    }
-    let (entries, waiting) = (entries, sources.flatMap(waitingRows))
-    let known = entries.map(CommitRow.init)
-    var list = CommitList(
-      totals: Dictionary(
-        (waiting + known).filter(isWanted).map { ($0.result.rawValue, 1) }, uniquingKeysWith: +),
-      sources: try sources.map(\.name).fitting(10_000),
-      authors: try Set(known.compactMap(\.author)).sorted().fitting(10_000))
-    let end = try query.number("after").map { min(Int64($0), now + 1) } ?? now + 1
-    let limit = min(max(1, try query.number("limit") ?? ConsoleLimits.commits), ConsoleLimits.rows)
-    let isByHand = query["result"] == "hand" || ledger.sources.isEmpty && query["result"] == nil
-    let revisions =
-      isByHand
-      ? Array(stride(from: end - 1, to: 1, by: -1).prefix(ConsoleLimits.scannedRevisions + 1))
-      : Set(
-        known.filter(isWanted).compactMap(\.revision)
-          + (query["result"] == nil ? driftRevisions : [])
-      )
-      .filter { $0 < end }.sorted(by: >)
-    var (path, rows) = (WordSearch(query["path"] ?? ""), [CommitRow]())
-    for (index, revision) in revisions.enumerated() {
-      guard rows.count < limit, index < ConsoleLimits.scannedRevisions else {
-        list.next = revision + 1
-        break
-      }
-      guard let row = try await row(at: revision), isWanted(row) else { continue }
-      if try await touches(&path, row) { rows.append(row) }
-    }
-    let fitting = try rows.fitting()
-    if fitting.count < rows.count { list.next = fitting.last?.revision }
-    list.commits =
-      try (end > now && path.isEmpty ? waiting.filter(isWanted).fitting(10_000) : []) + fitting
-    return list
+  /// Returns the nearest entries before or after a revision that the user may see.
+  func entries(
+    _ direction: AuditCursor.Direction, than revision: Int64, count: Int
+  ) async throws -> [AuditEntry] {
+    var cursor: AuditCursor = cursor(direction, than: revision, pageSize: count)
+    return try await cursor.take(count).filter { $0.revision <= now }
   }
 
-  private func touches(_ path: inout WordSearch, _ row: CommitRow) async throws -> Bool {
-    if path.isEmpty { return true }
-    let names = (row.findings ?? []).map(\.file) + [row.folder ?? ""]
-    if names.contains(where: { path.matches(Array($0.utf8)) }) { return true }
-    return try await changes(at: row.revision ?? 0)?.contains { path.matches($0.key) } == true
-  }
-
-  /// The revisions of changes by hand that a reconciler has noticed.
-  private var driftRevisions: [Int64] {
-    let restored = entries.flatMap { entry -> [CorrectionRecord.Key] in
-      if case .restored(let record) = entry.event { record.keys } else { [] }
-    }
-    return (restored + sources.flatMap { $0.state?.keys ?? [] }).compactMap(\.revision)
+  /// Returns the entry of a revision, whether or not the user may see it; nil if it has none.
+  func entry(at revision: Int64) async throws -> AuditEntry? {
+    let current: [AuditEntry] = ledger.sources.flatMap { [$0.head, $0.refused].compactMap(\.self) }
+    if let entry = current.first(where: { $0.revision == revision }) { return entry }
+    return try await records.entries(at: [revision])[revision]
   }
 
   /// Returns the commits of the followed branch that the store has neither applied nor refused.
-  func waitingRows(of source: Ledger.Source) -> [CommitRow] {
-    guard let recent = repositories[source.name]?.known.recent, !recent.isEmpty else { return [] }
-    let judged = Set(
-      ledger.entries.lazy.filter { $0.source == source.name }.compactMap(\.facts?.commit))
-    return recent.prefix { !judged.contains($0.commit) }.map {
-      CommitRow(waiting: $0, in: source.name)
+  func waitingRows(of source: Ledger.Source) async throws -> [CommitRow] {
+    var rows: [CommitRow] = []
+    for facts in repositories[source.name]?.known.recent ?? [] {
+      guard facts.commit != source.status.head?.commit,
+        try await records.latestRevision(ofCommit: facts.commit.text, in: [source.name]) == nil
+      else { break }
+      rows.append(CommitRow(waiting: facts, in: source.name))
     }
+    return rows
   }
 
   /// Returns the row of a revision with its counts and findings; nil if the user sees nothing of it.
-  func row(at revision: Int64, findingBytes: Int = listedFindingBytes) async throws -> CommitRow? {
-    guard let entry = ledger.byRevision[revision], knows(entry.source) else {
+  func row(at revision: Int64) async throws -> CommitRow? {
+    try await row(at: revision, entry: entry(at: revision))
+  }
+
+  /// Returns the row of a revision whose entry is already known.
+  func row(
+    at revision: Int64, entry: AuditEntry?, findingBytes: Int = listedFindingBytes
+  ) async throws -> CommitRow? {
+    guard let entry, knows(entry.source) else {
       guard let changes = try await changes(at: revision), let first = changes.first else {
         return nil
       }
-      var row = try await cause(of: first.key, at: revision)
+      var row = try await cause(of: first.key, at: revision, entry: entry)
       row.count(changes)
       return row
     }
     var row = CommitRow(entry)
     row.link(to: repositories[entry.source]?.pages)
-    row.revertedBy = entry.applied.flatMap { ledger.revertedBy[$0.facts.commit] }
     if let refusal = entry.refusal {
       guard readsAll(of: entry.source) else { return row }
       (row.findings, row.findingCount) = (
         try refusal.shown(bytes: findingBytes), refusal.findingCount
       )
-    } else if let record = entry.applied, record.earlier == nil, let changes = record.changes,
+    } else if let record = entry.applied, !entry.isReapplied, let changes = record.changes,
       readable.covers(KeySpan(prefix: changes.folder.utf8))
     {
       row.counts = ChangeCounts(
         added: changes.added, changed: record.counts.puts - changes.added,
         removed: record.counts.deletes)
       row.folder = changes.folder
-    } else if let changes = try await changes(at: revision) {
+    } else if case (let changes, true) = try await knownChanges(at: revision, entry: entry) {
       row.count(changes)
     }
     return row
   }
 
   /// Returns the commit or the user behind a change of a readable key.
-  func cause(of key: KeyBytes, at revision: Int64) async throws -> CommitRow {
-    guard let entry = ledger.byRevision[revision] else {
+  func cause(of key: KeyBytes, at revision: Int64, entry: AuditEntry?) async throws -> CommitRow {
+    guard let entry else {
       let source = ledger.source(of: key).flatMap { knows($0.name) ? $0.name : nil }
       return CommitRow(
         result: .hand, subject: "Changed by hand at revision \(revision)", revision: revision,
@@ -144,24 +109,40 @@ extension Viewer {
 
   /// Answers `commits/ID`. A number is a revision if there is one; else an id has seven digits or more.
   func commit(_ id: String) async throws -> CommitPage {
-    func isNamed(_ commit: CommitID?) -> Bool {
-      id.count >= 7 && commit?.text.hasPrefix(id.lowercased()) == true
+    var named: Int64? = try? revision(id)
+    if named == nil { named = try await revision(ofCommit: id) }
+    if let named, let page = try await page(at: named) { return page }
+    for source in sources where id.count >= 7 {
+      let waiting: [CommitRow] = try await waitingRows(of: source)
+      guard var row = waiting.first(where: { $0.commit?.text.hasPrefix(id.lowercased()) == true })
+      else { continue }
+      row.link(to: repositories[source.name]?.pages)
+      return CommitPage(commit: row)
     }
-    let entries = entries
-    if let revision = (try? revision(id))
-      ?? entries.first(where: { isNamed($0.facts?.commit) })?.revision,
-      var row = try await row(at: revision, findingBytes: ConsoleLimits.pageBytes)
-    {
-      row.body = entries.first { $0.revision == revision }?.facts?.body
-      return CommitPage(
-        commit: row, older: entries.first { $0.revision < revision }.map(CommitRow.init),
-        newer: entries.last { $0.revision > revision }.map(CommitRow.init))
+    throw ConsoleError(
+      .missing, "The store knows no commit \(oneLine(id, bytes: 50)) that you may see.")
+  }
+
+  /// Returns the revision at which a commit was last applied or refused; nil if the user sees none.
+  func revision(ofCommit id: String) async throws -> Int64? {
+    guard id.count >= 7, id.allSatisfy(\.isHexDigit) else { return nil }
+    return try await records.latestRevision(ofCommit: id.lowercased(), in: sources.map(\.name))
+      .flatMap { $0 <= now ? $0 : nil }
+  }
+
+  private func page(at revision: Int64) async throws -> CommitPage? {
+    let entry: AuditEntry? = try await entry(at: revision)
+    guard var row = try await row(at: revision, entry: entry, findingBytes: ConsoleLimits.pageBytes)
+    else { return nil }
+    let later: [AuditEntry] = try await entries(
+      .newer, than: revision, count: ConsoleLimits.nearbyEntries)
+    if let entry, knows(entry.source) {
+      row.body = entry.facts?.body
+      row.revertedBy = Reverts(later).revert(of: entry)
     }
-    guard var row = sources.flatMap(waitingRows).first(where: { isNamed($0.commit) }) else {
-      throw ConsoleError(
-        .missing, "The store knows no commit \(oneLine(id, bytes: 50)) that you may see.")
-    }
-    row.link(to: row.source.flatMap { repositories[$0]?.pages })
-    return CommitPage(commit: row)
+    return CommitPage(
+      commit: row,
+      older: try await entries(.older, than: revision, count: 1).first.map(CommitRow.init),
+      newer: later.first.map(CommitRow.init))
   }
 }

@@ -49,7 +49,9 @@ extension Viewer {
   func consumers(_ query: Query) async throws -> ConsumerList {
     let (revision, records) = try await (revision(query["revision"]), consumerRecords())
     var keys = query["key"].map { [Array($0.utf8)] } ?? []
-    if keys.isEmpty, !records.isEmpty { keys = try await changes(at: revision)?.map(\.key) ?? [] }
+    if keys.isEmpty, !records.isEmpty {
+      keys = try await knownChanges(at: revision, entry: entry(at: revision)).changes.map(\.key)
+    }
     let concerned = Set(records.map(\.prefix)).filter { prefix in
       keys.contains { $0.starts(with: prefix.utf8) }
     }

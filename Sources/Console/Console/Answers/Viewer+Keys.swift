@@ -2,6 +2,7 @@ import BinaryCoding
 import Compiler
 import ConfigModel
 import Foundation
+import Records
 import StoreModel
 
 extension Viewer {
@@ -45,6 +46,8 @@ extension Viewer {
     var source: String?
     var place: Place?
     var files: String?
+    /// A warning that versions may be missing; nil if the history is complete.
+    var note: String?
   }
 
   struct Matches: Encodable {
@@ -72,6 +75,7 @@ extension Viewer {
     var cursor: KeyBytes? =
       query["after"].flatMap { Data(base64Encoded: $0) }.map(Array.init) ?? folder
     var (rows, starts) = ([KeyRow](), [KeyBytes]())
+    var blamed: [(row: Int, item: StoredItem)] = []
     while let span = cursor.flatMap({ whole.within(KeySpan(from: $0, to: nil)) }),
       let item = try await items(in: span, at: at, limit: 1).first
     {
@@ -84,10 +88,15 @@ extension Viewer {
         rows.append(KeyRow(path: step.text, keys: try await count(in: inner, at: at)))
         cursor = inner.end
       } else {
-        let commit = listing == .blame ? try await cause(of: item.key, at: item.modRevision) : nil
-        rows.append(KeyRow(path: item.key.text, value: ShownValue(item.content), commit: commit))
+        if listing == .blame { blamed.append((rows.count, item)) }
+        rows.append(KeyRow(path: item.key.text, value: ShownValue(item.content)))
         cursor = item.key + [0]
       }
+    }
+    let entries = try await records.entries(at: Set(blamed.map(\.item.modRevision)))
+    for (row, item) in blamed {
+      rows[row].commit = try await cause(
+        of: item.key, at: item.modRevision, entry: entries[item.modRevision])
     }
     rows = try rows.fitting()
     return KeyList(
@@ -97,52 +106,66 @@ extension Viewer {
   /// Answers `key?key&at`. A key that the user may not read looks like one that does not exist.
   func key(_ query: Query) async throws -> KeyPage {
     let (key, at) = try (Array(query.required("key").utf8), revision(query["at"]))
+    let value: StoredItem.Content? = try await unlessCompacted {
+      try await content(of: key, at: at)
+    }
     var page = try await KeyPage(
-      value: ShownValue(content(of: key, at: at), limit: 3 * ConsoleLimits.valueBytes),
+      value: ShownValue(value ?? .compacted, limit: 3 * ConsoleLimits.valueBytes),
       live: ShownValue(content(of: key, at: now)))
     guard visible.contains(key) else { return page }
-    let versions = try await reader.versions(of: key, at: at, limit: ConsoleLimits.commits + 1).map(
-      sealing)
+    let versions: [PastVersion] = try await versions(of: key, at: at, noting: &page)
+    let entries: [Int64: AuditEntry] = try await records.entries(at: Set(versions.map(\.revision)))
     for (index, version) in versions.prefix(ConsoleLimits.commits).enumerated() {
       let old = versions.dropFirst(index + 1).first?.content
       page.history.append(
         KeyPage.Version(
-          commit: try await cause(of: key, at: version.modRevision),
+          commit: try await cause(of: key, at: version.revision, entry: entries[version.revision]),
           value: ShownValue(version.content),
           old: old.map { ShownValue($0) },
           diff: ValueDiff(from: old, to: version.content, limits: .brief)))
     }
-    if versions.count > ConsoleLimits.commits { page.next = versions.last?.modRevision }
-    page.source = ledger.source(of: key).flatMap { knows($0.name) ? $0.name : nil }
-    if let written = versions.first(where: { ledger.byRevision[$0.modRevision]?.applied != nil }) {
-      (page.place, page.files) = (
-        try await places(at: written.modRevision)[key], files(at: written.modRevision)
-      )
+    if versions.count > ConsoleLimits.commits {
+      page.next = versions[ConsoleLimits.commits].revision
     }
+    page.source = ledger.source(of: key).flatMap { knows($0.name) ? $0.name : nil }
+    let written: AuditEntry? = versions.compactMap { entries[$0.revision] }.first {
+      $0.applied != nil
+    }
+    (page.place, page.files) = (places(of: written)[key], files(of: written))
     return page
   }
 
-  /// Returns the place of each key that the commit of a revision has written, as far as its record says.
-  func places(at revision: Int64) async throws -> [KeyBytes: Place] {
-    guard let entry = ledger.byRevision[revision], knows(entry.source),
-      let commit = entry.applied?.facts.commit
-    else { return [:] }
-    let key = Array((ReservedKeys.commits(of: entry.source) + commit.text).utf8)
-    guard let item = try await reader.items(in: KeySpan(key: key), at: now, limit: 1).first else {
-      return [:]
-    }
+  /// Returns the versions of a visible key for one page, and at least one more if there is one.
+  private func versions(
+    of key: KeyBytes, at revision: Int64, noting page: inout KeyPage
+  ) async throws -> [PastVersion] {
+    let limit: Int = ConsoleLimits.commits + 1
+    let stored: [PastVersion] =
+      try await unlessCompacted { try await reader.versions(of: key, at: revision, limit: limit) }?
+      .map { PastVersion(revision: $0.modRevision, content: sealing($0).content) } ?? []
+    guard stored.count < limit, try await isCompacted(probing: key) else { return stored }
+    let (recorded, trail) = try await recordedVersions(
+      of: key, before: stored.last?.revision ?? revision + 1, limit: limit - stored.count)
+    page.next = trail.end.map { $0 - 1 }
+    page.note =
+      "Older history was compacted, so manual writes may be missing."
+      + (trail.undecided.isEmpty ? "" : " So may commits whose keys were not all recorded.")
+    return stored + recorded
+  }
+
+  /// Returns the place of each key that a commit has written, as far as its record says.
+  func places(of entry: AuditEntry?) -> [KeyBytes: Place] {
+    guard let entry, knows(entry.source) else { return [:] }
     var places: [KeyBytes: Place] = [:]
-    for (file, lines) in try ReservedKeys.decode(CommitRecord.self, from: item.content.bytes)
-      .changes?.places ?? [:]
-    {
+    for (file, lines) in entry.applied?.changes?.places ?? [:] {
       for (key, line) in lines { places[Array(key.utf8)] = Place(file: file, line: line) }
     }
     return places
   }
 
-  /// Returns the forge's address for the files of a revision's commit.
-  func files(at revision: Int64) -> String? {
-    guard let entry = ledger.byRevision[revision], knows(entry.source) else { return nil }
+  /// Returns the forge's address for the files of an entry's commit.
+  func files(of entry: AuditEntry?) -> String? {
+    guard let entry, knows(entry.source) else { return nil }
     var row = CommitRow(entry)
     row.link(to: repositories[entry.source]?.pages)
     return row.files
@@ -157,16 +180,33 @@ extension Viewer {
       let last = item.key.split(separator: UInt8(ascii: "/")).last ?? []
       return (rank: words.matches(Array(last)) ? 0 : words.matches(item.key) ? 1 : 2, item: item)
     }.sorted { $0.rank < $1.rank }.prefix(ConsoleLimits.shownMatches)
-    let commits = entries.filter { entry in
-      entry.facts.map { words.matches(Array("\($0.subject) \($0.commit) \($0.author.name)".utf8)) }
-        ?? false
-    }
     return Matches(
       total: found.count, isWhole: isWhole,
       keys: try ranked.map {
         KeyRow(path: $1.key.text, value: ShownValue($1.content, matching: query["q"] ?? ""))
       }.fitting(),
-      commits: commits.prefix(5).map(CommitRow.init))
+      commits: try await commits(matching: query.required("q")))
+  }
+
+  /// Returns the commit with an id, or else the first of the latest commits that have the words.
+  private func commits(matching text: String) async throws -> [CommitRow] {
+    if let revision = try await revision(ofCommit: text), let entry = try await entry(at: revision)
+    {
+      return [CommitRow(entry)]
+    }
+    var words: WordSearch = WordSearch(text)
+    var cursor: AuditCursor = cursor(.older, than: now + 1, pageSize: ConsoleLimits.nearbyEntries)
+    var rows: [CommitRow] = []
+    for _ in 0..<ConsoleLimits.searchedEntries {
+      guard rows.count < ConsoleLimits.shownCommits, let entry = try await cursor.next() else {
+        break
+      }
+      guard let facts = entry.facts else { continue }
+      if words.matches(Array("\(facts.subject) \(facts.commit) \(facts.author.name)".utf8)) {
+        rows.append(CommitRow(entry))
+      }
+    }
+    return rows
   }
 
   private func matches(of words: WordSearch, at revision: Int64) async throws -> (

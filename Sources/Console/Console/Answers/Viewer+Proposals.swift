@@ -1,5 +1,6 @@
 import Compiler
 import ConfigModel
+import Records
 import StoreModel
 
 /// The answers that need the repository of a source.
@@ -42,7 +43,7 @@ extension Viewer {
         role: step.verdict.rawValue)
     }
     return Origins(
-      origins: try origins.fitting(), files: source?.head.flatMap { files(at: $0.revision) })
+      origins: try origins.fitting(), files: files(of: source?.head))
   }
 
   /// Answers `POST pull-requests {source, proposal}`, for a commit that `changes` has shown to this user.

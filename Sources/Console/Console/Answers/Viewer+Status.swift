@@ -157,7 +157,7 @@ extension Viewer {
       head: source.head.map(CommitRow.init),
       keys: source.head == nil
         ? 0 : try await count(in: KeySpan(prefix: source.prefix.utf8), at: now),
-      waiting: waitingRows(of: source).count, daemon: source.daemon,
+      waiting: try await waitingRows(of: source).count, daemon: source.daemon,
       committed: source.head?.facts?.committer.time,
       url: repository?.source.url, hasRepository: repository != nil,
       opensPullRequests: repository?.forge != nil,

@@ -1,5 +1,6 @@
 import ConfigModel
 import Foundation
+import Records
 import StoreModel
 
 /// A user's view for one request. All answers read keys through it: it leaves out those that the user may
@@ -7,6 +8,8 @@ import StoreModel
 struct Viewer: Sendable {
   let reader: any StoreReader
   let ledger: Ledger
+  /// The records of all sources, read with the process's own permissions.
+  let records: RecordReader
   let readable: KeySet
   /// The keys that pages show.
   let visible: KeySet
@@ -15,7 +18,11 @@ struct Viewer: Sendable {
   let repositories: [String: SourceRepository]
 
   /// - Precondition: the ledger is no older than the reader, so that it knows all secrets.
-  init(_ reader: any StoreReader, _ ledger: Ledger, _ repositories: [String: SourceRepository]) {
+  init(
+    _ reader: any StoreReader, _ ledger: Ledger, _ records: RecordReader,
+    _ repositories: [String: SourceRepository]
+  ) {
+    self.records = records
     let readable = reader.readable
     (self.reader, self.ledger, self.repositories, self.readable) = (
       reader, ledger, repositories, readable

@@ -2,71 +2,65 @@ import ConfigModel
 import Records
 import StoreModel
 
-/// The decoded records of all sources at one revision. All users share it, and `Viewer` decides which part
-/// each of them sees.
+/// The current state of all sources. All users share it, and `Viewer` decides which part each of them sees.
+///
+/// It holds no history: a request reads the older records that it needs.
 struct Ledger: Sendable {
   static let span = KeySpan(prefix: ReservedKeys.sources.utf8)
-  /// The number of revisions past which reading all records costs less than finding the changed ones.
-  private static let catchUp: Int64 = 10_000
-
-  struct Entry: Sendable {
-    enum Event: Sendable {
-      case applied(CommitRecord)
-      case refused(RefusalRecord)
-      case restored(CorrectionRecord)
-    }
-
-    var source: String
-    var revision: Int64
-    var event: Event
-
-    var applied: CommitRecord? { if case .applied(let record) = event { record } else { nil } }
-    var refusal: RefusalRecord? { if case .refused(let record) = event { record } else { nil } }
-    var facts: CommitFacts? { applied?.facts ?? refusal?.facts }
-  }
 
   struct Source: Sendable {
-    var name: String
-    var head: Entry?
+    let status: SourceStatus
+    let head: AuditEntry?
     /// The newest refusal after the head that no operator has settled.
-    var refused: Entry?
-    var state: StateRecord?
-    var daemon: String?
-    var status: SourceStatus
+    let refused: AuditEntry?
+
+    var name: String { status.name }
+    var state: StateRecord? { status.state }
+    var daemon: String? { status.reconciler }
 
     /// The folder of its keys; all keys before its first commit.
     var prefix: String { head?.applied?.path.inside ?? "" }
+
+    init(_ status: SourceStatus) {
+      self.status = status
+      head = status.headRecord.map {
+        AuditEntry(source: status.name, revision: status.head?.revision ?? 0, event: .applied($0))
+      }
+      refused = status.openRefusals.first.map {
+        AuditEntry(source: status.name, revision: $0.revision, event: .refused($0.record))
+      }
+    }
   }
 
   private(set) var revision: Int64 = 0
   /// The revision at which the last change of a record was seen.
   private(set) var changedAt: Int64 = 0
-  /// All entries, newest first.
-  private(set) var entries: [Entry] = []
-  private(set) var byRevision: [Int64: Entry] = [:]
+  /// Sorted by name.
   private(set) var sources: [Source] = []
-  private(set) var revertedBy: [CommitID: CommitID] = [:]
   /// The keys and folders that have ever had a secret in clear text.
   private var clearSecrets: Set<KeyBytes> = []
-  private var decoded: [KeyBytes: SourceRecord] = [:]
+  /// The latest write among the records and their number, as of the last update; nil before the first.
+  private var seen: (revision: Int64, count: Int)?
 
-  /// Reads the records that have changed.
+  /// Reads the sources whose records have changed.
   mutating func update(by reader: any StoreReader) async throws {
     guard reader.revision != revision else { return }
-    let isNear = revision > 0 && (1...Ledger.catchUp).contains(reader.revision - revision)
-    // After a compaction the changes are unknown, and all records are read.
-    let changes =
-      isNear
-      ? try? await reader.changes(in: Ledger.span, after: revision, through: reader.revision) : nil
+    // The store was restored from a backup, or another member has responded.
+    if reader.revision < revision { (seen, sources) = (nil, []) }
     revision = reader.revision
-    if changes?.isEmpty == true { return }
-    if changes == nil { decoded = [:] }
-    for change in changes ?? [] { decoded[change.key] = nil }
-    for span in changes?.map({ KeySpan(key: $0.key) }) ?? [Ledger.span] {
-      try await read(span, by: reader)
+    let records: RecordReader = RecordReader(reader)
+    let changed: Set<String>? = try await changedSources(by: reader)
+    if changed?.isEmpty == true { return }
+    var names: [String]? = changed?.sorted()
+    if names == nil { names = try await records.sources() }
+    var updated: [Source] = sources.filter { changed?.contains($0.name) == false }
+    for name in names ?? [] {
+      guard let status = try await records.status(of: name) else { continue }
+      try await addSecrets(of: status, from: records)
+      updated.append(Source(status))
     }
+    sources = updated.sorted { $0.name < $1.name }
     changedAt = revision
-    index()
   }
 
   func hasSecret(at key: KeyBytes) -> Bool {
@@ -83,69 +77,28 @@ struct Ledger: Sendable {
     sources.first { $0.head != nil && key.starts(with: $0.prefix.utf8) }
   }
 
-  private mutating func read(_ span: KeySpan, by reader: any StoreReader) async throws {
-    var rest: KeySpan = span
-    while true {
-      let page: [StoredItem] = try await reader.items(
-        in: rest, at: revision, limit: ConsoleLimits.recordPage)
-      for item in page { take(item, from: reader) }
-      guard page.count == ConsoleLimits.recordPage, let last = page.last else { return }
-      rest = KeySpan(from: last.key + [0], to: span.end)
-    }
+  /// Returns the sources with a record that was written since the last update; nil if any may have changed.
+  private mutating func changedSources(by reader: any StoreReader) async throws -> Set<String>? {
+    let before: (revision: Int64, count: Int)? = seen
+    var query: RecordQuery = RecordQuery(prefix: ReservedKeys.sources)
+    query.content = .keys
+    query.order = .newestFirst
+    query.limit = before == nil ? 1 : ConsoleLimits.changedRecords
+    query.minModRevision = before.map { $0.revision + 1 }
+    let page: RecordPage = try await reader.records(matching: query)
+    seen = (page.records.first?.modRevision ?? before?.revision ?? 0, page.count)
+    guard let before, page.records.count < ConsoleLimits.changedRecords else { return nil }
+    // Only the count shows that a record was deleted, such as that of a reconciler whose lease has expired.
+    let created: Int = page.records.count { $0.createRevision > before.revision }
+    return page.count == before.count + created ? Set(page.records.compactMap(\.name?.source)) : nil
   }
 
-  /// A damaged record is left out, as `configsync log` does.
-  private mutating func take(_ item: StoredItem, from reader: any StoreReader) {
-    let stored: StoredRecord = StoredRecord(
-      key: item.key, value: item.content.bytes, createRevision: item.createRevision,
-      modRevision: item.modRevision)
-    guard stored.name?.kind != .access, var found = try? stored.decoded() else { return }
-    if case .commit(var record) = found.content {
-      clearSecrets.formUnion((record.changes?.clearSecrets ?? []).map { Array($0.utf8) })
-      // An older record does not name its secrets, so any key of the source may be one.
-      if record.secrets != nil, record.changes == nil, !reader.hasKeyring {
-        clearSecrets.insert(Array(record.path.inside.utf8))
-      }
-      record.changes = record.changes.map { ChangesRecord(added: $0.added, folder: $0.folder) }
-      found.content = .commit(record)
-    }
-    decoded[item.key] = found
-  }
-
-  private mutating func index() {
-    (byRevision, revertedBy) = ([:], [:])
-    for record in decoded.values {
-      guard let event = Entry.Event(record.content) else { continue }
-      for revision in record.revisions {
-        byRevision[revision] = Entry(source: record.source, revision: revision, event: event)
-      }
-    }
-    entries = byRevision.values.sorted { $0.revision > $1.revision }
-    let revert = /This reverts commit ([0-9a-f]{40})/
-    for facts in entries.compactMap(\.applied?.facts) where facts.subject.hasPrefix("Revert") {
-      if let undone = facts.body?.firstMatch(of: revert).flatMap({ CommitID($0.1) }) {
-        revertedBy[undone] = facts.commit
-      }
-    }
-    let bySource: [String: [SourceRecord]] = Dictionary(grouping: decoded.values, by: \.source)
-    sources = bySource.compactMap { SourceStatus(name: $0.key, records: $0.value) }
-      .sorted { $0.name < $1.name }
-      .map { status in
-        Source(
-          name: status.name, head: status.head.flatMap { byRevision[$0.revision] },
-          refused: status.openRefusals.first.flatMap { byRevision[$0.revision] },
-          state: status.state, daemon: status.reconciler, status: status)
-      }
-  }
-}
-
-extension Ledger.Entry.Event {
-  fileprivate init?(_ content: SourceRecord.Content) {
-    switch content {
-    case .commit(let record): self = .applied(record)
-    case .refusal(let record): self = .refused(record)
-    case .correction(let record): self = .restored(record)
-    default: return nil
-    }
+  private mutating func addSecrets(of status: SourceStatus, from records: RecordReader) async throws
+  {
+    let known: Int64 = source(named: status.name)?.status.head?.revision ?? 0
+    guard let head = status.head, head.revision != known else { return }
+    let lineage: SourceLineage = try await records.lineage(
+      of: status.name, head: status.headRecord, since: known < head.revision ? known : 0)
+    clearSecrets.formUnion(lineage.clearSecrets.map { Array($0.utf8) })
   }
 }

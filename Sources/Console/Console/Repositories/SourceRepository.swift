@@ -56,6 +56,15 @@ actor SourceRepository {
     }
   }
 
+  /// Returns the keys of a commit, with their secrets redacted; nil if it no longer compiles.
+  func keys(of commit: CommitID) async throws -> KeySpace? {
+    try await inTurn { clone in
+      // Only the first use fetches: a commit that a rewrite has removed would not come.
+      if known.recent.isEmpty { _ = try await fetch(clone) }
+      return compileValues(try clone.repository.tree(of: commit), cache: cache).keySpace
+    }
+  }
+
   /// Writes and judges a commit in the clone. The repository itself does not change.
   func prepare(_ wish: Proposal.Wish, by author: String, after head: CommitID) async throws
     -> Proposal

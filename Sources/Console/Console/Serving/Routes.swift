@@ -159,17 +159,17 @@ final class Routes: Sendable {
   private func viewer(for request: HTTPRequest) async throws -> Viewer {
     let reader = try await entrance.reader(for: request)
     lastVisit.withLock { $0 = .now }
+    let own: any StoreReader = try await store.recordReader()
     var known = ledger.withLock { $0 }
     if known.revision != reader.revision, reader.revision > 0 {
       let former = known.revision
-      try await known.update(by: store.recordReader())
+      try await known.update(by: own)
       ledger.withLock { if $0.revision == former || $0.revision < known.revision { $0 = known } }
     }
-    guard known.revision >= reader.revision else {
-      throw ConsoleError(.unavailable, "The member that has answered lags behind. Try again.")
-    }
+    guard known.revision >= reader.revision else { throw ConsoleError.lagging }
     return Viewer(
-      reader, known, Dictionary(repositories.values.map { ($0.name, $0) }) { first, _ in first })
+      reader, known, RecordReader(own),
+      Dictionary(repositories.values.map { ($0.name, $0) }) { first, _ in first })
   }
 
   /// Answers `events?after`: a `commit` for each record after that revision or `Last-Event-ID`, and a `status`
@@ -193,9 +193,13 @@ final class Routes: Sendable {
         let viewer = try await viewer(for: request)
         let next = viewer.pulse(health.withLock { $0 })
         if next != pulse {
-          for entry in viewer.entries.prefix(while: { $0.revision > last }).reversed() {
+          var entries: AuditCursor = viewer.cursor(
+            .newer, than: last, pageSize: ConsoleLimits.commits)
+          while last < viewer.ledger.changedAt, let entry = try await entries.next(),
+            entry.revision <= viewer.now
+          {
             last = entry.revision
-            try await send("commit", viewer.row(at: entry.revision))
+            try await send("commit", viewer.row(at: entry.revision, entry: entry))
           }
           (last, pulse) = (viewer.now, next)
           try await send("status", next)

@@ -24,15 +24,14 @@ package enum Proof: Sendable {
   case token(String)
 }
 
-/// A reader with the rights of one user. It needs no majority.
-package protocol StoreReader: Sendable {
+/// A reader with the rights of one user. It needs no majority. Its records are those of `revision` or of a
+/// later one.
+package protocol StoreReader: RecordStore {
   /// The user's name; nil while permissions are off.
   var user: String? { get }
   var readable: KeySet { get }
   /// The newest revision when the reader was made.
   var revision: Int64 { get }
-  /// True if the store is known to encrypt secrets.
-  var hasKeyring: Bool { get }
 
   /// Returns true if the store is known to encrypt a key whatever its value.
   func encrypts(_ key: KeyBytes) -> Bool
@@ -63,6 +62,8 @@ extension StoredItem {
     case bytes([UInt8])
     case sealed
     case absent
+    /// The key had a value, which the store has compacted.
+    case compacted
 
     var bytes: [UInt8] { if case .bytes(let bytes) = self { bytes } else { [] } }
   }

@@ -1,6 +1,7 @@
 import BinaryCoding
 import ConfigModel
 import ConfigSyncClient
+import Daemon
 import Records
 import StoreModel
 
@@ -10,7 +11,6 @@ struct EtcdReader: StoreReader {
   let user: String?
   let readable: KeySet
   private(set) var revision: Int64 = 0
-  let hasKeyring = false
   private let client: ConfigClient
 
   init(_ client: ConfigClient, user: String?, readable: KeySet) async throws {
@@ -23,6 +23,14 @@ struct EtcdReader: StoreReader {
     try await read(.values, span, at: revision, limit: limit).items.map(StoredItem.init).map {
       $0.value.elementsEqual(Plaintext.redacted.utf8) ? $0.hidden : $0
     }
+  }
+
+  func records(matching query: RecordQuery) async throws -> RecordPage {
+    let found: ClientRangeResult = try await EtcdReader.translating {
+      try await ClientFilteredRange(query).read(by: client, consistency: .serializable)
+    }
+    guard found.revision >= revision else { throw ConsoleError.lagging }
+    return RecordPage(found)
   }
 
   func count(in span: KeySpan, at revision: Int64) async throws -> Int {

@@ -14,7 +14,9 @@ async function content(c, live) {
   const query = { from: c.revision - 1, to: c.revision };
   const [changes, running] = await Promise.all([get('changes', query), live(() => consumers(c.revision))]);
   return [
-    difference(changes, query, `Before, revision ${number(query.from)}`, `After, revision ${number(query.to)}`),
+    changes.note && h('p.dim', changes.note),
+    (changes.total > 0 || !changes.note) &&
+      difference(changes, query, `Before, revision ${number(query.from)}`, `After, revision ${number(query.to)}`),
     running,
   ];
 }

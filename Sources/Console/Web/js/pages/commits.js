@@ -52,6 +52,7 @@ function days(page, wanted, lastDay = '') {
   }
   return [
     parts,
+    page.note && h('p.dim', page.note),
     page.next > 0 &&
       more('Show older', async () => days(await get('commits', { ...wanted, after: page.next }), wanted, today)),
   ];
@@ -99,7 +100,7 @@ function filters(found, wanted) {
 
 /** @param {CommitList} found @param {Query} wanted */
 function timeline(found, wanted) {
-  if (!found.commits.length && !found.next)
+  if (!found.commits.length && !found.next && !found.note)
     return h('.empty', h('h2', 'No commit to show'), h('p.dim', 'A new one that you may see appears here by itself.'));
   const { applied = 0, ...others } = found.totals;
   return [

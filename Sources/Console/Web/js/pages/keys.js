@@ -113,6 +113,7 @@ function step({ commit, old, value, diff }) {
 /** @type {(found: KeyPage, key: string) => Child} */
 const history = (found, key) => [
   found.history.map(step),
+  found.note && !found.next && h('li.small.dim', found.note),
   found.next > 0 && more('Show older', async () => history(await get('key', { key, at: found.next }), key), 'li'),
 ];
 
@@ -154,7 +155,7 @@ async function keyView(key, at, status) {
     last && h('p.by', 'Last change: ', subjectLink(last), h('br'), h('span.dim', byline(last))),
     h(
       '.two',
-      last && h('section', h('h2', 'History'), h('ol.rail.brief', history(found, key))),
+      (last || found.note) && h('section', h('h2', 'History'), h('ol.rail.brief', history(found, key))),
       source &&
         found.live !== null &&
         h(

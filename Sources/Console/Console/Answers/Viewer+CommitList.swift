@@ -1,0 +1,182 @@
+import BinaryCoding
+import ConfigModel
+import Records
+import StoreModel
+
+extension Viewer {
+  struct CommitList: Encodable {
+    var commits: [CommitRow] = []
+    /// The value of `after` for the next page; nil on the last one.
+    var next: Int64?
+    /// The number of commits by result. With a filter by author, it is only known for a short history.
+    var totals: [String: Int]
+    var sources: [String]
+    /// The authors of the latest commits.
+    var authors: [String]
+    /// A warning that the filter may have missed commits; nil if it has not.
+    var note: String?
+  }
+
+  /// The conditions of a list of commits, and the page that is being filled.
+  private struct CommitSearch {
+    let query: Query
+    let limit: Int
+    var path: WordSearch
+    var rows: [CommitRow] = []
+    var next: Int64?
+    /// The number of revisions whose keys were read from the store's history.
+    var lookups: Int = 0
+    /// The number of commits whose keys are not all known, and whose known keys don't match.
+    var undecided: Int = 0
+
+    var isFull: Bool { rows.count >= limit || lookups >= ConsoleLimits.scannedRevisions }
+
+    func wants(_ row: CommitRow) -> Bool {
+      [("source", row.source), ("author", row.author), ("result", row.result.rawValue)]
+        .allSatisfy { query[$0] == nil || query[$0] == $1 }
+    }
+  }
+
+  /// Answers `commits?source&author&path&result&after&limit`.
+  func commits(_ query: Query) async throws -> CommitList {
+    let end: Int64 = try query.number("after").map { min(Int64($0), now + 1) } ?? now + 1
+    var search: CommitSearch = CommitSearch(
+      query: query,
+      limit: min(max(1, try query.number("limit") ?? ConsoleLimits.commits), ConsoleLimits.rows),
+      path: WordSearch(query["path"] ?? ""))
+    if query["result"] == "hand" || ledger.sources.isEmpty && query["result"] == nil {
+      try await scanRevisions(before: end, &search)
+    } else if query["result"] != "waiting" {
+      try await scanEntries(before: end, &search)
+    }
+    var waiting: [CommitRow] = []
+    for source in sources { waiting += try await waitingRows(of: source).filter(search.wants) }
+    let latest: [CommitRow] = try await entries(
+      .older, than: now + 1, count: ConsoleLimits.nearbyEntries
+    ).map(CommitRow.init)
+    var list: CommitList = CommitList(
+      totals: try await totals(of: search, waiting: waiting, latest: latest),
+      sources: try sources.map(\.name).fitting(10_000),
+      authors: try Set(latest.compactMap(\.author) + [query["author"]].compactMap(\.self)).sorted()
+        .fitting(10_000))
+    let fitting: [CommitRow] = try search.rows.fitting()
+    list.next = fitting.count < search.rows.count ? fitting.last?.revision : search.next
+    list.commits = try (end > now && search.path.isEmpty ? waiting.fitting(10_000) : []) + fitting
+    if search.undecided > 0 {
+      list.note =
+        "More commits may match: \(search.undecided) were compacted, and not all of their keys were recorded."
+    }
+    return list
+  }
+
+  /// Searches the audit trail, and the manual changes that a reconciler has noticed.
+  private func scanEntries(before end: Int64, _ search: inout CommitSearch) async throws {
+    let later: [AuditEntry] =
+      end > now ? [] : try await entries(.newer, than: end - 1, count: ConsoleLimits.nearbyEntries)
+    var reverts: Reverts = Reverts(later)
+    let drifted: [CorrectionRecord.Key] =
+      later.flatMap { $0.correction?.keys ?? [] } + sources.flatMap { $0.state?.keys ?? [] }
+    var manual: Set<Int64> = Set(drifted.compactMap(\.revision).filter { $0 < end })
+    var cursor: AuditCursor = cursor(
+      .older, than: end, of: search.query["source"], pageSize: search.limit + 1)
+    var upcoming: AuditEntry? = try await cursor.next()
+    var scanned: Int = 0
+    while let revision = [upcoming?.revision, manual.max()].compactMap(\.self).max() {
+      guard !search.isFull, scanned < ConsoleLimits.scannedEntries else {
+        search.next = revision + 1
+        return
+      }
+      scanned += 1
+      manual.remove(revision)
+      guard let entry = upcoming, entry.revision == revision else {
+        if search.query["result"] == nil { try await consider(revision, entry: nil, &search) }
+        continue
+      }
+      upcoming = try await cursor.next()
+      reverts.add(entry)
+      manual.formUnion(
+        (entry.correction?.keys ?? []).compactMap(\.revision).filter { $0 < revision })
+      guard search.wants(CommitRow(entry)) else { continue }
+      try await consider(revision, entry: entry, revertedBy: reverts.revert(of: entry), &search)
+    }
+  }
+
+  /// Searches all revisions, also those without a record.
+  private func scanRevisions(before end: Int64, _ search: inout CommitSearch) async throws {
+    let revisions: [Int64] = Array(
+      stride(from: end - 1, to: 1, by: -1).prefix(ConsoleLimits.scannedRevisions + 1))
+    let recorded: [Int64: AuditEntry] = try await records.entries(at: Set(revisions))
+    for (index, revision) in revisions.enumerated() {
+      guard search.rows.count < search.limit, index < ConsoleLimits.scannedRevisions else {
+        search.next = revision + 1
+        return
+      }
+      if recorded[revision] == nil { try await consider(revision, entry: nil, &search) }
+    }
+  }
+
+  /// Adds the row of a revision if it meets the conditions.
+  private func consider(
+    _ revision: Int64, entry: AuditEntry?, revertedBy: CommitID? = nil, _ search: inout CommitSearch
+  ) async throws {
+    if entry?.changedKeys.isComplete != true { search.lookups += 1 }
+    guard var row = try await row(at: revision, entry: entry), search.wants(row) else { return }
+    row.revertedBy = revertedBy
+    let names: [String] = (row.findings ?? []).map(\.file) + [row.folder ?? ""]
+    if search.path.isEmpty || names.contains(where: { search.path.matches(Array($0.utf8)) }) {
+      return search.rows.append(row)
+    }
+    let (changes, isComplete) = try await knownChanges(at: revision, entry: entry)
+    if changes.contains(where: { search.path.matches($0.key) }) {
+      search.rows.append(row)
+    } else if !isComplete {
+      search.undecided += 1
+    }
+  }
+
+  private func totals(
+    of search: CommitSearch, waiting: [CommitRow], latest: [CommitRow]
+  ) async throws -> [String: Int] {
+    let isWhole: Bool = latest.count < ConsoleLimits.nearbyEntries
+    var totals: [String: Int] = [:]
+    for row in waiting + (isWhole ? latest.filter(search.wants) : []) {
+      totals[row.result.rawValue, default: 0] += 1
+    }
+    guard !isWhole, search.query["author"] == nil else { return totals }
+    let directories: [(CommitRow.Result, (String) -> String)] = [
+      (.applied, ReservedKeys.commits), (.refused, ReservedKeys.refusals),
+      (.restored, ReservedKeys.corrections),
+    ]
+    for source in sources {
+      for (result, directory) in directories
+      where search.wants(CommitRow(result: result, subject: "", source: source.name)) {
+        let count: Int = try await reader.count(
+          in: KeySpan(prefix: directory(source.name).utf8), at: now)
+        if count > 0 { totals[result.rawValue, default: 0] += count }
+      }
+    }
+    return totals
+  }
+}
+
+/// The reverts among some commits, by the commit that they undo.
+struct Reverts {
+  private var reverts: [CommitID: CommitID] = [:]
+
+  init(_ entries: [AuditEntry]) {
+    for entry in entries.sorted(by: { $0.revision > $1.revision }) { add(entry) }
+  }
+
+  /// Adds an entry that is older than the others. Of several reverts of a commit, the oldest counts.
+  mutating func add(_ entry: AuditEntry) {
+    guard let facts = entry.applied?.facts, facts.subject.hasPrefix("Revert"),
+      let match = facts.body?.firstMatch(of: /This reverts commit ([0-9a-f]{40})/),
+      let undone = CommitID(match.1)
+    else { return }
+    reverts[undone] = facts.commit
+  }
+
+  func revert(of entry: AuditEntry) -> CommitID? {
+    entry.applied.flatMap { reverts[$0.facts.commit] }
+  }
+}
