@@ -57,13 +57,23 @@ final class MemoryRecords: RecordStore {
     write([key: try ReservedKeys.encode(record)])
   }
 
+  func record(_ number: Int, parent: Int? = nil, source: String = "app") -> CommitRecord {
+    CommitRecord(
+      facts: facts(number, parent: parent), appliedAt: "applied", prefix: "/\(source)",
+      counts: CommitRecord.Counts(keys: 1, puts: 1, deletes: 0))
+  }
+
   @discardableResult
   func apply(
-    _ number: Int, parent: Int? = nil, source: String = "app", earlier: [Int64]? = nil
+    _ number: Int, parent: Int? = nil, source: String = "app", earlier: [Int64]? = nil,
+    changing keys: ChangedKeys? = nil
   ) throws -> Int64 {
-    let record: CommitRecord = CommitRecord(
-      facts: facts(number, parent: parent), appliedAt: "applied", prefix: "/\(source)",
-      counts: CommitRecord.Counts(keys: 1, puts: 1, deletes: 0), earlier: earlier)
+    var record: CommitRecord = record(number, parent: parent, source: source)
+    record.earlier = earlier
+    if let keys {
+      record.changes = ChangesRecord(added: 0, folder: "")
+      record.list(keys)
+    }
     return write([
       ReservedKeys.head(of: source): Array(id(number).text.utf8),
       ReservedKeys.commits(of: source) + id(number).text: try ReservedKeys.encode(record),
