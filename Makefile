@@ -14,7 +14,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak record-costs failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -98,6 +98,11 @@ COMMITS ?= 5000
 soak: setup
 	$(RELEASE) --product configsync
 	@ulimit -n 256 && Tests/Benchmarks/soak.py --commits $(COMMITS)
+
+# Commands and a daemon's start must read at most twice as many bytes at 100,000 commits as at 1,000.
+record-costs: setup
+	$(RELEASE) --product configsync
+	@Tests/Benchmarks/record_costs.py
 
 # Injects failures, and prints how long `status`, `check`, the console and Prometheus take to report each.
 failures: setup build

@@ -288,7 +288,8 @@ targets += [
   .testTarget(
     name: "CLITests", dependencies: ["configsync", "ConfigSyncClient", "Identity", "TestSupport"],
     exclude: [
-      "Console", "Consumers", "Daemon", "Failover", "Health", "Import", "Install", "Members",
+      "Audit", "Console", "Consumers", "Daemon", "Failover", "Health", "Import", "Install",
+      "Members",
       "Recovery",
       "Secrets",
       "scenario.sh",

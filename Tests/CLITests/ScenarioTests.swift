@@ -74,6 +74,15 @@ private func run(_ scenario: String) async throws {
   func monitoring() async throws { try await run("Health/monitoring") }
 }
 
+@Suite(.serialized) struct AuditScenarioTests {
+  @Test(arguments: ["compaction", "costs"])
+  func alone(_ name: String) async throws { try await run("Audit/" + name) }
+
+  @Test(.enabled(if: pythonOfClient("etcd3") != nil)) func onEtcd() async throws {
+    try await run("Audit/etcd")
+  }
+}
+
 @Suite(.serialized) struct RecoveryScenarioTests {
   @Test(arguments: ["rollback", "restore"])
   func alone(_ name: String) async throws { try await run("Recovery/" + name) }

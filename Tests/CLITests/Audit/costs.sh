@@ -1,0 +1,3 @@
+#!/usr/bin/env bash
+# The short form of `make record-costs`.
+exec python3 -B "${0%/*}/../../Benchmarks/record_costs.py" --program "$1" --short 60 --long 3000
