@@ -29,9 +29,12 @@ struct HistoryCommand: AsyncParsableCommand {
   func run() async throws {
     let bytes = Array(key.utf8)
     var (history, changes) = try await cluster.withReadingClient { client in
-      let history: KeyHistory = try await KeyHistory(of: bytes, in: client)
+      var history: KeyHistory = try await KeyHistory(of: bytes, in: client)
       let revisions: [Int64] = history.versions.map(\.revision)
       let commits = try await client.records().commits(at: Set(revisions))
+      if try await client.records().lineage(of: commits.values).hasSecret(at: bytes) {
+        history.seal()
+      }
       let users = try await client.users(behind: revisions.map { (bytes, $0) }, commits)
       let changes: [PrintedCommit] = revisions.map {
         PrintedCommit(revision: $0, commits[$0]?.credited(for: bytes), by: users[$0]?[bytes])

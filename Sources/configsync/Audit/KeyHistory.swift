@@ -40,6 +40,11 @@ struct KeyHistory: Sendable {
     versions = Array(versions.prefix(KeyHistory.limit))
   }
 
+  /// Redacts all values, for a key whose secrets the store holds unencrypted.
+  mutating func seal() {
+    for index in versions.indices { versions[index].value = versions[index].value.sealed }
+  }
+
   /// Replaces compacted values with those in Git.
   mutating func recover(_ key: [UInt8], from git: CommitValues) async {
     // A store may encrypt a key that Git has in plaintext.

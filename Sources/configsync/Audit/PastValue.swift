@@ -32,6 +32,15 @@ enum PastValue: Hashable, Sendable, Encodable {
   /// The value for an optional field of JSON output; nil if the key did not exist.
   var ifPresent: PastValue? { self == .absent ? nil : self }
 
+  /// The same value as a secret.
+  var sealed: PastValue {
+    switch self {
+    case .stored: .stored(Self.redacted)
+    case .fromGit: .fromGit(Self.redacted)
+    case .absent, .compacted: self
+    }
+  }
+
   var isFromGit: Bool { if case .fromGit = self { true } else { false } }
 
   /// The beginning of the value, for a line of text.

@@ -89,6 +89,14 @@ struct RevisionChanges: Sendable {
     }
   }
 
+  /// Redacts the values of keys whose secrets the store holds unencrypted.
+  mutating func seal(by lineage: SourceLineage) {
+    for (index, change) in changes.enumerated() where lineage.hasSecret(at: change.key) {
+      changes[index].old = change.old.sealed
+      changes[index].new = change.new.sealed
+    }
+  }
+
   private static func items(
     under prefix: [UInt8], writtenAt revision: Int64, at compacted: Int64, in client: ConfigClient
   ) async throws -> [ClientItem] {

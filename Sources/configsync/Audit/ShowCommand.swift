@@ -92,6 +92,9 @@ struct ShowCommand: AsyncParsableCommand {
         .unknown,
         "revision \(revision) was compacted and has no record, so it is unknown what it changed")
     }
+    // A manual write may have replaced a secret of any source.
+    let sources: [String] = entry == nil ? try await records.sources() : []
+    found.seal(by: try await records.lineage(of: commits.values, andHeadsOf: sources))
     let commit: AppliedCommit? = commits[revision]
     let users = try await client.users(
       behind: found.changes.prefix(1).map { ($0.key, revision) }, commits)

@@ -31,6 +31,7 @@ check_before_compaction() {
   prints '[.[].value]' '["4","2","99","2","1"]' elsewhere history /api/replicas
   prints '[.[] | [.change.author, .value]]' '[["Bob",null],["Ada","old"]]' elsewhere history /api/legacy
   says 0 '~ /api/replicas: 1 → 2' elsewhere show "$second"
+  prints '[.[].value]' '["(sealed)","(sealed)"]' elsewhere history /db/password
 }
 
 check_after_compaction() {
@@ -55,6 +56,7 @@ check_after_compaction() {
   done
   prints '[.isCompacted, .isComplete, (.keys | length)]' '[true,true,4]' elsewhere show "$second"
   prints '[.[1].value, .[1].fromGit]' '["(sealed)",true]' configsync history /db/password
+  says 1 '' grep canary "$work/commands.log"
 }
 
 # Checks the console's pages about the compacted history, with the values that its repository has.
@@ -70,7 +72,7 @@ check_console() {
   answers 'key?key=/db/password' '[.history[].value.sealed]' '[true,true]'
 }
 
-write_sources() {
-  printf 'apiVersion: configsync/v1\nsources: [{name: acme, url: "%s", secrets: {keyFiles: ["%s"]%s}}]\n' "$PWD" "$key" "${1:-}" \
+write_sources() { # SETTINGS-OF-SECRETS
+  printf 'apiVersion: configsync/v1\nsources: [{name: acme, url: "%s", secrets: {keyFiles: ["%s"], %s}}]\n' "$PWD" "$key" "$1" \
     >"$work/sources.yaml"
 }

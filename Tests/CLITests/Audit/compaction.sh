@@ -2,9 +2,9 @@
 # Commands and the console still trace every change after a compaction, and only for users who may see it.
 # shellcheck source=Tests/CLITests/Audit/audit.sh
 source "${0%/*}/audit.sh"
-write_sources
+write_sources 'allowUnencrypted: false'
 serve_plain --encryption-config "$work/encryption.yaml" --listen-console "$CONSOLE" --console-sources "$work/sources.yaml"
-make_history
+make_history --drift correct
 check_before_compaction
 says 1 'never was a key' elsewhere history /api/unknown
 manual=$(configsync put /manual 1 | grep -o '[0-9]*$')

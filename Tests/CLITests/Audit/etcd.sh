@@ -2,13 +2,13 @@
 # The audit trail on a real etcd, whose watches don't say when they have delivered all past changes.
 # shellcheck source=Tests/CLITests/Audit/audit.sh
 source "${0%/*}/audit.sh"
-serve_etcd
+serve_etcd --max-txn-ops 128
 make_history --allow-unencrypted-secrets
 check_before_compaction
 says 1 'no record lists it' elsewhere history /api/unknown
 compact_all
 check_after_compaction
-write_sources ', allowUnencrypted: true'
+write_sources 'allowUnencrypted: true'
 background daemon "$program" run --config "$work/sources.yaml" --listen-console "$CONSOLE"
 check_console
 

@@ -4,23 +4,34 @@ package import StoreModel
 /// The prefixes and unencrypted secrets that a source has had in any of its commits.
 package struct SourceLineage: Sendable {
   private var prefixes: Set<ExactText> = []
-  private var secrets: Set<ExactText> = []
+  /// Keys, and prefixes that are empty or end with a slash.
+  private var secrets: Set<[UInt8]> = []
 
   package init() {}
 
-  /// The keys that have had a secret which the store may hold unencrypted. An entry that is empty or ends
-  /// with a slash stands for all keys under it.
-  package var clearSecrets: [String] { SourceLineage.sorted(secrets) }
+  /// Returns true if a key has had a secret that the store may hold unencrypted.
+  package func hasSecret(at key: [UInt8]) -> Bool {
+    guard !secrets.isEmpty else { return false }
+    return secrets.contains(key) || secrets.contains([])
+      || key.indices.contains {
+        key[$0] == UInt8(ascii: "/") && secrets.contains(Array(key[...$0]))
+      }
+  }
+
+  package mutating func merge(_ other: SourceLineage) {
+    prefixes.formUnion(other.prefixes)
+    secrets.formUnion(other.secrets)
+  }
 
   /// Adds a commit, and the earlier ones that its record summarizes.
   package mutating func add(_ record: CommitRecord) {
     prefixes.formUnion(([record.prefix] + (record.lineage?.prefixes ?? [])).map { ExactText($0) })
     let named: [String] =
       (record.changes?.clearSecrets ?? []) + (record.lineage?.clearSecrets ?? [])
-    secrets.formUnion(named.map { ExactText($0) })
+    secrets.formUnion(named.map { Array($0.utf8) })
     // A record without `changes` does not name its secrets, so any key of the source may be one.
     if record.secrets != nil, record.changes == nil {
-      secrets.insert(ExactText(record.path.inside))
+      secrets.insert(Array(record.path.inside.utf8))
     }
   }
 
@@ -29,19 +40,18 @@ package struct SourceLineage: Sendable {
   /// - Parameter revision: see `LineageRecord.after`.
   package func summary(for next: CommitRecord, after revision: Int64) -> LineageRecord {
     var summary: LineageRecord = LineageRecord(after: revision)
-    let others: [String] = SourceLineage.sorted(prefixes.subtracting([ExactText(next.prefix)]))
-    summary.prefixes = others.isEmpty ? nil : others
-    let current: [ExactText] = (next.changes?.clearSecrets ?? []).map { ExactText($0) }
-    let former: [String] = SourceLineage.sorted(secrets.subtracting(current))
-    guard let first = former.first, let last = former.last else { return summary }
-    let fits: Bool = former.reduce(0) { $0 + $1.utf8.count } <= ChangesRecord.namedBytes
-    summary.clearSecrets =
-      fits ? former : [String(decoding: commonFolder(first.utf8, last.utf8), as: UTF8.self)]
+    let others: [ExactText] = prefixes.subtracting([ExactText(next.prefix)]).sorted()
+    summary.prefixes = others.isEmpty ? nil : others.map(\.description)
+    let current: [[UInt8]] = (next.changes?.clearSecrets ?? []).map { Array($0.utf8) }
+    let earlier: [[UInt8]] = secrets.subtracting(current).sorted {
+      $0.lexicographicallyPrecedes($1)
+    }
+    guard let first = earlier.first, let last = earlier.last else { return summary }
+    let fits: Bool = earlier.reduce(0) { $0 + $1.count } <= ChangesRecord.namedBytes
+    summary.clearSecrets = (fits ? earlier : [commonFolder(first, last)]).map {
+      String(decoding: $0, as: UTF8.self)
+    }
     return summary
-  }
-
-  private static func sorted(_ texts: Set<ExactText>) -> [String] {
-    texts.sorted().map(\.description)
   }
 }
 
@@ -65,6 +75,21 @@ extension RecordReader {
     while let entry = try await cursor.next(), entry.revision > known, let record = entry.applied {
       lineage.add(record)
       if record.lineage != nil { break }
+    }
+    return lineage
+  }
+
+  /// Returns the lineage of some commits and of the heads of their sources, without reading other records.
+  package func lineage(of commits: some Collection<AppliedCommit>, andHeadsOf others: [String] = [])
+    async throws -> SourceLineage
+  {
+    var lineage: SourceLineage = SourceLineage()
+    for commit in commits { lineage.add(commit.record) }
+    for source in Set(commits.map(\.source) + others) {
+      guard let head = try await head(of: source),
+        let applied = try await commit(head.commit, of: source)
+      else { continue }
+      lineage.add(applied.record)
     }
     return lineage
   }

@@ -119,7 +119,8 @@ extension Viewer {
   private func consider(
     _ revision: Int64, entry: AuditEntry?, revertedBy: CommitID? = nil, _ search: inout CommitSearch
   ) async throws {
-    if entry?.changedKeys.isComplete != true { search.lookups += 1 }
+    let needsKeys: Bool = entry == nil || !search.path.isEmpty
+    if needsKeys, entry?.changedKeys.isComplete != true { search.lookups += 1 }
     guard var row = try await row(at: revision, entry: entry), search.wants(row) else { return }
     row.revertedBy = revertedBy
     let names: [String] = (row.findings ?? []).map(\.file) + [row.folder ?? ""]

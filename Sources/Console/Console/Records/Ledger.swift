@@ -37,8 +37,8 @@ struct Ledger: Sendable {
   private(set) var changedAt: Int64 = 0
   /// Sorted by name.
   private(set) var sources: [Source] = []
-  /// The keys and folders that have ever had a secret in clear text.
-  private var clearSecrets: Set<KeyBytes> = []
+  /// The lineages of all sources that were ever seen.
+  private var lineage: SourceLineage = SourceLineage()
   /// The latest write among the records and their number, as of the last update; nil before the first.
   private var seen: (revision: Int64, count: Int)?
 
@@ -63,13 +63,7 @@ struct Ledger: Sendable {
     changedAt = revision
   }
 
-  func hasSecret(at key: KeyBytes) -> Bool {
-    guard !clearSecrets.isEmpty else { return false }
-    return clearSecrets.contains(key) || clearSecrets.contains([])
-      || key.indices.contains {
-        key[$0] == UInt8(ascii: "/") && clearSecrets.contains(Array(key[...$0]))
-      }
-  }
+  func hasSecret(at key: KeyBytes) -> Bool { lineage.hasSecret(at: key) }
 
   func source(named name: String) -> Source? { sources.first { $0.name == name } }
 
@@ -97,8 +91,8 @@ struct Ledger: Sendable {
   {
     let known: Int64 = source(named: status.name)?.status.head?.revision ?? 0
     guard let head = status.head, head.revision != known else { return }
-    let lineage: SourceLineage = try await records.lineage(
-      of: status.name, head: status.headRecord, since: known < head.revision ? known : 0)
-    clearSecrets.formUnion(lineage.clearSecrets.map { Array($0.utf8) })
+    lineage.merge(
+      try await records.lineage(
+        of: status.name, head: status.headRecord, since: known < head.revision ? known : 0))
   }
 }
