@@ -61,6 +61,21 @@ struct PeerLinkTests {
     }
   }
 
+  @Test func aClosedLinkDoesNotRetainItsMember() throws {
+    final class Member: Sendable {}
+    var member: Member? = Member()
+    weak let retained: Member? = member
+    let link: PeerLink = PeerLink(
+      to: try #require(PeerAddress(url: "http://127.0.0.1:1")),
+      hello: .init(cluster: 7, from: MemberID(1), to: MemberID(2), urls: []),
+      group: MultiThreadedEventLoopGroup.singleton, logger: Logger(label: "test"),
+      lost: { [member] in withExtendedLifetime(member) {} }, removed: {})
+    member = nil
+    #expect(retained != nil)
+    link.close()
+    withExtendedLifetime(link) { #expect(retained == nil) }
+  }
+
   /// After a refusal, a corrected peer connects by itself, and the link must answer at once. The
   /// pause after a refusal is an hour here, so only an immediate answer ends the test in time.
   @Test(.timeLimit(.minutes(5))) func whoComesByItselfIsAnsweredAtOnce() async throws {

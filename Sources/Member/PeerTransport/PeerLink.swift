@@ -20,6 +20,8 @@ final class PeerLink: Sendable {
   }
 
   private struct State {
+    /// The callbacks, which retain the member; nil once the link has nothing more to report.
+    var owner: (lost: @Sendable () -> Void, removed: @Sendable () -> Void)?
     var phase = Phase.idle
     var channel: (any Channel)? {
       if case .connected(let channel) = phase { channel } else { nil }
@@ -42,8 +44,6 @@ final class PeerLink: Sendable {
   private let identity: TLSIdentity?
   private let logger: Logger
   private let traffic: PeerTraffic
-  private let lost: @Sendable () -> Void
-  private let removed: @Sendable () -> Void
   private let state: Mutex<State>
 
   init(
@@ -53,7 +53,7 @@ final class PeerLink: Sendable {
     lost: @escaping @Sendable () -> Void,
     removed: @escaping @Sendable () -> Void
   ) {
-    state = Mutex(State(pause: pause))
+    state = Mutex(State(owner: (lost, removed), pause: pause))
     self.peer = hello.to
     self.address = address
     self.hello = hello
@@ -61,8 +61,6 @@ final class PeerLink: Sendable {
     self.identity = identity
     self.logger = logger
     self.traffic = traffic
-    self.lost = lost
-    self.removed = removed
   }
 
   var channel: (any Channel)? { state.withLock(\.channel) }
@@ -237,11 +235,16 @@ final class PeerLink: Sendable {
   }
 
   /// Reports that, according to the peer, this member was removed from the cluster.
-  func wasRemoved() { removed() }
+  func wasRemoved() { state.withLock(\.owner)?.removed() }
+
+  private func lost() { state.withLock(\.owner)?.lost() }
 
   func close() {
     let channel = state.withLock { state in
       defer { state.phase = .closed }
+      // If the event loop stops during a name lookup, the attempt never completes and retains this
+      // link. It must not keep the member, and with it the lock of the data directory.
+      if state.channel == nil { state.owner = nil }
       return state.channel
     }
     channel?.close(promise: nil)
