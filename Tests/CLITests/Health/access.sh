@@ -21,7 +21,7 @@ for store in serve_plain serve_etcd; do
 
   sed -i 's/\[u7\]/[u7, ada]/; /r9:/a\  extra: [{prefix: /extra/, access: write}]' access.yaml
   commit
-  says 0 'ada, a new user, gains /p7/' configsync plan --repo .
+  says 1 'ada, a new user, gains /p7/' configsync plan --repo .
   before=$(reads)
   configsync apply --repo . >/dev/null
   same $(($(reads) - before)) 2

@@ -3,7 +3,7 @@
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
 replicas() { sed -i "s/^replicas: .*/replicas: $1/" config/production/api.yaml && commit && git push -q; }
-sync() { configsync apply --repo "$work/origin.git" --branch live "$@" >/dev/null; }
+sync() { configsync apply --repo "$work/origin.git" --rev live "$@" >/dev/null; }
 url=git://127.0.0.1:${ports[2]}/origin.git
 
 configsync init "$work/clone" >/dev/null
