@@ -5,10 +5,10 @@ source "${0%/*}/remote.sh"
 livez() { same "$(curl -s -o /dev/null -w '%{http_code}' "http://127.0.0.1:${ports[3]}/livez")" "$1"; }
 holder() { [[ $(configsync get /.configsync/sources/acme/lease) = *":${pids[$1]}" ]]; }
 
-background active "$program" run --repo "$url" --mirror-dir "$work/active" --interval 200ms --lease-ttl 3s \
+background active "$program" run --repo "$url" --source acme --mirror-dir "$work/active" --interval 200ms --lease-ttl 3s \
   --stall-timeout 3s --listen-metrics "127.0.0.1:${ports[3]}"
 eventually holder active
-background standby "$program" run --repo . --interval 200ms --lease-ttl 3s
+background standby "$program" run --repo . --source acme --interval 200ms --lease-ttl 3s
 logs standby "${pids[active]}"
 eventually livez 200
 
