@@ -124,6 +124,15 @@ struct ValueDiffTests {
     #expect(!found.isTruncated)
   }
 
+  @Test func distantChangesOfOneLineAreMarkedSeparately() throws {
+    let old: String = users(1...2000).joined(separator: ",")
+    let new: String = old.replacing(",user7,", with: ",ada,").replacing(",user1900,", with: ",bob,")
+    let pair = try #require(diff(old, new, limits: .page).pair)
+    #expect(pair.new.segments.filter(\.isChanged).map(\.text) == ["ada", "bob"])
+    let everywhere: ValueDiff = diff(old, old.replacing("0,", with: "0;"), limits: .page)
+    #expect(everywhere.pair?.new.segments.count(where: \.isChanged) == DiffLimits.marks)
+  }
+
   @Test func truncationIsReported() {
     #expect(diff("a", String(repeating: "b", count: 500)).summary.hasSuffix("… (truncated)"))
     let many: ValueDiff = diff(list(users(1...20)), list(users(1...1020)))

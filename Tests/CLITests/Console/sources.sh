@@ -41,8 +41,9 @@ configsync resume --source acme --reason moved
 for name in a b; do seq -f "k%g: $name" 100 349 >"$name.yaml"; done
 commit && configsync sync
 first=$(ask 'prefixes?left=/a&right=/b')
-same "$(jq -c '[(.rows | length), .rows[0].key]' <<<"$first")" '[200,"k100"]'
-answers "prefixes?left=/a&right=/b&after=$(jq -r '.next | @uri' <<<"$first")" '[(.rows | length), .rows[0].key, .next]' '[50,"k300",null]'
+second=$(ask "prefixes?left=/a&right=/b&after=$(jq -r '.next | @uri' <<<"$first")")
+same "$(jq -r '.rows[].key' <<<"$first$second")" "$(seq -f k%g 100 349)"
+same "$(jq .next <<<"$second")" null
 answers 'prefixes?left=/.configsync/sources&right=/none' .rows '[]'
 mv .git "$work/away"
 says 1 'Sync failed' configsync sync

@@ -31,10 +31,10 @@ package struct DiffLimits: Sendable {
   /// Size of the path in a hunk's heading. A longer one is shortened.
   static let pathBytes: Int = 200
   /// Size of the differing part of two lines. A larger part is marked as a whole, not word by word.
-  static let wordBytes: Int = 4_000
-  /// Steps of the search for the changed words of a line; see `searchSteps`.
-  static let wordSteps: Int = 5_000
-  /// Separately marked parts of a line. If there are more, they are marked as one.
+  static let wordBytes: Int = 256 << 10
+  /// Steps of the search for the changed words of a line, for each word; see `searchSteps`.
+  static let stepsPerWord: Int = 8
+  /// Separately marked parts of a line. The last mark also covers all further changes.
   static let marks: Int = 12
   /// Bytes that a shortened line keeps on each side of a change.
   static let margin: Int = 30

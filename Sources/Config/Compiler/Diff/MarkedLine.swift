@@ -82,18 +82,21 @@ struct MarkedLine {
       let start: (Int) -> Int = { $0 < words.count ? words[$0].startIndex : end }
       return start(range.lowerBound)..<start(range.upperBound)
     }
-    let changes: [Alignment.Change] = Alignment(
-      from: before, to: after, steps: DiffLimits.wordSteps
-    )
-    .changes.map {
+    let steps: Int = DiffLimits.stepsPerWord * (before.count + after.count)
+    let changes: [Alignment.Change] = Alignment(from: before, to: after, steps: steps).changes.map {
       Alignment.Change(
         old: bytes($0.old, of: before, end: whole.old.upperBound),
         new: bytes($0.new, of: after, end: whole.new.upperBound))
     }
     // If hardly anything is the same, marks on single words would only distract.
     let sameBytes: Int = old.count - changes.reduce(0) { $0 + $1.old.count }
-    let isUseful: Bool = 5 * sameBytes >= max(old.count, new.count)
-    return isUseful && changes.count <= DiffLimits.marks ? changes : [whole]
+    guard 5 * sameBytes >= max(old.count, new.count) else { return [whole] }
+    guard changes.count > DiffLimits.marks else { return changes }
+    let last: Alignment.Change = changes[DiffLimits.marks - 1]
+    let rest: Alignment.Change = Alignment.Change(
+      old: last.old.lowerBound..<whole.old.upperBound,
+      new: last.new.lowerBound..<whole.new.upperBound)
+    return changes.prefix(DiffLimits.marks - 1) + [rest]
   }
 
   /// Returns the range from the first to the last difference, extended to whole words unless these

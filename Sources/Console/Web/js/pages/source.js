@@ -26,6 +26,7 @@ function facts(source, sync) {
   /** @type {Record<string, Child>} */
   const known = {
     State: h(source.isHealthy ? 'strong' : 'strong.red', source.stateText),
+    'Requested sync': sync && outcome(sync, source),
     Repository: source.repository && h('code', source.repository),
     Branch: source.branch && h('code', source.branch),
     Reconciler: source.daemon ? h('code', source.daemon) : 'None is running',
@@ -38,7 +39,6 @@ function facts(source, sync) {
       ' under ',
       h('code', source.prefix),
     ],
-    'Requested sync': sync && outcome(sync, source),
   };
   return h(
     'dl.details',
