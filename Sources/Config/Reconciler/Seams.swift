@@ -7,6 +7,8 @@ public import Records
 public protocol ConfigSource: Sendable {
   /// The name of the followed branch; nil if unknown, as for a single commit.
   var branch: String? { get }
+  /// True if the followed branch is known to be the remote's default branch.
+  var followsDefaultBranch: Bool { get }
   /// Fetches new commits. If that fails, the commits fetched before remain available.
   func refresh() async throws
   /// Closes open files until the next read. The default does nothing.
@@ -69,6 +71,8 @@ extension ConfigTarget {
 }
 
 extension ConfigSource {
+  public var followsDefaultBranch: Bool { false }
+
   public func closeFiles() {}
 
   public func hasFetched(_ commit: CommitID) async throws -> Bool { try await holds(commit) }

@@ -188,7 +188,7 @@ struct SnapshotCommand: AsyncParsableCommand {
       }
       printError(
         "note: sources in this backup stay suspended, because it lacks later rejections and "
-          + "suspensions. Once the cluster runs, check 'configsync plan', reject any bad commit "
+          + "suspensions. Once the cluster runs, check 'configsync plan --source NAME', reject any bad commit "
           + "again, and run 'configsync resume'")
       try form.show(SnapshotAnswer(options.dataDirectory, facts)) {
         print(

@@ -87,7 +87,9 @@ struct RollbackCommand: AsyncParsableCommand {
       try await repository.push()
     } catch {
       throw CommandFailure(
-        .unknown, "the commit is written, and was not pushed; push it by 'git push': \(error)")
+        .unknown,
+        "the commit is written, but was not pushed: \(error). Push it with 'git push'. If the Git "
+          + "server is down, 'configsync apply --source NAME' applies it from this clone")
     }
     print("pushed")
   }

@@ -61,6 +61,15 @@ says 0 pushed configsync rollback "$bad" --push
 sync
 has /production/api/replicas 3
 
+# A reconciler that follows the remote's HEAD shares its source with a clone on that branch, and no other.
+git -C "$work/origin.git" symbolic-ref HEAD refs/heads/live
+configsync source remove shop --reason 'to start over' >/dev/null
+configsync apply --repo "$url" >/dev/null
+git clone -q "$url" "$work/second"
+says 0 '' configsync plan --repo "$work/second"
+git -C "$work/second" checkout -q -b experiment
+says 1 "follows the branch 'HEAD'" configsync apply --repo "$work/second"
+
 # The pre-commit hook accepts a manual rollback, too.
 replicas 1
 sed -i 's/^replicas: .*/replicas: 3/' config/production/api.yaml

@@ -38,6 +38,10 @@ public struct GitConfigSource: ConfigSource {
     if let mirror { mirror.branch } else { repository.branchName(of: revision) }
   }
 
+  public var followsDefaultBranch: Bool {
+    mirror == nil ? branch != nil && branch == repository.defaultBranch : branch == "HEAD"
+  }
+
   public func refresh() async throws { _ = try await mirror?.fetch() }
 
   public func closeFiles() { repository.closeFiles() }

@@ -63,6 +63,7 @@ extension SourceReconciler {
       let follows = try await reader.record(of: head.commit)?.branch
       // A remote's default branch has the name 'HEAD' here, and its own name in a clone.
       guard let follows, follows != source.branch, source.branch != "HEAD" else { return }
+      if follows == "HEAD", source.followsDefaultBranch { return }
       throw ReconcileError.otherBranch(source: name, follows: follows, branch: source.branch)
     }
     let others = try await reader.heads().keys.sorted()

@@ -15,7 +15,8 @@ extension SourceRun {
       var record: SuspensionRecord = SuspensionRecord(
         isSuspended: true, by: "configsync",
         reason: "the store was restored from a backup, which lacks later rejections and "
-          + "suspensions; check 'configsync plan', then run 'configsync resume'", time: now)
+          + "suspensions; check 'configsync plan --source \(actual.source)', then run 'configsync resume'",
+        time: now)
       record.isAfterRestore = true
       actual.suspensionRevision = try await write(record)
       actual.suspension = record
