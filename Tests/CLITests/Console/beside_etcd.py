@@ -3,7 +3,7 @@
 from browser import opened, shell, shows, use, visit
 
 with opened() as page:
-    visit(page, "/cluster", "The only member is up")
+    visit(page, "/cluster", "1 of 1 members healthy")
     visit(page, "/commits/" + shell("git rev-parse HEAD"), "+1 added ~1 changed \u22121 removed")
     use(page, "Roll back")
     shows(page, "Rolling back changes 3 keys", "configsync rollback")

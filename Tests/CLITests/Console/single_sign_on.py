@@ -11,4 +11,4 @@ with opened() as page:
     assert "oidc:ines" in page.inner_text("#bar")
     visit(page, "/commits", "Changed by hand")
     visit(page, "/compare", "0 keys differ")
-    visit(page, "/cluster", "The only member is up")
+    visit(page, "/cluster", "1 of 1 members healthy")
