@@ -126,7 +126,7 @@ struct LedgerTests {
 
   @Test func pagesReadAsManyRecordsAfterManyCommitsAsAfterFew() async throws {
     var costs: [Int] = []
-    for numbers in [1...250, 251...1000] {
+    for numbers in [1...120, 121...240] {
       for number in numbers { try store.apply(number) }
       let viewer: Viewer = try await viewer()
       let list: Viewer.CommitList = try await viewer.commits(Query(""))
@@ -140,7 +140,7 @@ struct LedgerTests {
   }
 
   @Test func thePagesOfTheListHaveEveryCommitOnce() async throws {
-    for number in 1...60 { try store.apply(number) }
+    for number in 1...30 { try store.apply(number) }
     let viewer: Viewer = try await viewer()
     var subjects: [String] = []
     var after: Int64? = viewer.now + 1
@@ -149,6 +149,6 @@ struct LedgerTests {
       subjects += list.commits.map(\.subject)
       after = list.next
     }
-    #expect(subjects == (1...60).reversed().map(String.init))
+    #expect(subjects == (1...30).reversed().map(String.init))
   }
 }

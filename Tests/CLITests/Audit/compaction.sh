@@ -33,9 +33,9 @@ as_guest() { CONFIGSYNC_USER=guest:guestpw elsewhere "$@"; }
 prints '[.[].subject]' '["Third","First"]' as_guest log /web/
 for command in 'log /api/' 'history /api/legacy' "show $second"; do
   read -ra words <<<"$command"
-  says 2 permission as_guest "${words[@]}"
+  says 1 'no permission' as_guest "${words[@]}"
 done
-post session '{"user": "guest", "password": "guestpw"}'
+post session '{"name": "guest", "password": "guestpw"}'
 answers 'changes?from=1&to=2' '[.rows[] | [.key, .new]]' '[["/web/port",{"compacted":true}]]'
 answers 'commits?path=legacy' '.commits' '[]'
 answers 'key?key=/api/legacy' '.history' '[]'

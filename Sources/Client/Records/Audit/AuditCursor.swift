@@ -97,7 +97,7 @@ extension RecordReader {
   ) -> AuditCursor {
     AuditCursor(
       self, prefixes: sources?.map(ReservedKeys.source) ?? [ReservedKeys.sources], direction,
-      than: revision, pageSize: pageSize)
+      than: revision, pageSize: min(pageSize, RecordLimits.auditPage) + RecordLimits.auditSlack)
   }
 
   /// Returns a cursor over the applied commits of one source.

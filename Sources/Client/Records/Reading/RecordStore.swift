@@ -68,6 +68,8 @@ enum RecordLimits {
   static let page: Int = 5_000
   /// The maximum number of records in a page of the audit trail.
   static let auditPage: Int = 2_000
+  /// The room in the first page of the audit trail for records without an entry, such as heads and leases.
+  static let auditSlack: Int = 8
   /// The number of keys that one request for the names of sources reads.
   static let namePage: Int = 16
   /// The number of revision ranges in one lookup. Beyond it, the closest ranges are merged.
