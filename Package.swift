@@ -243,7 +243,7 @@ targets += module(
   "MemberConsole", in: .console,
   [
     "BinaryCoding", "Cluster", "Console", "EtcdAPI", "GRPCServer", "Raft", "Server", "Store",
-    "Identity", "Records", "StoreModel",
+    "ConfigModel", "Identity", "Records", "StoreModel",
   ])
 
 targets += module(

@@ -117,7 +117,7 @@ class Trial:
         with subprocess.Popen(
             command, env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
         ) as daemon:
-            is_in_sync = any(b"in sync" in line for line in daemon.stdout or [])
+            is_in_sync = any(b"in step" in line for line in daemon.stdout or [])
             # A new watch triggers a second comparison of the keys, which is part of the start.
             time.sleep(1)
             daemon.terminate()

@@ -113,7 +113,7 @@ import Testing
     ],
     "MemberConsole": [
       "BinaryCoding", "Cluster", "Console", "EtcdAPI", "GRPCServer", "Raft", "Server", "Store",
-      "Identity", "Records", "StoreModel",
+      "ConfigModel", "Identity", "Records", "StoreModel",
     ],
     "Simulator": [
       "BinaryCoding", "Cluster", "ConfigModel", "Foundation", "Logging", "Raft", "RaftLog",

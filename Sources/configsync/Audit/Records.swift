@@ -48,7 +48,11 @@ extension ConfigClient {
     }
     switch found.count {
     case 1: return found[0].revision
-    case 0: throw CommandFailure(.no, "the store has applied no commit '\(name)'")
+    case 0:
+      throw CommandFailure(
+        .no,
+        "the store has no record of commit '\(name)'. Its changes may have gone live with a later commit, as in a "
+          + "first sync or after a restore: 'configsync blame' shows the revision of each key")
     default: throw CommandFailure(.unknown, "'\(name)' begins \(found.count) commits")
     }
   }
