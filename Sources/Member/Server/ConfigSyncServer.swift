@@ -3,6 +3,7 @@ import Encryption
 import EtcdAPI
 import GRPCServer
 import Gateway
+import HostSystem
 import Identity
 package import Logging
 import PeerTransport

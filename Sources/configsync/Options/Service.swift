@@ -1,5 +1,6 @@
 import Console
 import HostProcess
+import HostSystem
 import Logging
 import Server
 import ServiceLifecycle
@@ -16,6 +17,7 @@ func runService(
   _ logger: Logger, more: [UnixSignal] = [], _ body: @escaping @Sendable () async throws -> Void
 ) async throws {
   AllocatorSettings.apply()
+  DescriptorLimit.reportExhaustion()
   OrphanReaper.startIfNeeded()
   let group = ServiceGroup(
     configuration: ServiceGroupConfiguration(

@@ -97,6 +97,7 @@ struct RunCommand: AsyncParsableCommand {
 
   func run() async throws {
     let logger = logging.makeLogger("configsync.run")
+    DescriptorLimit.raise()
     let daemon = try daemon(logger)
     let (cluster, seconds) = (cluster, Int64(leaseTtl.seconds.rounded(.up)))
     try await runService(logger, console: consoleSettings()) { console in

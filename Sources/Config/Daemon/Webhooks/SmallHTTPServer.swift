@@ -1,4 +1,5 @@
 import GRPCServer
+import HostSystem
 import Identity
 import NIOHTTP1
 
@@ -16,7 +17,8 @@ public final class SmallHTTPServer: Sendable {
     }
   }
 
-  private static let connections = 256
+  /// Limit of connections, which must leave descriptors for Git. Further ones are closed.
+  private static var connections: Int { min(256, DescriptorLimit.current / 4) }
   /// Request bodies of the largest size that the server holds at once.
   private static let bodies = 8
   private static let requestSeconds: Int64 = 10
