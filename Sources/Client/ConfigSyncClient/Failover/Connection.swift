@@ -62,6 +62,7 @@ final class Connection: Sendable {
     self.target = target
     self.socket = socket
     self.client = client
+    socket.onRetirement { client.beginGracefulShutdown() }
     // The task is unstructured so that closing a client never waits for a silent peer. It ends
     // with the socket.
     Task.detached {

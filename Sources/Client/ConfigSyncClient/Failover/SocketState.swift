@@ -10,13 +10,19 @@ final class SocketState: Sendable {
     var hasConnected: Bool = false
     var receivedBytes: Int = 0
     var tlsFailure: String?
+    /// Closes the connection once its calls have ended.
+    var shutDownGracefully: (@Sendable () -> Void)?
   }
+
+  /// Time that a request has to start its call on a connection that was retired after it was chosen.
+  private static let retirementDelay: TimeAmount = .seconds(1)
 
   /// Reports a channel's traffic. It follows the TLS handler, so a handshake does not count.
   private final class Observer: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
     private let socket: SocketState
+    private var pings: PingBudget = PingBudget()
 
     init(socket: SocketState) { self.socket = socket }
 
@@ -26,8 +32,9 @@ final class SocketState: Sendable {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-      let count: Int = unwrapInboundIn(data).readableBytes
-      socket.state.withLockedValue { $0.receivedBytes += count }
+      let bytes: ByteBuffer = unwrapInboundIn(data)
+      socket.state.withLockedValue { $0.receivedBytes += bytes.readableBytes }
+      if pings.receive(bytes, at: .now()) { socket.retire(on: context.eventLoop) }
       context.fireChannelRead(data)
     }
   }
@@ -61,10 +68,22 @@ final class SocketState: Sendable {
 
   func markUnusable() { state.withLockedValue { $0.isUsable = false } }
 
+  /// Sets the action that ends a connection whose `PingBudget` is exhausted.
+  func onRetirement(_ shutDown: @escaping @Sendable () -> Void) {
+    state.withLockedValue { $0.shutDownGracefully = shutDown }
+  }
+
+  private func retire(on loop: any EventLoop) {
+    markUnusable()
+    guard let shutDown = state.withLockedValue({ $0.shutDownGracefully.take() }) else { return }
+    loop.scheduleTask(in: SocketState.retirementDelay, shutDown)
+  }
+
   /// Closes the connection or aborts the attempt to connect, without waiting.
   func close() {
     let channel: (any Channel)? = state.withLockedValue { state in
       state.isUsable = false
+      state.shutDownGracefully = nil
       return state.channel.take()
     }
     channel?.close(promise: nil)
