@@ -121,7 +121,7 @@ function sources(status) {
           'tr',
           h('th', { scope: 'row' }, sourceLink(source.name)),
           h('td', stateOf(source)),
-          h('td.subject', source.head ? subjectLink(source.head) : 'No commit'),
+          h('td.subject', source.head ? [commitLink(source.head.commit), ' ', subjectLink(source.head)] : 'No commit'),
           h('td.nowrap.dim', timeAgo(source.head?.time)),
           h('td.nowrap.dim', timeAgo(source.lastPoll) || '–'),
           h('td.nowrap.dim', source.waiting ? count(source.waiting, 'commit') : '–'),
