@@ -28,7 +28,8 @@ from functools import partial
 from cluster import PROGRAM, Cluster
 from soak_history import write_file
 
-SERVICES = 200
+# Both histories have the same live keys: one service for this many commits of the short one.
+COMMITS_PER_SERVICE = 5
 RECORDS_PER_TRANSACTION = 1_000
 RECORDS = "/.configsync/sources/default/"
 # Only ends a run that would hang.
@@ -44,7 +45,7 @@ def commit_script(number: int, short: int, long: int) -> str:
         change = write_file("broken.yaml", "a: [\n")
     else:
         # The late commits leave every other service alone, so live keys stem from both ends.
-        service = number * 7 % SERVICES if number <= short else number * 14 % SERVICES
+        service = number * (7 if number <= short else 14) % (short // COMMITS_PER_SERVICE)
         text = f"replicas: {number}\nhost: db-{service}.internal\n"
         change = "D broken.yaml\n" + write_file(f"production/service-{service}.yaml", text)
     author = f"Ada <ada@example.com> {1_700_000_000 + number} +0000"
@@ -139,7 +140,7 @@ class Trial:
             "a daemon's start": self.start_daemon,
             "status": partial(subprocess.run, status, env=self.environment, capture_output=True),
             "log -n 5": partial(self.run, "log", "-n", "5"),
-            "blame PREFIX": partial(self.run, "blame", "/production/service-14/"),
+            "blame PREFIX": partial(self.run, "blame", "/production/service-7/"),
             "wait FIRST": partial(self.run, "wait", "--revision", self.commits[1]),
             "plan": partial(self.run, "plan"),
         }
