@@ -6,12 +6,12 @@ refused. Meanwhile consumers start and stop, the history is compacted, and two o
 restart. The daemon and the first member run throughout, so no restart can hide their growth. Every
 process has default settings and a limit of 256 descriptors.
 
-The run consists of five equal cycles. After each, the system is measured in the same state: idle,
+The run consists of equal cycles. After each, the system is measured in the same state: idle,
 without consumers, and with the first member as the leader. The exit code is 1 if, between the first
 and the last measurement, a process has more descriptors or has grown by 10 % or more, or if
 zombies, packs or scratch directories accumulate.
 
-usage: soak.py [--program CONFIGSYNC] [--commits N] [--settle SECONDS]
+usage: soak.py [--program CONFIGSYNC] [--commits N] [--cycles N] [--settle SECONDS]
 """
 
 import argparse
@@ -26,59 +26,24 @@ import tempfile
 import time
 import urllib.request
 from collections.abc import Callable
-from dataclasses import dataclass
 from functools import partial
 
 from cluster import PROGRAM, etcd_flags, free_ports
 from soak_history import FILES, History, is_refused
+from soak_usage import Usage, read, usage_of
 
-CYCLES = 5
 DESCRIPTOR_LIMIT = 256
 GROWTH_LIMIT = 0.10
 # The mirror is repacked at this number of packs.
 PACK_LIMIT = 32
+# The writer and six readers each open the database and its log, and share one index.
+DATABASE_DESCRIPTOR_LIMIT = 15
 CONSUMERS = 3
 # Only ends a run that would hang.
 PATIENCE_SECONDS = 120
 WEBHOOK_SECRET = "a-secret-for-the-soak-test"
 MEMBERS = ["member0", "member1", "member2"]
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-
-
-@dataclass
-class Usage:
-    """The resources of one process."""
-
-    descriptors: int
-    resident_kib: int
-    # The part of the resident memory that is not backed by files.
-    anonymous_kib: int
-    zombies: int
-
-    def __str__(self) -> str:
-        """Returns the usage as cells of the table."""
-        resident, anonymous = self.resident_kib / 1024, self.anonymous_kib / 1024
-        return f"{self.descriptors:>4} {resident:5.1f} ({anonymous:4.1f})"
-
-    @staticmethod
-    def of(pid: int) -> "Usage":
-        """Returns the current usage of a process."""
-        status = read(f"/proc/{pid}/status")
-        sizes = dict(re.findall(r"(\w+):\s+(\d+) kB", status))
-        listing = ["ps", "-o", "stat=", "--ppid", str(pid)]
-        children = subprocess.run(listing, capture_output=True, text=True).stdout.split()
-        return Usage(
-            descriptors=len(os.listdir(f"/proc/{pid}/fd")),
-            resident_kib=int(sizes["VmRSS"]),
-            anonymous_kib=int(sizes["RssAnon"]),
-            zombies=sum(state.startswith("Z") for state in children),
-        )
-
-
-def read(path: str) -> str:
-    """Returns the text of a file."""
-    with open(path) as file:
-        return file.read()
 
 
 def wait_until(condition: Callable[[], bool], what: str, pause: float = 0.05) -> None:
@@ -97,7 +62,8 @@ class System:
         self.program = program
         self.directory = directory
         self.git_port, self.webhook_port, *ports = free_ports(8)
-        self.endpoints = [f"http://127.0.0.1:{port}" for port in ports[:3]]
+        self.client_ports = ports[:3]
+        self.endpoints = [f"http://127.0.0.1:{port}" for port in self.client_ports]
         self.peers = [f"http://127.0.0.1:{port}" for port in ports[3:]]
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.log_offset = 0
@@ -231,7 +197,7 @@ class System:
         samples: dict[str, list[Usage]] = {name: [] for name in ["daemon", *MEMBERS]}
         for _ in range(10):
             for name, usages in samples.items():
-                usages.append(Usage.of(self.processes[name].pid))
+                usages.append(usage_of(self.processes[name].pid, self.client_ports))
             time.sleep(0.1)
         # A poll may be in flight during some of the samples.
         return {
@@ -274,6 +240,10 @@ def problems(system: System, first: dict[str, Usage], last: dict[str, Usage]) ->
         print(f"{name}: descriptors {before.descriptors} -> {after.descriptors}, RSS {growth:+.1%}")
         if after.descriptors > before.descriptors:
             found.append(f"{name} has more descriptors")
+        if after.database_descriptors > DATABASE_DESCRIPTOR_LIMIT:
+            found.append(f"{name} has {after.database_descriptors} descriptors of its database")
+        if after.client_connections > len(MEMBERS):
+            found.append(f"{name} has {after.client_connections} client connections")
         if growth >= GROWTH_LIMIT:
             found.append(f"{name} has grown by {growth:.1%}")
         if after.zombies > 0:
@@ -287,7 +257,7 @@ def problems(system: System, first: dict[str, Usage], last: dict[str, Usage]) ->
     return found
 
 
-def soak(system: System, commits: int, settle: float) -> list[str]:
+def soak(system: System, commits: int, cycles: int, settle: float) -> list[str]:
     """Runs all cycles, and returns the limits that were exceeded."""
     history = History(system.path("config.git"), commits)
     first = history.publish(0)
@@ -296,11 +266,11 @@ def soak(system: System, commits: int, settle: float) -> list[str]:
     system.make_leader(0)
     start = time.monotonic()
     measurements = []
-    print(
-        f"{'commits':>7} {'seconds':>7}  descriptors, RSS (anonymous) in MiB of daemon and members"
-    )
-    for cycle in range(CYCLES):
-        numbers = range(commits * cycle // CYCLES + 1, commits * (cycle + 1) // CYCLES + 1)
+    print("For the daemon and each member: descriptors + those of the database + client")
+    print("connections, and the resident (anonymous) memory in MiB.")
+    print(f"{'commits':>7} {'seconds':>7}")
+    for cycle in range(cycles):
+        numbers = range(commits * cycle // cycles + 1, commits * (cycle + 1) // cycles + 1)
         run_cycle(system, history, numbers)
         measurements.append(system.measure(settle))
         cells = measurements[-1].values()
@@ -313,15 +283,16 @@ def main() -> None:
     parser = argparse.ArgumentParser(description="Checks that resources stay flat.")
     parser.add_argument("--program", default=PROGRAM)
     parser.add_argument("--commits", type=int, default=5000)
+    parser.add_argument("--cycles", type=int, default=5)
     parser.add_argument("--settle", type=float, default=12, help="seconds before a measurement")
     options = parser.parse_args()
-    if options.commits < 10 * CYCLES:
-        parser.error(f"--commits is at least {10 * CYCLES}")
+    if options.cycles < 2 or options.commits < 10 * options.cycles:
+        parser.error("a run needs at least 2 cycles of 10 commits")
     resource.setrlimit(resource.RLIMIT_NOFILE, (DESCRIPTOR_LIMIT, DESCRIPTOR_LIMIT))
     with tempfile.TemporaryDirectory() as directory:
         system = System(os.path.abspath(options.program), directory)
         try:
-            found = soak(system, options.commits, options.settle)
+            found = soak(system, options.commits, options.cycles, options.settle)
         except BaseException:
             for path in sorted(glob.glob(system.path("*.log"))):
                 print(f"--- {os.path.basename(path)}\n{read(path)[-1000:]}", file=sys.stderr)
