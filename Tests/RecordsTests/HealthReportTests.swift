@@ -108,6 +108,16 @@ struct HealthReportTests {
     #expect(try await verdict(probes: [up(1, leader: 0)]) == "[no_leader] unknown, running")
   }
 
+  @Test func aRefusalThatWasRemovedFromTheBranchNoLongerCounts() async throws {
+    try store.apply(1)
+    try store.refuse(2)
+    let revision: Int64? = try await report().sources.first?.openRefusals.first?.revision
+    try run { $0.withdrawnThrough = revision }
+    #expect(try await verdict() == "[] in sync, running")
+    try store.refuse(3)
+    #expect(try await verdict() == "[commit_refused] refused \(id(3).short), running")
+  }
+
   @Test func theSummaryNamesTheRefusedCommit() async throws {
     try store.apply(1)
     try store.refuse(2)

@@ -70,6 +70,9 @@ package struct PresenceRecord: Hashable, Sendable, Codable {
   /// A lease without keys that is renewed after each successful poll. The time since its renewal is
   /// the age of the last poll, and a renewal creates no revision.
   package var pollLease: Int64?
+  /// The revision up to which refusals no longer count, because a force push has reset the branch to
+  /// the live commit.
+  package var withdrawnThrough: Int64?
 
   package init(instance: String, isActive: Bool) {
     self.instance = instance

@@ -27,7 +27,7 @@ eventually all_report commit_refused
 source_has summary "refused $(git rev-parse --short=9 HEAD)"
 same "$(exported "$reconciler_metrics")" commit_refused
 says 0 '1 of 1 members healthy' configsync check --members-only
-echo 'size: 2' >app.yaml && commit
+git reset -q --hard HEAD~
 eventually all_report
 
 large=$(printf '%0100000d' 0)

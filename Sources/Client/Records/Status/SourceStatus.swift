@@ -19,7 +19,8 @@ package struct SourceStatus: Sendable {
   /// The record that the source has or had a reconciler; nil if it was only applied with `apply`.
   package private(set) var registration: RegistrationRecord?
   private var leaseHolder: String?
-  /// Commits that were refused after the head was applied and that no operator has rejected, latest first.
+  /// Commits that were refused after the head was applied and that were neither rejected by an operator
+  /// nor removed from the branch, latest first.
   package private(set) var openRefusals: [RefusedCommit] = []
 
   /// Derives the status. Records that don't affect it may be included or omitted.
@@ -58,9 +59,9 @@ package struct SourceStatus: Sendable {
     let refusals: [RefusedCommit] = records.compactMap(RefusedCommit.init)
     let hasReconciler: Bool = registration != nil || !reconcilers.isEmpty
     guard head != nil || state != nil || !refusals.isEmpty || hasReconciler else { return nil }
-    let headRevision: Int64 = head?.revision ?? 0
+    let settled: Int64 = max(head?.revision ?? 0, activeReconciler?.withdrawnThrough ?? 0)
     openRefusals = refusals.filter {
-      $0.revision > headRevision && !rejected.contains($0.record.facts.commit)
+      $0.revision > settled && !rejected.contains($0.record.facts.commit)
     }.sorted { $0.revision > $1.revision }
     for case .commit(let record) in records.lazy.map(\.content)
     where record.facts.commit == head?.commit {
@@ -100,7 +101,10 @@ package struct SourceStatus: Sendable {
   package func lastPoll(
     now: Int64, secondsSinceRenewal: (_ lease: Int64) async throws -> Int64?
   ) async rethrows -> String? {
-    if let lease = activeReconciler?.pollLease, activeReconciler?.failure == nil {
+    // A reconciler whose runs fail still polls.
+    if let active = activeReconciler, let lease = active.pollLease,
+      active.failure == nil || active.failure?.kind == .run
+    {
       return try await secondsSinceRenewal(lease).map { timestamp(secondsSince1970: now - $0) }
     }
     return reconcilers.compactMap(\.failure?.lastPoll).max()

@@ -21,6 +21,7 @@ struct PresencePublisher {
   private var published: Publication?
   private var lastRead: ContinuousClock.Instant = .now
   private var pollLease: Int64?
+  private var withdrawnThrough: Int64?
   /// The numbers of polls and runs that were last acted on.
   private var polls: Int = 0
   private var runs: Int = 0
@@ -59,6 +60,8 @@ struct PresencePublisher {
       key: ReservedKeys.presence(of: source, lease: lease), record: state.record)
     if next.record.isActive {
       next.record.pollLease = try await renewPollLease(polls: state.condition.polls)
+      if state.condition.isBehind { withdrawnThrough = nil }
+      next.record.withdrawnThrough = withdrawnThrough
       next.registration = RegistrationRecord(
         instance: next.record.instance, repository: repository, branch: state.condition.branch)
     }
@@ -114,8 +117,12 @@ struct PresencePublisher {
     if runs == 0 || state.hasRefusal || state.condition.isBehind {
       let records: RecordReader = RecordReader(
         EtcdRecordStore(process.client, reading: .linearizable))
-      let hasRefusal: Bool = try await records.status(of: source)?.openRefusals.isEmpty == false
-      presence.update { $0.hasRefusal = hasRefusal }
+      let latest: RefusedCommit? = try await records.status(of: source)?.openRefusals.first
+      presence.update { $0.hasRefusal = latest != nil && state.condition.isBehind }
+      if let latest, !state.condition.isBehind {
+        withdrawnThrough = latest.revision
+        presence.changes.continuation.yield()
+      }
     }
     runs = state.condition.runs
   }
