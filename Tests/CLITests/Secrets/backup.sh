@@ -40,6 +40,7 @@ has /private/a "by hand"
 
 rm "$work/master.key"; configsync secret master keygen --out "$work/master.key"
 says 0 "keyring 4" configsync secret master reset --lose-encrypted-values
+configsync resume --source acme --reason restored
 says 0 "refreshed  /app/password" apply
 has /app/password hunter2
 says 1 "write the key again" etcdctl get /private/a
