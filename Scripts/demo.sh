@@ -79,7 +79,7 @@ act_as ada
 start_member one "$c1" "$p1"
 start_member two "$c2" "$p2"
 start_member three "$c3" "$p3"
-eventually "$program" get --prefix /
+eventually "$program" check
 "$program" apply --repo "$repo"
 "$program" status
 

@@ -25,7 +25,8 @@ costs() { # LAST
   background run "$program" run --repo . --lease-ttl 0
   drift "$1" >/dev/null 2>&1
   cost drift "$1"
-  stop run
+  ends run 0 TERM
+  configsync source retire default --reason test >/dev/null
 }
 
 git init -q -b main "$work/plain"
