@@ -29,6 +29,8 @@ same "$(exported "$reconciler_metrics")" commit_refused
 says 0 '1 of 1 members healthy' configsync check --members-only
 git reset -q --hard HEAD~
 eventually all_report
+echo 'size: 2' >app.yaml && commit
+eventually has /app/size 2
 
 large=$(printf '%0100000d' 0)
 eventually says 1 'space exceeded' configsync put /large "$large"
