@@ -1,3 +1,5 @@
+// In a release build, the first import of the module decides which module declares `stat`.
+import CoreFoundation
 import Foundation
 
 // The signal that a trap instruction raises.
