@@ -70,7 +70,7 @@ import Testing
     "ConfigSyncClient": [
       "TextCoding", "EtcdProtos", "Foundation", "GRPCCore", "GRPCNIOTransportHTTP2", "GRPCProtobuf",
       "Identity",
-      "NIOCore", "SwiftProtobuf", "Atomics", "ConfigModel", "CoreFoundation", "CoreMetrics",
+      "NIOCore", "SwiftProtobuf", "Atomics", "ConfigModel", "CoreMetrics",
       "HostSystem", "NIOConcurrencyHelpers",
       "Crypto", "Logging", "ServiceLifecycle", "StoreModel",
     ],

@@ -5,7 +5,6 @@
 // DIGEST is the SHA-256 of the body in base64. With the FORM `plain` the body is `Content` as JSON. With `encrypted`
 // it is nonce, ciphertext and tag of the same by AES-256-GCM, whose key comes from the key file by HKDF-SHA256.
 import ConfigModel
-import CoreFoundation
 import Crypto
 import Foundation
 import HostSystem
@@ -78,11 +77,14 @@ struct CacheFile: Sendable {
   }
 
   private func body() throws -> Data {
-    var status = stat()
-    guard stat(settings.file, &status) == 0,
+    let resolved: String = URL(filePath: settings.file).resolvingSymlinksInPath().path
+    guard let attributes = try? FileManager.default.attributesOfItem(atPath: resolved),
       let bytes = FileManager.default.contents(atPath: settings.file)
     else { throw FileProblem(failedTo: "read", settings.file) }
-    guard status.st_uid == geteuid() || status.st_uid == 0, status.st_mode & 0o022 == 0 else {
+    guard let owner = (attributes[.ownerAccountID] as? NSNumber)?.uint32Value,
+      let mode = (attributes[.posixPermissions] as? NSNumber)?.intValue,
+      owner == geteuid() || owner == 0, mode & 0o022 == 0
+    else {
       throw problem("can be changed by other users")
     }
     let body = Data(bytes.drop { $0 != UInt8(ascii: "\n") }.dropFirst())
