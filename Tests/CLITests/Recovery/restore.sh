@@ -37,6 +37,7 @@ configsync reject HEAD --reason 'still too large' >/dev/null
 says 0 'catches up' configsync resume --reason checked
 eventually has /app/size 2
 same "$(etcdctl get /app/size -w json | jq '.kvs[0].version')" 2
+says 1 'may have gone live with a later commit' configsync show "$(git rev-parse HEAD~2)"
 
 # A single `apply` waits too. With --replay, each commit gets its record again.
 stop run
