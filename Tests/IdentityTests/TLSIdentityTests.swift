@@ -90,7 +90,7 @@ struct TLSIdentityTests {
       try await reason(valid, to: "example.com").contains("for spiffe://acme/member/a, localhost"))
     #expect(
       try await reason(all.issue(.member, "b", at: Date() - 30 * 86_400)).contains(
-        "has ended on 20"))
+        "certificate expired on 20"))
     #expect(try await reason(others.issue(.member, "c")).contains("not trusted here: 'CN=others'"))
   }
 
