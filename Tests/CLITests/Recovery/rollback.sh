@@ -14,7 +14,8 @@ commit
 git init -q --bare -b unused "$work/origin.git"
 git remote add origin "$work/origin.git"
 git push -qu origin live
-background git git daemon --export-all --enable=receive-pack --base-path="$work" --listen=127.0.0.1 --port="${ports[2]}"
+# `git daemon` would fork this program, which then outlives the scenario.
+background git "$(git --exec-path)/git-daemon" --export-all --enable=receive-pack --base-path="$work" --listen=127.0.0.1 --port="${ports[2]}"
 eventually git ls-remote "$url"
 serve_plain
 sync --source shop

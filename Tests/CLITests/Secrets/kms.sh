@@ -34,5 +34,7 @@ has /plain/a 1
 
 kill -CONT "${pids[moto]}"
 eventually has /app/password hunter2
+# The last `apply` could not compare the secrets, so the source is stale until the next one.
+configsync apply >/dev/null
 eventually configsync check
 grep -q "the master key is available again" "$work/server.log"
