@@ -35,6 +35,6 @@ has /plain/a 1
 kill -CONT "${pids[moto]}"
 eventually has /app/password hunter2
 # The last `apply` could not compare the secrets, so the source is stale until the next one.
-configsync apply >/dev/null
+eventually configsync apply
 eventually configsync check
 grep -q "the master key is available again" "$work/server.log"
