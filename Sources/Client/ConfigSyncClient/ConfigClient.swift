@@ -224,13 +224,13 @@ public final class ConfigClient: Sendable {
   /// - Throws: `ClientError` if the stream ends before.
   func watchOnce(
     _ range: ClientRange, at cursor: WatchCursor, created: @escaping @Sendable () -> Void,
-    _ body: @escaping @Sendable (ClientBatch) -> Bool
+    _ body: @escaping @Sendable (ClientBatch) async throws -> Bool
   ) async throws {
     try await send(policy: RequestPolicy(repetition: .never)) { connection in
       let call = WatchCall(
         range: range, connection: connection, cursor: cursor, last: .max, secrets: .hidden,
         wantsPrevious: false)
-      if try await call.run(created: created, { body($0) }) {
+      if try await call.run(created: created, body) {
         throw ClientError(.unreachable, "\(connection.endpoint) has ended the watch")
       }
     }

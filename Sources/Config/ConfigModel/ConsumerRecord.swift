@@ -8,6 +8,10 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
     public var keys: Int
     /// The time at which the instance got these values, by its own clock, in the format of RFC 3339.
     public var since: String
+    /// Number of keys of each further prefix of the instance. Those have records of their own.
+    package var otherKeys: [Int] = []
+
+    private enum CodingKeys: CodingKey { case revision, keys, since }
 
     public init(revision: Int64, keys: Int, since: String) {
       (self.revision, self.keys, self.since) = (revision, keys, since)
@@ -16,6 +20,10 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
 
   public var instance: String
   public var prefix: String
+  /// The prefix without its final slash, if the instance also follows the key of that name; nil otherwise.
+  public var key: String?
+  /// The first prefix of an instance that follows several; nil in the record of that prefix.
+  public var firstPrefix: String?
   /// The keys in use; nil if the instance has accepted none.
   public var accepted: Position?
   /// The newest keys, if the instance has rejected them for `reason`.
@@ -30,6 +38,11 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
 
   public init(instance: String, prefix: String) {
     (self.instance, self.prefix) = (instance, prefix)
+  }
+
+  /// Returns true if the instance follows a key.
+  package func follows(key other: [UInt8]) -> Bool {
+    other.starts(with: prefix.utf8) || key?.utf8.elementsEqual(other) == true
   }
 }
 

@@ -17,13 +17,50 @@ struct CacheFile: Sendable {
       /// nil for a secret in a plain file.
       var value: Data?
       var isSecret: Bool
+      var mark: TypeMark?
     }
 
     var prefix: ExactText
     var cluster: UInt64
     var revision: Int64
     var items: [Item]
+    var maps: [ExactText]?
+    var own: Item?
+    var others: [Content]?
+
+    init(_ keys: ConfigKeys, secrets: Secrets) {
+      func item(name: String, entry: ConfigKeys.Entry) -> Item {
+        Item(
+          name: ExactText(name),
+          value: entry.isSecret && secrets == .omitted ? nil : Data(entry.bytes),
+          isSecret: entry.isSecret, mark: entry.mark)
+      }
+      prefix = ExactText(keys.prefix)
+      cluster = keys.cluster
+      revision = keys.revision
+      items = keys.sorted.map(item)
+      maps = keys.maps.isEmpty ? nil : keys.maps.sorted()
+      own = keys.own.map { item(name: keys.ownKey, entry: $0) }
+      others = keys.others.isEmpty ? nil : keys.others.map { Content($0, secrets: secrets) }
+    }
+
+    var allItems: [Item] { items + (own.map { [$0] } ?? []) + (others ?? []).flatMap(\.allItems) }
+
+    var keys: ConfigKeys {
+      func entry(of item: Item) -> ConfigKeys.Entry? {
+        item.value.map { ConfigKeys.Entry(Array($0), isSecret: item.isSecret, mark: item.mark) }
+      }
+      var keys: ConfigKeys = ConfigKeys(prefix: prefix.description, revision: revision)
+      keys.cluster = cluster
+      for item in items { keys.entries[item.name] = entry(of: item) }
+      keys.maps = Set(maps ?? [])
+      keys.own = own.flatMap(entry)
+      keys.others = (others ?? []).map(\.keys)
+      return keys
+    }
   }
+
+  private enum Secrets { case omitted, included }
 
   private static let format = "configsync-cache 1"
   private static let keyBytes = 32
@@ -36,42 +73,36 @@ struct CacheFile: Sendable {
     if key == nil, let mistake = keys.mistake(in: secrets) {
       throw problem("is not written: the secret \(mistake)")
     }
-    let items = keys.sorted.map { name, entry in
-      Content.Item(
-        name: ExactText(name), value: entry.isSecret && key == nil ? nil : Data(entry.bytes),
-        isSecret: entry.isSecret)
-    }
-    var body = try ReservedKeys.encode(
-      Content(
-        prefix: ExactText(keys.prefix), cluster: keys.cluster, revision: keys.revision, items: items
-      ))
+    let content: Content = Content(keys, secrets: key == nil ? .omitted : .included)
+    var body = try ReservedKeys.encode(content)
     if let key {
       let sealed = try AES.GCM.seal(body, using: key)
       body = Array(sealed.nonce) + Array(sealed.ciphertext) + Array(sealed.tag)
     }
     let head = CacheFile.head(key == nil ? "plain" : "encrypted", Data(body))
     try StagedFile(head + body, for: settings.file, .ownerOnly).commit()
-    if settings.secrets == .required, items.contains(where: \.isSecret) {
+    if settings.secrets == .required, content.allItems.contains(where: \.isSecret) {
       throw problem("has no secrets, so it can't serve a start: give it a key file")
     }
   }
 
   /// - Throws: `FileProblem` unless the file has all keys of this prefix that the service needs.
-  func read(prefix: String) throws -> ConfigKeys {
+  func read(prefix: String, others: [String] = []) throws -> ConfigKeys {
     let body = Array(try body())
     guard let content: Content = try? ReservedKeys.decode(from: body) else {
       throw problem("is damaged")
     }
-    var keys = ConfigKeys(prefix: prefix, revision: content.revision)
-    guard content.prefix == ExactText(keys.prefix) else {
-      throw problem("has the keys of '\(content.prefix)', not of '\(keys.prefix)'")
+    let keys: ConfigKeys = content.keys
+    let found: [String] = keys.all.map(\.prefix)
+    let wanted: [String] = ([prefix] + others).map(ConfigKeys.folder)
+    guard found.elementsEqual(wanted, by: { ExactText($0) == ExactText($1) }) else {
+      let names: [String] = [found, wanted].map { $0.joined(separator: "', '") }
+      throw problem("has the keys of '\(names[0])', not of '\(names[1])'")
     }
-    keys.cluster = content.cluster
-    for item in content.items {
-      guard item.value != nil || settings.secrets == .dispensable else {
-        throw problem("lacks the secret '\(item.name)', since it was written without a key file")
-      }
-      keys.entries[item.name] = item.value.map { .init(Array($0), isSecret: item.isSecret) }
+    if settings.secrets != .dispensable,
+      let item: Content.Item = content.allItems.first(where: { $0.value == nil })
+    {
+      throw problem("lacks the secret '\(item.name)', since it was written without a key file")
     }
     return keys
   }

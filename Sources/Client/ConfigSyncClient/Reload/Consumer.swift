@@ -126,6 +126,7 @@ package final class Consumer: Sendable {
   @discardableResult private func receive(_ keys: ConfigKeys) async -> ConfigRejection? {
     // An unchanged record is sent too, since a restored cluster has an older one.
     defer { publish() }
+    monitor.checkMarks(of: keys)
     guard state.withLockedValue({ $0.receive(keys) }) else { return nil }
     async let _ = tellIfSlow(keys.revision)
     return await offer(keys)
@@ -166,7 +167,10 @@ package final class Consumer: Sendable {
   private func startFromCache(because cause: any Error) async throws {
     guard let cache else { throw ConfigUnavailable(cause: cause) }
     do {
-      let keys = marked(try await onFileThread { try cache.read(prefix: self.settings.prefix) })
+      let keys = marked(
+        try await onFileThread {
+          try cache.read(prefix: self.settings.prefix, others: self.settings.otherPrefixes)
+        })
       do { try await use(keys, .cache) } catch { throw ConfigRejection(error, about: keys) }
       state.withLockedValue { $0.fallBack(to: keys, at: now) }
       if !(cause is ConfigRejection) { monitor.raise(.disconnected(reason: "\(cause)")) }

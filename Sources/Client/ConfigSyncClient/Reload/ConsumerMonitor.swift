@@ -1,12 +1,24 @@
 import ConfigModel
 import CoreMetrics
 import Logging
+import NIOConcurrencyHelpers
 
 /// Tells the log, the metrics and the service's callback what happens to a consumer.
 struct ConsumerMonitor: Sendable {
   let prefix: String
   let logger: Logger
   let alert: @Sendable (ConfigAlert) -> Void
+  let hasWarnedOfMarks: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
+
+  /// Warns once if the types of keys are guessed.
+  func checkMarks(of keys: ConfigKeys) {
+    guard let unmarked: ConfigKeys = keys.all.first(where: \.lacksMarks),
+      !hasWarnedOfMarks.withLockedValue({ exchange(&$0, with: true) })
+    else { return }
+    log(
+      .warning, "the type marks can't be read, so types are guessed from the values",
+      ["hint": "grant this user read access to the prefix \(TypeMark.key(for: unmarked.prefix))"])
+  }
 
   func applied(_ keys: ConfigKeys, from origin: ConfigOrigin) {
     log(.info, "configuration applied", ["revision": "\(keys.revision)", "from": "\(origin)"])

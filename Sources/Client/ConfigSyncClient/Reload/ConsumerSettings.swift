@@ -1,3 +1,4 @@
+import ConfigModel
 import Foundation
 import HostSystem
 public import Identity
@@ -29,6 +30,10 @@ public struct ConsumerSettings: Sendable {
   public var endpoints: [String]
   /// The folder of the keys, such as `/production/api/`. A missing slash at its end is added.
   public var prefix: String
+  /// Further prefixes, whose keys are delivered together with those of `prefix`.
+  package var otherPrefixes: [String] = []
+  /// True if a prefix without a final slash also stands for the key of that name.
+  package var includesOwnKeys: Bool = false
   public var credentials: ClientCredentials?
   /// The files for endpoints with `https`. The client reads them again when they are renewed.
   public var tls = TLSSettings()
@@ -49,6 +54,14 @@ public struct ConsumerSettings: Sendable {
 
   public init(endpoints: [String], prefix: String) {
     (self.endpoints, self.prefix) = (endpoints, prefix)
+  }
+
+  /// The folder of each prefix, and its key if that is followed too.
+  var scopes: [(folder: String, key: String?)] {
+    ([prefix] + otherPrefixes).map { given in
+      let folder: String = ConfigKeys.folder(given)
+      return (folder, includesOwnKeys && folder.utf8.count > given.utf8.count ? given : nil)
+    }
   }
 
   /// `ProcessInfo.hostName` would ask the name service, which may be down with the cluster.
@@ -72,7 +85,7 @@ public struct ConsumerSettings: Sendable {
 /// The limits of a consumer.
 enum ConsumerLimits {
   /// Segments of a key, and levels of JSON in a value. A deeper key is rejected, and a deeper value is a text.
-  static let depth = 200
+  static let depth = TypeMark.depthLimit
   /// Revisions that wait for a slow validation. The oldest is dropped: each has all keys.
   static let waitingRevisions = 16
   /// Quiet periods in a row with changes, after which the newest revision is applied anyway.

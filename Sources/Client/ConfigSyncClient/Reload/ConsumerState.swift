@@ -29,7 +29,7 @@ struct ConsumerState {
     guard let newest else { return true }
     // A restored cluster counts other changes, so the accepted revision means nothing there.
     if !newest.isInHistory(of: keys) { record.accepted?.revision = 0 }
-    guard newest.entries == keys.entries else { return true }
+    guard newest.hasValues(of: keys) else { return true }
     if record.rejected == nil {
       record.accepted?.revision = keys.revision
     } else {
@@ -68,6 +68,8 @@ extension ConfigKeys {
   }
 
   fileprivate func position(since time: String) -> ConsumerRecord.Position {
-    ConsumerRecord.Position(revision: revision, keys: entries.count, since: time)
+    var position = ConsumerRecord.Position(revision: revision, keys: count, since: time)
+    position.otherKeys = others.map(\.count)
+    return position
   }
 }

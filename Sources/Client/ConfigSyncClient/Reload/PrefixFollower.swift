@@ -1,5 +1,6 @@
 import ConfigModel
 import HostSystem
+import NIOConcurrencyHelpers
 import Synchronization
 
 /// Reads all keys of a prefix, and then follows their changes.
@@ -18,34 +19,19 @@ struct PrefixFollower: Sendable {
   let client: ConfigClient
   let settings: ConsumerSettings
 
-  private var range: ClientRange { .prefix(Array(ConfigKeys.folder(settings.prefix).utf8)) }
+  private var reader: PrefixReader { PrefixReader(client: client, settings: settings) }
 
   /// Reads the keys by a linearizable read, so that they are never older than those before.
-  func load() async throws -> ConfigKeys {
-    var found = try await client.range(range, secrets: .marked)
-    if !found.items.allSatisfy(\.isReadable) {
-      // This read moves on to a member that has the master key, or fails with the reason.
-      _ = try await client.range(range, secrets: .opened)
-      found = try await client.range(range, secrets: .marked)
-    }
-    var keys = ConfigKeys(prefix: settings.prefix, revision: found.revision)
-    keys.cluster = found.cluster
-    for item in found.items {
-      guard let name = keys.name(of: item.key) else { continue }
-      guard item.isReadable else { throw ClientError(.unreachable, "a secret can't be decrypted") }
-      keys.entries[name] = .init(item.value, isSecret: item.secrecy != .plain || isSecret(name))
-    }
-    return keys
-  }
+  func load() async throws -> ConfigKeys { try await reader.load().keys }
 
   /// Follows the keys until the task is cancelled.
   func run(_ tell: @escaping @Sendable (Event) -> Void) async {
     let backoff = Mutex<Backoff>(ConsumerLimits.backoff)
     while !Task.isCancelled {
       do {
-        let keys = try await load()
-        tell(.keys(keys))
-        try await follow(keys) { changed in
+        let reading: PrefixReader.Reading = try await reader.load()
+        tell(.keys(reading.keys))
+        try await follow(reading) { changed in
           tell(.keys(changed))
         } created: {
           let before: Int = backoff.withLock { $0.failures }
@@ -63,34 +49,67 @@ struct PrefixFollower: Sendable {
     }
   }
 
-  /// Watches the keys until a secret changes.
+  /// Watches all ranges, and returns when the keys must be read again.
   ///
-  /// An event does not say whether its value is encrypted. So the watch asks for hidden secrets, and leaves them to
-  /// `load`, which learns it.
+  /// Separate watches have no common order. So events are applied only if all values are in one folder; any other
+  /// change, including one of a mark, is left to `load`.
   private func follow(
-    _ loaded: ConfigKeys, changed: @escaping @Sendable (ConfigKeys) -> Void,
+    _ loaded: PrefixReader.Reading, changed: @escaping @Sendable (ConfigKeys) -> Void,
     created: @escaping @Sendable () -> Void
   ) async throws {
-    let current = Mutex(loaded)
-    let cursor = WatchCursor(loaded.revision + 1, of: loaded.cluster)
-    try await client.watchOnce(range, at: cursor, created: created) { batch in
-      var (keys, isChanged) = (current.withLock { $0 }, false)
-      keys.revision = batch.revision
-      for event in batch.events {
-        guard let name = keys.name(of: event.key) else { continue }
-        if event.value.elementsEqual(Plaintext.redacted.utf8) { return false }
-        keys.entries[name] = event.kind == .put ? .init(event.value, isSecret: isSecret(name)) : nil
-        isChanged = true
+    let ranges: [ClientRange] = loaded.valueRanges + loaded.markRanges
+    let isOneFolder: Bool = loaded.valueRanges == [.prefix(Array(loaded.keys.prefix.utf8))]
+    let current: NIOLockedValueBox<ConfigKeys> = NIOLockedValueBox(loaded.keys)
+    let pending: NIOLockedValueBox<Int> = NIOLockedValueBox(ranges.count)
+    let createdOne: @Sendable () -> Void = {
+      let left: Int = pending.withLockedValue { count in
+        count -= 1
+        return count
       }
-      current.withLock { [keys] in $0 = keys }
-      if isChanged { changed(keys) }
-      return true
+      if left == 0 { created() }
+    }
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      for (index, range) in ranges.enumerated() {
+        let cursor: WatchCursor = WatchCursor(loaded.keys.revision + 1, of: loaded.keys.cluster)
+        group.addTask {
+          try await client.watchOnce(range, at: cursor, created: createdOne) { batch in
+            guard isOneFolder, index == 0 else {
+              return batch.events.allSatisfy { $0.key.starts(with: ReservedKeys.prefix.utf8) }
+            }
+            let before: ConfigKeys = current.withLockedValue { $0 }
+            guard let keys: ConfigKeys = try await applying(batch, to: before) else { return false }
+            current.withLockedValue { $0 = keys }
+            if batch.events.contains(where: { keys.name(of: $0.key) != nil }) { changed(keys) }
+            return true
+          }
+        }
+      }
+      defer { group.cancelAll() }
+      try await group.next()
     }
   }
 
-  private func isSecret(_ name: ExactText) -> Bool {
-    settings.secrets.contains {
-      ConfigKeys.name(name.description, below: settings.prefix, isIn: $0)
+  /// Returns the keys after a revision; nil if they must be read again.
+  ///
+  /// An event does not say whether its value is encrypted. So the watch asks for hidden secrets, and leaves them to
+  /// `load`, which learns it.
+  private func applying(_ batch: ClientBatch, to before: ConfigKeys) async throws -> ConfigKeys? {
+    var keys: ConfigKeys = before
+    var needsMarks: Bool = !keys.maps.isEmpty
+    keys.revision = batch.revision
+    for event in batch.events {
+      guard let name: ExactText = keys.name(of: event.key) else { continue }
+      if event.value.elementsEqual(Plaintext.redacted.utf8) { return nil }
+      let isSecret: Bool = reader.isSecret(name: "\(name)", below: keys.prefix)
+      let entry: ConfigKeys.Entry = ConfigKeys.Entry(
+        event.value, isSecret: isSecret, mark: keys.entries[name]?.mark)
+      keys.entries[name] = event.kind == .put ? entry : nil
+      // A mark can't change the meaning of an ordinary string, or of a folder without indexes.
+      needsMarks =
+        needsMarks || entry.bytes.isEmpty || TypeMark.spelled(by: entry.bytes) != .string
+        || name.segments.contains { Int($0.description) != nil }
     }
+    if needsMarks { try await reader.readMarks(into: &keys) }
+    return keys.lacksMarks == before.lacksMarks ? keys : nil
   }
 }

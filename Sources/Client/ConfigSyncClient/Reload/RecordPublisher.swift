@@ -105,11 +105,27 @@ final class RecordPublisher: Sendable {
         }
       state.withLockedValue { $0.lease = lease }
       guard due.isUnsent || due.lease == nil else { return }
-      let key = ReservedKeys.consumer(of: record.prefix, lease: lease)
-      _ = try await client.put(Array(key.utf8), ReservedKeys.encode(record), lease: lease)
+      for record in recordsByPrefix(record) {
+        let key = ReservedKeys.consumer(of: record.prefix, lease: lease)
+        _ = try await client.put(Array(key.utf8), ReservedKeys.encode(record), lease: lease)
+      }
     } catch {
       state.withLockedValue { ($0.isUnsent, $0.isRenewalDue, $0.isInDoubt) = (true, true, true) }
       throw error
+    }
+  }
+
+  /// Returns a record for each prefix, so that `wait` finds the instance under any of them.
+  private func recordsByPrefix(_ first: ConsumerRecord) -> [ConsumerRecord] {
+    settings.scopes.enumerated().map { index, scope in
+      var record: ConsumerRecord = first
+      record.prefix = scope.folder
+      record.key = scope.key
+      guard index > 0 else { return record }
+      record.firstPrefix = first.prefix
+      record.accepted?.keys = first.accepted?.otherKeys.dropFirst(index - 1).first ?? 0
+      record.rejected?.keys = first.rejected?.otherKeys.dropFirst(index - 1).first ?? 0
+      return record
     }
   }
 

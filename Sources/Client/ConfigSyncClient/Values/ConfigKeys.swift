@@ -8,10 +8,16 @@ public struct ConfigKeys: Hashable, Sendable {
   package struct Entry: Hashable, Sendable {
     package var bytes: [UInt8]
     package var isSecret: Bool
+    /// The mark beside the key; nil if there is none.
+    package var mark: TypeMark?
 
-    package init(_ bytes: [UInt8], isSecret: Bool = false) {
+    package init(_ bytes: [UInt8], isSecret: Bool = false, mark: TypeMark? = nil) {
       (self.bytes, self.isSecret) = (bytes, isSecret)
+      self.mark = mark
     }
+
+    /// The type that the value has in Git, as far as the mark and the bytes tell.
+    package var type: TypeMark { TypeMark.type(of: bytes, mark: mark, isSecret: isSecret) }
   }
 
   /// The folder of the keys, with a slash at its end.
@@ -23,6 +29,14 @@ public struct ConfigKeys: Hashable, Sendable {
   /// True if the consumer has had secrets, or expects some. Its errors may quote them even if these keys have none.
   var isBesideSecrets = false
   package var entries: [ExactText: Entry] = [:]
+  /// Names of the folders, without a final slash, that are maps although their names count from 0.
+  package var maps: Set<ExactText> = []
+  /// The key that is named as the prefix without its slash; nil unless it exists and `includesOwnKeys` is set.
+  package var own: Entry?
+  /// The keys of `ConsumerSettings.otherPrefixes`, at the same revision.
+  package var others: [ConfigKeys] = []
+  /// True if the marks could not be read, so that all types are guessed.
+  package var lacksMarks: Bool = false
 
   /// Creates keys without a store, as for a test of a service.
   ///
@@ -53,12 +67,15 @@ public struct ConfigKeys: Hashable, Sendable {
     try TreeDecoder(self).decode(type)
   }
 
-  package var hasSecrets: Bool { isBesideSecrets || entries.values.contains(where: \.isSecret) }
+  package var hasSecrets: Bool {
+    isBesideSecrets || own?.isSecret == true || entries.values.contains(where: \.isSecret)
+      || others.contains(where: \.hasSecrets)
+  }
 
   /// Returns a message about the first of the names that is neither a key nor a folder; nil if there is none.
   package func mistake(in chosen: [String]) -> String? {
     chosen.first { one in
-      !entries.keys.contains { ConfigKeys.name("\($0)", below: prefix, isIn: one) }
+      !all.contains { $0.hasKey(in: one) }
     }
     .map { "'\($0)' is no key or folder below \(prefix), such as pool/size" }
   }
@@ -79,7 +96,8 @@ public struct ConfigKeys: Hashable, Sendable {
 
   /// Returns the name of a key below the prefix; nil for the program's own records, and for a key that is no text.
   package func name(of key: [UInt8]) -> ExactText? {
-    guard !key.starts(with: ReservedKeys.prefix.utf8) else { return nil }
+    guard !key.starts(with: ReservedKeys.prefix.utf8), !key.starts(with: TypeMark.prefix.utf8)
+    else { return nil }
     return String(validating: key.dropFirst(prefix.utf8.count), as: UTF8.self).map { ExactText($0) }
   }
 }

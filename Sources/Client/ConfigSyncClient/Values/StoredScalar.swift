@@ -10,6 +10,18 @@ protocol StoredScalar {
   static func read(_ value: ValueTree) -> Self?
 }
 
+extension StoredScalar {
+  /// The type that a value must have in Git for strict decoding; nil for any.
+  static var kind: ConfigKeys.Kind? {
+    switch self {
+    case is Bool.Type: .boolean
+    case is any Numeric.Type: .number
+    case is Data.Type: nil
+    default: .string
+    }
+  }
+}
+
 extension ValueTree {
   /// The text of a number, whether a document has it in quotes or not.
   fileprivate var digits: String? {
@@ -86,7 +98,7 @@ extension Data: StoredScalar {
   static let expectation = "bytes"
 
   static func read(_ value: ValueTree) -> Data? {
-    if case .stored(let entry) = value { return Data(entry.bytes) }
+    if case .stored(let entry) = value, !value.isNull { return Data(entry.bytes) }
     return value.text.map { Data($0.utf8) }
   }
 }

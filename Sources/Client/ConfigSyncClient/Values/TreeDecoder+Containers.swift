@@ -53,7 +53,7 @@ struct ListContainer: UnkeyedDecodingContainer {
   var isAtEnd: Bool { currentIndex >= items.count }
 
   mutating func decodeNil() -> Bool {
-    guard !isAtEnd, items[currentIndex] == .null else { return false }
+    guard !isAtEnd, items[currentIndex].isNull else { return false }
     currentIndex += 1
     return true
   }

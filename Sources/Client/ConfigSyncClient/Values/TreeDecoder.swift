@@ -3,16 +3,24 @@ import Foundation
 
 /// Decodes a part of a `ValueTree`. The wanted type decides how a stored value is read. No error quotes a secret.
 package struct TreeDecoder: Decoder, Sendable {
+  /// The treatment of a value whose type in Git is not the wanted one, such as `"8080"` for an `Int`.
+  enum Conversions: Sendable { case allowed, refused }
+
+  var conversions: Conversions = .allowed
   private let prefix: String
+  private let maps: Set<ExactText>
   private var tree: ValueTree
   package private(set) var codingPath: [any CodingKey] = []
   /// True inside of the value of a secret key.
   private var isInSecret = false
+  /// True inside of the value of any key, where a map is never a list.
+  private var isInValue: Bool = false
   /// Number of steps of `codingPath` that an error may name. The names inside of a secret are secret, too.
   private var openSteps = 0
 
   package init(_ keys: ConfigKeys) throws(ConfigRejection) {
     (prefix, tree) = (keys.prefix, try ValueTree(keys))
+    maps = keys.maps
   }
 
   package var userInfo: [CodingUserInfoKey: Any] { [:] }
@@ -20,8 +28,8 @@ package struct TreeDecoder: Decoder, Sendable {
 
   /// Returns the decoder of a member; nil if it is missing or null.
   package func member(_ name: String) -> TreeDecoder? {
-    guard case .map(let members) = tree.typed, let member = members[ExactText(name)],
-      member != .null
+    guard case .map(let members) = container.typed, let member = members[ExactText(name)],
+      !member.isNull
     else { return nil }
     return below(PathSegment(stringValue: name), member)
   }
@@ -29,12 +37,12 @@ package struct TreeDecoder: Decoder, Sendable {
   package func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<
     Key
   > {
-    guard case .map(let members) = tree.typed else { throw expected("a map") }
+    guard case .map(let members) = container.typed else { throw expected("a map") }
     return KeyedDecodingContainer(MapContainer(decoder: self, members: members))
   }
 
   package func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
-    guard let items = tree.items else { throw expected("a list") }
+    guard let items = container.items, isOfKind(.list) else { throw expected("a list") }
     return ListContainer(decoder: self, items: items)
   }
 
@@ -43,10 +51,21 @@ package struct TreeDecoder: Decoder, Sendable {
   func below(_ segment: any CodingKey, _ part: ValueTree) -> TreeDecoder {
     var decoder = self
     if case .stored(let entry) = tree, entry.isSecret { decoder.isInSecret = true }
+    if case .stored = tree { decoder.isInValue = true }
     decoder.codingPath.append(segment)
     if !decoder.isInSecret { decoder.openSteps += 1 }
     decoder.tree = part
     return decoder
+  }
+
+  private var container: ValueTree { conversions == .allowed ? tree.unmarked : tree }
+
+  /// Returns false if conversions are refused, and the value has another type in Git.
+  private func isOfKind(_ wanted: ConfigKeys.Kind?) -> Bool {
+    guard conversions == .refused, let wanted else { return true }
+    guard case .map = tree, wanted == .list else { return tree.kind == wanted }
+    let name: String = codingPath.map { ValueTree.escaped($0.stringValue) }.joined(separator: "/")
+    return !isInValue && !maps.contains(ExactText(name))
   }
 
   private func rejection(_ problem: String) -> ConfigRejection {
@@ -71,11 +90,11 @@ package struct TreeDecoder: Decoder, Sendable {
 }
 
 extension TreeDecoder: SingleValueDecodingContainer {
-  package func decodeNil() -> Bool { tree == .null }
+  package func decodeNil() -> Bool { tree.isNull }
 
   package func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
     if let scalar = type as? any StoredScalar.Type {
-      guard let value = scalar.read(tree), let value = value as? Value else {
+      guard isOfKind(scalar.kind), let value = scalar.read(tree), let value = value as? Value else {
         throw expected(scalar.expectation)
       }
       return value

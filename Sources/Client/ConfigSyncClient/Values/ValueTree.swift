@@ -1,9 +1,11 @@
 package import ConfigModel
 import Foundation
 
+typealias JSONReader = JSONTreeReader<ValueTree>
+
 /// Keys as nested maps, with the lists and documents in their values.
-package enum ValueTree: Hashable, Sendable {
-  /// The value of a key. The store keeps no type: the text `1` and the number 1 have the same bytes.
+package enum ValueTree: Hashable, Sendable, JSONTree {
+  /// The value of a key, whose type `typed` tells.
   case stored(ConfigKeys.Entry)
   case null
   case boolean(Bool)
@@ -30,18 +32,30 @@ package enum ValueTree: Hashable, Sendable {
     }
   }
 
-  /// The tree with a type at its top. A stored value is the number, boolean, list or map that it spells in JSON, and
-  /// otherwise a string. It stays `stored` if it is no text.
+  /// The tree with a type at its top. A stored value gets the type that it has in Git, and stays `stored` if it is not
+  /// UTF-8.
   package var typed: ValueTree {
     guard case .stored(let entry) = self, let text = String(validating: entry.bytes, as: UTF8.self)
     else { return self }
-    switch JSONReader.read(entry.bytes) {
-    case .list(let items): return .list(items)
-    case .map(let members): return .map(members)
-    case .number(text): return .number(text)
-    case .boolean(let value) where text == String(value): return .boolean(value)
-    default: return .string(text)
+    switch entry.type {
+    case .string, .map: return .string(text)
+    case .null: return .null
+    case .number: return .number(text)
+    case .boolean: return .boolean(text == "true")
+    case .json: return JSONReader.read(entry.bytes) ?? .string(text)
     }
+  }
+
+  /// True for a null, whether it is in a document or a key of its own.
+  package var isNull: Bool {
+    guard case .stored(let entry) = self else { return self == .null }
+    return entry.mark == .null && entry.bytes.isEmpty
+  }
+
+  /// The tree as a reader that expects a list or a map sees it: a stored string may spell one.
+  package var unmarked: ValueTree {
+    guard case .stored(let entry) = self, entry.mark == .string else { return self }
+    return .stored(ConfigKeys.Entry(entry.bytes, isSecret: entry.isSecret))
   }
 
   /// The items of a list, or of a map whose names count from 0, as `lists: indexed` publishes them.
@@ -58,7 +72,7 @@ package enum ValueTree: Hashable, Sendable {
   /// The text of a stored value or a scalar; nil for anything else.
   package var text: String? {
     switch self {
-    case .stored(let entry): String(validating: entry.bytes, as: UTF8.self)
+    case .stored(let entry): isNull ? nil : String(validating: entry.bytes, as: UTF8.self)
     case .string(let text), .number(let text): text
     case .boolean(let value): String(value)
     case .null, .list, .map: nil

@@ -43,7 +43,7 @@ package struct Rollout: Sendable, Encodable {
   package private(set) var ready: [ConsumerRecord] = []
   package private(set) var rejecting: [ConsumerRecord] = []
   package private(set) var behind: [ConsumerRecord] = []
-  /// The goal of each prefix. A consumer whose prefix has none is behind.
+  /// The goal of each prefix, or of its key for a consumer that follows that too. A consumer whose prefix has none is behind.
   package var goals: [ExactText: Goal] = [:]
 
   private enum CodingKeys: CodingKey { case revision, ready, rejecting, behind }
@@ -52,12 +52,14 @@ package struct Rollout: Sendable, Encodable {
   package init(of revision: Int64) { self.revision = revision }
 
   /// The number of ready instances. A restarted one may have two records for a while.
-  package var readyInstances: Int { Set(ready.map { [$0.prefix, $0.instance] }).count }
+  package var readyInstances: Int {
+    Set(ready.map { [$0.firstPrefix ?? $0.prefix, $0.instance] }).count
+  }
 
   /// Replaces the known consumers.
   package mutating func update(consumers: [ConsumerRecord]) {
     let groups: [Standing: [ConsumerRecord]] = Dictionary(grouping: consumers) { consumer in
-      goals[ExactText(consumer.prefix)]?.standing(of: consumer) ?? .behind
+      goals[ExactText(consumer.key ?? consumer.prefix)]?.standing(of: consumer) ?? .behind
     }
     ready = groups[.ready] ?? []
     rejecting = groups[.rejecting] ?? []

@@ -12,32 +12,35 @@ indirect enum Document: Sendable {
   case list([Document])
   case map([Member])
 
-  /// Gives each value the type that it spells. A secret that spells a number or a boolean is a string: most are
-  /// passwords.
+  /// Gives each value the type that it has in Git. A prefix that is a key itself gives the value of that key.
   ///
-  /// - Parameter strings: names of keys and folders whose values are strings, whatever they spell.
+  /// - Parameter strings: names of keys and folders whose values are strings, whatever their type.
   init(_ keys: ConfigKeys, strings: [String] = []) throws {
-    func convert(_ tree: ValueTree, _ name: String) throws -> Document {
-      if case .map(let members) = tree {
-        let below = { ConfigKeys.folder(name) + ValueTree.escaped($0) }
-        if !name.isEmpty, let items = tree.items {
-          return .list(try items.enumerated().map { try convert($1, below(String($0))) })
-        }
-        return .map(
-          try members.sorted { $0.key < $1.key }.map { ("\($0)", try convert($1, below("\($0)"))) })
-      }
+    func value(_ tree: ValueTree, key: String, isChosen: Bool) throws -> Document {
+      guard !tree.isNull else { return .null }
       guard let text = tree.text else {
-        throw ConfigRejection(
-          "this format can't hold bytes that are no text", key: keys.prefix + name)
+        throw ConfigRejection("this format can't hold bytes that are no text", key: key)
       }
-      let typed = tree.typed
-      let isChosen = strings.contains { ConfigKeys.name(name, below: keys.prefix, isIn: $0) }
-      // The short id of a commit may spell a number, as 1234e56 does.
-      let isHash = text.count >= 7 && text.contains("e") && text.allSatisfy(\.isHexDigit)
-      return isChosen || isHash || (tree.hasSecret && typed.text != nil)
-        ? .string(text) : Document(typed)
+      return isChosen ? .string(text) : Document(tree)
     }
-    self = try convert(ValueTree(keys), "")
+    func convert(_ tree: ValueTree, _ name: String) throws -> Document {
+      guard case .map(let members) = tree else {
+        let isChosen = strings.contains { ConfigKeys.name(name, below: keys.prefix, isIn: $0) }
+        return try value(tree, key: keys.prefix + name, isChosen: isChosen)
+      }
+      let below = { ConfigKeys.folder(name) + ValueTree.escaped($0) }
+      if !name.isEmpty, !keys.maps.contains(ExactText(name)), let items = tree.items {
+        return .list(try items.enumerated().map { try convert($1, below(String($0))) })
+      }
+      return .map(
+        try members.sorted { $0.key < $1.key }.map { ("\($0)", try convert($1, below("\($0)"))) })
+    }
+    if let own: ConfigKeys.Entry = keys.own, keys.entries.isEmpty {
+      let isChosen: Bool = strings.contains { ConfigKeys.name(keys.ownKey, below: "", isIn: $0) }
+      self = try value(.stored(own), key: keys.ownKey, isChosen: isChosen)
+    } else {
+      self = try convert(ValueTree(keys), "")
+    }
   }
 
   /// Creates the document of one value. Bytes that are no text are null.

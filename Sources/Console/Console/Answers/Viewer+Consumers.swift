@@ -52,11 +52,10 @@ extension Viewer {
     if keys.isEmpty, !records.isEmpty {
       keys = try await knownChanges(at: revision, entry: entry(at: revision)).changes.map(\.key)
     }
-    let concerned = Set(records.map(\.prefix)).filter { prefix in
-      keys.contains { $0.starts(with: prefix.utf8) }
-    }
+    let scopes = Dictionary(grouping: records) { $0.key ?? $0.prefix }
+    let concerned = Set(scopes.filter { keys.contains(where: $0.value[0].follows(key:)) }.keys)
     let goal: Rollout.Goal = Rollout.Goal(changedAt: revision)
-    let byState = Dictionary(grouping: records.filter { concerned.contains($0.prefix) }) {
+    let byState = Dictionary(grouping: records.filter { concerned.contains($0.key ?? $0.prefix) }) {
       record -> ConsumerRow.State in
       switch goal.standing(of: record) {
       case .ready: .running

@@ -1,20 +1,30 @@
-import ConfigModel
 import Foundation
+
+/// A value that `JSONTreeReader` can build.
+package protocol JSONTree {
+  static var null: Self { get }
+  static func boolean(_ value: Bool) -> Self
+  /// Creates a number from its digits, in JSON syntax.
+  static func number(_ digits: String) -> Self
+  static func string(_ text: String) -> Self
+  static func list(_ items: [Self]) -> Self
+  static func map(_ members: [ExactText: Self]) -> Self
+}
 
 /// Reads the JSON of a stored value (RFC 8259). Foundation's readers round numbers, and the compiler's would bring
 /// its C libraries into every service.
-struct JSONReader {
+package struct JSONTreeReader<Tree: JSONTree> {
   private var rest: ArraySlice<UInt8>
 
-  /// Returns nil if the bytes are no JSON, or nest deeper than `ConsumerLimits.depth`.
-  static func read(_ bytes: [UInt8]) -> ValueTree? {
-    var reader = JSONReader(rest: bytes[...])
+  /// Returns nil if the bytes are no JSON, or nest deeper than `TypeMark.depthLimit`.
+  package static func read(_ bytes: [UInt8]) -> Tree? {
+    var reader = JSONTreeReader(rest: bytes[...])
     let value = reader.value(depth: 0)
     return reader.rest.isEmpty ? value : nil
   }
 
-  private mutating func value(depth: Int) -> ValueTree? {
-    guard depth <= ConsumerLimits.depth else { return nil }
+  private mutating func value(depth: Int) -> Tree? {
+    guard depth <= TypeMark.depthLimit else { return nil }
     skipSpace()
     defer { skipSpace() }
     if take("{") { return map(depth: depth + 1) }
@@ -22,14 +32,14 @@ struct JSONReader {
     if take("null") { return .null }
     if take("true") { return .boolean(true) }
     if take("false") { return .boolean(false) }
-    return rest.first == UInt8(ascii: "\"") ? string() : number()
+    return rest.first == UInt8(ascii: "\"") ? string().map(Tree.string) : number()
   }
 
-  private mutating func map(depth: Int) -> ValueTree? {
-    var members: [ExactText: ValueTree] = [:]
+  private mutating func map(depth: Int) -> Tree? {
+    var members: [ExactText: Tree] = [:]
     skipSpace()
     while !take("}") {
-      guard members.isEmpty || take(","), case .string(let name) = value(depth: depth), take(":"),
+      guard members.isEmpty || take(","), let name = name(), take(":"),
         let member = value(depth: depth),
         members.updateValue(member, forKey: ExactText(name)) == nil
       else { return nil }
@@ -37,8 +47,14 @@ struct JSONReader {
     return .map(members)
   }
 
-  private mutating func list(depth: Int) -> ValueTree? {
-    var items: [ValueTree] = []
+  private mutating func name() -> String? {
+    skipSpace()
+    defer { skipSpace() }
+    return rest.first == UInt8(ascii: "\"") ? string() : nil
+  }
+
+  private mutating func list(depth: Int) -> Tree? {
+    var items: [Tree] = []
     skipSpace()
     while !take("]") {
       guard items.isEmpty || take(","), let item = value(depth: depth) else { return nil }
@@ -47,7 +63,7 @@ struct JSONReader {
     return .list(items)
   }
 
-  private mutating func string() -> ValueTree? {
+  private mutating func string() -> String? {
     let start = rest
     var hasEscapes = false
     rest.removeFirst()
@@ -56,14 +72,12 @@ struct JSONReader {
       guard let byte = rest.popFirst(), byte >= 0x20 else { return nil }
     }
     let quoted = start[..<rest.startIndex]
-    let text =
-      hasEscapes
+    return hasEscapes
       ? try? JSONDecoder().decode(String.self, from: Data(quoted))
       : String(validating: quoted.dropFirst().dropLast(), as: UTF8.self)
-    return text.map(ValueTree.string)
   }
 
-  private mutating func number() -> ValueTree? {
+  private mutating func number() -> Tree? {
     let start = rest
     _ = take("-")
     guard take("0") || takeDigits(), !take(".") || takeDigits() else { return nil }

@@ -1,0 +1,135 @@
+import ConfigModel
+import StoreModel
+
+/// Reads the keys and the type marks of a consumer's prefixes, all at one revision.
+struct PrefixReader: Sendable {
+  /// The keys, and the ranges that the user was allowed to read for them.
+  struct Reading: Sendable {
+    var keys: ConfigKeys
+    var valueRanges: [ClientRange] = []
+    var markRanges: [ClientRange] = []
+  }
+
+  let client: ConfigClient
+  let settings: ConsumerSettings
+
+  /// Reads by linearizable reads, so that the keys are never older than those before.
+  func load() async throws -> Reading {
+    var readings: [Reading] = []
+    for scope in settings.scopes {
+      let revision: Int64 = readings.first?.keys.revision ?? 0
+      readings.append(try await load(folder: scope.folder, key: scope.key, at: revision))
+    }
+    var whole: Reading = Reading(
+      keys: readings[0].keys, valueRanges: readings.flatMap(\.valueRanges),
+      markRanges: readings.flatMap(\.markRanges))
+    whole.keys.others = readings.dropFirst().map(\.keys)
+    guard whole.keys.others.allSatisfy({ $0.cluster == whole.keys.cluster }) else {
+      throw ClientError(.unreachable, "the endpoints belong to different clusters")
+    }
+    return whole
+  }
+
+  /// Gives the keys of a folder the marks that they have at their revision.
+  ///
+  /// - Returns: false if the user may not read the marks.
+  @discardableResult func readMarks(into keys: inout ConfigKeys) async throws -> Bool {
+    let range: ClientRange = .prefix(Array(TypeMark.key(for: keys.prefix).utf8))
+    let found: ClientRangeResult? = try await ifPermitted(range, at: keys.revision)
+    keys.lacksMarks = found == nil
+    var marks: [ExactText: TypeMark] = [:]
+    for item in found?.items ?? [] {
+      guard let name = keys.name(of: Array(item.key.dropFirst(TypeMark.prefix.utf8.count))) else {
+        continue
+      }
+      marks[name] = TypeMark(stored: item.value)
+      if marks[name] == nil { keys.lacksMarks = true }
+    }
+    for (name, entry) in keys.entries where entry.mark != marks[name] {
+      keys.entries[name]?.mark = marks[name]
+    }
+    keys.maps = Set(
+      marks.filter { $0.key.isFolder && $0.value == .map }.keys.map {
+        ExactText(String(decoding: $0.bytes.dropLast(), as: UTF8.self))
+      })
+    return found != nil
+  }
+
+  /// Returns true if the settings call a key secret.
+  func isSecret(name: String, below folder: String) -> Bool {
+    settings.secrets.contains { ConfigKeys.name(name, below: folder, isIn: $0) }
+  }
+
+  /// With a key, a permission for either the key or the folder is enough.
+  private func load(folder: String, key: String?, at revision: Int64) async throws -> Reading {
+    let range: ClientRange = .prefix(Array(folder.utf8))
+    var reading: Reading = Reading(keys: ConfigKeys(prefix: folder, revision: revision))
+    var denial: ClientError?
+    do {
+      for item in try await values(of: range, for: &reading) {
+        guard let name: ExactText = reading.keys.name(of: item.key) else { continue }
+        reading.keys.entries[name] = try entry(of: item, name: "\(name)", below: folder)
+      }
+      if try await readMarks(into: &reading.keys) {
+        reading.markRanges.append(.prefix(Array(TypeMark.key(for: folder).utf8)))
+      }
+    } catch let error as ClientError where error.cause == .permissionDenied && key != nil {
+      denial = error
+    }
+    guard let key else { return reading }
+    do {
+      try await load(key: key, into: &reading)
+    } catch let error as ClientError where error.cause == .permissionDenied && denial == nil {
+      // A role for a folder does not cover the key of the same name.
+    }
+    if let denial, reading.keys.own == nil { throw denial }
+    return reading
+  }
+
+  private func load(key: String, into reading: inout Reading) async throws {
+    guard let item = try await values(of: .key(Array(key.utf8)), for: &reading).first else {
+      return
+    }
+    let range: ClientRange = .key(TypeMark.key(for: item.key))
+    let found: ClientRangeResult? = try await ifPermitted(range, at: reading.keys.revision)
+    reading.keys.own = try entry(of: item, name: key, below: "")
+    reading.keys.own?.mark = found?.items.first.flatMap { TypeMark(stored: $0.value) }
+    reading.keys.lacksMarks = found == nil
+    if found != nil { reading.markRanges.append(range) }
+  }
+
+  /// Reads a range at the revision of `reading`. The first range sets that revision.
+  private func values(of range: ClientRange, for reading: inout Reading) async throws
+    -> [ClientItem]
+  {
+    let revision: Int64 = reading.keys.revision
+    var found: ClientRangeResult = try await client.range(range, at: revision, secrets: .marked)
+    if !found.items.allSatisfy(\.isReadable) {
+      // This read moves on to a member that has the master key, or fails with the reason.
+      _ = try await client.range(range, at: revision, secrets: .opened)
+      found = try await client.range(range, at: revision, secrets: .marked)
+    }
+    if revision == 0 { reading.keys.revision = found.revision }
+    reading.keys.cluster = found.cluster
+    reading.valueRanges.append(range)
+    return found.items
+  }
+
+  private func entry(of item: ClientItem, name: String, below folder: String) throws
+    -> ConfigKeys.Entry
+  {
+    guard item.isReadable else { throw ClientError(.unreachable, "a secret can't be decrypted") }
+    return ConfigKeys.Entry(
+      item.value, isSecret: item.secrecy != .plain || isSecret(name: name, below: folder))
+  }
+
+  private func ifPermitted(_ range: ClientRange, at revision: Int64) async throws
+    -> ClientRangeResult?
+  {
+    do {
+      return try await client.range(range, at: revision)
+    } catch let error as ClientError where error.cause == .permissionDenied {
+      return nil
+    }
+  }
+}
