@@ -2,12 +2,16 @@ import ArgumentParser
 import ConfigModel
 import ConfigSyncClient
 import Logging
+import Sidecar
 
 /// Flags of the commands that follow a prefix for a service.
 struct ConsumerOptions: ParsableArguments {
   @Option(
-    name: [.long, .customShort("p")], help: "The folder of the keys, such as /production/api/.")
-  var prefix: String
+    name: [.long, .customShort("p")],
+    help:
+      "The prefix of the keys, such as /production/api/. It can be repeated: later prefixes override earlier ones."
+  )
+  var prefix: [String] = []
 
   @Flag(help: "Accept a prefix without keys.")
   var allowEmpty = false
@@ -26,13 +30,28 @@ struct ConsumerOptions: ParsableArguments {
 
   func validate() throws {
     // An unset variable in a script must not hand every key to a program.
-    guard !prefix.isEmpty else {
+    guard !prefix.contains("") else {
       throw ValidationError("--prefix is empty: '/' stands for all keys")
     }
   }
 
   func settings(_ cluster: ClusterOptions, _ logger: Logger) throws -> ConsumerSettings {
-    var settings = ConsumerSettings(endpoints: cluster.endpoints.commaSeparated, prefix: prefix)
+    guard !prefix.isEmpty else {
+      throw CommandFailure(.unknown, "--prefix is required, as in --prefix /production/api/")
+    }
+    return try settings(cluster, logger, prefixes: prefix)
+  }
+
+  /// - Parameter prefixes: at least one prefix. If one is repeated, its last position counts.
+  func settings(_ cluster: ClusterOptions, _ logger: Logger, prefixes: [String]) throws
+    -> ConsumerSettings
+  {
+    var seen: Set<ExactText> = []
+    let distinct: [String] = prefixes.reversed()
+      .filter { seen.insert(ExactText(ConfigKeys.folder($0))).inserted }.reversed()
+    var settings = ConsumerSettings(
+      endpoints: cluster.endpoints.commaSeparated, prefix: distinct[0])
+    settings.otherPrefixes = Array(distinct.dropFirst())
     (settings.credentials, settings.tls) = (try cluster.credentials(), cluster.tls)
     (settings.secrets, settings.logger) = (secret, logger)
     if noRecord || !instance.isEmpty { settings.instance = noRecord ? nil : instance }
@@ -41,10 +60,10 @@ struct ConsumerOptions: ParsableArguments {
 
   /// Rejects a prefix without keys, which is mostly a misspelt one.
   func checkPresence(of keys: ConfigKeys) throws {
-    guard keys.entries.isEmpty, !allowEmpty else { return }
-    let hint =
-      prefix.hasPrefix("/") ? "correct --prefix, or give --allow-empty" : "most keys begin with '/'"
-    throw ConfigRejection("there is no key below \(keys.prefix): \(hint)")
+    guard !allowEmpty, let empty: ConfigKeys = keys.all.first(where: { $0.count == 0 }) else {
+      return
+    }
+    throw ConfigRejection(emptyPrefix: empty.prefix)
   }
 }
 

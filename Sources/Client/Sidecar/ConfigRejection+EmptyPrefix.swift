@@ -1,0 +1,10 @@
+package import ConfigSyncClient
+
+extension ConfigRejection {
+  /// Creates the rejection of a prefix without keys, which is usually misspelled.
+  package init(emptyPrefix prefix: String) {
+    let hint: String =
+      prefix.hasPrefix("/") ? "correct --prefix, or give --allow-empty" : "most keys begin with '/'"
+    self.init("there is no key below \(prefix): \(hint)")
+  }
+}
