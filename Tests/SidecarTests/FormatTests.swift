@@ -52,7 +52,8 @@ struct FormatTests {
 
   @Test func anEnvironmentKeepsToTheSystemsNamesAndLimits() throws {
     func environment(_ values: [String: String], start: String = "") throws -> [String: String] {
-      try Variables(ConfigKeys(prefix: "/p/", values: values), start: start).environment()
+      try Variables(ConfigKeys(prefix: "/p/", values: values), naming: .init(start: start))
+        .environment()
     }
     let largest = String(repeating: "x", count: SidecarLimits.variableBytes - 2)
     #expect(

@@ -18,8 +18,7 @@ struct ExecCommand: AsyncParsableCommand {
 
   @OptionGroup var keys: ConsumerOptions
 
-  @Option(help: "A text before the name of each variable, such as APP_.")
-  var variablePrefix = ""
+  @OptionGroup var names: VariableOptions
 
   @Flag(help: "Read the keys once, and do not watch them.")
   var once = false
@@ -65,7 +64,7 @@ struct ExecCommand: AsyncParsableCommand {
     let file = envFile.map { RenderedFile(.init(path: $0)) }
     let consumer = Consumer(settings) { [self] found, _ in
       try keys.checkPresence(of: found)
-      let variables = try Variables(found, start: variablePrefix)
+      let variables = try Variables(found.merged(), naming: names.naming)
       let environment = try variables.environment()
       try await file?.replace(by: variables.script, of: found)
       try await supervisor.update(environment)

@@ -22,6 +22,7 @@ package final class Consumer: Sendable {
   private let waiting = NIOLockedValueBox<[ConfigKeys]>([])
   private let hasHadSecrets = Atomic(false)
   private let hasRun = Atomic(false)
+  private let wakes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
   package init(
     _ settings: ConsumerSettings, alert: @escaping @Sendable (ConfigAlert) -> Void = { _ in },
@@ -69,8 +70,14 @@ package final class Consumer: Sendable {
     await publisher?.withdraw(shared)
   }
 
+  /// Makes `run` offer the latest keys once more, even if they were accepted. It does nothing before the first keys.
+  package func refresh() {
+    state.withLockedValue { $0.requestRefresh() }
+    wakes.continuation.yield()
+  }
+
   private func follow(_ client: ConfigClient) async {
-    let (wakes, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let (wakes, wake) = self.wakes
     await withDiscardingTaskGroup { group in
       group.addTask { await self.publisher?.run(client) }
       group.addTask {

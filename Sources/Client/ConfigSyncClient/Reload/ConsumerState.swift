@@ -7,6 +7,7 @@ struct ConsumerState {
   private var newest: ConfigKeys?
   /// The time at which the last rejection is retried; nil for never.
   var retryTime: ContinuousClock.Instant?
+  private var needsRefresh: Bool = false
 
   init(instance: String, prefix: String) {
     record = ConsumerRecord(instance: instance, prefix: prefix)
@@ -15,8 +16,12 @@ struct ConsumerState {
   /// The newest keys, if the service has rejected them.
   var rejected: ConfigKeys? { record.rejected == nil ? nil : newest }
 
-  /// Returns the rejected keys once `retryTime` has been reached.
-  func keysToRetry(at now: ContinuousClock.Instant) -> ConfigKeys? {
+  /// Makes the next call of `keysToRetry` return the latest keys, if there are any.
+  mutating func requestRefresh() { needsRefresh = newest != nil }
+
+  /// Returns the rejected keys once `retryTime` has been reached, and the latest keys after a request to refresh.
+  mutating func keysToRetry(at now: ContinuousClock.Instant) -> ConfigKeys? {
+    if exchange(&needsRefresh, with: false) { return newest }
     guard let retryTime, now >= retryTime else { return nil }
     return rejected
   }
@@ -40,6 +45,9 @@ struct ConsumerState {
 
   /// Notes that the service uses the newest keys.
   mutating func accept(_ keys: ConfigKeys, at time: String) {
+    // Keys that are accepted again keep their time, so that a refresh writes no record.
+    let isRepeated: Bool = record.rejected == nil && record.accepted?.revision == keys.revision
+    let time: String = isRepeated ? record.accepted?.since ?? time : time
     (record.accepted, record.rejected, record.reason) = (keys.position(since: time), nil, nil)
   }
 

@@ -22,7 +22,7 @@ package enum FileFormat: String, Sendable, CaseIterable {
     let lines: [String]
     switch self {
     case .env:
-      let variables = try Variables(keys, start: variablePrefix)
+      let variables = try Variables(keys, naming: Variables.Naming(start: variablePrefix))
       try variables.checkNames()
       return variables.script
     case .json: lines = [try document().indentedJSON()]

@@ -4,49 +4,85 @@ import Foundation
 
 /// Keys as variables of an environment: `pool/max-size` is `POOL_MAX_SIZE`.
 package struct Variables: Sendable {
+  /// An environment variable and the key that it comes from.
+  package struct Variable: Sendable, Equatable {
+    package var name: String
+    package var key: String
+    package var bytes: [UInt8]
+
+    /// The value as a string. It is exact if the variables hold `Values.text`.
+    package var value: String { String(decoding: bytes, as: UTF8.self) }
+  }
+
+  /// The values that are accepted. NUL never is.
+  package enum Values: Sendable {
+    /// Only UTF-8.
+    case text
+    case bytes
+  }
+
   /// Variables that decide which code a program runs. A key of such a name is seldom meant for that.
   private static let reserved: Set<String> = [
     "PATH", "HOME", "IFS", "BASH_ENV", "SHELLOPTS", "PS4",
   ]
 
-  private var all: [(name: String, key: String, value: String)] = []
+  /// The variables, in the order of their keys.
+  package private(set) var all: [Variable] = []
 
-  /// - Parameters:
-  ///   - prefix: the beginning of all keys, which is not part of the names.
-  ///   - start: a text before each name.
-  /// - Throws: `ConfigRejection` if two keys would have one name, or a value is no text.
+  /// - Parameter prefix: the beginning of all keys, which is not part of the names.
+  /// - Throws: `ConfigRejection` if two keys would have one name, or a value is not accepted.
   package init(
-    _ items: [(key: String, value: [UInt8])], below prefix: String, start: String = ""
+    _ items: [(key: String, value: [UInt8])], below prefix: String, naming: Naming = Naming(),
+    holding values: Values = .text
   ) throws(ConfigRejection) {
     var keys: [String: String] = [:]
     for (key, bytes) in items {
-      let name = Variables.name(of: key, below: prefix, start: start)
+      let name: String = naming.name(of: key, below: prefix)
       if let other = keys.updateValue(key, forKey: name) {
         throw ConfigRejection(
-          "'\(other)' and '\(key)' would both be the variable \(name): choose fewer keys by --prefix"
-        )
+          "'\(other)' and '\(key)' would both be the variable \(name): "
+            + naming.advice(toSeparate: other, from: key, below: prefix))
       }
-      guard !bytes.contains(0), let value = String(validating: bytes, as: UTF8.self) else {
-        throw ConfigRejection("a variable can't hold bytes that are no text", key: key)
+      guard !bytes.contains(0), values == .bytes || String(validating: bytes, as: UTF8.self) != nil
+      else {
+        throw ConfigRejection(
+          values == .bytes
+            ? "an environment variable can't hold a NUL byte"
+            : "a variable can't hold bytes that are no text", key: key)
       }
-      all.append((name, key, value))
+      all.append(Variable(name: name, key: key, bytes: bytes))
     }
   }
 
-  package init(_ keys: ConfigKeys, start: String = "") throws(ConfigRejection) {
-    try self.init(
-      keys.sorted.map { (keys.prefix + $0, $1.bytes) }, below: keys.prefix, start: start)
+  /// A key `own` counts if there is no key below it, and is named by its last segment. A null is empty.
+  package init(
+    _ keys: ConfigKeys, naming: Naming = Naming(), holding values: Values = .text
+  ) throws(ConfigRejection) {
+    var items: [(key: String, value: [UInt8])] = keys.sorted.map { (keys.prefix + $0, $1.bytes) }
+    if items.isEmpty, let own: ConfigKeys.Entry = keys.own { items = [(keys.ownKey, own.bytes)] }
+    try self.init(items, below: keys.prefix, naming: naming, holding: values)
   }
 
   /// Assignments for a shell, a line for each variable.
-  package var script: String { all.map { "\($0.name)=\(Quoting.shell($0.value))\n" }.joined() }
+  package var script: String { String(decoding: scriptBytes, as: UTF8.self) }
+
+  /// The bytes of `script`, which are also exact for values that are not UTF-8.
+  package var scriptBytes: [UInt8] {
+    all.flatMap { variable -> [UInt8] in
+      // Each byte is quoted as the scalar of its number.
+      let scalars = String.UnicodeScalarView(variable.bytes.map { Unicode.Scalar($0) })
+      let line: String = "\(variable.name)=\(Quoting.shell(String(scalars)))\n"
+      return line.unicodeScalars.map { UInt8($0.value) }
+    }
+  }
 
   /// - Throws: `ConfigRejection` if a variable would replace one of the system.
   func checkNames() throws(ConfigRejection) {
-    for (name, key, _) in all where Variables.reserved.contains(name) || name.hasPrefix("LD_") {
+    for variable in all
+    where Variables.reserved.contains(variable.name) || variable.name.hasPrefix("LD_") {
       throw ConfigRejection(
-        "it would replace the system's variable \(name): use --variable-prefix of exec or render",
-        key: key)
+        "it would replace the system's variable \(variable.name): use --variable-prefix of exec or render",
+        key: variable.key)
     }
   }
 
@@ -56,25 +92,16 @@ package struct Variables: Sendable {
   package func environment() throws(ConfigRejection) -> [String: String] {
     try checkNames()
     var total = 0
-    for (name, key, value) in all {
-      let size = name.utf8.count + 1 + value.utf8.count
+    for variable in all {
+      let size = variable.name.utf8.count + 1 + variable.bytes.count
       // The system counts the end of each text, and the pointer to it.
       total += size + 1 + MemoryLayout<Int>.size
       guard size <= SidecarLimits.variableBytes, total <= SidecarLimits.environmentBytes else {
         throw ConfigRejection(
           "a variable holds \(SidecarLimits.variableBytes) bytes, and all together "
-            + "\(SidecarLimits.environmentBytes): use 'configsync render'", key: key)
+            + "\(SidecarLimits.environmentBytes): use 'configsync render'", key: variable.key)
       }
     }
     return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0.value) })
-  }
-
-  private static func name(of key: String, below prefix: String, start: String) -> String {
-    var rest = key.dropFirst(prefix.count).drop { $0 == "/" }
-    if rest.isEmpty { rest = key.split(separator: "/").last ?? "_" }
-    let name = (start + rest.uppercased()).map {
-      $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "_"
-    }
-    return (name.first?.isNumber == true ? "_" : "") + String(name)
   }
 }
