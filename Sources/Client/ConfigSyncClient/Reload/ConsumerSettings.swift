@@ -90,6 +90,8 @@ enum ConsumerLimits {
   static let waitingRevisions = 16
   /// Quiet periods in a row with changes, after which the newest revision is applied anyway.
   static let quietPeriods = 10
+  /// Attempts to read all ranges at one revision while compactions interfere. After them the read fails.
+  static let readAttempts: Int = 3
   /// Size of a reason, key or name in a log or a record. A longer one is cut.
   static let reasonBytes = 1024
   /// Delays between attempts to reach the cluster.

@@ -1,6 +1,7 @@
 import ConfigModel
 import HostSystem
 import NIOConcurrencyHelpers
+import StoreModel
 import Synchronization
 
 /// Reads all keys of a prefix, and then follows their changes.
@@ -109,7 +110,11 @@ struct PrefixFollower: Sendable {
         needsMarks || entry.bytes.isEmpty || TypeMark.spelled(by: entry.bytes) != .string
         || name.segments.contains { Int($0.description) != nil }
     }
-    if needsMarks { try await reader.readMarks(into: &keys) }
+    do {
+      if needsMarks { try await reader.readMarks(into: &keys) }
+    } catch let error as ClientError where error.cause == .compacted {
+      return nil
+    }
     return keys.lacksMarks == before.lacksMarks ? keys : nil
   }
 }

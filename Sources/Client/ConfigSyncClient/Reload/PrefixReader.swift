@@ -15,6 +15,18 @@ struct PrefixReader: Sendable {
 
   /// Reads by linearizable reads, so that the keys are never older than those before.
   func load() async throws -> Reading {
+    for _ in 1..<ConsumerLimits.readAttempts {
+      do {
+        return try await loadOnce()
+      } catch let error as ClientError where error.cause == .compacted {
+        // A compaction has passed the revision between two ranges.
+        continue
+      }
+    }
+    return try await loadOnce()
+  }
+
+  private func loadOnce() async throws -> Reading {
     var readings: [Reading] = []
     for scope in settings.scopes {
       let revision: Int64 = readings.first?.keys.revision ?? 0

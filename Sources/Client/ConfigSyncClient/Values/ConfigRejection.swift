@@ -26,7 +26,11 @@ extension ConfigRejection {
       ?? ConfigRejection(
         keys.hasSecrets
           ? "\(type(of: error)), whose text is left out because it may quote a secret" : "\(error)")
-    let secrets = keys.sorted.filter(\.entry.isSecret).flatMap { ValueTree.stored($0.entry).texts }
+    let values: [ValueTree] = keys.all
+      .flatMap { $0.sorted.map(\.entry) + ($0.own.map { [$0] } ?? []) }
+      .filter(\.isSecret).map(ValueTree.stored)
+    // A secret string may spell JSON, and the service may quote a part of that.
+    let secrets: [String] = values.flatMap { $0.texts + $0.unmarked.texts }
     for secret in secrets.sorted(by: { $0.utf8.count > $1.utf8.count })
     where secret.utf8.count >= ConfigRejection.shortestSecret {
       problem = problem.replacingOccurrences(
