@@ -14,7 +14,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak record-costs failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak record-costs round-trip failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -103,6 +103,10 @@ soak: setup
 record-costs: setup
 	$(RELEASE) --product configsync
 	@Tests/Benchmarks/record_costs.py
+
+# Random documents, or with FILES=FOLDER real files, must come back from every format of `render` as they were committed.
+round-trip: setup build
+	@DOCUMENTS=$(or $(DOCUMENTS),300) SEED=$(or $(SEED),1) FILES='$(abspath $(FILES))' Scripts/scenario.sh Consumers/round-trip
 
 # Injects failures, and prints how long `status`, `check`, the console and Prometheus take to report each.
 failures: setup build

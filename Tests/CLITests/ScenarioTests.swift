@@ -41,7 +41,7 @@ private func run(_ scenario: String) async throws {
 
   @Test(
     .enabled(if: pythonOfClient("consumers") != nil),
-    arguments: ["formats", "flags", "python", "etcd"])
+    arguments: ["formats", "round-trip", "flags", "python", "etcd"])
   func withPackagesOfPyPI(_ name: String) async throws { try await run("Consumers/" + name) }
 
   @Test(.enabled(if: isInstalled("traefik"))) func withTraefik() async throws {

@@ -116,7 +116,9 @@ struct RenderCommand: AsyncParsableCommand {
       throw CommandFailure(
         .unknown, "give --template, or --format env, json, yaml, toml or properties")
     }
-    return { [self] in try format.text(of: $0, strings: string, variablePrefix: variablePrefix) }
+    return { [self] in
+      try format.text(of: $0, strings: string, naming: .init(start: variablePrefix))
+    }
   }
 
   private func file() throws -> RenderedFile? {

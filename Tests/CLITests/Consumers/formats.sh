@@ -17,7 +17,7 @@ cat >app.json <<'END'
 END
 publish
 for format in env json yaml toml properties; do
-  configsync render --once --prefix /app/ --string version --out "$work/app.$format"
+  configsync render --once --prefix /app/ --out "$work/app.$format"
 done
 "$(python_of consumers)" - "$work/app." <<'END'
 import json, subprocess, sys, tomllib, javaproperties, yaml
