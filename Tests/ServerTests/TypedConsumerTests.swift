@@ -82,6 +82,6 @@ import Testing
   }
 }
 
-extension AsyncStream {
+extension AsyncStream where Element: Sendable {
   fileprivate func next() async -> Element? { await first { _ in true } }
 }

@@ -35,6 +35,8 @@ public struct ConfigKeys: Hashable, Sendable {
   package var own: Entry?
   /// The keys of `ConsumerSettings.otherPrefixes`, at the same revision.
   package var others: [ConfigKeys] = []
+  /// True if the prefix was asked for as one value, which may be an indexed list. Otherwise it is always a map.
+  package var isValue: Bool = false
   /// True if the marks could not be read, so that all types are guessed.
   package var lacksMarks: Bool = false
 
