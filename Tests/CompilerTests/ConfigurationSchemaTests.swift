@@ -39,6 +39,13 @@ struct ConfigurationSchemaTests {
     ("{apiVersion: configsync/v1, limits: {maxValueBytes: 9000000}}", false),
     ("{apiVersion: configsync/v1, limits: {maxKeys: 0}}", false),
     ("{apiVersion: configsync/v1, polices: []}", false),
+    (
+      "{apiVersion: configsync/v1, types: false, nulls: keep, files: [{match: a, nulls: drop}]}",
+      true
+    ),
+    ("{apiVersion: configsync/v1, types: never}", false),
+    ("{apiVersion: configsync/v1, nulls: true}", false),
+    ("{apiVersion: configsync/v1, files: [{match: a, nulls: kept}]}", false),
     ("{apiVersion: configsync/v1, signatures: none}", true),
     ("{apiVersion: configsync/v1, prune: {maxDeletes: 0}}", true),
     ("{apiVersion: configsync/v1, prune: {maxDeletes: 100, maxDeletePercent: 30}}", true),

@@ -26,6 +26,10 @@ public struct ChangesRecord: Hashable, Sendable, Codable {
   public var keys: [String]?
   /// The latest earlier applications, up to `namedBytes` of keys; nil for none.
   public var earlier: [Application]?
+  /// The changes of type that the values don't show, by key, up to `typeBytes` of keys; nil for none.
+  package var types: [String: TypeChange]?
+  /// The size of the keys in `types`, past which further keys are left out.
+  package static let typeBytes: Int = 16 << 10
 
   public init(added: Int, folder: String) { (self.added, self.folder) = (added, folder) }
 }

@@ -8,12 +8,16 @@ public struct KeySpace: Sendable {
     public var origin: SourceSpan
     /// The format of `value`.
     public var form: Form
+    /// The folders above the key that are indexed lists: bit 0 is its parent, bit 1 the next one up.
+    package var listLevels: UInt64 = 0
 
     public enum Form: Hashable, Sendable {
       /// The bytes of a string, or of a raw file.
       case text
       /// JSON: any value other than a string.
       case json
+      /// A null that is kept. The value is empty.
+      case null
     }
 
     public init(
@@ -42,9 +46,9 @@ public struct KeySpace: Sendable {
 }
 
 extension KeySpace.Item? {
-  /// Returns true if both items are missing, or have the same value. A secret that was sealed again counts as
-  /// another value.
+  /// Returns true if both items are missing, or have the same value and type. A secret that was sealed again
+  /// counts as another value.
   public func hasValue(of other: KeySpace.Item?) -> Bool {
-    self?.value == other?.value && self?.secret == other?.secret
+    self?.value == other?.value && self?.form == other?.form && self?.secret == other?.secret
   }
 }

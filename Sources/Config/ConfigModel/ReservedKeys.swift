@@ -19,6 +19,11 @@ public enum ReservedKeys {
   public static func rejections(of name: String) -> String { source(name) + "rejected/" }
   public static func corrections(of name: String) -> String { source(name) + "corrections/" }
 
+  /// Returns true for the key of a record or of a type mark, which is not configuration.
+  package static func contains(_ key: [UInt8]) -> Bool {
+    key.starts(with: prefix.utf8) || key.starts(with: TypeMark.prefix.utf8)
+  }
+
   public static func encode(_ record: some Encodable) throws -> [UInt8] {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

@@ -9,7 +9,7 @@
 /// The type that a value has in Git. The store keeps only bytes, which are the same for `1` and `"1"`.
 public enum TypeMark: String, Hashable, Sendable, Codable, CaseIterable {
   case string, number, boolean
-  /// A list or a map, as JSON.
+  /// A list or a map, as JSON; or a document that is a single string, with its quotes.
   case json
   /// A null, whose value is empty.
   case null
@@ -65,6 +65,7 @@ public enum TypeMark: String, Hashable, Sendable, Codable, CaseIterable {
     switch mark {
     case .string: .string
     case .null where bytes.isEmpty: .null
+    case .json where isQuoted(bytes): .json
     case let mark? where mark == spelled(by: bytes): mark
     default: guess(for: bytes, isSecret: isSecret)
     }
@@ -80,6 +81,14 @@ public enum TypeMark: String, Hashable, Sendable, Codable, CaseIterable {
   }
 
   private static let jsonStarts: [UInt8] = Array("{[tf-0123456789 \t\r\n".utf8)
+
+  private static func isQuoted(_ bytes: [UInt8]) -> Bool {
+    guard bytes.first == UInt8(ascii: "\""), case .string? = JSONTreeReader<Shape>.read(bytes)
+    else {
+      return false
+    }
+    return true
+  }
 
   private static func resemblesHash(_ bytes: [UInt8]) -> Bool {
     bytes.count >= 7 && bytes.contains(UInt8(ascii: "e"))

@@ -22,6 +22,9 @@ struct Document: Sendable {
   /// True if the document publishes nothing, and has a value only for schemas to check.
   var isUnwritten = false
   var lists = FileReading.Lists.whole
+  var nulls: Settings.Nulls?
+  /// True if the document is one of several that are published under their numbers.
+  var isListItem: Bool = false
 
   /// The document as it is published: with `${/` for each `$${/`. It must have no references.
   var closed: Document {
@@ -49,6 +52,8 @@ extension Document {
       references: parsed.references, schemas: schemas)
     document.schemaMember = parsed.schemaMember
     document.lists = file.reading.lists
+    document.nulls = file.nulls
+    document.isListItem = file.reading.documents == .numbered
     switch parsed.content {
     case .nothing:
       guard let unwritten = parsed.unwritten, !schemas.isEmpty else { return [] }
@@ -88,6 +93,8 @@ struct CompiledItem: Sendable {
     case json
     /// The bytes are the JSON of a document, which holds further values.
     case document
+    /// A null that is kept, which has no bytes.
+    case null
   }
 
   var path: ConfigPath
@@ -100,6 +107,8 @@ struct CompiledItem: Sendable {
   var open: OpenValue?
   /// The value of a document without references, for references of other keys that lead into it.
   var document: OpenValue?
+  /// See `KeySpace.Item.listLevels`.
+  var listLevels: UInt64 = 0
 }
 
 /// The keys and findings of one document or file. The same bytes, path and settings give the same
@@ -107,6 +116,8 @@ struct CompiledItem: Sendable {
 struct CompiledFile: Sendable {
   var items: [CompiledItem] = []
   var diagnostics: [Diagnostic] = []
+  /// The warnings of `Flattener`. They are kept apart so that they can't crowd out an error.
+  var warnings: [Diagnostic] = []
   /// The documents that a schema is to check.
   var checked: [CheckedDocument] = []
 }
@@ -122,6 +133,8 @@ struct Flattener {
   /// Bytes of all keys so far, including the paths of maps.
   private var keyBytes = 0
   private var isTooLong = false
+  /// The `listLevels` of the key that is being published.
+  private var listLevels: UInt64
 
   static func flatten(_ document: Document, _ settings: Settings) -> CompiledFile {
     var flattener = Flattener(document: document, settings: settings)
@@ -132,6 +145,7 @@ struct Flattener {
   private init(document: Document, settings: Settings) {
     self.document = document
     self.settings = settings
+    listLevels = document.isListItem ? 1 : 0
   }
 
   /// Returns the key of a file: the prefix, its folders and its name. A structured file loses its
@@ -163,6 +177,8 @@ struct Flattener {
       if case .raw(let bytes) = document.content { publish(document.path, bytes, .text, place) }
       return
     }
+    // A null without text is an empty document, or a Jsonnet program that publishes nothing.
+    if value.isNull, value.span.start == value.span.end { return }
     if document.path == settings.prefix, !value.isMap, !value.isNothing {
       return report(
         .rootNotMap, value.span,
@@ -186,17 +202,56 @@ struct Flattener {
         .rootNotMap, start(of: value),
         "a document needs a name of its own: '_' at the root has none")
     }
-    guard !value.isNothing else { return }
-    publish(value, as: .document, document.path, SourceSpan(file: document.file))
+    let place: SourceSpan = SourceSpan(file: document.file)
+    if value.isNull { return publishNull(at: document.path, place: start(of: value)) }
+    guard let kept = document.nulls == .keep ? value : droppingNulls(of: value) else { return }
+    publish(kept, as: .document, document.path, place)
+  }
+
+  /// Returns a value without its nulls and maps of nulls; nil if nothing is left. Lists stay as they are.
+  private mutating func droppingNulls(of value: ConfigValue) -> ConfigValue? {
+    guard case .map(let members) = value.content, !members.isEmpty else { return value }
+    var kept: [ConfigValue.Member] = []
+    for var member in members {
+      if member.value.isNull {
+        warnOfDroppedNull(at: member.keySpan)
+      } else if let rest = droppingNulls(of: member.value) {
+        member.value = rest
+        kept.append(member)
+      }
+    }
+    return kept.isEmpty ? nil : ConfigValue(.map(kept), at: value.span)
+  }
+
+  private mutating func publishNull(at path: ConfigPath, place: SourceSpan) {
+    guard path != settings.prefix else { return }
+    guard document.nulls == .keep else { return warnOfDroppedNull(at: place) }
+    publish(path, [], .null, place)
+  }
+
+  /// The warning names no key, because a file of a layer gives keys in many namespaces.
+  private mutating func warnOfDroppedNull(at place: SourceSpan) {
+    guard document.nulls == nil, result.warnings.count < CompilerLimits.diagnosticsPerFile else {
+      return
+    }
+    result.warnings.append(
+      Diagnostic(
+        .configUnused, .warning, at: place, "this null removes nothing and is not published",
+        hint:
+          "set 'nulls: keep' in \(Settings.fileName) to publish it, or 'nulls: drop' to leave it out"
+      ))
   }
 
   private mutating func publishLeaves(
     _ value: ConfigValue, _ path: ConfigPath, place: SourceSpan
   ) {
+    let outer: UInt64 = listLevels
+    defer { listLevels = outer }
     switch value.content {
-    case .null: return
+    case .null: publishNull(at: path, place: place)
     case .map(let members):
       if members.isEmpty, path != settings.prefix { publish(path, Array("{}".utf8), .json, place) }
+      listLevels = outer << 1
       for member in members {
         if member.key.isEmpty {
           report(
@@ -210,6 +265,7 @@ struct Flattener {
       }
     case .string, .secret: publish(value, as: .text, path, place)
     case .sequence(let items) where document.lists == .indexed && !items.isEmpty:
+      listLevels = outer << 1 | 1
       for (index, item) in items.enumerated() {
         let inner = path.appending(String(index))
         guard isWithinLimits(inner, at: item.span) else { continue }
@@ -245,7 +301,8 @@ struct Flattener {
     if value.hasReference {
       let open = OpenValue(value, document.references)
       result.items.append(
-        CompiledItem(path: path, value: [], form: form, origin: place, open: open))
+        CompiledItem(
+          path: path, value: [], form: form, origin: place, open: open, listLevels: listLevels))
     } else {
       let count = result.items.count
       let plain = value.unescaped
@@ -265,7 +322,8 @@ struct Flattener {
         "the value has \(value.count) bytes, more than \(settings.maximumValueBytes)",
         hint: Flattener.tooLargeHint)
     }
-    result.items.append(CompiledItem(path: path, value: value, form: form, origin: place))
+    result.items.append(
+      CompiledItem(path: path, value: value, form: form, origin: place, listLevels: listLevels))
   }
 }
 
@@ -304,6 +362,6 @@ extension ConfigValue {
   func published(as form: CompiledItem.Form) -> [UInt8] {
     if form == .text, case .string(let text) = content { return Array(text.utf8) }
     if form == .text, case .secret = content { return Array(Plaintext.redacted.utf8) }
-    return canonicalJSON(nulls: .dropped)
+    return isNull ? [] : canonicalJSON(nulls: .kept)
   }
 }

@@ -17,6 +17,7 @@ public final class CompileCache: Sendable {
     /// The schema that configsync.yaml names for the file.
     var schema: NamedSchema?
     var reading: FileReading
+    var nulls: Settings.Nulls?
     /// The repository's name, to which sealed values are bound.
     var repository: String
   }

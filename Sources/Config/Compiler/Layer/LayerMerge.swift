@@ -9,7 +9,11 @@ enum LayerMerge {
     }
     if high.isUnwritten || low.isUnwritten { return written(of: high, low) }
     var document = high
-    if let value = lay(above, over: below) {
+    document.nulls = high.nulls ?? low.nulls
+    if above.removes(below, nulls: document.nulls) {
+      // Schemas still check the null.
+      document.isUnwritten = true
+    } else if let value = lay(above, over: below, nulls: document.nulls) {
       document.content = .value(value)
     } else {
       // All values were removed: a higher layer starts anew, and only the schemas remain.
@@ -58,7 +62,9 @@ enum LayerMerge {
   /// keeps the place where it is written.
   ///
   /// - Returns: nil for a map of which everything was removed.
-  static func lay(_ high: ConfigValue, over low: ConfigValue) -> ConfigValue? {
+  static func lay(_ high: ConfigValue, over low: ConfigValue, nulls: Settings.Nulls?)
+    -> ConfigValue?
+  {
     guard case .map(let above) = high.content, case .map(let below) = low.content else {
       return high
     }
@@ -69,8 +75,9 @@ enum LayerMerge {
       if let place = places[Array(member.key.utf8)] {
         // A null that removes a value is dropped with it. If there is none to remove, the null
         // stays, since schemas check it.
-        let isRemoval = member.value.isNull && !members[place].value.isNothing
-        guard !isRemoval, let value = lay(member.value, over: members[place].value) else {
+        let isRemoval = member.value.removes(members[place].value, nulls: nulls)
+        guard !isRemoval, let value = lay(member.value, over: members[place].value, nulls: nulls)
+        else {
           removed.insert(place)
           continue
         }
@@ -135,6 +142,13 @@ enum LayerMerge {
     Dictionary(
       members.enumerated().map { (Array($0.element.key.utf8), $0.offset) },
       uniquingKeysWith: { first, _ in first })
+  }
+}
+
+extension ConfigValue {
+  /// Returns true if the value is a null that removes something from a lower layer. A null over a null repeats it.
+  fileprivate func removes(_ lower: ConfigValue, nulls: Settings.Nulls?) -> Bool {
+    isNull && !(nulls == .keep ? lower.isNull : lower.isNothing)
   }
 }
 

@@ -9,6 +9,8 @@ struct PublishedFile: Sendable {
   /// The schema that configsync.yaml names for the file.
   var schema: NamedSchema?
   var reading = FileReading()
+  /// The setting of the file's rule, or else the one at the top of configsync.yaml.
+  var nulls: Settings.Nulls?
 
   var isJsonnet: Bool {
     encoding != .raw && reading.syntax == nil && JsonnetStage.isJsonnet(name)

@@ -64,13 +64,27 @@ struct MergedKeys: Sendable {
 
 extension CompiledItem {
   init(path: ConfigPath, published item: KeySpace.Item) {
-    self.init(
-      path: path, value: item.value, form: item.form == .text ? .text : .json, origin: item.origin,
-      secret: item.secret)
+    let form: Form =
+      switch item.form {
+      case .text: .text
+      case .json: .json
+      case .null: .null
+      }
+    self.init(path: path, value: item.value, form: form, origin: item.origin, secret: item.secret)
+    listLevels = item.listLevels
   }
 
   var published: KeySpace.Item {
-    KeySpace.Item(value: value, origin: origin, form: form == .text ? .text : .json, secret: secret)
+    let published: KeySpace.Item.Form =
+      switch form {
+      case .text: .text
+      case .null: .null
+      case .json, .document: .json
+      }
+    var item: KeySpace.Item = KeySpace.Item(
+      value: value, origin: origin, form: published, secret: secret)
+    item.listLevels = listLevels
+    return item
   }
 
   /// True if a reference to the item needs more than its bytes.
@@ -133,7 +147,10 @@ struct KeyMerger {
         diagnostics.append(
           Diagnostic(
             .keyReserved, at: item.origin, key: path,
-            "keys under '\(ConfigPath.reserved)' are the program's own", hint: "rename the key"))
+            path.isTypeMark
+              ? "keys that begin with '\(TypeMark.prefix)' are reserved for type marks"
+              : "keys under '\(ConfigPath.reserved)' are the program's own",
+            hint: "rename the key"))
       }
       while let last = beginnings.last, !path.begins(with: last.key) { beginnings.removeLast() }
       // A key that begins with the last one, but is not inside it, lies below the same value as the

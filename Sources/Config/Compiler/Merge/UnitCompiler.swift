@@ -46,7 +46,7 @@ struct UnitCompiler {
     }
     return PublishedFile(
       file: file, name: name, encoding: encoding, schema: rule?.schema,
-      reading: rule?.reading ?? FileReading())
+      reading: rule?.reading ?? FileReading(), nulls: rule?.nulls ?? settings.nulls)
   }
 
   /// Returns whether a symbolic link leads to a folder whose files would be published in the link's
@@ -105,7 +105,7 @@ struct UnitCompiler {
       for document in documents {
         let found = Flattener.flatten(document, settings)
         compiled.items += found.items
-        compiled.diagnostics += found.diagnostics
+        compiled.diagnostics += found.diagnostics + found.warnings
         if !schemas.isEmpty {
           // Several documents of a file would share one key in the cache, so their checks are not
           // cached.
@@ -136,7 +136,7 @@ struct UnitCompiler {
         path: ConfigPath(escaped: file.file.path), objectID: id, encoding: file.encoding,
         prefix: settings.prefix, root: ConfigPath(escaped: settings.root),
         maximumValueBytes: settings.maximumValueBytes, schema: file.schema,
-        reading: file.reading, repository: settings.name)
+        reading: file.reading, nulls: file.nulls, repository: settings.name)
     }
   }
 
@@ -176,6 +176,7 @@ struct UnitCompiler {
     for document in joined.documents(&diagnostics) {
       let compiled = Flattener.flatten(document, settings)
       diagnostics += compiled.diagnostics
+      unit.remarks += compiled.warnings
       unit.add(compiled.items, document.schemas.isEmpty ? nil : CheckedDocument(document))
       if unit.bytes > keySpaceBytes { break }
     }

@@ -57,8 +57,9 @@ enum PolicyInput {
     if let template = item.secret {
       return template.value.replacingSecrets { scalar, span in
         SecretMark.sealed.map(of: scalar.type.rawValue, at: span).content
-      }.canonicalJSON(nulls: .dropped)
+      }.canonicalJSON(nulls: .kept)
     }
+    if item.form == .null { return Array("null".utf8) }
     guard item.form == .text else { return item.value }
     guard let text = String(validating: item.value, as: UTF8.self) else {
       return Array("null".utf8)

@@ -101,6 +101,11 @@ public struct FindingGuide: Sendable {
     `644`. A warning.
     Quote it if it is a text, as a postal code or the mode of a file is. Write an octal number \
     as `0o644`.
+    null.dropped
+    A null removes nothing from a lower layer and is not published, so its name is missing from \
+    rendered files. A warning.
+    Set `nulls: keep` to publish it, or `nulls: drop` to leave it out without a warning: at the \
+    top of `configsync.yaml`, or in the file's rule.
     root.not-map
     A file named `_` at the root adds no segment, so its value would have no key: with `leaf` it \
     must be a map, and it can't be a document.

@@ -28,6 +28,11 @@ public enum ConfigurationSchema {
           "description": "How files become keys.",
           "$ref": "#/$defs/encoding", "default": "leaf"
         },
+        "nulls": {"$ref": "#/$defs/nulls"},
+        "types": {
+          "description": "Whether the reconciler writes type marks, from which consumers learn the types of values.",
+          "type": "boolean", "default": true
+        },
         "files": {
           "description": "Rules for files; the first that matches wins.",
           "type": "array",
@@ -41,6 +46,7 @@ public enum ConfigurationSchema {
                 "type": "string", "minLength": 1
               },
               "encode": {"$ref": "#/$defs/encoding"},
+              "nulls": {"$ref": "#/$defs/nulls"},
               "ignore": {
                 "description": "Leaves the file out, unparsed.",
                 "type": "boolean", "default": false
@@ -145,7 +151,13 @@ public enum ConfigurationSchema {
           }
         }
       },
-      "$defs": {"encoding": {"enum": ["leaf", "document", "raw"]}}
+      "$defs": {
+        "encoding": {"enum": ["leaf", "document", "raw"]},
+        "nulls": {
+          "description": "Whether nulls that remove nothing are published. Without it they are dropped with a warning.",
+          "enum": ["keep", "drop"]
+        }
+      }
     }
 
     """#

@@ -4,12 +4,16 @@ public import ConfigModel
 public struct Settings: Sendable {
   public enum Encoding: String, Hashable, Sendable, CaseIterable { case leaf, document, raw }
 
+  /// The treatment of nulls that remove nothing from a lower layer.
+  enum Nulls: String, Hashable, Sendable { case keep, drop }
+
   struct FileRule: Hashable, Sendable {
     var match: Glob
     var encoding: Encoding?
     var isIgnored = false
     var schema: NamedSchema?
     var reading = FileReading()
+    var nulls: Nulls?
     var place: SourceSpan
   }
 
@@ -45,6 +49,10 @@ public struct Settings: Sendable {
   /// The folder that all keys of this source lie in, without a slash at its end.
   public internal(set) var prefix = ConfigPath.root
   var encoding = Encoding.leaf
+  /// The default for all files; nil drops nulls with a warning.
+  var nulls: Nulls?
+  /// True if the reconciler writes type marks.
+  public internal(set) var publishesTypes: Bool = true
   var files: [FileRule] = []
   /// In the order of configsync.yaml.
   var layers: [NamespaceLayers] = []
@@ -85,7 +93,7 @@ public struct Settings: Sendable {
 struct SettingsReader {
   private static let known: Set<String> = [
     "apiVersion", "name", "root", "prefix", "encode", "files", "layers", "limits",
-    "policies", "owners", "prune", "protect", "signatures", "freeze", "rollbacks",
+    "policies", "owners", "prune", "protect", "signatures", "freeze", "rollbacks", "nulls", "types",
   ]
 
   var settings = Settings()
@@ -146,6 +154,8 @@ struct SettingsReader {
     case "name": readName(value)
     case "root": readRoot(value)
     case "encode": settings.encoding = encoding(value) ?? settings.encoding
+    case "nulls": settings.nulls = nulls(value)
+    case "types": readTypes(value)
     case "files": readFiles(value)
     case "layers": readLayers(value)
     case "limits": readLimits(value)
@@ -251,6 +261,7 @@ struct SettingsReader {
     var isIgnored = false
     var schema: NamedSchema?
     var reading = FileReading()
+    var nulls: Settings.Nulls?
     if value["match"] == nil { invalid(value.span, "the rule has no 'match'") }
     for member in members {
       switch (member.key, member.value.content) {
@@ -264,11 +275,13 @@ struct SettingsReader {
       case ("encode", _): encoding = self.encoding(member.value)
       case ("ignore", .boolean(let flag)): isIgnored = flag
       case ("ignore", _): invalid(member.value.span, "ignore is true or false")
+      case ("nulls", _): nulls = self.nulls(member.value)
       case ("schema", _): schema = namedSchema(member.value)
       case ("syntax", _), ("documents", _), ("lists", _): read(member, into: &reading)
       default:
         unknown(
-          member, among: ["match", "encode", "ignore", "schema", "syntax", "documents", "lists"])
+          member,
+          among: ["match", "encode", "ignore", "schema", "nulls", "syntax", "documents", "lists"])
       }
     }
     if let schema, encoding == .raw || isIgnored {
@@ -282,7 +295,7 @@ struct SettingsReader {
       settings.files.append(
         Settings.FileRule(
           match: match, encoding: encoding, isIgnored: isIgnored, schema: schema,
-          reading: reading, place: value["match"]?.span ?? value.span))
+          reading: reading, nulls: nulls, place: value["match"]?.span ?? value.span))
     }
   }
 
