@@ -62,6 +62,8 @@ public enum CompilerLimits {
   public static let patternSteps = 50_000_000_000
   /// The maximum number of keys in a chain of references.
   public static let referenceChain = 200
+  /// The maximum number of `|url` filters in one reference. Further ones are part of the key.
+  static let referenceFilters: Int = 4
   /// The maximum size of all values that resolving references produces. A key's value counts when
   /// it is resolved, and again when it is published.
   public static let resolvedBytes = 256 << 20

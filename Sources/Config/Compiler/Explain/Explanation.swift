@@ -134,7 +134,7 @@ struct Explainer {
       return ReferenceText.parts(of: text).compactMap { part in
         guard case .reference(let reference) = part else { return nil }
         let span = places.popFirst() ?? value.span
-        return reference.target(from: key).map {
+        return reference.applyingFilters(from: key) { keySpace[$0] != nil }.target(from: key).map {
           .init(text: reference.text, span: span, target: $0)
         }
       }

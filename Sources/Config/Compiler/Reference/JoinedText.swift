@@ -16,12 +16,15 @@ struct JoinedText {
     byteCount += text.utf8.count
   }
 
+  /// - Parameter encodings: the number of times to percent-encode the value.
   /// - Returns: false if the value has no text, as a list.
-  mutating func append(_ value: ConfigValue) -> Bool {
+  mutating func append(_ value: ConfigValue, encodings: Int) -> Bool {
     switch value.content {
-    case .string(let text), .number(let text): append(text)
+    case .string(let text), .number(let text):
+      append(SecretScalar.Part.text(text).percentEncoded(times: encodings).written)
     case .boolean(let flag): append(String(flag))
-    case .secret(let scalar):
+    case .secret(var scalar):
+      scalar.parts = scalar.parts.map { $0.percentEncoded(times: encodings) }
       parts += [.text(rest)] + scalar.parts
       rest = ""
       // Each part takes memory, even if it is short.

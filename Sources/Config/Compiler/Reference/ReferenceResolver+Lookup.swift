@@ -23,6 +23,11 @@ extension ReferenceResolver {
     }
   }
 
+  /// Returns true if a key, or a value in a document, has this path. Resolves no reference.
+  mutating func isDefined(_ path: ConfigPath) -> Bool {
+    keys[path] != nil || valueInDocument(path)?.1.isNull == false
+  }
+
   mutating func remember(_ outcome: Outcome, _ path: ConfigPath) -> Outcome {
     outcomes[path] = outcome
     return outcome

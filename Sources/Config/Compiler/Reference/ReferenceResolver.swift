@@ -244,17 +244,23 @@ struct ReferenceResolver {
     for part in parts {
       switch part {
       case .text(let text): joined.append(text)
-      case .reference(let reference):
+      case .reference(let written):
+        let reference: Reference = written.applyingFilters(from: trail.key) { target in
+          noteRead(of: target)
+          return isDefined(target)
+        }
         let span = places.popFirst() ?? value.span
         guard let (found, place) = target(of: reference, at: span) else {
           isWhole = false
           continue
         }
-        if parts.count == 1 { return found.moved(to: value.span) }
-        guard joined.append(found) else {
+        if parts.count == 1, reference.encodings == 0 { return found.moved(to: value.span) }
+        guard joined.append(found, encodings: reference.encodings) else {
           report(
             .referenceType, span, "'\(reference.text)' is a list, which has no place in a text",
-            hint: "a reference that is the whole text keeps the type",
+            hint: reference.encodings > 0
+              ? "'|url' encodes a string, a number or a boolean"
+              : "a reference that is the whole text keeps the type",
             related: .init(place, "the list is here"))
           isWhole = false
           continue
@@ -320,7 +326,9 @@ struct ReferenceResolver {
       let near = suggestionsLeft >= 0 ? keys.near(target, besides: trail.key) : nil
       report(
         .referenceUnknown, span, "'\(trail.key)' refers to '\(target)', which is not there",
-        hint: near.map { "did you mean '\($0)'?" } ?? "it has no value, after all layers")
+        hint: reference.lastFilter != nil
+          ? "the only filter is '|url'"
+          : near.map { "did you mean '\($0)'?" } ?? "it has no value, after all layers")
       return nil
     }
   }

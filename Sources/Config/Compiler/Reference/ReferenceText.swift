@@ -3,7 +3,7 @@ import ConfigModel
 // References are parsed as bytes: Swift combines a `/` or `}` and a combining mark after it into
 // one character.
 
-/// A reference in a text: `${/a/b}`, `${./b}` or `${../b}`.
+/// A reference in a text: `${/a/b}`, `${./b}` or `${../b}`, optionally with a filter: `${./b|url}`.
 struct Reference: Hashable {
   /// The reference as it is written, with `${` and `}`.
   var text: String
@@ -12,6 +12,8 @@ struct Reference: Hashable {
   var levels: Int?
   /// The segments of the path, escaped as in keys.
   var segments: [String]
+  /// The number of times to percent-encode the value. `applyingFilters` sets it.
+  var encodings: Int = 0
 
   /// - Parameter inner: the bytes between the braces.
   init(inner: ArraySlice<UInt8>) {
@@ -30,6 +32,33 @@ struct Reference: Hashable {
       }
     }
     segments = ConfigPath.segments(of: String(decoding: rest, as: UTF8.self))
+  }
+
+  /// Returns the reference with each `|url` at its end read as a filter. A key whose name ends in
+  /// `|url` takes precedence.
+  ///
+  /// - Parameter key: the key whose value holds the reference.
+  func applyingFilters(from key: ConfigPath, exists: (ConfigPath) -> Bool) -> Reference {
+    var reference: Reference = self
+    while reference.encodings < CompilerLimits.referenceFilters,
+      let (name, filter) = reference.lastFilter, filter == "url",
+      !(reference.target(from: key).map(exists) ?? false)
+    {
+      reference.segments[segments.count - 1] = name
+      reference.encodings += 1
+    }
+    return reference
+  }
+
+  /// The last segment, split at its last `|`, without the spaces around that; nil if it has none.
+  var lastFilter: (name: String, filter: String)? {
+    guard let bytes: String.UTF8View = segments.last?.utf8,
+      let bar: String.Index = bytes.lastIndex(of: UInt8(ascii: "|"))
+    else { return nil }
+    let space: UInt8 = UInt8(ascii: " ")
+    let name: [UInt8] = bytes[..<bar].reversed().drop { $0 == space }.reversed()
+    let filter: [UInt8] = bytes[bar...].dropFirst().filter { $0 != space }
+    return (String(decoding: name, as: UTF8.self), String(decoding: filter, as: UTF8.self))
   }
 
   /// Returns the key that the reference leads to; nil if a segment is empty, if the path leads

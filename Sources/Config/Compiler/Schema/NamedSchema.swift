@@ -71,17 +71,7 @@ enum RepositoryPath {
 
   /// Returns a path as a relative URI (RFC 3986).
   static func escaped(_ path: String) -> String {
-    var bytes: [UInt8] = []
-    for byte in path.utf8 {
-      if byte.isLetter || byte.isDigit || "/-._~".utf8.contains(byte) {
-        bytes.append(byte)
-      } else {
-        bytes += "%".utf8
-        bytes += String(byte >> 4, radix: 16, uppercase: true).utf8
-        bytes += String(byte & 15, radix: 16, uppercase: true).utf8
-      }
-    }
-    return String(decoding: bytes, as: UTF8.self)
+    ConfigPath.segments(of: path).map { Quoting.url($0) }.joined(separator: "/")
   }
 
   /// Returns the path that `uri(of:)` made the URI from; nil for any other URI.

@@ -4,6 +4,8 @@ public struct SecretScalar: Hashable, Sendable {
     case text(String)
     /// A secret, and the place where it is written.
     case secret(Secret, SourceSpan)
+    /// A secret that the reconciler percent-encodes after opening it.
+    case urlEncoded(Secret, SourceSpan, times: Int)
   }
 
   public var type: SecretType
@@ -25,7 +27,26 @@ extension SecretScalar.Part {
     switch self {
     case .text(let text): text
     case .secret(let secret, _): secret.written
+    case .urlEncoded(let secret, _, let times): "\(secret.written)|url*\(times)"
     }
+  }
+
+  /// The secret, its position, and the number of times to percent-encode it; nil for text.
+  public var use: (secret: Secret, span: SourceSpan, encodings: Int)? {
+    switch self {
+    case .text: nil
+    case .secret(let secret, let span): (secret, span, 0)
+    case .urlEncoded(let secret, let span, let times): (secret, span, times)
+    }
+  }
+
+  /// Returns the part, percent-encoded a further number of times.
+  public func percentEncoded(times: Int) -> SecretScalar.Part {
+    guard times > 0 else { return self }
+    guard let use else {
+      return .text(String(decoding: Quoting.url(written.utf8, times: times), as: UTF8.self))
+    }
+    return .urlEncoded(use.secret, use.span, times: use.encodings + times)
   }
 }
 
@@ -68,9 +89,7 @@ extension ConfigValue {
   public var secrets: [(secret: Secret, span: SourceSpan)] {
     switch content {
     case .secret(let scalar):
-      scalar.parts.compactMap {
-        if case .secret(let secret, let span) = $0 { (secret, span) } else { nil }
-      }
+      scalar.parts.compactMap(\.use).map { ($0.secret, $0.span) }
     case .sequence(let items): items.flatMap(\.secrets)
     case .map(let members): members.flatMap(\.value.secrets)
     case .null, .boolean, .number, .string: []

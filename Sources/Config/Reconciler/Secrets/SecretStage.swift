@@ -161,15 +161,15 @@ struct SecretStage: Sendable {
   ) throws(OpenedKeys.Failure) -> ConfigValue.Content {
     var bytes: [UInt8] = []
     for part in scalar.parts {
-      switch part {
-      case .text(let text): bytes += text.utf8
-      case .secret(let secret, let span):
+      if let (secret, span, encodings) = part.use {
         switch results[secret]
           ?? .failure(SecretFailure(.inaccessible, "no key publishes the secret"))
         {
-        case .success(let opened): bytes += opened.value.exposed
+        case .success(let opened): bytes += Quoting.url(opened.value.exposed, times: encodings)
         case .failure(let failure): throw .init(failure, at: span)
         }
+      } else {
+        bytes += part.written.utf8
       }
       guard bytes.count <= bytesLeft else { throw .tooLarge(at: place) }
     }
