@@ -263,7 +263,8 @@ targets += [
     dependencies: [
       "TextCoding", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
       "GitSource",
-      "CProcess", "Encryption", "HostProcess", "HostSystem", "Identity", "Jsonnet", "KeyServices",
+      "CProcess", "Encryption", "HostProcess", "HostSystem", "Identity", "JSONSchema", "Jsonnet",
+      "KeyServices",
       "Reconciler", "Sealing",
       "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "Records",
       "StoreModel",

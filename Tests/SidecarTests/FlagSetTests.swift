@@ -21,7 +21,8 @@ struct FlagSetTests {
 
   @Test(arguments: [
     (["a": file, "b": file], "/f/b: 'a' has the flag 'x', too"),
-    (["a/flags/x/state": "ENABLED"], "/f/a/flags/x/state: expected a document"),
+    (["a/flags/x/state": "ENABLED"], "/f/a/flags/x: "),
+    (["a/replicas": "3"], "/f/a/replicas: expected a document"),
     (["a": file.replacing("ENABLED", with: "on")], "/f/a/flags/x/state: "),
     (["a": file.replacing(#":"a""#, with: #":"b""#)], "/f/a: the flag 'x' has no variant 'b'"),
     (["secret": file], "/f/secret: flags are served to anyone"),

@@ -97,7 +97,7 @@ import Testing
     "ServerSettings": ["Compiler", "ConfigModel", "Encryption", "Foundation", "KeyServices"],
     "configsync": [
       "HostProcess", "HostSystem", "TextCoding", "ArgumentParser", "CacheStorage", "Compiler",
-      "ConfigModel", "ConfigSyncClient",
+      "ConfigModel", "ConfigSyncClient", "JSONSchema",
       "Daemon",
       "Foundation", "GitSource", "Identity", "Jsonnet", "Logging", "Reconciler", "Server",
       "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar", "Importer",

@@ -9,8 +9,8 @@ package enum SidecarLimits {
   static let quotedBytes = 600
   /// Pause before `render` tries a rejected revision again.
   package static let retryPause = Duration.seconds(30)
-  /// Size of all flags as JSON. More is rejected, since libraries for gRPC refuse 4 MiB.
-  static let flagBytes = (4 << 20) - 1024
+  /// Number of warnings about flags that are logged for one revision. Further ones are dropped.
+  static let flagWarnings: Int = 20
   /// Size of a request for flags. A larger one is refused.
   static let flagRequestBytes = 16 << 10
   /// Pause between two looks of `wait` at the consumers, and of `render` at the size of a check's output.

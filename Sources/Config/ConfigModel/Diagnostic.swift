@@ -111,6 +111,8 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
   case schemaDraft = "schema.draft"
   case schemaKeyword = "schema.keyword"
   case schemaUnchecked = "schema.unchecked"
+  case flagInvalid = "flag.invalid"
+  case flagDuplicate = "flag.duplicate"
   case limitSchema = "limit.schema"
   case limitReferences = "limit.references"
   case limitFileBytes = "limit.file-bytes"

@@ -8,8 +8,8 @@ struct FlagsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "flags", abstract: "Serve feature flags to OpenFeature's providers for flagd.",
     discussion: """
-      Each key below the prefix is a file of flags, published by 'encode: document'. 'configsync schema flags' \
-      prints its schema. The providers use their resolver 'in-process'. Runs until it is interrupted.
+      The prefix holds files in flagd's format, published as documents, leaves or raw JSON. \
+      'configsync schema flags' prints their schema. The providers use their resolver 'in-process'. Runs until it is interrupted.
 
       Example:
         configsync flags --prefix /production/flags/
@@ -33,15 +33,19 @@ struct FlagsCommand: AsyncParsableCommand {
   func run() async throws {
     var (settings, tls) = (try keys.settings(cluster, logging.makeLogger("flags")), TLSSettings())
     (settings.cache, tls.certificateFile, tls.keyFile) = (last.cache, listenCertFile, listenKeyFile)
-    let make = { @Sendable [keys] (found: ConfigKeys) in
+    let make = { @Sendable [keys, logger = settings.logger] (found: ConfigKeys) in
       try keys.checkPresence(of: found)
-      return try FlagSet(found)
+      let set: FlagSet = try FlagSet(found.merged())
+      for warning in set.warnings {
+        logger.warning("a flag can't be evaluated", metadata: ["reason": "\(warning)"])
+      }
+      return set
     }
     let flags = try await settings.explaining {
       try await LiveConfiguration(settings, making: make)
     }
     try await runService(settings.logger) { [listen, tls, logger = settings.logger] in
-      try await FlagServer(flags).run(on: listen, tls: tls, logger: logger) { port in
+      try await FlagServer(flags, logger: logger).run(on: listen, tls: tls) { port in
         logger.info("serving flags", metadata: ["port": "\(port)"])
       }
     }

@@ -1,6 +1,6 @@
 import ArgumentParser
 import Compiler
-import Sidecar
+import JSONSchema
 
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

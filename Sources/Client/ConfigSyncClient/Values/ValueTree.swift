@@ -94,7 +94,8 @@ package enum ValueTree: Hashable, Sendable, JSONTree {
       .replacingOccurrences(of: "/", with: "%2F", options: .literal)
   }
 
-  private static func unescaped(_ segment: String) -> ExactText {
+  /// Returns the segment of a key as a name of a map.
+  package static func unescaped(_ segment: String) -> ExactText {
     guard segment.utf8.contains(UInt8(ascii: "%")) else { return ExactText(segment) }
     return ExactText(
       segment.replacingOccurrences(of: "%2F", with: "/", options: .literal)

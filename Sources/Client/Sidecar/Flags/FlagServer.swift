@@ -1,3 +1,4 @@
+import ConfigModel
 package import ConfigSyncClient
 import EtcdProtos
 import GRPCServer
@@ -12,17 +13,21 @@ package struct FlagServer: Sendable {
   private static let service = "/flagd.sync.v1.FlagSyncService/"
 
   private let flags: LiveConfiguration<FlagSet>
+  private let logger: Logger
 
-  package init(_ flags: LiveConfiguration<FlagSet>) { self.flags = flags }
+  /// - Parameter logger: reports selectors that match nothing, and reloads of the TLS files.
+  package init(_ flags: LiveConfiguration<FlagSet>, logger: Logger) {
+    self.flags = flags
+    self.logger = logger
+  }
 
   /// Serves and follows the flags until the task is cancelled or shut down gracefully.
   ///
   /// - Parameters:
   ///   - address: HOST:PORT.
   ///   - tls: the server's certificate; empty for clear text.
-  ///   - logger: reports reloads of the TLS files.
   ///   - listening: is called with the port.
-  package func run(on address: String, tls: TLSSettings, logger: Logger, listening: (Int) -> Void)
+  package func run(on address: String, tls: TLSSettings, listening: (Int) -> Void)
     async throws
   {
     let identity = tls.isEmpty ? nil : try TLSIdentity(tls)
@@ -72,9 +77,16 @@ package struct FlagServer: Sendable {
   > {
     do {
       let request = try Flagd_Sync_V1_SyncFlagsRequest(serializedBytes: bytes)
-      guard let json = set.json(selector: call.metadata["flagd-selector"] ?? request.selector)
-      else {
-        return .failure(GRPCStatus(.notFound, "the selector names no file of flags"))
+      let selector: String = call.metadata["flagd-selector"] ?? request.selector
+      guard let json: String = set.json(selector: selector) else {
+        return .failure(
+          FlagSet.hasUnknownKey(selector: selector)
+            ? GRPCStatus(.invalidArgument, "the key of a selector is flagSetId or source")
+            : GRPCStatus(.notFound, "the selector names no file of flags"))
+      }
+      if set.lacksSet(selector: selector) {
+        logger.warning(
+          "a provider's selector matches no flag", metadata: ["selector": "\(oneLine(selector))"])
       }
       return .success(
         try Flagd_Sync_V1_SyncFlagsResponse.with { $0.flagConfiguration = json }.serializedBytes())

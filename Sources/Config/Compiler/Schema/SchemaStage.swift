@@ -72,7 +72,7 @@ struct SchemaStage {
       // A document is checked by a whole schema: a fragment can't select a part.
       if parts.count > 1, !parts[1].isEmpty, !paths.isEmpty { return reportUnknown(name) }
       guard let file = paths.first else {
-        check.diagnostics.append(SchemaStage.unchecked(name))
+        if !FlagSchema.isFlagd(uri: uri) { check.diagnostics.append(SchemaStage.unchecked(name)) }
         return nil
       }
       if paths.count > 1, unknown.insert(name.span).inserted {

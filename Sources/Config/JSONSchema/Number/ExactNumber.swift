@@ -2,7 +2,7 @@
 /// have equal fields.
 ///
 /// JSON Schema compares numbers by their mathematical value (2020-12 core §4.2.2, validation §6.2).
-struct ExactNumber: Hashable, Sendable {
+package struct ExactNumber: Hashable, Sendable {
   /// Upper bound of an exponent; a larger one is reduced to it. No file could hold as many digits.
   private static let largestExponent = 1 << 40
   private var isNegative = false
@@ -11,7 +11,7 @@ struct ExactNumber: Hashable, Sendable {
   private var exponent = 0
 
   /// - Parameter json: a number as JSON writes it (RFC 8259 §6).
-  init?(json: String) {
+  package init?(json: String) {
     var bytes = Array(json.utf8)[...]
     if bytes.first == UInt8(ascii: "-") {
       isNegative = true
@@ -164,7 +164,7 @@ struct ExactNumber: Hashable, Sendable {
 }
 
 extension ExactNumber: Comparable {
-  static func < (left: ExactNumber, right: ExactNumber) -> Bool {
+  package static func < (left: ExactNumber, right: ExactNumber) -> Bool {
     if left.isNegative != right.isNegative { return left.isNegative }
     return left.isNegative
       ? isSmallerMagnitude(right, than: left) : isSmallerMagnitude(left, than: right)
