@@ -5,13 +5,19 @@ import Foundation
 ///
 /// Several C modules define `struct stat`, and the import that its fields need depends on the order in
 /// which a target loads them. This type spares its users that import.
-package struct FileStatus: Sendable {
+package struct FileStatus: Sendable, Equatable {
   package enum Kind: Sendable { case file, directory, symbolicLink, other }
 
   package let kind: Kind
   package let byteCount: Int
   /// True if the file belongs to the effective user of this process.
   package let isOwnedByThisUser: Bool
+  /// The permission bits, with the setuid, setgid and sticky bits.
+  package let mode: UInt32
+  package let user: UInt32
+  package let group: UInt32
+  /// The time of the last change to the content or the metadata, since 1970.
+  package let changeTime: Duration
   private let device: dev_t
   private let inode: ino_t
 
@@ -35,6 +41,14 @@ package struct FileStatus: Sendable {
       }
     byteCount = Int(status.st_size)
     isOwnedByThisUser = status.st_uid == geteuid()
+    mode = UInt32(status.st_mode & 0o7777)
+    user = status.st_uid
+    group = status.st_gid
+    #if os(Linux)
+      changeTime = Duration(status.st_ctim)
+    #else
+      changeTime = Duration(status.st_ctimespec)
+    #endif
     device = status.st_dev
     inode = status.st_ino
   }

@@ -62,6 +62,24 @@ package final class StagedFile: Sendable {
     try StagedFile.write(bytes, to: descriptor, of: file)
   }
 
+  /// Writes the content for a file whose permissions the caller sets.
+  ///
+  /// - Parameters:
+  ///   - stagingPath: a new file on the same file system.
+  ///   - prepare: gets the descriptor of the staged file while that is empty and has the mode 0600.
+  package init(
+    _ bytes: [UInt8], replacing file: String, stagingPath: String, prepare: (Int32) throws -> Void
+  ) throws {
+    let descriptor: Int32 = open(stagingPath, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+    guard descriptor >= 0 else { throw FileProblem(failedTo: "write into the directory of", file) }
+    defer { close(descriptor) }
+    self.target = URL(fileURLWithPath: file)
+    self.path = stagingPath
+    self.ifExists = .replace
+    try prepare(descriptor)
+    try StagedFile.write(bytes, to: descriptor, of: file)
+  }
+
   /// Writes the content of a file that must not exist, neither now nor at `commit()`. The caller may
   /// write more to `path` before that.
   ///
@@ -100,10 +118,15 @@ package final class StagedFile: Sendable {
       guard StagedFile.sync(path) else { throw FileProblem(failedTo: "write", target.path) }
       guard publishWithoutReplacing() else { throw FileProblem(failedTo: "create", target.path) }
     }
+    try StagedFile.sync(directory: target.deletingLastPathComponent().path)
+  }
+
+  /// Makes the entries of a directory durable.
+  package static func sync(directory: String) throws(FileProblem) {
     // A write-only directory can't be opened, and some file systems can't sync a directory.
-    guard
-      StagedFile.sync(target.deletingLastPathComponent().path) || [EACCES, EINVAL].contains(errno)
-    else { throw FileProblem(failedTo: "sync the folder of", target.path) }
+    guard sync(directory) || [EACCES, EINVAL].contains(errno) else {
+      throw FileProblem(failedTo: "sync the directory", directory)
+    }
   }
 
   private func publishWithoutReplacing() -> Bool {

@@ -4,6 +4,8 @@
 #include <spawn.h>
 #include <stdbool.h>
 #include <sys/prctl.h>
+// Swift's Glibc module lacks extended attributes, which hold ACLs.
+#include <sys/xattr.h>
 
 // Forbids core dumps of this process, and debuggers of the same user.
 static inline void cprocess_forbid_dumps(void) { prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); }
