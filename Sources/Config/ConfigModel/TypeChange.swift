@@ -5,6 +5,11 @@ package struct TypeChange: Hashable, Sendable, Codable {
   /// The new type; nil if a null was removed.
   package var new: TypeMark?
 
+  package init(old: TypeMark, new: TypeMark) {
+    self.old = old
+    self.new = new
+  }
+
   /// Returns nil if the type stays the same, or if the values show both types.
   package init?(from old: KeySpace.Item?, to new: KeySpace.Item?) {
     self.old = old?.type

@@ -25,7 +25,7 @@ struct BlameCommand: AsyncParsableCommand {
     let bytes = Array(prefix.utf8)
     let (items, byRevision, users) = try await cluster.withReadingClient { client in
       let items = try await client.range(.prefix(bytes), secrets: .hidden).items
-        .filter { !$0.key.starts(with: Array(ReservedKeys.prefix.utf8)) }
+        .filter { !ReservedKeys.contains($0.key) }
       let byRevision = try await client.records().commits(at: Set(items.map(\.modRevision)))
       let users = try await client.users(behind: items.map { ($0.key, $0.modRevision) }, byRevision)
       return (items, byRevision, users)

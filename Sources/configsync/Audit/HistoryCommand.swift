@@ -1,5 +1,6 @@
 import ArgumentParser
 import Compiler
+import ConfigModel
 import ConfigSyncClient
 import Records
 
@@ -28,7 +29,7 @@ struct HistoryCommand: AsyncParsableCommand {
 
   func run() async throws {
     let bytes = Array(key.utf8)
-    var (history, changes) = try await cluster.withReadingClient { client in
+    var (history, changes, types) = try await cluster.withReadingClient { client in
       var history: KeyHistory = try await KeyHistory(of: bytes, in: client)
       let revisions: [Int64] = history.versions.map(\.revision)
       let commits = try await client.records().commits(at: Set(revisions))
@@ -39,7 +40,8 @@ struct HistoryCommand: AsyncParsableCommand {
       let changes: [PrintedCommit] = revisions.map {
         PrintedCommit(revision: $0, commits[$0]?.credited(for: bytes), by: users[$0]?[bytes])
       }
-      return (history, changes)
+      let entries: [Int64: AuditEntry] = try await client.records().entries(at: Set(commits.keys))
+      return (history, changes, revisions.map { entries[$0]?.typeChange(of: bytes) })
     }
     if history.compacted > 0 { await history.recover(bytes, from: try CommitValues(repository)) }
     let values: [PastValue] = history.versions.map(\.value)
@@ -47,13 +49,15 @@ struct HistoryCommand: AsyncParsableCommand {
       let rows: [Row] = zip(changes, values).map {
         Row(change: $0, value: $1.ifPresent, fromGit: $1.isFromGit ? true : nil)
       }
-      try form.show(rows) { printVersions(values, by: changes) }
+      try form.show(rows) { printVersions(values, types: types, by: changes) }
     }
     try reportGaps(in: history)
   }
 
-  private func printVersions(_ values: [PastValue], by commits: [PrintedCommit]) {
-    let changes: [ValueChange] = ValueChange.history(newestFirst: values.map(\.bytes))
+  private func printVersions(
+    _ values: [PastValue], types: [TypeChange?], by commits: [PrintedCommit]
+  ) {
+    let changes: [ValueChange] = ValueChange.history(newestFirst: values.map(\.bytes), types: types)
     printTable(
       values.indices.map { index in
         [String(commits[index].revision)] + commits[index].cells

@@ -45,7 +45,8 @@ enum PastValue: Hashable, Sendable, Encodable {
 
   /// The beginning of the value, for a line of text.
   var excerpt: String {
-    self == .compacted ? "(compacted)" : ValueChange(old: nil, new: bytes).excerpt
+    self == .compacted
+      ? "(compacted)" : ValueDiff.visible(ValueChange(old: nil, new: bytes).excerpt)
   }
 
   func encode(to encoder: any Encoder) throws {

@@ -12,6 +12,7 @@ struct RevisionChanges: Sendable {
     var new: PastValue
     /// True if it is unknown whether the key existed before.
     var mayBeNew: Bool = false
+    var types: TypeChange?
   }
 
   /// Ascending by key if the revision was compacted.
@@ -50,7 +51,7 @@ struct RevisionChanges: Sendable {
       return try await RevisionChanges.items(
         under: prefix, writtenAt: revision, at: compacted, in: client)
     }
-    for item in survivors where !item.key.starts(with: ReservedKeys.prefix.utf8) {
+    for item in survivors where !ReservedKeys.contains(item.key) {
       let old: PastValue = item.createRevision == revision ? .absent : .compacted
       byKey[item.key] = Change(key: item.key, old: old, new: .stored(item.value))
     }
@@ -89,6 +90,13 @@ struct RevisionChanges: Sendable {
     }
   }
 
+  /// Adds the changes of type that the revision's record lists.
+  mutating func addTypes(from entry: AuditEntry?) {
+    for (index, change) in changes.enumerated() {
+      changes[index].types = entry?.typeChange(of: change.key)
+    }
+  }
+
   /// Redacts the values of keys whose secrets the store holds unencrypted.
   mutating func seal(by lineage: SourceLineage) {
     for (index, change) in changes.enumerated() where lineage.hasSecret(at: change.key) {
@@ -120,7 +128,7 @@ extension RevisionChanges.Change {
   var lines: [String] {
     let name: String = printableLine(key)
     guard old == .compacted || new == .compacted else {
-      return ValueChange(old: old.bytes, new: new.bytes).lines(key: name, .plain)
+      return ValueChange(old: old.bytes, new: new.bytes, types: types).lines(key: name, .plain)
     }
     if old == .absent { return ["+ \(name) = \(new.excerpt)"] }
     if new == .absent { return ["- \(name) = \(old.excerpt)"] }

@@ -14,6 +14,7 @@ struct ShowCommand: AsyncParsableCommand {
     var diff: ValueDiff?
     /// True if the store has compacted one of the values, and it was read from Git; otherwise nil.
     var fromGit: Bool?
+    var types: TypeChange?
   }
   private struct Shown: Encodable {
     var change: PrintedCommit
@@ -95,6 +96,7 @@ struct ShowCommand: AsyncParsableCommand {
     // A manual write may have replaced a secret of any source.
     let sources: [String] = entry == nil ? try await records.sources() : []
     found.seal(by: try await records.lineage(of: commits.values, andHeadsOf: sources))
+    found.addTypes(from: entry)
     let commit: AppliedCommit? = commits[revision]
     let users = try await client.users(
       behind: found.changes.prefix(1).map { ($0.key, revision) }, commits)
@@ -124,6 +126,6 @@ struct ShowCommand: AsyncParsableCommand {
       kind: change.new == .absent ? "delete" : "put", value: change.new.ifPresent,
       previous: change.old.ifPresent,
       diff: ValueChange.report(old: change.old.bytes, new: change.new.bytes),
-      fromGit: change.old.isFromGit || change.new.isFromGit ? true : nil)
+      fromGit: change.old.isFromGit || change.new.isFromGit ? true : nil, types: change.types)
   }
 }

@@ -58,7 +58,7 @@ extension ConfigClient {
       prefix.isEmpty || hasRecord
         ? try await changes(of: .prefix(prefix), from: revision, endingAt: revision)
         : try await changes(of: .prefix(prefix), in: revision, through: revision)
-    }.filter { !$0.key.starts(with: ReservedKeys.prefix.utf8) }
+    }.filter { !ReservedKeys.contains($0.key) }
   }
 
   /// Calls `read` with the empty prefix, or with `/` if that is denied. Few users may read keys without a

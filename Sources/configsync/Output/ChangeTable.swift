@@ -13,6 +13,7 @@ struct ChangeTable {
     var place: String?
     /// The result of comparing secrets, such as "other value".
     var remark: String?
+    var types: TypeChange?
   }
 
   /// Limit of all code blocks in Markdown. It leaves room for the table in a pull request comment.
@@ -34,7 +35,7 @@ struct ChangeTable {
         row.remark.map { ", \($0)" } ?? row.place.map {
           "  (\(row.new == nil ? "was " : "")\(printableLine($0)))"
         } ?? ""
-      let change: ValueChange = ValueChange(old: row.old, new: row.new)
+      let change: ValueChange = ValueChange(old: row.old, new: row.new, types: row.types)
       for text in change.lines(key: key, suffix: place, style) { print(text) }
     }
     for key in resealed { line("=", 2, "\(printableLine(key)): \(Plaintext.redacted), same value") }
@@ -66,12 +67,12 @@ struct ChangeTable {
     print("\n| | key | old | new | source |\n| --- | --- | --- | --- | --- |")
     var diffs: [(key: String, diff: ValueDiff)] = []
     for row in rows {
-      let change: ValueChange = ValueChange(old: row.old, new: row.new)
+      let change: ValueChange = ValueChange(old: row.old, new: row.new, types: row.types)
       let key: String = ChangeTable.code(printableLine(row.key))
       let (old, new): (String, String) = ChangeTable.cells(of: change)
       let cells = [
         row.old == nil ? "+" : row.new == nil ? "−" : "~", key, old,
-        [new, row.remark].compactMap(\.self).joined(separator: ", "),
+        [new + change.typeRemark, row.remark].compactMap(\.self).joined(separator: ", "),
         row.place.map { ChangeTable.code(printableLine($0)) } ?? "",
       ]
       print("| " + cells.joined(separator: " | ") + " |")

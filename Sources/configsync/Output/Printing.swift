@@ -34,13 +34,13 @@ struct PrintedValue: Encodable {
   }
 }
 
-/// Prints keys and values as one JSON object, sorted by the bytes of the keys.
+/// Prints keys with their values and types as one JSON object, sorted by the bytes of the keys.
 ///
 /// A dictionary is not used because Swift treats canonically equivalent strings as equal, and would
 /// merge keys whose bytes differ.
-func printKeys(_ items: [(key: String, value: [UInt8])]) {
+func printKeys(_ items: [(key: String, value: [UInt8], type: String)]) {
   let span = SourceSpan(file: "")
-  let members = items.map { key, value in
+  let members = items.map { key, value, _ in
     let text = String(validating: value, as: UTF8.self)
     let content: ConfigValue.Content =
       if let text {
@@ -56,7 +56,13 @@ func printKeys(_ items: [(key: String, value: [UInt8])]) {
   }
   let keys = ConfigValue.Member(
     key: "keys", keySpan: span, value: ConfigValue(.map(members), at: span))
-  let document = ConfigValue(.map([keys]), at: span).canonicalJSON(nulls: .kept)
+  let kinds: [ConfigValue.Member] = items.map { key, _, type in
+    ConfigValue.Member(
+      key: key, keySpan: span, value: ConfigValue(.string(type), at: span))
+  }
+  let types = ConfigValue.Member(
+    key: "types", keySpan: span, value: ConfigValue(.map(kinds), at: span))
+  let document = ConfigValue(.map([keys, types]), at: span).canonicalJSON(nulls: .kept)
   print(String(decoding: document, as: UTF8.self))
 }
 

@@ -80,6 +80,9 @@ struct ApplyCommand: AsyncParsableCommand {
     if let problem = report.secretProblem {
       printError("configsync: warning: \(printableLine(problem))")
     }
+    if let prefix = report.deniedMarks {
+      printError("configsync: " + missingMarkGrant(on: prefix, of: report.source))
+    }
     try check(report)
   }
 

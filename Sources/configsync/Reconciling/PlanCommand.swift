@@ -63,7 +63,7 @@ struct PlanCommand: AsyncParsableCommand {
     if let problem = plan.secretProblem {
       printError("configsync: note: \(printableLine(problem))")
     }
-    if base == nil, plan.changes.contains(where: { $0.secret == .same }),
+    if base == nil, plan.changes.contains(where: { $0.secret == .same && $0.types == nil }),
       !secrets.allowUnencryptedSecrets
     {
       printError(
@@ -126,11 +126,12 @@ struct PlanCommand: AsyncParsableCommand {
   }
 
   private func table(_ plan: ReconcilePlan) -> ChangeTable {
-    ChangeTable(
+    let retyped: Set<String> = Set(plan.changes.filter { $0.types != nil }.map(\.key))
+    return ChangeTable(
       rows: plan.changes.map {
-        .init(key: $0.key, old: $0.old, new: $0.new, remark: $0.secret?.remark)
+        .init(key: $0.key, old: $0.old, new: $0.new, remark: $0.secret?.remark, types: $0.types)
       },
-      access: plan.access ?? [], resealed: plan.resealed ?? [])
+      access: plan.access ?? [], resealed: (plan.resealed ?? []).filter { !retyped.contains($0) })
   }
 
   private func show(_ plan: ReconcilePlan) {
@@ -230,6 +231,7 @@ private struct PrintedPlan: Encodable {
     var new: PrintedValue?
     var diff: ValueDiff?
     var secret: ReconcilePlan.Change.Comparison?
+    var types: TypeChange?
   }
   struct Commit: Encodable {
     var commit: String
@@ -273,7 +275,8 @@ private struct PrintedPlan: Encodable {
       Change(
         key: change.key, change: change.kind.rawValue, old: change.old.map { PrintedValue($0) },
         new: change.new.map { PrintedValue($0) },
-        diff: ValueChange.report(old: change.old, new: change.new), secret: change.secret)
+        diff: ValueChange.report(old: change.old, new: change.new), secret: change.secret,
+        types: change.types)
     }
     access = plan.access ?? []
     drifted = plan.drifted

@@ -2,6 +2,14 @@ import Compiler
 import ConfigModel
 import Records
 
+/// Returns the warning that a source's commits are applied without their type marks.
+func missingMarkGrant(on prefix: String, of source: String) -> String {
+  printableLine(
+    "warning: the reconciler of source \(source) lacks readwrite on the prefix '\(prefix)', so consumers guess "
+      + "types or get outdated ones")
+    + "\n  run 'configsync auth init' again with the same options, or grant that permission to its role"
+}
+
 /// Prints the status of cluster and sources for people.
 struct StatusPrinter {
   var style: HumanRenderer.Style
@@ -19,6 +27,11 @@ struct StatusPrinter {
       print("no source was applied yet: 'configsync apply' or 'configsync run' does it")
     }
     for source in status.sources { printEarlierRefusals(of: source) }
+    for source in status.sources {
+      guard let prefix = source.missingGrant else { continue }
+      print()
+      print(missingMarkGrant(on: prefix, of: source.name))
+    }
     printConsumers(status.consumers ?? [], style)
     printHealth(status.health)
     guard !status.events.isEmpty else { return }

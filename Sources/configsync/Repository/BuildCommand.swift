@@ -32,6 +32,9 @@ struct BuildCommand: AsyncParsableCommand {
   @Option(help: "Show which files, layers and references made the value of this key.")
   var explain: String?
 
+  @Flag(help: "Print the type after each value of the text output.")
+  var types: Bool = false
+
   @Option(name: .shortAndLong, help: "text, json or env.")
   var output = Format.text
 
@@ -52,9 +55,12 @@ struct BuildCommand: AsyncParsableCommand {
     let items = keySpace.items.filter { $0.key.text.utf8.starts(with: prefix.utf8) }
     switch output {
     case .text:
-      for (path, item) in items { print("\(printableLine(path.text)) = \(printable(item.value))") }
+      for (path, item) in items {
+        let type: String = types ? " (\(item.typeName))" : ""
+        print("\(printableLine(path.text)) = \(printable(item.value))\(type)")
+      }
     case .json:
-      printKeys(items.map { ($0.key.text, $0.value.value) })
+      printKeys(items.map { ($0.key.text, $0.value.value, $0.value.typeName) })
     case .env:
       // A shell drops NUL bytes, too. Other bytes that are no text become U+FFFD.
       let texts = items.map {
@@ -76,7 +82,7 @@ struct BuildCommand: AsyncParsableCommand {
     }
     for (index, explanation) in explanations.enumerated() {
       if index > 0 { print() }
-      print(explanation.text)
+      print(explanation.text(of: compilation.keySpace?[explanation.key]))
     }
   }
 }

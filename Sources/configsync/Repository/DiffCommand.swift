@@ -80,7 +80,7 @@ struct DiffCommand: AsyncParsableCommand {
           place: (change.new ?? change.old).map { item in
             let origin = item.origin
             return "\(origin.file):\(origin.start.line):\(origin.start.column)"
-          })
+          }, types: TypeChange(from: change.old, to: change.new))
       }, access: access)
   }
 }
@@ -101,6 +101,7 @@ private struct DiffReport: Encodable {
     var diff: ValueDiff?
     var oldSource: Place?
     var source: Place?
+    var types: TypeChange?
   }
 
   var added: Int
@@ -128,7 +129,7 @@ private struct DiffReport: Encodable {
         new: change.new.map { PrintedValue($0.value) },
         diff: ValueChange.report(old: change.old?.value, new: change.new?.value),
         oldSource: place(change.old),
-        source: place(change.new))
+        source: place(change.new), types: TypeChange(from: change.old, to: change.new))
     }
   }
 }

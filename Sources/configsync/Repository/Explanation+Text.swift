@@ -1,12 +1,19 @@
 import Compiler
 import ConfigModel
+import ConfigSyncClient
 
 extension Explanation {
   /// Text for people: the key with its value, then an aligned line for each file that sets the key
   /// (place, text, verdict) and a line for each reference.
-  var text: String {
+  ///
+  /// - Parameter item: the published item. Its type is shown if the value suggests another one.
+  func text(of item: KeySpace.Item?) -> String {
+    let type: String =
+      item.flatMap {
+        $0.mark == nil || $0.secret != nil && $0.type == .string ? nil : " (\($0.typeName))"
+      } ?? ""
     let name = printableLine(key.text)
-    var lines = [value.map { "\(name) = \(printable($0))" } ?? "\(name) is not published"]
+    var lines = [value.map { "\(name) = \(printable($0))\(type)" } ?? "\(name) is not published"]
     let rows = steps.map { step in
       (
         "\(step.span.file):\(step.span.start.line):\(step.span.start.column)",
@@ -28,5 +35,14 @@ extension Explanation {
 
   private func padded(_ text: String, _ width: Int) -> String {
     text + String(repeating: " ", count: max(0, width - text.count))
+  }
+}
+
+extension KeySpace.Item {
+  /// The name of the value's type, as in the output of `get`.
+  var typeName: String {
+    // The bytes of a sealed scalar are only a placeholder.
+    guard secret == nil || type == .json else { return type.rawValue }
+    return ValueTree.stored(ConfigKeys.Entry(value, mark: mark)).kind.rawValue
   }
 }

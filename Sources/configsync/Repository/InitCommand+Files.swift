@@ -19,6 +19,7 @@ extension InitCommand {
           schema: schemas/api.schema.json
       policies: [policies/*.jsonnet]
       rollbacks: exempt
+      nulls: keep
 
       """
     ),

@@ -37,14 +37,15 @@ struct GetCommand: AsyncParsableCommand {
   @Flag(help: "Print the names of the keys only.")
   var keysOnly = false
 
-  @Flag(help: "Also print the program's own records under /.configsync/.")
+  @Flag(help: "Also print the program's own records under /.configsync/, and type marks.")
   var all = false
 
   @Flag(help: "Read from one member without asking a majority. The answer may be old.")
   var serializable = false
 
   @Option(
-    name: .shortAndLong, help: "text; json with whole keys; env or nested yaml, without the prefix."
+    name: .shortAndLong,
+    help: "text; json with whole keys and types; env or nested yaml, without the prefix."
   )
   var output = Format.text
 
@@ -58,29 +59,40 @@ struct GetCommand: AsyncParsableCommand {
 
   func run() async throws {
     let bytes = Array(key.utf8)
-    let (found, advice) = try await cluster.withReadingClient {
-      [self] client -> ([ClientItem], String) in
+    let (found, marks, advice) = try await cluster.withReadingClient {
+      [self] client -> ([ClientItem], [[UInt8]: TypeMark], String) in
       var revision: Int64 = 0
       if let at { revision = try await client.revision(named: at) }
       // The program's records may be among the keys, and don't count.
       let mayHide = prefix && limit > 0 && !isAsked
-      var items = try await client.range(
+      let result: ClientRangeResult = try await client.range(
         prefix ? .prefix(bytes) : .key(bytes), at: revision, limit: mayHide ? 0 : limit,
         serializable ? .serializable : .linearizable,
         secrets: keysOnly ? .hidden : prefix || output == .yaml ? .marked : .opened
-      ).items
+      )
+      var items: [ClientItem] = result.items
       if mayHide { items = Array(items.filter { !$0.isRecord }.prefix(Int(limit))) }
-      return (items, items.isEmpty && !prefix ? try await suggestion(client) : "")
+      let marks: [[UInt8]: TypeMark] =
+        items.isEmpty
+        ? [:] : try await marks(at: revision == 0 ? result.revision : revision, from: client)
+      return (items, marks, items.isEmpty && !prefix ? try await suggestion(client) : "")
     }
-    let items = found.filter(\.isReadable)
+    let items = found.filter {
+      $0.isReadable && (isAsked || !$0.key.starts(with: TypeMark.prefix.utf8))
+    }
     switch output {
     case .text: show(items)
     case .json where keysOnly:
       try printJSON(["keys": items.map { String(decoding: $0.key, as: UTF8.self) }])
-    case .json: printKeys(items.map { (String(decoding: $0.key, as: UTF8.self), $0.value) })
-    case .env: print(try FileFormat.env.text(of: keys(items)), terminator: "")
+    case .json:
+      printKeys(
+        items.map { item in
+          let kind: ConfigKeys.Kind = ValueTree.stored(item.entry(marks)).kind
+          return (String(decoding: item.key, as: UTF8.self), item.value, kind.rawValue)
+        })
+    case .env: print(try FileFormat.env.text(of: keys(items, marks)), terminator: "")
     case .yaml where items.isEmpty && !prefix: break
-    case .yaml: print(try FileFormat.yaml.text(of: keys(items)), terminator: "")
+    case .yaml: print(try FileFormat.yaml.text(of: keys(items, marks)), terminator: "")
     }
     if let first = found.first(where: { !$0.isReadable }) {
       let reason =
@@ -88,7 +100,7 @@ struct GetCommand: AsyncParsableCommand {
         ? "the master key is unavailable" : "it is damaged, or its master key was given up"
       throw CommandFailure(
         .unknown,
-        "left out \(counted(found.count - items.count, "encrypted key")), first '\(printableLine(first.key))': \(reason)"
+        "left out \(counted(found.count { !$0.isReadable }, "encrypted key")), first '\(printableLine(first.key))': \(reason)"
       )
     }
     if items.isEmpty, !prefix {
@@ -97,15 +109,43 @@ struct GetCommand: AsyncParsableCommand {
   }
 
   /// True if the program's own records are to be printed.
-  private var isAsked: Bool { all || key.hasPrefix(ReservedKeys.prefix) }
+  private var isAsked: Bool { all || ReservedKeys.contains(Array(key.utf8)) }
+
+  /// Returns the type marks by the key or folder that they describe; none if the output has no types, or if the
+  /// user may not read them.
+  private func marks(at revision: Int64, from client: ConfigClient) async throws -> [[UInt8]:
+    TypeMark]
+  {
+    guard output != .text, !keysOnly, !ReservedKeys.contains(Array(key.utf8)) else { return [:] }
+    let start: [UInt8] = TypeMark.key(for: Array(key.utf8))
+    var marks: [[UInt8]: TypeMark] = [:]
+    do {
+      let result: ClientRangeResult = try await client.range(
+        prefix ? .prefix(start) : .key(start), at: revision,
+        serializable ? .serializable : .linearizable,
+        secrets: .marked)
+      for item in result.items {
+        marks[Array(item.key.dropFirst(TypeMark.prefix.utf8.count))] = TypeMark(stored: item.value)
+      }
+    } catch let error as ClientError where error.cause == .permissionDenied {
+      printError(
+        "configsync: warning: types are guessed, because this user may not read '\(printableLine(start))'"
+      )
+    }
+    return marks
+  }
 
   /// Returns the items with their names below the last whole folder of KEY.
-  private func keys(_ items: [ClientItem]) -> ConfigKeys {
+  private func keys(_ items: [ClientItem], _ marks: [[UInt8]: TypeMark]) -> ConfigKeys {
     let folder = key.lastIndex(of: "/").map { String(key[...$0]) } ?? ""
     var keys = ConfigKeys(prefix: folder)
     for item in items where isAsked || !item.isRecord {
       let name = ExactText(String(decoding: item.key.dropFirst(folder.utf8.count), as: UTF8.self))
-      keys.entries[name] = .init(item.value, isSecret: item.secrecy == .encrypted)
+      keys.entries[name] = item.entry(marks)
+    }
+    for (key, mark) in marks where mark == .map {
+      keys.maps.insert(
+        ExactText(String(decoding: key.dropFirst(folder.utf8.count).dropLast(), as: UTF8.self)))
     }
     return keys
   }
@@ -146,5 +186,9 @@ struct GetCommand: AsyncParsableCommand {
 
 extension ClientItem {
   /// True for the program's own records.
-  fileprivate var isRecord: Bool { key.starts(with: Array(ReservedKeys.prefix.utf8)) }
+  fileprivate var isRecord: Bool { ReservedKeys.contains(key) }
+
+  fileprivate func entry(_ marks: [[UInt8]: TypeMark]) -> ConfigKeys.Entry {
+    ConfigKeys.Entry(value, isSecret: secrecy == .encrypted, mark: marks[key])
+  }
 }

@@ -43,6 +43,7 @@ package struct SourceRoles: Sendable {
         try await client.giveRole(grant.role, to: user)
       }
     }
+    try await grantMarks(to: roles.subtracting(grants.map(\.role)), with: client)
     // Users who have got a role before are shown, too.
     var holders: [String: [String]] = [:]
     for user in try await client.users().sorted() {
@@ -51,7 +52,26 @@ package struct SourceRoles: Sendable {
     return holders
   }
 
+  /// Lets the readers and consumers of an earlier call read the type marks of their prefixes.
+  private func grantMarks(to roles: Set<String>, with client: ConfigClient) async throws {
+    for role in roles.sorted() {
+      guard let kind = ["reader-", "consumer-"].first(where: { role.hasPrefix($0 + "/") }) else {
+        continue
+      }
+      let prefix: [UInt8] = Array(role.utf8.dropFirst(kind.utf8.count))
+      let marks: ClientPermission = ClientPermission(.read, .prefix(TypeMark.key(for: prefix)))
+      let held: [ClientPermission] = try await client.permissions(of: role)
+      guard held.contains(ClientPermission(.read, .prefix(prefix))),
+        !held.contains(where: { $0.key == marks.key && $0.end == marks.end })
+      else { continue }
+      try await client.grant(marks, to: role)
+    }
+  }
+
   package func grants() -> [Grant] {
+    func readable(_ prefix: String) -> [ClientPermission] {
+      [all(.read, prefix), all(.read, TypeMark.key(for: prefix))]
+    }
     func all(_ kind: ClientPermission.Kind, _ prefix: String) -> ClientPermission {
       ClientPermission(kind, .prefix(Array(prefix.utf8)))
     }
@@ -69,21 +89,21 @@ package struct SourceRoles: Sendable {
         role: "reconciler-\(source)",
         permissions: [
           all(.readWrite, prefix), all(.readWrite, ReservedKeys.source(source)),
-          all(.read, ReservedKeys.sources),
+          all(.read, ReservedKeys.sources), all(.readWrite, TypeMark.key(for: prefix)),
         ] + (prefix == "/" ? [] : [one(String(prefix.dropLast()))]), users: reconciler),
       Grant(
         role: "operator-\(source)",
-        permissions: [
-          all(.read, "/"), one(ReservedKeys.suspension(of: source)),
+        permissions: readable("/") + [
+          one(ReservedKeys.suspension(of: source)),
           all(.readWrite, ReservedKeys.rejections(of: source)), one(ReservedKeys.ring(of: source)),
         ], users: `operator`),
     ]
     for (prefix, users) in byPrefix(reader) {
       grants.append(
-        Grant(role: "reader-\(prefix)", permissions: [all(.read, prefix)], users: users))
+        Grant(role: "reader-\(prefix)", permissions: readable(prefix), users: users))
     }
     for (prefix, users) in byPrefix(consumer) {
-      let permissions = [all(.read, prefix), all(.write, ReservedKeys.consumers(of: prefix))]
+      let permissions = readable(prefix) + [all(.write, ReservedKeys.consumers(of: prefix))]
       grants.append(Grant(role: "consumer-\(prefix)", permissions: permissions, users: users))
     }
     return grants

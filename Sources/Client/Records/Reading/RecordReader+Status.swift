@@ -15,7 +15,8 @@ extension RecordReader {
     front.span = KeySpan(from: front.span.start, to: Array(ReservedKeys.refusals(of: source).utf8))
     var back: RecordQuery = RecordQuery(prefix: ReservedKeys.source(source))
     back.advance(to: Array(ReservedKeys.state(of: source).utf8))
-    var records: [SourceRecord] = decode(try await all(matching: front) + all(matching: back))
+    let stored: [StoredRecord] = try await all(matching: front) + all(matching: back)
+    var records: [SourceRecord] = decode(stored)
     var refusals: RecordQuery = RecordQuery(prefix: ReservedKeys.refusals(of: source))
     if let head = SourceStatus(name: source, records: records)?.head {
       refusals.minModRevision = head.revision + 1
@@ -27,7 +28,13 @@ extension RecordReader {
       let rejections: RecordQuery = RecordQuery(prefix: ReservedKeys.rejections(of: source))
       records += refused + decode(try await all(matching: rejections))
     }
-    return SourceStatus(name: source, records: records)
+    var status: SourceStatus? = SourceStatus(name: source, records: records)
+    // The reconciler replaces a corrupt record.
+    status?.markDenial = stored.first {
+      $0.key.elementsEqual(MarkDenialRecord.key(of: source).utf8)
+    }
+    .flatMap { try? ReservedKeys.decode(from: $0.value) }
+    return status
   }
 
   /// Returns the latest events of all sources, latest first. A record that was written several times

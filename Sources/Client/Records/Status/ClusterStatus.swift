@@ -49,6 +49,8 @@ package struct ClusterStatus: Sendable, Encodable {
     package var branch: String?
     /// The time of the last successful poll of Git; nil if it is unknown.
     package var lastPoll: String?
+    /// The prefix of the type marks on which the reconciler lacks `readwrite`; nil if it has that.
+    package var missingGrant: String?
   }
 
   package struct Refusal: Sendable, Encodable {
@@ -117,7 +119,7 @@ extension ClusterStatus.Source {
       appliedAt: status.headRecord?.appliedAt,
       refused: status.openRefusals.map(ClusterStatus.Refusal.init),
       summary: report.summary(of: status), repository: status.repository, branch: status.branch,
-      lastPoll: lastPoll)
+      lastPoll: lastPoll, missingGrant: status.markDenial?.prefix)
   }
 }
 

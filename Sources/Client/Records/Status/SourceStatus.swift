@@ -18,6 +18,8 @@ package struct SourceStatus: Sendable {
   package private(set) var reconcilers: [PresenceRecord] = []
   /// The record that the source has or had a reconciler; nil if it was only applied with `apply`.
   package private(set) var registration: RegistrationRecord?
+  /// The reconciler's missing permission for type marks; nil if none is missing.
+  package internal(set) var markDenial: MarkDenialRecord?
   private var leaseHolder: String?
   /// Commits that were refused after the head was applied and that were neither rejected by an operator
   /// nor removed from the branch, latest first.

@@ -7,10 +7,15 @@ extension ValueDiff {
 
   /// The size of the change, such as `+2 -1 lines`; `3 → 5` for two single lines.
   package var summary: String {
-    if let (old, new) = pair { return "\(old.text) → \(new.text)" + remarks }
+    if let (old, new) = pair {
+      return "\(Self.visible(old.text)) → \(Self.visible(new.text))" + remarks
+    }
     let counts: [String] = (added > 0 ? ["+\(added)"] : []) + (removed > 0 ? ["-\(removed)"] : [])
     return counts.joined(separator: " ") + (added + removed == 1 ? " line" : " lines") + remarks
   }
+
+  /// Returns a value's text, or `(empty)` if it has none.
+  package static func visible(_ text: String) -> String { text.isEmpty ? "(empty)" : text }
 
   /// The note and the truncation of a pair, in parentheses after a space; empty if there is neither.
   package var remarks: String {

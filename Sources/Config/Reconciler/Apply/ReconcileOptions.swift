@@ -117,6 +117,8 @@ public struct ReconcileReport: Sendable {
   public var lookedForDrift = false
   /// The reason why secrets of the store's commit could not be compared with the store; nil if all were.
   public var secretProblem: String?
+  /// The prefix of the type marks that the reconciler may not read or write; nil if it may.
+  public var deniedMarks: String?
   public var timings = ReconcileTimings()
 }
 

@@ -23,8 +23,13 @@ extension SourceOperator {
     }
     let reader = StateReader(target: target, source: name)
     var actual = try await reader.read()
+    var marks: [MarkEdit] = []
     if !keepsKeys, let prefix = actual.headRecord?.path {
       try await reader.readItems(prefix, into: &actual)
+      if try await reader.readMarks(under: [prefix], into: &actual.marks) == nil {
+        marks = actual.marks.edits(
+          toward: DesiredMarks(noneUnder: prefix), from: nil, isForeign: actual.isForeign)
+      }
     }
     let owned = actual.items.values.filter(actual.isOwned)
       .sorted { $0.key.lexicographicallyPrecedes($1.key) }
@@ -44,12 +49,24 @@ extension SourceOperator {
       let some = Array(all[start...].prefix(Self.deletesAtOnce))
       try await commit([], deletes: some, headRevision: actual.headRevision, of: name)
     }
+    try await delete(marks, headRevision: actual.headRevision, of: name)
     let record = RemovalRecord(source: name, by: by, reason: reason, time: now, keys: owned.count)
     try await commit(
       [(Array((ReservedKeys.removals + "\(now)-\(name)").utf8), try ReservedKeys.encode(record))],
       deletes: try await target.item(head).map { [$0] } ?? [], headRevision: actual.headRevision,
       of: name)
     return owned.count
+  }
+
+  /// Deletes the type marks. They go after the keys, so that no value changes its type.
+  private func delete(_ marks: [MarkEdit], headRevision: Int64, of name: String) async throws {
+    let head: StoreTransaction.Fence = StoreTransaction.Fence(
+      key: Array(ReservedKeys.head(of: name).utf8), modRevision: headRevision)
+    do {
+      try await MarkWriter(target: target, source: name, fences: [head]).write(marks)
+    } catch ReconcileError.target(let failure) where failure.cause == .permissionDenied {
+      // A mark without its key has no effect, and the next source under the prefix deletes it.
+    }
   }
 
   /// Deletes keys, unless another client has changed one of them, the head has moved, or a reconciler

@@ -10,13 +10,16 @@ extension SourceRun {
   ///   - freeze: the operator's override, if changes are frozen.
   mutating func apply(
     _ desired: KeySpace, _ facts: CommitFacts, _ verdict: CommitJudge.Verdict,
-    _ secrets: SecretWrites, _ access: AccessPlan?, over freeze: CommitRecord.Override?
+    _ secrets: SecretWrites, _ marks: MarkPlan, _ access: AccessPlan?,
+    over freeze: CommitRecord.Override?
   ) async throws -> (revision: Int64, plan: Plan) {
     let earlier: StoredRecord? = try await reader.applications(of: facts.commit)
     var plan = Reconciler.plan(
       desired, for: facts.commit, on: actual, earlier == nil ? .first : .again)
     plan.add(secrets, on: actual)
+    plan.add(marks, from: desired)
     plan.addPlaces(in: desired, self.secrets.access)
+    plan.changes?.list(marks.types)
     plan.access = access?.differences ?? []
     var record: CommitRecord = plan.record(
       facts, at: now, signedBy: verdict.signer, over: freeze,
@@ -24,26 +27,31 @@ extension SourceRun {
       credits: plan.credits(by: verdict.authorship, in: desired), access: access)
     if let earlier { record.add(applications: earlier) }
     if !options.plansAhead { record.lineage = try await lineage(of: record) }
-    let revision: Int64
+    let written: (revision: Int64, rest: [MarkEdit])
     do {
-      revision = try await commit(
-        plan.transaction(record, access: access, on: actual), facts.commit)
+      written = try await commit(
+        plan.transaction(record, access: access, on: actual), of: facts.commit, marks,
+        publishing: desired)
     } catch ReconcileError.target(let failure)
-      where failure.cause == .tooLarge && record.changes?.keys != nil
+      where failure.cause == .tooLarge
+      && (record.changes?.keys != nil || record.changes?.types != nil)
     {
       // The list of keys must not block a commit that fits without it. Readers report it as incomplete.
       record.changes?.keys = nil
-      revision = try await commit(
-        plan.transaction(record, access: access, on: actual), facts.commit)
+      record.changes?.types = nil
+      written = try await commit(
+        plan.transaction(record, access: access, on: actual), of: facts.commit, marks,
+        publishing: desired)
     }
     actual.headRecord = record
     if let access {
       actual.appliedAccess = try await reader.appliedAccess(after: access)
       actual.soundAccess = nil
     }
-    actual.take(plan, revision: revision)
+    actual.take(plan, revision: written.revision)
     actual.published = desired
-    return (revision, plan)
+    await finishMarks(written.rest, of: marks)
+    return (written.revision, plan)
   }
 
   /// Returns the summary of the earlier commits for the record of the next one.
@@ -62,7 +70,7 @@ extension SourceRun {
   }
 
   /// Commits the transaction. If the outcome is unknown, the store's head tells it.
-  private func commit(
+  func commit(
     _ transaction: StoreTransaction, _ commit: CommitID
   ) async throws -> Int64 {
     var failure = StoreFailure.unavailable("no attempt was made")

@@ -21,6 +21,8 @@ struct SourceRun {
   var actual: ActualState
   var secrets: SecretStage
   var report: ReconcileReport
+  /// True if a commit is live, and writing the rest of its type marks has failed.
+  var hasUnfinishedMarks: Bool = false
 
   init(
     _ reconciler: SourceReconciler, _ options: ReconcileOptions, _ reader: StateReader,
@@ -78,7 +80,8 @@ struct SourceRun {
     }
     try options.checkItems(actual)
     try await judge(commits, after: catchUp, finished)
-    if looksForDrift { try await restoreKeys() }
+    if looksForDrift || hasUnfinishedMarks { try await restoreKeys() }
+    await recordMarkPermission()
   }
 
   func makeJudge() -> CommitJudge {
@@ -143,11 +146,12 @@ struct SourceRun {
       return try await refuse(facts, [finding], after: verdict, given: [.access(settings, finding)])
     }
     if report.applied == 0 { try options.checkItems(actual) }
-    let writes = try await secretWrites(of: verdict.compilation)
+    let marks: MarkPlan = try await planMarks(of: keySpace, settings)
+    let writes = try await secretWrites(of: verdict.compilation, marks)
     guard writes.findings.isEmpty else {
       return try await refuse(facts, writes.findings, after: verdict, given: secrets.premises)
     }
-    let applied = try await apply(keySpace, facts, verdict, writes, access, over: freeze)
+    let applied = try await apply(keySpace, facts, verdict, writes, marks, access, over: freeze)
     report.prefix = prefix
     return .applied(revision: applied.revision, applied.plan)
   }

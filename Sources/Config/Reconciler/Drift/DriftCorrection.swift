@@ -52,6 +52,8 @@ extension SourceRun {
     }
     try await reader.include(compilation.settings.prefix, in: &actual)
     try await assumeLocked(hold: desired)
+    // Marks come first, so that a deleted key returns with its type.
+    try await restoreMarks(of: desired, compilation.settings)
     let opened = await secrets.open(compilation, of: actual.source)
     var report = try await correctKeys(desired, opened, of: head)
     try await correctAccess(compilation.settings.access, of: head, &report)

@@ -7,6 +7,8 @@ struct StoreListener: Sendable {
   private static let rememberedRevisions = 10_000
   /// Pause before a watch that has ended is created again.
   private static let retry = Duration.seconds(1)
+  /// The same pause for the type marks, which the reconciler may lack the permission to watch.
+  private static let markRetry: Duration = .seconds(15)
 
   let changes = ForeignChanges(limit: StoreListener.rememberedRevisions)
   private let target: any ConfigTarget
@@ -56,12 +58,28 @@ struct StoreListener: Sendable {
     while let prefix = next {
       next = await withTaskGroup(of: Void.self) { group in
         group.addTask { await watchKeys(under: prefix, on: clock, isOurs) }
+        group.addTask { await watchMarks(under: prefix, on: clock) }
         defer { group.cancelAll() }
         var next = await iterator.next()
         while let same = next, same == prefix { next = await iterator.next() }
         return next
       }
     }
+  }
+
+  /// Rings the doorbell when another client changes type marks. A watch that fails starts no comparison, since
+  /// it may be denied permanently; one that succeeds after a failure does.
+  private func watchMarks(under prefix: ConfigPath, on clock: some Clock<Duration>) async {
+    var hasFailed: Bool = false
+    repeat {
+      try? await target.watch(under: StoredMarks.range(of: prefix)) { [hasFailed] revision, keys in
+        let isOurs: Bool = keys.contains { MarkSubject(markKey: $0)?.belongs(to: prefix) == true }
+        guard isOurs || keys.isEmpty && hasFailed else { return }
+        changes.add(revision)
+        doorbell.ring(.keys)
+      }
+      hasFailed = true
+    } while (try? await clock.sleep(for: StoreListener.markRetry)) != nil && !Task.isCancelled
   }
 
   private func watchKeys(

@@ -37,6 +37,7 @@ public struct ActualState: Sendable {
   public var items: [ConfigPath: StoredItem] = [:]
   /// The keys of `items` that the store could not decrypt when they were read.
   var locked: Set<ConfigPath> = []
+  var marks: StoredMarks = StoredMarks()
 
   /// A commit's keys, if the source's keys in the store are known to match them; nil otherwise.
   var published: KeySpace?
@@ -54,6 +55,7 @@ public struct ActualState: Sendable {
     ownership.forgetKeys(items.values)
     items = [:]
     locked = []
+    marks = StoredMarks()
     prefixes = []
     published = nil
   }

@@ -30,7 +30,7 @@ final class PlanningTarget: ConfigTarget {
 
   func unreservedItems(under prefix: [UInt8]) async throws -> [StoredItem] {
     overlay(try await store?.unreservedItems(under: prefix) ?? [], under: prefix)
-      .filter { !$0.key.starts(with: ReservedKeys.prefix.utf8) }
+      .filter { !ReservedKeys.contains($0.key) }
   }
 
   private func overlay(_ stored: [StoredItem], under prefix: [UInt8]) -> [StoredItem] {

@@ -11,6 +11,8 @@ public struct ReconcilePlan: Hashable, Sendable, Codable {
     public var new: [UInt8]?
     /// The relation of the values that `(sealed)` stands for; nil if there is nothing to compare.
     public var secret: Comparison?
+    /// The change of type; nil if there is none, or if the values show it.
+    package var types: TypeChange?
 
     public enum Comparison: String, Sendable, Codable { case same, other, unknown }
 
@@ -137,7 +139,8 @@ extension SourceReconciler {
     let resealed = redaction.resealed(besides: changes)
     return ReconcilePlan(
       version: ReconcilePlan.currentVersion, source: report.source, head: head?.commit,
-      headRevision: head?.revision ?? 0, tip: tip, commits: commits, changes: changes,
+      headRevision: head?.revision ?? 0, tip: tip, commits: commits,
+      changes: await addingTypes(to: changes, from: head?.commit, to: report.head),
       access: store.accessChanges.isEmpty ? nil : store.accessChanges,
       drifted: report.drift.corrected.map(\.path.text),
       leftDrifted: (report.drift.reported + report.drift.contested).map(\.path.text),
@@ -164,6 +167,9 @@ extension SourceReconciler {
     var (then, here) = (plan, now)
     (then.waiting, here.waiting) = (nil, nil)
     (then.secretProblem, here.secretProblem) = (nil, nil)
+    // The commits decide the types, and plans of earlier releases lack them.
+    then.removeTypes()
+    here.removeTypes()
     guard here == then else {
       throw ReconcileError.stale("it would change other keys or rights than it says")
     }

@@ -12,8 +12,7 @@ struct TargetRecords: RecordStore {
 
 extension ConfigTarget {
   public func unreservedItems(under prefix: [UInt8]) async throws -> [StoredItem] {
-    let reserved: [UInt8] = Array(ReservedKeys.prefix.utf8)
-    return try await items(under: prefix).filter { !$0.key.starts(with: reserved) }
+    try await items(under: prefix).filter { !ReservedKeys.contains($0.key) }
   }
 
   /// Reads the whole range and filters it in memory.

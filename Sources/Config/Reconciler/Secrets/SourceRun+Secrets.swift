@@ -21,7 +21,9 @@ extension SourceRun {
   /// outage, or a bad value in another store, holds up no other commit.
   ///
   /// - Throws: `ReconcileError.uncompiled` if a service that has a new secret does not answer.
-  mutating func secretWrites(of compilation: Compilation) async throws -> SecretWrites {
+  mutating func secretWrites(of compilation: Compilation, _ marks: MarkPlan) async throws
+    -> SecretWrites
+  {
     let opened = await secrets.open(compilation, of: actual.source)
     let needsHead = !actual.locked.isEmpty || opened.firstFailure != nil
     let head = needsHead ? await compileHead() : nil
@@ -37,7 +39,9 @@ extension SourceRun {
       switch key.value {
       case .success where isUnchanged && actual.items[key.path]?.secrecy == .locked: break
       case .success(let value):
-        if !isStored(value, at: key.path) { writes.values[key.path] = value }
+        if !isStored(value, at: key.path) || marks.retypes(key.path) {
+          writes.values[key.path] = value
+        }
       case .failure
       where isUnchanged && needed.isDisjoint(with: key.template.value.secrets.map(\.secret)): break
       case .failure(let failure) where failure.kind == .invalid: writes.findings += failure.findings
@@ -103,7 +107,7 @@ extension SourceRun {
   }
 
   /// Compiles the commit that the store holds; nil if the source lacks that commit.
-  private func compileHead() async -> Compilation? {
+  func compileHead() async -> Compilation? {
     guard let head = actual.head, let tree = try? await source.tree(of: head) else { return nil }
     return compileValues(tree, cache: cache)
   }

@@ -12,6 +12,7 @@ extension Viewer {
     var new: ShownValue
     var diff: ValueDiff?
     var place: Place?
+    var types: TypeChange?
   }
 
   /// The amount of a changed value that a row shows.
@@ -61,6 +62,8 @@ extension Viewer {
     var list = ChangeList()
     /// The source of the values if the store has compacted them; otherwise nil.
     var commitKeys: CommitKeys?
+    /// The entry of the only revision between the two states, if it has one. It lists the changes of type.
+    var entry: AuditEntry?
   }
 
   /// Answers `changes?from&to&value&under&text&after`.
@@ -124,19 +127,22 @@ extension Viewer {
     let entry: AuditEntry? = try await entry(at: to)
     return Difference(
       changes: written, from: from, to: .revision(to), places: places(of: entry),
-      list: ChangeList(files: files(of: entry)))
+      list: ChangeList(files: files(of: entry)), entry: entry)
   }
 
-  /// Returns those of some keys whose values differ. A sealed value counts as different from any.
+  /// Returns those of some keys whose values or types differ. A sealed value counts as different from any.
   func differing(_ keys: [KeyBytes], from: Int64, to: Difference.State) async throws -> [KeyChange]
   {
     var changes: [KeyChange] = []
     for start in stride(from: 0, to: keys.count, by: ConsoleLimits.matches) {
       try Task.checkCancellation()
       let some = Array(keys[start...].prefix(ConsoleLimits.matches))
-      let pairs = try await zip(contents(of: some, in: .revision(from)), contents(of: some, in: to))
-      for (key, (old, new)) in zip(some, pairs) where old != new || old == .sealed {
-        changes.append(KeyChange(key, existed: old != .absent, exists: new != .absent))
+      let pairs = try await Array(
+        zip(contents(of: some, in: .revision(from)), contents(of: some, in: to)))
+      let types: [TypeChange?] = try await typeChanges(of: some, pairs, from: from, to: to)
+      for (index, (old, new)) in pairs.enumerated()
+      where old != new || old == .sealed || types[index] != nil {
+        changes.append(KeyChange(some[index], existed: old != .absent, exists: new != .absent))
       }
     }
     return changes
@@ -172,8 +178,14 @@ extension Viewer {
             contents(of: keys, in: .revision(difference.from)),
             contents(of: keys, in: difference.to)))
       }
-    return zip(changes, pairs).map { change, pair in
-      var ((old, new), place) = (pair, difference.places[change.key])
+    let types: [TypeChange?] =
+      if let entry = difference.entry {
+        keys.map(entry.typeChange)
+      } else {
+        try await typeChanges(of: keys, pairs, from: difference.from, to: difference.to)
+      }
+    return changes.enumerated().map { index, change in
+      var ((old, new), place) = (pairs[index], difference.places[change.key])
       if case .proposed(let space) = difference.to,
         let origin = space[ConfigPath(key: change.key.text)]?.origin
       {
@@ -181,8 +193,10 @@ extension Viewer {
         // The store would go on to encrypt the key.
         if old == .sealed { new = .sealed }
       }
-      return ChangeRow(
+      var row: ChangeRow = ChangeRow(
         key: change.key.text, from: old, to: new, detail, kind: change.kind, place: place)
+      row.types = types[index]
+      return row
     }
   }
 }

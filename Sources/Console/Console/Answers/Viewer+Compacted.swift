@@ -53,7 +53,7 @@ extension Viewer {
       + (isComplete ? "" : " Not all of its keys were recorded, so it may have changed more.")
     return Difference(
       changes: changes, from: revision - 1, to: .revision(revision), places: places(of: entry),
-      list: ChangeList(files: files(of: entry), note: note), commitKeys: keys)
+      list: ChangeList(files: files(of: entry), note: note), commitKeys: keys, entry: entry)
   }
 
   /// Returns the old and new values of some ascending changes of a compacted revision.

@@ -35,10 +35,13 @@ extension Viewer {
       var value: ShownValue
       var old: ShownValue?
       var diff: ValueDiff?
+      var types: TypeChange?
     }
 
     var value: ShownValue
     var live: ShownValue
+    /// The type that `value` has in Git; nil if it is unknown.
+    var type: TypeMark?
     /// The versions up to the revision that was asked for, newest first.
     var history: [Version] = []
     /// The revision at which to ask for older ones; nil if there are none.
@@ -113,6 +116,7 @@ extension Viewer {
       value: ShownValue(value ?? .compacted, limit: 3 * ConsoleLimits.valueBytes),
       live: ShownValue(content(of: key, at: now)))
     guard visible.contains(key) else { return page }
+    page.type = try await type(of: key, value ?? .absent, at: at)
     let versions: [PastVersion] = try await versions(of: key, at: at, noting: &page)
     let entries: [Int64: AuditEntry] = try await records.entries(at: Set(versions.map(\.revision)))
     for (index, version) in versions.prefix(ConsoleLimits.commits).enumerated() {
@@ -122,7 +126,8 @@ extension Viewer {
           commit: try await cause(of: key, at: version.revision, entry: entries[version.revision]),
           value: ShownValue(version.content),
           old: old.map { ShownValue($0) },
-          diff: ValueDiff(from: old, to: version.content, limits: .brief)))
+          diff: ValueDiff(from: old, to: version.content, limits: .brief),
+          types: entries[version.revision]?.typeChange(of: key)))
     }
     if versions.count > ConsoleLimits.commits {
       page.next = versions[ConsoleLimits.commits].revision

@@ -12,7 +12,7 @@ struct Viewer: Sendable {
   let records: RecordReader
   let readable: KeySet
   /// The keys that pages show.
-  let visible: KeySet
+  private(set) var visible: KeySet
   /// The sources whose records the user may read.
   let sources: [Ledger.Source]
   let repositories: [String: SourceRepository]
@@ -27,13 +27,22 @@ struct Viewer: Sendable {
     (self.reader, self.ledger, self.repositories, self.readable) = (
       reader, ledger, repositories, readable
     )
-    visible = readable.without([KeySpan(prefix: ReservedKeys.prefix.utf8)])
+    visible = readable.without([
+      KeySpan(prefix: ReservedKeys.prefix.utf8), KeySpan(prefix: TypeMark.prefix.utf8),
+    ])
     sources = ledger.sources.filter {
       readable.covers(KeySpan(prefix: ReservedKeys.source($0.name).utf8))
     }
   }
 
   var now: Int64 { reader.revision }
+
+  /// The view of the type marks that the user may read.
+  var markViewer: Viewer {
+    var viewer: Viewer = self
+    viewer.visible = readable.within(KeySpan(prefix: TypeMark.prefix.utf8))
+    return viewer
+  }
 
   func knows(_ source: String) -> Bool { sources.contains { $0.name == source } }
 

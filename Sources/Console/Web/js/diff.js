@@ -3,7 +3,7 @@
 import { get } from './api.js';
 import { asYouType, fill, h, icon, more, problem } from './dom.js';
 import { counts, keyPage, linePage } from './parts.js';
-import { beforeAfter, hasLines, lines, marked, textOf } from './values.js';
+import { beforeAfter, hasLines, lines, marked, textOf, typeNote } from './values.js';
 import { count, number } from './words.js';
 
 /** @param {string} current the name of the tab that is open */
@@ -17,7 +17,7 @@ export const compareTabs = (current) =>
   );
 
 /** @param {Change} change @param {string} folder @param {string} [files] */
-export function changeRow({ key, kind, old, new: value, diff, place }, folder, files) {
+export function changeRow({ key, kind, old, new: value, diff, place, types }, folder, files) {
   const label = h('a.key', { href: keyPage(key), 'data-row': true }, key.slice(folder.length) || key);
   const origin =
     place &&
@@ -27,8 +27,8 @@ export function changeRow({ key, kind, old, new: value, diff, place }, folder, f
   return h(
     `li.change.${kind}`,
     label,
-    h('span.before', h('code', before)),
-    h('span.after', h('span.unseen', 'becomes '), h('code', after)),
+    h('span.before', h('code', before, typeNote(types?.old))),
+    h('span.after', h('span.unseen', 'becomes '), h('code', after, typeNote(types?.new))),
     origin,
   );
 }

@@ -36,6 +36,12 @@ export function plainValue(value) {
   return [value.text, h('span.faint', ` (${bytes(value.bytes)}${value.text ? ' in all' : ', not text'})`)];
 }
 
+/**
+ * Returns the note after a value whose text doesn't show its type.
+ * @param {string} [type]
+ */
+export const typeNote = (type) => type && h('span.faint', ` (${type})`);
+
 /** @param {DiffLine} line */
 const words = ({ kind, segments }) =>
   segments.map(({ text, isChanged }) => (isChanged ? h(kind === 'added' ? 'ins' : 'del', text) : text));

@@ -5,7 +5,7 @@ import { consumers } from '../consumers.js';
 import { all, copyButton, h, icon, more } from '../dom.js';
 import { byline, keyPage, placeLink, subjectLink, table } from '../parts.js';
 import { pane } from '../tree.js';
-import { beforeAfter, hasLines, isEditable, lines, plainValue, pretty, textOf } from '../values.js';
+import { beforeAfter, hasLines, isEditable, lines, plainValue, pretty, textOf, typeNote } from '../values.js';
 import { count, number } from '../words.js';
 
 /** @param {string} path @param {number} at @param {Status} status */
@@ -95,9 +95,9 @@ async function folderView(under, at) {
  * A short value stands alone, since the one before is next in the list.
  * @param {Version} version
  */
-function step({ commit, old, value, diff }) {
+function step({ commit, old, value, diff, types }) {
   const isPair = diff && (diff.note || textOf(value)?.length > 48);
-  const brief = isPair ? beforeAfter(old, value, diff) : h('code.was', plainValue(value));
+  const brief = isPair ? beforeAfter(old, value, diff) : h('code.was', plainValue(value), typeNote(types?.new));
   const shown = hasLines(diff) ? lines(diff) : brief;
   return h(
     `li.${commit.result}`,
@@ -151,6 +151,7 @@ async function keyView(key, at, status) {
       value,
       whole && copyButton(whole, 'Copy the value'),
     ),
+    found.type && h('p.small.dim', `Type: ${found.type}`),
     at > 0 && h('p.blue', 'Now it is ', h('code', plainValue(found.live))),
     last && h('p.by', 'Last change: ', subjectLink(last), h('br'), h('span.dim', byline(last))),
     h(

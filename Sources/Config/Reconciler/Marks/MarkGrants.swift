@@ -1,0 +1,51 @@
+import ConfigModel
+
+extension [KeySpan: AccessPolicy.Right] {
+  /// The ranges of the type marks of the keys that these permissions may read, in no order. Records have no marks.
+  var readableMarks: [KeySpan] {
+    compactMap { range, right in
+      guard right != .write, range.end != nil, !ReservedKeys.contains(range.start) else {
+        return nil
+      }
+      return KeySpan(
+        key: TypeMark.key(for: range.start),
+        rangeEnd: range.wireEnd.isEmpty ? [] : TypeMark.key(for: range.wireEnd))
+    }
+  }
+}
+
+extension AccessChange {
+  /// True if the change grants or revokes a permission on type marks.
+  var concernsMarks: Bool {
+    switch self {
+    case .grant(let range, _, _), .revoke(let range, _):
+      range.start.starts(with: TypeMark.prefix.utf8)
+    default: false
+    }
+  }
+}
+
+extension AccessPlan {
+  /// True if the roles only lack their grants on type marks, as after an upgrade.
+  var onlyGrantsMarks: Bool {
+    differences.isEmpty
+      && changes.allSatisfy { if case .grant = $0 { $0.concernsMarks } else { false } }
+  }
+}
+
+extension SourceRun {
+  /// Adds the missing grants on type marks. That is no drift, so it is neither reported nor recorded as such.
+  mutating func grantMarks(_ plan: AccessPlan) async throws {
+    guard !options.plansAhead else { return }
+    let transaction: StoreTransaction = StoreTransaction(
+      fences: actual.fences, puts: [], deletes: [], access: try plan.edit(of: actual.source))
+    do {
+      // If another client has changed permissions meanwhile, the next comparison retries.
+      guard try await target.commit(transaction) != .fenced else { return }
+    } catch let failure as StoreFailure {
+      throw ReconcileError.target(failure)
+    }
+    actual.appliedAccess = try await reader.appliedAccess(after: plan)
+    actual.soundAccess = actual.appliedAccess.matchedRevision
+  }
+}

@@ -1,0 +1,198 @@
+import Compiler
+import ConfigModel
+
+/// The changes of type marks that belong to a commit.
+struct MarkPlan: Sendable {
+  /// The marks after the commit; nil if they can't be read, so that the commit is applied without them.
+  var desired: DesiredMarks?
+  var edits: [MarkEdit] = []
+  /// The keys of the store's commit; nil if they are unknown, or if there are no edits.
+  var previous: KeySpace?
+  /// The changes of type that the values don't show.
+  var types: [ConfigPath: TypeChange] = [:]
+
+  /// Returns true if a key is to be written even if its bytes stay the same.
+  func retypes(_ path: ConfigPath) -> Bool { types[path]?.text != nil }
+}
+
+/// Type marks never hold up a commit: if the store refuses them, the commit is applied without them.
+extension SourceRun {
+  /// Compares the marks of a valid commit with those in the store. A plan leaves marks out.
+  mutating func planMarks(of keys: KeySpace, _ settings: Settings) async throws -> MarkPlan {
+    guard !options.plansAhead else { return MarkPlan() }
+    let desired: DesiredMarks = DesiredMarks(of: keys, settings)
+    guard let edits = try await markEdits(toward: desired, settings) else { return MarkPlan() }
+    var plan: MarkPlan = MarkPlan(desired: desired, edits: edits)
+    guard !edits.isEmpty else { return plan }
+    plan.previous = actual.head == nil ? KeySpace.empty : actual.published
+    if plan.previous == nil { plan.previous = await compileHead()?.keySpace }
+    // A mark that was only missing changes no type, so its value is not written again.
+    guard let previous = plan.previous else { return plan }
+    for case .key(let path) in edits.lazy.map(\.subject) {
+      plan.types[path] = TypeChange(from: previous[path], to: keys[path])
+    }
+    return plan
+  }
+
+  /// Commits a transaction with as many of its marks as the store accepts.
+  ///
+  /// - Returns: the revision, and the edits that are left for `finishMarks`.
+  mutating func commit(
+    _ transaction: StoreTransaction, of id: CommitID, _ marks: MarkPlan, publishing keys: KeySpace
+  ) async throws -> (revision: Int64, rest: [MarkEdit]) {
+    guard !marks.edits.isEmpty else { return (try await commit(transaction, id), []) }
+    do {
+      return (try await commit(transaction, of: id, with: marks.edits), [])
+    } catch ReconcileError.target(let failure) where failure.kind == .refused {
+      if failure.cause == .permissionDenied {
+        return (try await commit(transaction, id), marks.edits)
+      }
+    }
+    try await checkAcceptance(of: transaction)
+    let order: MarkOrder = MarkOrder(marks.edits, from: marks.previous, to: keys)
+    var rest: [MarkEdit] = marks.edits
+    do {
+      try await writeMarks(order.before)
+      rest = order.together + order.after
+      return (try await commit(transaction, of: id, with: order.together), order.after)
+    } catch ReconcileError.target(let failure) where failure.kind == .refused {
+      return (try await commit(transaction, id), rest)
+    }
+  }
+
+  /// Writes the marks that the commit's transaction left out.
+  ///
+  /// - Precondition: `actual` includes the commit.
+  mutating func finishMarks(_ rest: [MarkEdit], of plan: MarkPlan) async {
+    guard let desired = plan.desired else { return }
+    do {
+      try await completeMarks(rest, toward: desired)
+    } catch {
+      // The commit is live and must be reported. The end of the run retries, and reports the error.
+      hasUnfinishedMarks = true
+    }
+  }
+
+  /// Makes the store's marks those of its commit: after a change by another client, and after an upgrade.
+  mutating func restoreMarks(of keys: KeySpace, _ settings: Settings) async throws {
+    guard !options.plansAhead else { return }
+    let desired: DesiredMarks = DesiredMarks(of: keys, settings)
+    guard let edits = try await markEdits(toward: desired, settings) else { return }
+    try await completeMarks(edits, toward: desired)
+  }
+
+  /// Writes or deletes the record from which `status` learns of a missing permission.
+  mutating func recordMarkPermission() async {
+    guard let permission = actual.marks.permission, actual.head != nil else { return }
+    if case .missing(let prefix) = permission { report.deniedMarks = prefix }
+    guard permission != actual.marks.recordedPermission else { return }
+    // The record only informs, so a failure must not fail the run. The next run retries.
+    if (try? await record(permission)) == true { actual.marks.recordedPermission = permission }
+  }
+
+  private func record(_ permission: StoredMarks.Permission) async throws -> Bool {
+    let key: [UInt8] = Array(MarkDenialRecord.key(of: actual.source).utf8)
+    let stored: StoredItem? = try await target.item(key)
+    var transaction: StoreTransaction = StoreTransaction(
+      fences: actual.fences, puts: [], deletes: [])
+    switch permission {
+    case .sufficient:
+      guard stored != nil else { return true }
+      transaction.deletes = [key]
+    case .missing(let prefix):
+      // A corrupt record is replaced.
+      let known: MarkDenialRecord? = stored.flatMap { try? ReservedKeys.decode(from: $0.value) }
+      guard known?.prefix != prefix else { return true }
+      transaction.puts = [
+        (key, try ReservedKeys.encode(MarkDenialRecord(prefix: prefix, since: now)))
+      ]
+    }
+    return try await target.commit(transaction) != .fenced
+  }
+
+  /// Returns the edits toward some marks; nil if the user may not read the store's.
+  private mutating func markEdits(
+    toward desired: DesiredMarks, _ settings: Settings
+  ) async throws -> [MarkEdit]? {
+    let former: ConfigPath? = actual.headRecord?.path
+    let prefixes: [ConfigPath] = [desired.prefix] + (former.map { [$0] } ?? [])
+    if let denied = try await reader.readMarks(under: prefixes, into: &actual.marks) {
+      actual.marks.matched = nil
+      actual.marks.permission =
+        settings.publishesTypes ? .missing(prefix: StoredMarks.range(of: denied)) : .sufficient
+      return nil
+    }
+    return actual.marks.edits(toward: desired, from: former, isForeign: actual.isForeign)
+  }
+
+  private mutating func completeMarks(_ edits: [MarkEdit], toward desired: DesiredMarks)
+    async throws
+  {
+    do {
+      try await writeMarks(edits)
+      actual.marks.matched = desired
+      actual.marks.permission = .sufficient
+    } catch ReconcileError.target(let failure) where failure.cause == .permissionDenied {
+      actual.marks.permission = .missing(prefix: StoredMarks.range(of: desired.prefix))
+    }
+  }
+
+  private mutating func writeMarks(_ edits: [MarkEdit]) async throws {
+    actual.marks.matched = nil
+    let writer: MarkWriter = MarkWriter(
+      target: target, source: actual.source, fences: actual.fences)
+    try await writer.write(edits) { batch, revision in
+      actual.marks.take(batch)
+      report.revisions.append(revision)
+    }
+  }
+
+  private mutating func commit(
+    _ transaction: StoreTransaction, of id: CommitID, with edits: [MarkEdit]
+  ) async throws -> Int64 {
+    let revision: Int64 = try await commit(transaction.adding(edits), id)
+    actual.marks.take(edits)
+    return revision
+  }
+
+  /// Throws if the store would refuse a transaction, so that no marks are written ahead of it in vain.
+  ///
+  /// The store checks size and permissions before conditions, and no key is written at revision 1.
+  private func checkAcceptance(of transaction: StoreTransaction) async throws {
+    var probe: StoreTransaction = transaction
+    probe.fences[0].modRevision = 1
+    do {
+      _ = try await target.commit(probe)
+    } catch let failure as StoreFailure {
+      throw ReconcileError.target(failure)
+    }
+  }
+}
+
+extension Plan {
+  /// Adds the keys without secrets whose type alone has changed, so that their watchers and their history
+  /// show the change.
+  mutating func add(_ marks: MarkPlan, from desired: KeySpace) {
+    guard !marks.types.isEmpty else { return }
+    let written: Set<ConfigPath> = Set(puts.map(\.path))
+    for path in marks.types.keys where marks.retypes(path) && !written.contains(path) {
+      guard let item = desired[path], item.secret == nil else { continue }
+      puts.append(Put(path: path, value: item.value, isNew: false))
+    }
+    puts.sort { $0.path < $1.path }
+  }
+}
+
+extension ChangesRecord {
+  /// Records the first changes of type.
+  mutating func list(_ changes: [ConfigPath: TypeChange]) {
+    var bytes: Int = 0
+    var listed: [String: TypeChange] = [:]
+    for (path, change) in changes.sorted(by: { $0.key < $1.key }) {
+      bytes += path.text.utf8.count
+      guard bytes <= ChangesRecord.typeBytes else { break }
+      listed[path.text] = change
+    }
+    types = listed.isEmpty ? nil : listed
+  }
+}
