@@ -51,7 +51,16 @@ type CommitList = {
   authors: string[];
   note?: string;
 };
-type Change = { key: string; kind: keyof Counts; old: Value; new: Value; diff?: Diff; place?: Place };
+type TypeChange = { old?: string; new?: string };
+type Change = {
+  key: string;
+  kind: keyof Counts;
+  old: Value;
+  new: Value;
+  diff?: Diff;
+  place?: Place;
+  types?: TypeChange;
+};
 type ChangedFolder = { path: string; counts: Counts; example: Change };
 type ChangeList = {
   total: number;
@@ -81,10 +90,11 @@ type PrefixComparison = {
 };
 type KeyRow = { path: string; keys?: number; value?: Value; commit?: Commit };
 type KeyList = { total: number; rows: KeyRow[]; next?: string };
-type Version = { commit: Commit; value: Value; old?: Value; diff?: Diff };
+type Version = { commit: Commit; value: Value; old?: Value; diff?: Diff; types?: TypeChange };
 type KeyPage = {
   value: Value;
   live: Value;
+  type?: string;
   history: Version[];
   note?: string;
   next?: number;

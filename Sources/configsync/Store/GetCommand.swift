@@ -3,6 +3,7 @@ import ConfigModel
 import ConfigSyncClient
 import Foundation
 import Sidecar
+import StoreModel
 
 struct GetCommand: AsyncParsableCommand {
   enum Format: String, ExpressibleByArgument, CaseIterable {
@@ -74,7 +75,7 @@ struct GetCommand: AsyncParsableCommand {
       if mayHide { items = Array(items.filter { !$0.isRecord }.prefix(Int(limit))) }
       let marks: [[UInt8]: TypeMark] =
         items.isEmpty
-        ? [:] : try await marks(at: revision == 0 ? result.revision : revision, from: client)
+        ? [:] : try await readMarks(at: revision == 0 ? result.revision : revision, from: client)
       return (items, marks, items.isEmpty && !prefix ? try await suggestion(client) : "")
     }
     let items = found.filter {
@@ -113,7 +114,7 @@ struct GetCommand: AsyncParsableCommand {
 
   /// Returns the type marks by the key or folder that they describe; none if the output has no types, or if the
   /// user may not read them.
-  private func marks(at revision: Int64, from client: ConfigClient) async throws -> [[UInt8]:
+  private func readMarks(at revision: Int64, from client: ConfigClient) async throws -> [[UInt8]:
     TypeMark]
   {
     guard output != .text, !keysOnly, !ReservedKeys.contains(Array(key.utf8)) else { return [:] }

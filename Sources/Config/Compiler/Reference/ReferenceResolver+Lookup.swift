@@ -15,7 +15,7 @@ extension ReferenceResolver {
         keys.firstBelow(path).flatMap { keys[$0] }.map { .map($0.origin) } ?? .missing, path)
     }
     switch value.content {
-    case .null: return remember(.missing, path)
+    case .null: return remember(.value(value), path)
     case .map: return remember(.map(value.span), path)
     default:
       guard let open = document.open else { return remember(.value(value), path) }
@@ -35,6 +35,7 @@ extension ReferenceResolver {
 
   private mutating func closed(_ item: CompiledItem) -> Outcome {
     if let template = item.secret { return .value(template.value) }
+    if item.form == .null { return .value(ConfigValue(.null, at: item.origin)) }
     if item.form == .text {
       guard let text = String(validating: item.value, as: UTF8.self) else {
         return .bytes

@@ -70,6 +70,7 @@ struct ReferenceResolver {
       item.secret = SecretTemplate(value)
       // A text that is a single reference takes the type of its target.
       if item.form == .text, !value.isText { item.form = .json }
+      if value.isNull { item.form = .null }
       guard check(item.value.count, item.path, item.origin) else { continue }
       done.append((item.path, item.published))
     }
@@ -256,12 +257,13 @@ struct ReferenceResolver {
         }
         if parts.count == 1, reference.encodings == 0 { return found.moved(to: value.span) }
         guard joined.append(found, encodings: reference.encodings) else {
+          let kind: String = found.isNull ? "null" : "list"
           report(
-            .referenceType, span, "'\(reference.text)' is a list, which has no place in a text",
+            .referenceType, span, "'\(reference.text)' is a \(kind), which has no place in a text",
             hint: reference.encodings > 0
               ? "'|url' encodes a string, a number or a boolean"
               : "a reference that is the whole text keeps the type",
-            related: .init(place, "the list is here"))
+            related: .init(place, "the \(kind) is here"))
           isWhole = false
           continue
         }

@@ -65,7 +65,7 @@ public final class SecretTemplate: Hashable, Sendable {
     self.value = value
     written = value.replacingSecrets { scalar, span in
       .sequence(scalar.parts.map { ConfigValue(.string($0.written), at: span) })
-    }.canonicalJSON(nulls: .dropped)
+    }.canonicalJSON(nulls: .kept)
   }
 
   public static func == (left: SecretTemplate, right: SecretTemplate) -> Bool {

@@ -150,7 +150,7 @@ struct SecretStage: Sendable {
     if let failure { return .failure(failure) }
     let bytes =
       if case .string(let text) = value.content { Array(text.utf8) } else {
-        value.canonicalJSON(nulls: .dropped)
+        value.canonicalJSON(nulls: .kept)
       }
     return bytes.count <= limit
       ? .success(Plaintext(bytes)) : .failure(.tooLarge(at: template.span))
