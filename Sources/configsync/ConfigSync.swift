@@ -78,12 +78,16 @@ struct ConfigSync: AsyncParsableCommand {
     // With this argument the process is a Jsonnet evaluator. The evaluator may crash or be killed
     // at its limits, so it starts before the process has any other state.
     if CommandLine.arguments.dropFirst() == [JsonnetWorker.argument] { return JsonnetWorker.run() }
+    // Later, a descriptor of this process could be mistaken for an inherited one.
+    _ = Inheritance.descriptors
+    ProcessOne.prepareIfNeeded()
     CrashDumps.forbid()
     var arguments = Array(CommandLine.arguments.dropFirst())
     do {
       if arguments.first == ProgramGuard.argument {
         Foundation.exit(try ProgramGuard.run(Array(arguments.dropFirst())))
       }
+      if arguments.first == SocketActivation.argument { try SocketActivation.becomeProgram() }
       try CommandNames.check(arguments)
       if arguments.first == ServerCommand.configuration.commandName {
         let written = try EtcdCommandLine(

@@ -47,6 +47,13 @@ private func run(_ scenario: String) async throws {
   @Test(.enabled(if: isInstalled("traefik"))) func withTraefik() async throws {
     try await run("Consumers/traefik")
   }
+
+  @Test(arguments: ["supervisor", "stagger"])
+  func exec(_ name: String) async throws { try await run("Consumers/" + name) }
+
+  @Test(.needsNamespaces) func asProcessOne() async throws {
+    try await run("Consumers/process-one")
+  }
 }
 
 @Suite(.serialized) struct FailoverScenarioTests {

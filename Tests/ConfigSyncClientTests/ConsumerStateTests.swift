@@ -52,6 +52,20 @@ struct ConsumerStateTests {
     #expect(["a", "a", "b"].map { state.reject(bad, because: $0, at: "") } == [true, false, true])
   }
 
+  @Test mutating func postponedKeysAreNotAcceptedByBeingReadAgain() {
+    let now: ContinuousClock.Instant = .now
+    #expect(give(keys("good", 2)) == "seen 2 -")
+    _ = state.receive(keys("new", 3))
+    state.postpone(keys("new", 3))
+    state.retryTime = now
+    #expect(give(keys("new", 4)) == "same 2 -")
+    #expect(state.record.pending == 4)
+    #expect(state.keysToRetry(at: now) == keys("new", 4))
+    #expect(give(keys("good", 5)) == "seen 5 -")
+    #expect(state.record.pending == nil)
+    #expect(state.keysToRetry(at: now) == nil)
+  }
+
   @Test func reloadsAndRejectionsAreCounted() throws {
     let (metrics, reason) = (TestMetrics(), ConfigRejection("bad"))
     let monitor = ConsumerMonitor(

@@ -53,7 +53,7 @@ struct FormatTests {
   @Test func anEnvironmentKeepsToTheSystemsNamesAndLimits() throws {
     func environment(_ values: [String: String], start: String = "") throws -> [String: String] {
       try Variables(ConfigKeys(prefix: "/p/", values: values), naming: .init(start: start))
-        .environment()
+        .environment().mapValues { String(decoding: $0, as: UTF8.self) }
     }
     let largest = String(repeating: "x", count: SidecarLimits.variableBytes - 2)
     #expect(

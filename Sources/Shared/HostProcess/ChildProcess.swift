@@ -46,33 +46,36 @@ package final class ChildProcess: Sendable {
   package struct Options: Sendable {
     /// The file to execute; nil to look up the first word in `PATH`.
     package var executable: String?
-    package var environment: [String: String] = ProcessInfo.processInfo.environment
+    package var environment: [String: String] = Inheritance.environment
+    /// Variables whose values need not be UTF-8. They replace those of `environment`.
+    package var binaryEnvironment: [String: [UInt8]] = [:]
     package var group: Group = .shared
     package var input: Stream = .inherited
     package var output: Stream = .inherited
     package var error: Stream = .inherited
-    /// A descriptor that the program gets as `controlDescriptor`. It inherits no other.
-    package var control: Int32?
+    /// Descriptors beyond the standard streams that stay open in the program. It inherits no others.
+    package var descriptors: [Int32] = []
+    /// A further descriptor, and the number that it has in the program.
+    var control: (source: Int32, number: Int32)?
+    /// True to kill what remains of the program's own process group when the program exits.
+    package var endsGroup: Bool = false
 
     package init() {}
   }
 
-  /// The children of this process that `wait` reaps.
-  package enum Reaping: Sendable { case itself, everyChild }
-
   /// True if this process was started by `nohup`. Its children then ignore SIGHUP, too.
   package static let ignoresHangUp = cprocess_ignores(SIGHUP)
-  static let controlDescriptor: Int32 = 3
 
   let id: pid_t
   private let group: Group
+  private let endsGroup: Bool
   /// The status from waitpid(2); nil until the program has been reaped.
   private let waitStatus = Mutex<Int32?>(nil)
 
   /// Starts a program. `words` are its name and its arguments.
   package init(_ words: [String], options: Options = Options()) throws(ProgramError) {
-    let assignments = options.environment.sorted(by: <).map { strdup("\($0)=\($1)") }
-    let arguments = words.map { strdup($0) }
+    let assignments = ChildProcess.assignments(of: options).map(ChildProcess.copy)
+    let arguments = Inheritance.bytes(ofWords: words).map(ChildProcess.copy)
     var (attributes, actions) = (posix_spawnattr_t(), posix_spawn_file_actions_t())
     posix_spawnattr_init(&attributes)
     posix_spawn_file_actions_init(&actions)
@@ -84,7 +87,8 @@ package final class ChildProcess: Sendable {
     // Swift's runtime blocks signals and NIO ignores SIGPIPE. A child would inherit both.
     var (none, all) = (sigset_t(), sigset_t())
     sigemptyset(&none)
-    sigfillset(&all)
+    // Unlike sigfillset, this includes glibc's internal signals, which posix_spawn would set to be ignored.
+    memset(&all, 0xff, MemoryLayout<sigset_t>.size)
     if ChildProcess.ignoresHangUp { sigdelset(&all, SIGHUP) }
     // While SIGCHLD is ignored, the system drops the exit codes of children.
     if cprocess_ignores(SIGCHLD) { signal(SIGCHLD, SIG_DFL) }
@@ -111,6 +115,23 @@ package final class ChildProcess: Sendable {
     guard code == 0 else { throw ProgramError(code, program: program) }
     self.id = id
     self.group = options.group
+    self.endsGroup = options.endsGroup && options.group != .shared
+  }
+
+  /// Checks that a program exists and may be executed, without running it.
+  package static func checkExecutable(_ program: String) throws(ProgramError) {
+    // The original bytes of such a name are unknown here.
+    guard !program.unicodeScalars.contains("\u{fffd}") else { return }
+    let directories: [Substring] = (Inheritance.environment["PATH"] ?? "/bin:/usr/bin")
+      .split(separator: ":", omittingEmptySubsequences: false)
+    let paths: [String] =
+      program.contains("/") || program.isEmpty
+      ? [program] : directories.map { "\($0.isEmpty ? "." : $0)/\(program)" }
+    let existing: [String] = paths.filter { access($0, F_OK) == 0 }
+    // Only a directory has the entry ".".
+    guard existing.contains(where: { access($0, X_OK) == 0 && access($0 + "/.", F_OK) != 0 }) else {
+      throw ProgramError(existing.isEmpty ? ENOENT : EACCES, program: program)
+    }
   }
 
   /// True if a signal has killed the program, as opposed to an exit with a code above 128.
@@ -129,10 +150,10 @@ package final class ChildProcess: Sendable {
   /// Waits for the program's end. If the task is cancelled, the program gets SIGTERM.
   ///
   /// - Returns: its exit code, or 128 plus the number of the signal that ended it.
-  package func wait(reaping: Reaping = .itself) async -> Int32 {
+  package func wait() async -> Int32 {
     await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
-        Thread.detachNewThread { continuation.resume(returning: self.block(reaping: reaping)) }
+        Thread.detachNewThread { continuation.resume(returning: self.block()) }
       }
     } onCancel: {
       send(SIGTERM)
@@ -140,10 +161,16 @@ package final class ChildProcess: Sendable {
   }
 
   /// Waits for the program's end on this thread, and returns what `wait` does.
-  package func block(reaping: Reaping = .itself) -> Int32 {
+  package func block() -> Int32 {
+    if endsGroup {
+      // Until the program is reaped, no other group can get its id.
+      var exit: siginfo_t = siginfo_t()
+      while waitid(P_PID, id_t(id), &exit, WEXITED | WNOWAIT) != 0, errno == EINTR {}
+      send(SIGKILL)
+    }
     var status: Int32 = 0
-    while case let ended = waitpid(reaping == .itself ? id : -1, &status, 0), ended != id {
-      precondition(ended >= 0 || errno == EINTR, "a child is reaped once")
+    while waitpid(id, &status, 0) != id {
+      precondition(errno == EINTR, "a child is reaped once")
     }
     return noteExit(status)
   }
@@ -166,11 +193,23 @@ package final class ChildProcess: Sendable {
     return status & 0x7f == 0 ? (status >> 8) & 0xff : 128 + status & 0x7f
   }
 
+  private static func assignments(of options: Options) -> [[UInt8]] {
+    let texts: [String: String] = options.environment.filter {
+      options.binaryEnvironment[$0.key] == nil
+    }
+    return Inheritance.bytes(ofEnvironment: texts)
+      + options.binaryEnvironment.sorted { $0.key < $1.key }.map { Array("\($0)=".utf8) + $1 }
+  }
+
+  /// Returns a C string that the caller must free.
+  private static func copy(_ bytes: [UInt8]) -> UnsafeMutablePointer<CChar>? {
+    strdup(bytes.map { CChar(truncatingIfNeeded: $0) } + [0])
+  }
+
   private static func addDescriptors(
     of options: Options, to actions: inout posix_spawn_file_actions_t
   ) {
-    var streams: [Stream] = [options.input, options.output, options.error]
-    if let control = options.control { streams.append(.descriptor(control)) }
+    let streams: [Stream] = [options.input, options.output, options.error]
     for (number, stream) in zip(Int32(0)..., streams) {
       switch stream {
       case .inherited: break
@@ -179,6 +218,15 @@ package final class ChildProcess: Sendable {
       case .descriptor(let source): posix_spawn_file_actions_adddup2(&actions, source, number)
       }
     }
-    cprocess_close_from(&actions, Int32(streams.count))
+    var kept: Set<Int32> = Set(options.descriptors)
+    if let control = options.control {
+      posix_spawn_file_actions_adddup2(&actions, control.source, control.number)
+      kept.insert(control.number)
+    }
+    let end: Int32 = (kept.max() ?? STDERR_FILENO) + 1
+    for number in Int32(streams.count)..<end where !kept.contains(number) {
+      posix_spawn_file_actions_addclose(&actions, number)
+    }
+    cprocess_close_from(&actions, end)
   }
 }

@@ -25,11 +25,14 @@ package final class GuardedProgram: Sendable {
     var options: ChildProcess.Options = ChildProcess.Options()
     options.executable = "/proc/self/exe"
     options.environment = environment
-    options.control = ends[1]
+    options.descriptors = Inheritance.programDescriptors
+    var control: Int32 = STDERR_FILENO + 1
+    while options.descriptors.contains(control) { control += 1 }
+    options.control = (ends[1], control)
     GuardMessage(deadline: deadline).send(on: ends[0])
     do {
       guardProcess = try ChildProcess(
-        ["configsync", ProgramGuard.argument] + words, options: options)
+        ["configsync", ProgramGuard.argument, String(control)] + words, options: options)
     } catch {
       close(ends[0])
       throw error

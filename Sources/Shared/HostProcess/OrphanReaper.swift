@@ -7,7 +7,7 @@ import Synchronization
 /// The lock is held while a child starts, so that the reaper can't mistake it for an orphan.
 let ownChildren = Mutex<Set<pid_t>>([])
 
-/// A thread that reaps orphans when this process is process 1, as it is in a container.
+/// A thread that reaps orphans when this process is process 1, as it is in a container, or adopts them.
 ///
 /// The kernel makes process 1 the parent of every orphan, such as the helpers of a fetch that timed
 /// out. The exit status of a `ChildProcess` is left to its owner.
@@ -17,9 +17,11 @@ package enum OrphanReaper {
   /// Pause in which the owner of an exited child reaps it.
   private static let ownerPause: TimeInterval = 0.01
 
-  /// Starts the thread if this process is process 1.
-  package static func startIfNeeded() {
-    guard getpid() == 1 else { return }
+  private static let isStarted: Atomic<Bool> = Atomic(false)
+
+  /// Starts the thread, unless it is running.
+  package static func start() {
+    guard !isStarted.exchange(true, ordering: .relaxed) else { return }
     Thread.detachNewThread {
       while true { reapNext() }
     }

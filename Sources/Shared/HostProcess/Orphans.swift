@@ -1,5 +1,6 @@
 import CProcess
 import Foundation
+import Synchronization
 
 /// The processes that a program leaves behind. They would keep its ports and its former configuration.
 package struct Orphans: Sendable {
@@ -15,14 +16,19 @@ package struct Orphans: Sendable {
   var current: Set<pid_t> { Orphans.children().subtracting(inherited) }
 
   /// Sends SIGTERM to each orphan, and SIGKILL after `patience`. Returns once all are reaped, or can't be signalled.
+  ///
+  /// A running `ChildProcess` is left to its owner.
   package func end(within patience: Duration) async {
     let deadline = ContinuousClock.now + patience
     var told: Set<pid_t> = []
     repeat {
-      while waitpid(-1, nil, WNOHANG) > 0 {}
-      // The children of an orphan that ends are orphans in the next round.
-      let left = current.count { id in
-        kill(id, told.insert(id).inserted ? SIGTERM : .now > deadline ? SIGKILL : 0) == 0
+      // The lock keeps the reaper from removing an orphan before its children are listed.
+      let left: Int = ownChildren.withLock { own in
+        // The children of an orphan that ends are orphans in the next round.
+        current.subtracting(own).count { id in
+          waitpid(id, nil, WNOHANG) == id
+            || kill(id, told.insert(id).inserted ? SIGTERM : .now > deadline ? SIGKILL : 0) == 0
+        }
       }
       if left == 0 { return }
     } while (try? await Task.sleep(for: Orphans.lookPause)) != nil

@@ -5,7 +5,8 @@ import Foundation
 /// It kills the program and all its descendants when the deadline passes or the socket closes. It exits
 /// with the program's exit code.
 package struct ProgramGuard {
-  /// The first command line argument of a guard. The program and its arguments follow.
+  /// The first command line argument of a guard. The number of the control socket, the program and its
+  /// arguments follow.
   package static let argument: String = "program-guard"
   /// Interval at which descendants are listed while they are being stopped.
   private static let stoppingPollMilliseconds: Int64 = 20
@@ -17,7 +18,7 @@ package struct ProgramGuard {
   private let orphans: Orphans
   private let trap: SignalTrap
   /// The control socket; negative once it has closed.
-  private var socket: Int32 = ChildProcess.controlDescriptor
+  private var socket: Int32
   private var deadline: Int64
   /// The program's exit code; nil while it runs.
   private var status: Int32?
@@ -25,12 +26,14 @@ package struct ProgramGuard {
   private var terminated: Set<pid_t> = []
 
   /// Runs a program to completion and returns the exit code for this process.
-  package static func run(_ words: [String]) throws -> Int32 {
-    guard !words.isEmpty,
-      case .deadline(let deadline)? = GuardMessage.receive(on: ChildProcess.controlDescriptor)
+  package static func run(_ arguments: [String]) throws -> Int32 {
+    guard arguments.count > 1, let socket: Int32 = Int32(arguments[0]),
+      case .deadline(let deadline)? = GuardMessage.receive(on: socket)
     else { throw ProgramError(EBADF, program: argument) }
     let orphans: Orphans = Orphans()
-    let child: ChildProcess = try ChildProcess(words)
+    var options: ChildProcess.Options = ChildProcess.Options()
+    options.descriptors = Inheritance.descriptors.filter { $0 != socket }
+    let child: ChildProcess = try ChildProcess(Array(arguments.dropFirst()), options: options)
     // Outside the program's process group, the guard is not suspended or killed along with it.
     setpgid(0, 0)
     let trap: SignalTrap
@@ -41,7 +44,8 @@ package struct ProgramGuard {
       throw error
     }
     trap.unblockOnThisThread()
-    var state = ProgramGuard(child: child, orphans: orphans, trap: trap, deadline: deadline)
+    var state = ProgramGuard(
+      child: child, orphans: orphans, trap: trap, socket: socket, deadline: deadline)
     return state.supervise()
   }
 

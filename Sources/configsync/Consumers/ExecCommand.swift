@@ -1,6 +1,7 @@
 import ArgumentParser
 import ConfigSyncClient
 import Foundation
+import HostProcess
 import Sidecar
 
 struct ExecCommand: AsyncParsableCommand {
@@ -11,6 +12,9 @@ struct ExecCommand: AsyncParsableCommand {
       The key pool/max-size below the prefix is the variable POOL_MAX_SIZE. Signals are forwarded, and the \
       exit code is the program's. Before it runs, 1: the keys are rejected; 2: there is no cluster; 126 or \
       127: the program can't be run.
+
+      Keys are accepted and cached once the program has stayed up for --settle-time, or has passed \
+      --ready-check. If it fails before that, they are reported as rejected.
 
       Example:
         configsync exec --prefix /production/api/ -- ./server --port 8080
@@ -39,6 +43,7 @@ struct ExecCommand: AsyncParsableCommand {
   @Option(help: "Time that the program has to stop before a restart. Then it is killed.")
   var stopTimeout = TimeSpan(.seconds(30))
 
+  @OptionGroup(title: "Rollout") var rollout: RolloutOptions
   @OptionGroup var last: LastKeysOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
   @OptionGroup var logging: LoggingOptions
@@ -52,37 +57,101 @@ struct ExecCommand: AsyncParsableCommand {
       throw ValidationError(
         "--signal needs --env-file: the variables of a running program can't change")
     }
+    guard !once || rollout.stagger == nil else {
+      throw ValidationError("--stagger can't be combined with --once, which never restarts")
+    }
+    guard !once || !rollout.fallback || last.cacheFile != nil else {
+      throw ValidationError("with --once, --fallback needs --cache-file")
+    }
   }
 
   func run() async throws {
     var settings = try keys.settings(cluster, logging.makeLogger("exec"))
     (settings.cache, settings.quietPeriod) = (last.cache, quietPeriod.duration)
     if envFile != nil { settings.retryPause = SidecarLimits.retryPause }
-    let supervisor = Supervisor(
-      program, reload: signal.map { .signal($0.number) } ?? .restart(stoppedBy: stopSignal.number),
-      patience: stopTimeout.duration)
-    let file = envFile.map { RenderedFile(.init(path: $0)) }
-    let consumer = Consumer(settings) { [self] found, _ in
-      try keys.checkPresence(of: found)
-      let variables = try Variables(found.merged(), naming: names.naming)
-      let environment = try variables.environment()
-      try await file?.replace(by: variables.script, of: found)
-      try await supervisor.update(environment)
-    }
-    try await settings.explaining { try await consumer.start() }
-    let status = try await withThrowingTaskGroup(of: Int32?.self) { [settings] group in
-      group.addTask { try await supervisor.run() }
-      if !once {
-        group.addTask {
-          try await settings.explaining { try await consumer.run() }
-          return nil
-        }
+    // A program that can't be run has exit codes of its own.
+    let result: Result<Int32, ProgramError> = try await settings.explaining {
+      do {
+        let status: Int32 = try await ProgramConsumer.run(
+          programSettings(prefix: settings.prefix), following: settings,
+          validate: { [keys] in try keys.checkPresence(of: $0) }, exited: ExecCommand.exitSoon)
+        return .success(status)
+      } catch let error as ProgramError {
+        return .failure(error)
       }
-      defer { group.cancelAll() }
-      for try await case let status? in group { return status }
-      throw CancellationError()
     }
-    Foundation.exit(status)
+    Foundation.exit(try result.get())
+  }
+
+  private func programSettings(prefix: String) -> ProgramSettings {
+    // After a signal, a check can't tell whether the program has read its new file yet.
+    let needsSettling: Bool = rollout.readyCheck == nil || signal != nil
+    let readiness: Readiness = Readiness(
+      settleTime: rollout.settleTime?.duration ?? (needsSettling ? ExecLimits.settleTime : .zero),
+      check: rollout.readyCheck, timeout: rollout.readyTimeout?.duration ?? ExecLimits.readyTimeout)
+    var settings: ProgramSettings = ProgramSettings(
+      words: program,
+      reload: signal.map { .signal($0.number) } ?? .restart(stoppedBy: stopSignal.number),
+      stopTimeout: stopTimeout.duration, readiness: readiness)
+    settings.naming = names.naming
+    settings.envFile = envFile
+    settings.followsChanges = !once
+    settings.fallsBack = rollout.fallback
+    settings.stagger = rollout.stagger.map { slots in
+      ProgramSettings.Stagger(
+        group: rollout.staggerGroup ?? ConfigKeys.folder(prefix), slots: slots)
+    }
+    return settings
+  }
+
+  /// Exits after a short time, so that a cluster that does not respond can't delay the exit.
+  @Sendable private static func exitSoon(status: Int32) {
+    Thread.detachNewThread {
+      Thread.sleep(forTimeInterval: ExecLimits.farewell / .seconds(1))
+      _exit(status)
+    }
+  }
+}
+
+/// Flags that decide when new keys count as working, and how instances take turns.
+struct RolloutOptions: ParsableArguments {
+  @Option(
+    help:
+      "Time that the program must stay up before its keys are accepted. Default: 2s; 0 for a restart with --ready-check."
+  )
+  var settleTime: TimeSpan?
+
+  @Option(help: "A shell command that must succeed before the keys are accepted. It is retried.")
+  var readyCheck: String?
+
+  @Option(help: "Time within which --ready-check must succeed. Default: 60s.")
+  var readyTimeout: TimeSpan?
+
+  @Flag(help: "If the program fails on new keys, run it with the last accepted ones.")
+  var fallback: Bool = false
+
+  @Option(
+    help: ArgumentHelp(
+      "Restart at most this many instances at a time, and pause if one fails.", valueName: "count"))
+  var stagger: Int?
+
+  @Option(help: "The name shared by instances that take turns. Default: the first --prefix.")
+  var staggerGroup: String?
+
+  func validate() throws {
+    guard (1...ExecLimits.slots).contains(stagger ?? 1) else {
+      throw ValidationError("--stagger must be between 1 and \(ExecLimits.slots)")
+    }
+    guard staggerGroup == nil || stagger != nil else {
+      throw ValidationError("--stagger-group needs --stagger")
+    }
+    guard readyTimeout == nil || readyCheck != nil else {
+      throw ValidationError("--ready-timeout needs --ready-check")
+    }
+    // An unset variable in a script must not make every check pass.
+    guard readyCheck?.isEmpty != true, readyTimeout?.duration != .zero else {
+      throw ValidationError("--ready-check must not be empty, and --ready-timeout must not be 0")
+    }
   }
 }
 

@@ -1,5 +1,4 @@
 import Console
-import HostProcess
 import HostSystem
 import Logging
 import Server
@@ -18,7 +17,6 @@ func runService(
 ) async throws {
   AllocatorSettings.apply()
   DescriptorLimit.reportExhaustion()
-  OrphanReaper.startIfNeeded()
   let group = ServiceGroup(
     configuration: ServiceGroupConfiguration(
       services: [

@@ -25,6 +25,8 @@ struct WatchCommand: AsyncParsableCommand {
 
   /// Time without an answer after which a message says that the command waits.
   private static let patience = Duration.seconds(2)
+  /// Time that an interrupted program has to stop, and then its descendants. After it, they are killed.
+  private static let stopTimeout: Duration = .seconds(30)
 
   @Argument(help: "The key, or the prefix with --prefix.")
   var key: String
@@ -61,6 +63,7 @@ struct WatchCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    if let name: String = program.first { try ChildProcess.checkExecutable(name) }
     let bytes = Array(key.utf8)
     let range: ClientRange = prefix ? .prefix(bytes) : .key(bytes)
     let remaining = Counter(count ?? .max)
@@ -82,7 +85,9 @@ struct WatchCommand: AsyncParsableCommand {
         if !program.isEmpty {
           // A signal ends the program, too, which would otherwise run on beside the next watch.
           group.addTask {
-            for await _ in await UnixSignalsSequence(trapping: .sigterm, .sigint) {
+            let stops: [UnixSignal] =
+              [.sigterm, .sigint] + (ChildProcess.ignoresHangUp ? [] : [.sighup])
+            for await _ in await UnixSignalsSequence(trapping: stops) {
               throw CancellationError()
             }
           }
@@ -143,7 +148,9 @@ struct WatchCommand: AsyncParsableCommand {
     var options: ChildProcess.Options = ChildProcess.Options()
     options.environment["CONFIGSYNC_REVISION"] = String(shown.revision)
     options.input = .file(try MemoryFile(ReservedKeys.encode(shown) + "\n".utf8))
-    let status: Int32 = try await ChildProcess(program, options: options).wait()
+    options.descriptors = Inheritance.programDescriptors
+    let status: Int32 = try await ChildProcess.runWithDescendants(
+      program, options: options, patience: WatchCommand.stopTimeout)
     guard status != 0 else { return }
     throw CommandFailure(
       .no,

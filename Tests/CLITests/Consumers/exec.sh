@@ -13,7 +13,7 @@ once() { configsync exec --once --prefix /app -- "$@"; }
 same "$(once sh -c 'echo "$POOL_MAX_SIZE $TEXT $PIN ${_2_OTHER-} $(cat)"' <<<input)" '1 $(false) "x canary-one  input'
 same "$(CONFIGSYNC_PASSWORD=x once sh -c 'echo "${CONFIGSYNC_PASSWORD-none}"; ls /proc/$$/fd' | xargs)" 'none 0 1 2'
 says 7 '' once sh -c 'exit 7'
-says 7 '' env --ignore-signal=CHLD,HUP "$program" exec --prefix /app/ -- sh -c 'kill -HUP $$ $PPID; exit 7'
+says 7 '' env --ignore-signal=CHLD,HUP "$program" exec --prefix /app/ --no-record -- sh -c 'kill -HUP $$ $PPID; exit 7'
 says 141 '' once sh -c 'kill -PIPE $$'
 says 127 "can't run 'no-such-program'" once no-such-program
 says 1 'no key below /ap/' configsync exec --prefix /ap --no-record -- true

@@ -42,20 +42,10 @@ package final class Consumer: Sendable {
   /// - Throws: `ConfigUnavailable`; the errors of `withConfigClient` for wrong settings.
   package func start(_ shared: ConfigClient? = nil) async throws {
     try await settings.withClient(shared) { client in
-      let cause: any Error
       do {
-        let keys = try await PrefixFollower(client: client, settings: settings).load()
-        guard let rejection = await receive(keys) else { return }
-        cause = rejection
-      } catch {
-        cause = error
-      }
-      try Task.checkCancellation()
-      do {
-        try await startFromCache(because: cause)
-      } catch  where cause is ConfigRejection {
-        publish { $0.hasEnded = true }
-        await publisher?.sendOnce(client)
+        try await load(client)
+      } catch let error as ConfigUnavailable where error.cause is ConfigRejection {
+        await leaveRejection(client)
         throw error
       }
     }
@@ -65,7 +55,12 @@ package final class Consumer: Sendable {
   package func run(_ shared: ConfigClient? = nil) async throws {
     precondition(!hasRun.exchange(true, ordering: .relaxed), "a configuration is run once")
     try await settings.withClient(shared) { client in
-      await cancelWhenGracefulShutdown { await self.follow(client) }
+      await cancelWhenGracefulShutdown {
+        await withDiscardingTaskGroup { group in
+          group.addTask { await self.publishRecords(client) }
+          await self.follow(client)
+        }
+      }
     }
     await publisher?.withdraw(shared)
   }
@@ -76,10 +71,42 @@ package final class Consumer: Sendable {
     wakes.continuation.yield()
   }
 
-  private func follow(_ client: ConfigClient) async {
+  // MARK: - The steps of `start` and `run`
+
+  /// Does what `start` does, but sends no record.
+  package func load(_ client: ConfigClient) async throws {
+    let cause: any Error
+    do {
+      let keys = try await PrefixFollower(client: client, settings: settings).load()
+      guard let rejection = await receive(keys) else { return }
+      cause = rejection
+    } catch {
+      cause = error
+    }
+    try Task.checkCancellation()
+    try await startFromCache(because: cause)
+  }
+
+  /// Keeps the record in the store until the task is cancelled. It may be called once.
+  package func publishRecords(_ client: ConfigClient) async { await publisher?.run(client) }
+
+  /// Removes the record, even if the task is cancelled.
+  package func withdraw() async { await publisher?.withdraw(nil) }
+
+  /// Sends the last record of an instance that exits because of its rejection. It stays until its lease expires.
+  package func leaveRejection(_ client: ConfigClient) async {
+    guard state.withLockedValue({ $0.record.rejected != nil }) else { return await withdraw() }
+    publish { record in
+      record.hasEnded = true
+      record.accepted = nil
+    }
+    await publisher?.sendOnce(client)
+  }
+
+  /// Offers each change until the task is cancelled. It may be called once.
+  package func follow(_ client: ConfigClient) async {
     let (wakes, wake) = self.wakes
     await withDiscardingTaskGroup { group in
-      group.addTask { await self.publisher?.run(client) }
       group.addTask {
         await PrefixFollower(client: client, settings: self.settings).run { event in
           self.note(event)
@@ -150,15 +177,18 @@ package final class Consumer: Sendable {
     let keys = marked(keys)
     do {
       try await use(keys, .cluster)
-    } catch {
-      let reason = ConfigRejection(error, about: keys)
-      state.withLockedValue { $0.retryTime = settings.retryPause.map { .now + $0 } }
-      if !Task.isCancelled,
-        state.withLockedValue({ $0.reject(keys, because: "\(reason)", at: now) })
-      {
-        monitor.raise(.rejected(revision: keys.revision, reason: reason, cause: error))
+    } catch ConsumerDecision.postpone(let pause) {
+      state.withLockedValue { state in
+        state.retryTime = pause.map { .now + $0 }
+        state.postpone(keys)
       }
-      return reason
+      return nil
+    } catch ConsumerDecision.reject(let rejection, let pause) {
+      return reject(keys, because: rejection, retryAfter: pause)
+    } catch {
+      // An error that a cancellation has caused says nothing about the keys.
+      guard !Task.isCancelled else { return ConfigRejection(error, about: keys) }
+      return reject(keys, because: error, retryAfter: settings.retryPause)
     }
     state.withLockedValue { $0.accept(keys, at: now) }
     monitor.applied(keys, from: .cluster)
@@ -169,6 +199,18 @@ package final class Consumer: Sendable {
       monitor.raise(.cacheFailed(reason: "\(error)"))
     }
     return nil
+  }
+
+  private func reject(
+    _ keys: ConfigKeys, because error: any Error, retryAfter pause: Duration?
+  ) -> ConfigRejection {
+    let reason: ConfigRejection = ConfigRejection(error, about: keys)
+    let isNew: Bool = state.withLockedValue { state in
+      state.retryTime = pause.map { .now + $0 }
+      return state.reject(keys, because: "\(reason)", at: now)
+    }
+    if isNew { monitor.raise(.rejected(revision: keys.revision, reason: reason, cause: error)) }
+    return reason
   }
 
   private func startFromCache(because cause: any Error) async throws {

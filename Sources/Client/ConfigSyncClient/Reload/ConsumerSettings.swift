@@ -73,7 +73,7 @@ public struct ConsumerSettings: Sendable {
   }
 
   /// Runs `body` with `client`, or with a client of these settings if it is nil.
-  func withClient<Value: Sendable>(
+  package func withClient<Value: Sendable>(
     _ client: ConfigClient?, _ body: @Sendable (ConfigClient) async throws -> Value
   ) async throws -> Value {
     if let client { return try await body(client) }

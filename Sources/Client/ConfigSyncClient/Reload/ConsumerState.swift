@@ -19,11 +19,11 @@ struct ConsumerState {
   /// Makes the next call of `keysToRetry` return the latest keys, if there are any.
   mutating func requestRefresh() { needsRefresh = newest != nil }
 
-  /// Returns the rejected keys once `retryTime` has been reached, and the latest keys after a request to refresh.
+  /// Returns rejected or postponed keys once `retryTime` has been reached, and the latest keys after a request to refresh.
   mutating func keysToRetry(at now: ContinuousClock.Instant) -> ConfigKeys? {
     if exchange(&needsRefresh, with: false) { return newest }
     guard let retryTime, now >= retryTime else { return nil }
-    return rejected
+    return record.pending == nil ? rejected : newest
   }
 
   /// Notes keys that the store has given.
@@ -35,7 +35,9 @@ struct ConsumerState {
     // A restored cluster counts other changes, so the accepted revision means nothing there.
     if !newest.isInHistory(of: keys) { record.accepted?.revision = 0 }
     guard newest.hasValues(of: keys) else { return true }
-    if record.rejected == nil {
+    if record.pending != nil {
+      record.pending = keys.revision
+    } else if record.rejected == nil {
       record.accepted?.revision = keys.revision
     } else {
       record.rejected?.revision = keys.revision
@@ -49,12 +51,19 @@ struct ConsumerState {
     let isRepeated: Bool = record.rejected == nil && record.accepted?.revision == keys.revision
     let time: String = isRepeated ? record.accepted?.since ?? time : time
     (record.accepted, record.rejected, record.reason) = (keys.position(since: time), nil, nil)
+    record.pending = nil
+  }
+
+  /// Notes that the service will decide on the newest keys later.
+  mutating func postpone(_ keys: ConfigKeys) {
+    (record.pending, record.rejected, record.reason) = (keys.revision, nil, nil)
   }
 
   /// Notes that the service has rejected the newest keys.
   ///
   /// - Returns: false if it has rejected them for this reason before.
   mutating func reject(_ keys: ConfigKeys, because reason: String, at time: String) -> Bool {
+    record.pending = nil
     guard record.rejected?.revision != keys.revision || record.reason != reason else {
       return false
     }

@@ -69,7 +69,11 @@ final class RecordPublisher: Sendable {
 
   /// Sends the record of a consumer that does not run. It stays until its lease ends.
   func sendOnce(_ client: ConfigClient) async {
+    // With a new lease the record has another key, which a put that is still in flight can't overwrite.
+    let previous: Int64? = state.withLockedValue { $0.lease.take() }
     do { try await send(client) } catch { warn(error) }
+    // If this fails, the previous record expires.
+    if let previous { try? await client.revokeLease(previous) }
   }
 
   /// Removes the record, even if the task is cancelled.

@@ -3,7 +3,7 @@ package import ConfigSyncClient
 import Foundation
 
 /// Keys as variables of an environment: `pool/max-size` is `POOL_MAX_SIZE`.
-package struct Variables: Sendable {
+package struct Variables: Sendable, Equatable {
   /// An environment variable and the key that it comes from.
   package struct Variable: Sendable, Equatable {
     package var name: String
@@ -89,7 +89,7 @@ package struct Variables: Sendable {
   /// Returns the variables for a program.
   ///
   /// - Throws: `ConfigRejection` for a reserved name, and for more than the system would pass on.
-  package func environment() throws(ConfigRejection) -> [String: String] {
+  package func environment() throws(ConfigRejection) -> [String: [UInt8]] {
     try checkNames()
     var total = 0
     for variable in all {
@@ -102,6 +102,6 @@ package struct Variables: Sendable {
             + "\(SidecarLimits.environmentBytes): use 'configsync render'", key: variable.key)
       }
     }
-    return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0.value) })
+    return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0.bytes) })
   }
 }

@@ -1,104 +1,153 @@
-import ConfigSyncClient
 import Foundation
 import HostProcess
 import UnixSignals
 
-/// Keeps a program running with the newest variables, as its only parent.
-package actor Supervisor {
-  /// The way in which the program learns of new variables.
-  package enum Reload: Sendable {
-    /// The program is stopped by this signal, and started again.
-    case restart(stoppedBy: Int32)
-    /// The program gets this signal, and reads the variables from a file.
-    case signal(Int32)
-  }
+/// Runs a program as its only parent, and carries out the actions of a `SupervisorState`.
+actor Supervisor {
+  private typealias Event = SupervisorState.Event
 
   private static let forwarded: [UnixSignal] = [
     .sigterm, .sigint, .sigquit, .sighup, .sigusr1, .sigusr2, .sigwinch,
   ]
 
-  private let words: [String]
-  private let reload: Reload
-  private let patience: Duration
-  private var variables: [String: String] = [:]
+  private let settings: ProgramSettings
+  // The loop in `run` never suspends while it handles an event, so only a few can wait.
+  private let events = AsyncStream.makeStream(of: Event.self, bufferingPolicy: .unbounded)
+  private let orphans: Orphans = Orphans()
+  /// The terminal's settings before the first start; nil without a terminal.
+  private let terminal: termios?
+  private var state: SupervisorState
+  private var variables: ProgramVariables = [:]
   private var child: ChildProcess?
-  /// The caller of `update` that waits for the next start.
-  private var restart: AsyncStream<Void>.Continuation?
-  /// True once the program was told to end, or has ended by itself. It is not started again.
-  private var isEnding = false
+  /// The wait for readiness. It is a task of its own, so that it can be cancelled without the others.
+  private var probe: Task<Void, Never>?
+  private var caller: CheckedContinuation<TrialResult, Never>?
+  private var hasFinished: Bool = false
 
-  /// - Parameter patience: time that the program has to stop before a restart. Then it is killed.
-  package init(_ words: [String], reload: Reload, patience: Duration) {
-    (self.words, self.reload, self.patience) = (words, reload, patience)
+  init(_ settings: ProgramSettings) {
+    self.settings = settings
+    self.state = SupervisorState(reload: settings.reload)
+    var terminal: termios = termios()
+    let hasTerminal: Bool =
+      tcgetpgrp(STDIN_FILENO) == getpgrp() && tcgetattr(STDIN_FILENO, &terminal) == 0
+    self.terminal = hasTerminal ? terminal : nil
   }
 
-  /// Sets the variables, and returns once a running program has been restarted or signalled.
-  ///
-  /// - Throws: `ConfigRejection` if the program runs on although it was told to end.
-  package func update(_ variables: [String: String]) async throws {
-    let isSame =
-      variables.mapValues { Array($0.utf8) } == self.variables.mapValues { Array($0.utf8) }
-    if isEnding, !isSame, case .restart = reload {
-      try await Task.sleep(for: patience)
-      throw ConfigRejection("the program was told to end, and is not started again")
-    }
+  var wasToldToStop: Bool { state.wasToldToStop }
+
+  /// Starts, restarts or signals the program, and waits for the result. Calls must not overlap.
+  func apply(_ variables: ProgramVariables) async -> TrialResult {
     self.variables = variables
-    guard !isSame, let child else { return }
-    switch reload {
-    case .signal(let number): child.send(number)
-    case .restart(let number):
-      let (starts, start) = AsyncStream.makeStream(
-        of: Void.self, bufferingPolicy: .bufferingNewest(1))
-      restart = start
-      await withDiscardingTaskGroup { [patience] group in
-        child.send(number)
-        group.addTask { await child.kill(after: patience) }
-        for await _ in starts {}
-        group.cancelAll()
-      }
-      try Task.checkCancellation()
-    }
+    return await ask(.apply(variables))
   }
 
-  /// Runs the program until it ends for another reason than a restart, and forwards signals to it.
+  /// Runs the readiness check once more.
+  func recheck() async -> TrialResult { await ask(.recheck) }
+
+  /// Makes `run` return if the program has exited during a trial.
+  nonisolated func end() { events.continuation.yield(.end) }
+
+  /// Handles requests and forwards signals until the program has exited for the last time.
   ///
   /// - Returns: its exit code, or 128 plus the number of the signal that ended it.
-  package func run() async throws -> Int32 {
+  /// - Throws: `ProgramError`; `CancellationError`.
+  func run() async throws -> Int32 {
+    defer {
+      hasFinished = true
+      probe?.cancel()
+      caller.take()?.resume(returning: .interrupted)
+    }
     let forwarded = Supervisor.forwarded.filter { $0 != .sighup || !ChildProcess.ignoresHangUp }
-    let (orphans, signals) = (Orphans(), await UnixSignalsSequence(trapping: forwarded))
-    var terminal = termios()
-    let hasTerminal =
-      tcgetpgrp(STDIN_FILENO) == getpgrp() && tcgetattr(STDIN_FILENO, &terminal) == 0
-    async let _ = forward(signals)
-    while true {
-      var options: ChildProcess.Options = ChildProcess.Options()
-      options.environment = ProgramEnvironment.withoutLogin(adding: variables)
-      let child = try ChildProcess(words, options: options)
-      self.child = child
-      restart.take()?.finish()
-      let status = await child.wait(reaping: .everyChild)
-      if restart == nil { isEnding = true }
-      await orphans.end(within: patience)
-      if isEnding || Task.isCancelled { return status }
-      // A program that is stopped may leave the terminal without its echo.
-      if hasTerminal, tcgetpgrp(STDIN_FILENO) == getpgrp() {
-        tcsetattr(STDIN_FILENO, TCSANOW, &terminal)
+    let signals: UnixSignalsSequence = await UnixSignalsSequence(trapping: forwarded)
+    OrphanReaper.start()
+    return try await withThrowingDiscardingTaskGroup { group in
+      defer { group.cancelAll() }
+      group.addTask { await self.report(signals) }
+      for await event in events.stream {
+        for action in state.step(event) {
+          if case .finish(let status) = action { return status }
+          if let work = try perform(action) { group.addTask { await work() } }
+        }
       }
+      throw CancellationError()
     }
   }
 
-  private func forward(_ signals: UnixSignalsSequence) async {
+  private func ask(_ event: Event) async -> TrialResult {
+    guard !hasFinished else { return .interrupted }
+    return await withCheckedContinuation { continuation in
+      caller = continuation
+      events.continuation.yield(event)
+    }
+  }
+
+  /// Carries out an action, and returns the part of it that takes time.
+  private func perform(_ action: SupervisorState.Action) throws -> (@Sendable () async -> Void)? {
+    let sink: AsyncStream<Event>.Continuation = events.continuation
+    switch action {
+    case .start(let variables):
+      let started: ChildProcess = try start(variables)
+      return {
+        let status: Int32 = await started.wait()
+        // After a cancellation, nothing reads the event.
+        if status != 0 { try? await Task.sleep(for: ExecLimits.signalGrace) }
+        sink.yield(.exited(status: status))
+      }
+    case .send(let signal):
+      child?.send(signal)
+    case .stop(let signal):
+      child?.send(signal)
+      return { [child, settings] in await child?.kill(after: settings.stopTimeout) }
+    case .probe(let trial, let attempts):
+      probe = Task { [settings, options = options(for: variables)] in
+        do {
+          let failure: String? = try await settings.readiness.wait(attempts, options: options)
+          sink.yield(.probed(trial: trial, failure: failure))
+        } catch {
+          // The trial is over, since the program has exited.
+        }
+      }
+    case .cleanUp:
+      probe?.cancel()
+      return { [probe, orphans, settings] in
+        await probe?.value
+        await orphans.end(within: settings.stopTimeout)
+        sink.yield(.cleanedUp)
+      }
+    case .answer(let result):
+      caller.take()?.resume(returning: result)
+    case .finish:
+      break
+    }
+    return nil
+  }
+
+  private func start(_ variables: ProgramVariables) throws -> ChildProcess {
+    // A program that is stopped may leave the terminal without its echo.
+    if child != nil, var terminal, tcgetpgrp(STDIN_FILENO) == getpgrp() {
+      tcsetattr(STDIN_FILENO, TCSANOW, &terminal)
+    }
+    var options: ChildProcess.Options = options(for: variables)
+    options.descriptors = Inheritance.programDescriptors
+    let started: ChildProcess = try SocketActivation.start(settings.words, options: options)
+    child = started
+    return started
+  }
+
+  private func options(for variables: ProgramVariables) -> ChildProcess.Options {
+    var options: ChildProcess.Options = ChildProcess.Options()
+    options.environment = ProgramEnvironment.withoutLogin()
+    options.binaryEnvironment = variables
+    return options
+  }
+
+  private nonisolated func report(_ signals: UnixSignalsSequence) async {
     for await signal in signals {
       // A terminal sends these to the program itself, and many programs take a second one for "at once".
-      let isTyped =
+      let isTyped: Bool =
         [.sigint, .sigquit, .sigwinch].contains(signal)
         && (0...2).contains { tcgetpgrp($0) == getpgrp() }
-      if signal == .sigterm || (signal == .sigint && !isTyped)
-        || ([.sigint, .sigquit].contains(signal) && restart != nil)
-      {
-        isEnding = true
-      }
-      if !isTyped { child?.send(signal.rawValue) }
+      events.continuation.yield(.signal(TrappedSignal(signal.rawValue, isTyped: isTyped)))
     }
   }
 }

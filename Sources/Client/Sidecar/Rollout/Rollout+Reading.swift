@@ -15,29 +15,32 @@ extension Rollout {
 
   private func goal(of record: ConsumerRecord, _ client: ConfigClient) async throws -> Goal {
     let folder: ConfigKeys = ConfigKeys(prefix: record.prefix)
-    var items: [ClientItem] = try await items(in: .prefix(Array(record.prefix.utf8)), client)
-      .filter { folder.name(of: $0.key) != nil }
+    var items: [ClientItem] = try await client.items(
+      in: .prefix(Array(record.prefix.utf8)), at: revision
+    )
+    .filter { folder.name(of: $0.key) != nil }
     if record.key != nil {
       do {
-        items += try await self.items(in: .key(Array(folder.ownKey.utf8)), client)
+        items += try await client.items(in: .key(Array(folder.ownKey.utf8)), at: revision)
       } catch let error as ClientError where error.cause == .permissionDenied && !items.isEmpty {
         // The consumer follows a folder, and a role for that does not cover the key of the same name.
       }
     }
     return Goal(revision: revision, lastPut: items.map(\.modRevision).max() ?? 0, keys: items.count)
   }
-
-  private func items(in range: ClientRange, _ client: ConfigClient) async throws -> [ClientItem] {
-    do {
-      return try await client.range(range, at: revision, secrets: .hidden).items
-    } catch let error as ClientError where error.cause == .compacted {
-      // A consumer that has the newest keys has no older ones than the revision's.
-      return try await client.range(range, secrets: .hidden).items
-    }
-  }
 }
 
 extension ConfigClient {
+  /// Reads keys without their secrets at a revision, or at the latest one if that revision is compacted.
+  func items(in keys: ClientRange, at revision: Int64) async throws -> [ClientItem] {
+    do {
+      return try await range(keys, at: revision, secrets: .hidden).items
+    } catch let error as ClientError where error.cause == .compacted {
+      // A consumer that has the newest keys has no older ones than the revision's.
+      return try await range(keys, secrets: .hidden).items
+    }
+  }
+
   /// Returns the records of the consumers of a prefix and of those below it, by prefix and instance.
   package func consumers(
     of prefix: String = "/", _ consistency: ClientConsistency = .linearizable

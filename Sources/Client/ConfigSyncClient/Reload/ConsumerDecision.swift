@@ -1,0 +1,7 @@
+/// An error with which a consumer's function also decides when it gets the keys again.
+package enum ConsumerDecision: Error, Equatable {
+  /// The keys are neither accepted nor rejected yet. With nil, only a change is offered again.
+  case postpone(retryAfter: Duration?)
+  /// The keys are rejected. With nil, only a change is offered again.
+  case reject(ConfigRejection, retryAfter: Duration?)
+}

@@ -1,0 +1,187 @@
+package import ConfigSyncClient
+import Logging
+
+/// The `exec` command: a consumer that gives its keys to a program, and accepts them once that is ready.
+package actor ProgramConsumer {
+  private let settings: ProgramSettings
+  private let consumerSettings: ConsumerSettings
+  private let client: ConfigClient
+  private let supervisor: Supervisor
+  private let gate: RestartGate?
+  private let file: RenderedFile?
+  private var state: ReloadState
+  private var namesWarnedOf: [String] = []
+
+  private init(_ settings: ProgramSettings, following keys: ConsumerSettings, client: ConfigClient)
+  {
+    self.settings = settings
+    self.consumerSettings = keys
+    self.client = client
+    self.supervisor = Supervisor(settings)
+    self.gate = settings.stagger.map { RestartGate($0, client: client, logger: keys.logger) }
+    self.file = settings.envFile.map { RenderedFile(.init(path: $0)) }
+    self.state = ReloadState(settings)
+  }
+
+  /// Runs the program until it exits for another reason than a restart or a fallback.
+  ///
+  /// - Parameters:
+  ///   - validate: rejects keys by throwing, before the program is affected.
+  ///   - exited: gets the exit code before the last requests to the cluster, which may take long.
+  /// - Returns: the program's exit code, or 128 plus the number of the signal that ended it.
+  /// - Throws: `ConfigUnavailable` if there are no keys to start with; `ProgramError`.
+  package static func run(
+    _ settings: ProgramSettings, following keys: ConsumerSettings,
+    validate: @escaping @Sendable (ConfigKeys) throws -> Void,
+    exited: @escaping @Sendable (Int32) -> Void
+  ) async throws -> Int32 {
+    try await keys.withClient(nil) { client in
+      let program: ProgramConsumer = ProgramConsumer(settings, following: keys, client: client)
+      let consumer: Consumer = Consumer(keys) { found, origin in
+        try validate(found)
+        try await program.use(found, from: origin)
+      }
+      return try await program.run(consumer, exited: exited)
+    }
+  }
+
+  private func run(_ consumer: Consumer, exited: @Sendable (Int32) -> Void) async throws -> Int32 {
+    let status: Int32
+    do {
+      status = try await supervise(consumer, exited: exited)
+    } catch {
+      await gate?.close()
+      await (state.hasStarted ? consumer.withdraw() : consumer.leaveRejection(client))
+      throw error
+    }
+    let wasToldToStop: Bool = await supervisor.wasToldToStop
+    let hasFailed: Bool = state.isFailing && settings.followsChanges && !wasToldToStop
+    async let closed: Void? = gate?.close()
+    await (hasFailed ? consumer.leaveRejection(client) : consumer.withdraw())
+    await closed
+    return status
+  }
+
+  private func supervise(_ consumer: Consumer, exited: @Sendable (Int32) -> Void) async throws
+    -> Int32
+  {
+    try await withThrowingTaskGroup(of: Int32?.self) { group in
+      defer { group.cancelAll() }
+      group.addTask { try await self.supervisor.run() }
+      group.addTask {
+        async let _ = self.settings.followsChanges ? consumer.publishRecords(self.client) : ()
+        try await self.follow(consumer)
+        return nil
+      }
+      group.addTask {
+        await self.gate?.run()
+        return nil
+      }
+      for try await case let status? in group {
+        exited(status)
+        return status
+      }
+      throw CancellationError()
+    }
+  }
+
+  private func follow(_ consumer: Consumer) async throws {
+    do {
+      try await consumer.load(client)
+    } catch let error as ConfigUnavailable where state.hasStarted {
+      if settings.fallsBack, state.isFailing, let problem: String = error.cacheProblem {
+        logger.warning("can't fall back to the cache", metadata: ["reason": "\(problem)"])
+      }
+      // A program that is not ready yet keeps running, and is checked again.
+      if state.isWaitingForReadiness { consumer.refresh() } else { supervisor.end() }
+    } catch  where Task.isCancelled {
+      return
+    }
+    state.finishStart()
+    if settings.followsChanges { await consumer.follow(client) }
+  }
+
+  private var logger: Logger { consumerSettings.logger }
+
+  private func use(_ keys: ConfigKeys, from origin: ConfigOrigin) async throws {
+    let merged: ConfigKeys = keys.merged()
+    let variables: Variables = try Variables(merged, naming: settings.naming, holding: .bytes)
+    let environment: ProgramVariables = try variables.environment()
+    warnOfLostCase(in: merged)
+    let plan: ReloadState.Plan = state.plan(for: variables, from: origin)
+    guard plan != .refuse else {
+      throw ConfigRejection("the program has failed with the same keys")
+    }
+    if plan == .reload { try await gate?.enter(for: keys) }
+    do {
+      try await file?.replace(by: variables.script, of: keys)
+      guard plan != .keep else { return }
+      let result: TrialResult =
+        plan == .recheck ? await supervisor.recheck() : await supervisor.apply(environment)
+      try await conclude(state.note(result, of: variables), about: keys, plan: plan)
+    } catch {
+      await gate?.leave()
+      // The consumer does not retry its cache, and only quotes the reason.
+      if origin == .cache, case ConsumerDecision.reject(let rejection, _) = error {
+        throw rejection
+      }
+      throw error
+    }
+    if origin == .cluster, plan != .reload, state.plan(for: variables, from: origin) == .keep {
+      await gate?.resume(keys)
+    }
+    await gate?.leave()
+  }
+
+  /// Returns if the keys are accepted.
+  private func conclude(
+    _ outcome: ReloadState.Outcome, about keys: ConfigKeys, plan: ReloadState.Plan
+  ) async throws {
+    switch outcome {
+    case .accept: return
+    case .complete: supervisor.end()
+    case .undecided: throw ConsumerDecision.postpone(retryAfter: nil)
+    case .refuse:
+      try await Task.sleep(for: settings.stopTimeout)
+      throw ConfigRejection("the program was told to end, and is not started again")
+    case .fail(let reason):
+      // Only a restart that took a slot pauses the others, or a host in a crash loop would do so forever.
+      if plan == .reload { await gate?.pause() }
+      let recovery: ReloadState.Recovery = state.recovery
+      await recover(recovery, from: reason, about: keys)
+      throw ConsumerDecision.reject(
+        ConfigRejection(reason),
+        retryAfter: recovery == .keepChecking ? ExecLimits.recheckPause : nil)
+    }
+  }
+
+  private func recover(
+    _ recovery: ReloadState.Recovery, from reason: String, about keys: ConfigKeys
+  ) async {
+    switch recovery {
+    case .keepChecking, .awaitCache: return
+    case .exit: supervisor.end()
+    case .fallBack(let variables):
+      logger.warning("falling back to the last accepted keys", metadata: ["reason": "\(reason)"])
+      do {
+        try await file?.replace(by: variables.script, of: keys)
+        let result: TrialResult = await supervisor.apply(try variables.environment())
+        if case .fail(let reason) = state.note(result, of: variables) {
+          throw ConfigRejection(reason)
+        }
+      } catch {
+        logger.error("the fallback failed", metadata: ["reason": "\(error)"])
+      }
+      // This has no effect while the program is running.
+      supervisor.end()
+    }
+  }
+
+  private func warnOfLostCase(in keys: ConfigKeys) {
+    let names: [String] = settings.naming.namesLosingCase(in: keys)
+    guard !names.isEmpty, exchange(&namesWarnedOf, with: names) != names else { return }
+    logger.warning(
+      "variable names are converted to upper case; use --variable-case keep to preserve them",
+      metadata: ["keys": "\(names.joined(separator: ", "))"])
+  }
+}
