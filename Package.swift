@@ -72,7 +72,6 @@ let metricsTesting = Target.Dependency.product(name: "MetricsTestKit", package: 
 let configuration = Target.Dependency.product(name: "Configuration", package: "swift-configuration")
 let configurationTesting = Target.Dependency.product(
   name: "ConfigurationTesting", package: "swift-configuration")
-let mustache = Target.Dependency.product(name: "Mustache", package: "swift-mustache")
 let hummingbird = Target.Dependency.product(name: "Hummingbird", package: "hummingbird")
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioLocks = Target.Dependency.product(name: "NIOConcurrencyHelpers", package: "swift-nio")
@@ -202,7 +201,7 @@ targets += module(
   [
     "HostProcess", "HostSystem", logging, "ConfigModel", "ConfigSyncClient", "EtcdProtos",
     "GRPCServer", "Identity",
-    "JSONSchema", "Records", "StoreModel", mustache, protobuf, signals,
+    "JSONSchema", "Records", "StoreModel", protobuf, signals,
   ])
 targets += module(
   "Daemon", in: .config,
@@ -358,7 +357,6 @@ let package = Package(
     .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.2"),
     .package(url: "https://github.com/grpc/grpc-swift-protobuf", from: "2.4.1"),
     .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1"),
-    .package(url: "https://github.com/hummingbird-project/swift-mustache", from: "2.1.1"),
     .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
     .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     .package(url: "https://github.com/vapor/jwt-kit", from: "5.7.1"),

@@ -78,7 +78,7 @@ import Testing
     "Sidecar": [
       "Logging", "HostProcess", "HostSystem", "ConfigModel", "ConfigSyncClient", "EtcdProtos",
       "Foundation", "GRPCServer",
-      "Identity", "JSONSchema", "Mustache", "SwiftProtobuf", "UnixSignals", "Records", "StoreModel",
+      "Identity", "JSONSchema", "SwiftProtobuf", "UnixSignals", "Records", "StoreModel",
     ],
     "Daemon": [
       "HostSystem", "TextCoding", "Compiler", "ConfigModel", "ConfigSyncClient", "Foundation",
