@@ -60,6 +60,7 @@ struct TreeCompiler {
     let resolved = isComplete ? resolver.resolve() : merged
     checkDocuments(&schemas, &resolver, isComplete: isComplete)
     diagnostics += resolver.diagnostics + (schemas.shelf.knownIdentifiers?.unread ?? [])
+    diagnostics += FlagStage(settings).diagnostics(of: units.flatMap(\.unit.flagDocuments))
     let isPlain = diagnostics.isEmpty
     let found =
       units.flatMap { $0.unit.remarks + $0.unit.checks.flatMap(\.diagnostics) }

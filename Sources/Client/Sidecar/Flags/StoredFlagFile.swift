@@ -65,6 +65,19 @@ struct StoredFlagFile {
     ConfigKeys.folder(name) + ValueTree.escaped(key.description)
   }
 
+  /// Returns an indexed list in a rule whose nulls were dropped, with the gaps filled again.
+  private static func operands(_ members: [ExactText: ValueTree], named name: String)
+    -> [ValueTree]?
+  {
+    let segments: ArraySlice<String> = ConfigPath.segments(of: name).dropLast()
+    let indexes: [Int] = members.keys.compactMap { Int($0.description) }
+    guard segments.contains("targeting") || segments.contains("$evaluators"),
+      indexes.count == members.count, let last: Int = indexes.max(),
+      (0...2 * members.count).contains(last)
+    else { return nil }
+    return (0...last).map { members[ExactText(String($0))] ?? .null }
+  }
+
   /// - Parameter member: the last segment of `name`.
   private static func value(
     of tree: ValueTree, named name: String, member: ExactText = "", _ keys: ConfigKeys
@@ -93,7 +106,7 @@ struct StoredFlagFile {
         try value(of: inner, named: isPrefix ? child(key, of: name) : name, member: key, keys)
       }
       if isPrefix, member != "variants", !keys.maps.contains(ExactText(name)),
-        let items: [ValueTree] = tree.items
+        let items: [ValueTree] = tree.items ?? operands(members, named: name)
       {
         let values: [ConfigValue] = try items.enumerated().map {
           try converted(ExactText(String($0)), $1)

@@ -44,6 +44,7 @@ struct IncrementalCompiler {
       let keys = try mergeKeys()
       try resolve(changed: keys)
       try checkSchemas()
+      try checkFlags()
       try checkLimits()
     } catch {
       return nil
@@ -270,6 +271,22 @@ struct IncrementalCompiler {
       }
       if isUser { changed.updateValue(unit, forKey: name) }
     }
+  }
+
+  // MARK: - Flags
+
+  /// Validates all flag files of each namespace in which one was changed, added or removed.
+  private func checkFlags() throws {
+    let new: [FlagDocument] = changed.values.flatMap { $0?.flagDocuments ?? [] }
+    let old: [FlagDocument] = changed.keys.flatMap { state.units[$0]?.flagDocuments ?? [] }
+    guard !new.isEmpty || !old.isEmpty else { return }
+    let stage: FlagStage = FlagStage(state.settings)
+    let namespaces: Set<ExactText> = Set((new + old).map(stage.namespace))
+    var documents: [FlagDocument] = new
+    for (name, unit) in state.units where !unit.checks.isEmpty && changed[name] == nil {
+      documents += unit.flagDocuments.filter { namespaces.contains(stage.namespace(of: $0)) }
+    }
+    try require(stage.diagnostics(of: documents).isEmpty)
   }
 
   // MARK: - Limits

@@ -36,11 +36,19 @@ struct CompiledUnit: Sendable {
     _ schemas: inout SchemaStage, _ resolver: inout ReferenceResolver, isComplete: Bool = true
   ) {
     checks = documents.compactMap { checked in
-      guard checked.isOpen else { return schemas.check(checked.document, key: checked.key) }
-      guard isComplete, let resolved = resolver.resolved(checked.document) else { return nil }
-      return schemas.check(resolved)
+      var document: Document = checked.document
+      if checked.isOpen {
+        guard isComplete, let resolved = resolver.resolved(document) else { return nil }
+        document = resolved
+      }
+      var check: DocumentCheck = schemas.check(document, key: checked.key)
+      check.flags = FlagDocument(document, hasSchemaErrors: check.diagnostics.hasErrors)
+      return check
     }
   }
+
+  /// The flag files among the checked documents.
+  var flagDocuments: [FlagDocument] { checks.compactMap(\.flags) }
 
   /// True if a value of the unit has references, and so depends on other keys.
   var isOpen: Bool { items.contains { $0.open != nil } }
@@ -77,4 +85,11 @@ struct DocumentCheck: Sendable {
   var diagnostics: [Diagnostic] = []
   var steps = 0
   var deferred: [DeferredCheck] = []
+  /// The document as a flag file; nil if it is none.
+  var flags: FlagDocument?
+}
+
+extension Document {
+  /// True if the document has a schema, or may be a flag file.
+  var needsCheck: Bool { !schemas.isEmpty || FlagDocument.isCandidate(self) }
 }

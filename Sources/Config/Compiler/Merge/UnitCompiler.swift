@@ -106,7 +106,7 @@ struct UnitCompiler {
         let found = Flattener.flatten(document, settings)
         compiled.items += found.items
         compiled.diagnostics += found.diagnostics + found.warnings
-        if !schemas.isEmpty {
+        if document.needsCheck {
           // Several documents of a file would share one key in the cache, so their checks are not
           // cached.
           compiled.checked.append(
@@ -177,7 +177,7 @@ struct UnitCompiler {
       let compiled = Flattener.flatten(document, settings)
       diagnostics += compiled.diagnostics
       unit.remarks += compiled.warnings
-      unit.add(compiled.items, document.schemas.isEmpty ? nil : CheckedDocument(document))
+      unit.add(compiled.items, document.needsCheck ? CheckedDocument(document) : nil)
       if unit.bytes > keySpaceBytes { break }
     }
     return unit

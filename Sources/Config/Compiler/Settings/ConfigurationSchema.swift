@@ -63,6 +63,10 @@ public enum ConfigurationSchema {
                 "description": "Publishes each document of a YAML file: 'index' under its number, a path of keys as 'metadata.name' under the text there.",
                 "type": "string", "pattern": "^[^.]+(\\.[^.]+)*$"
               },
+              "checkFlags": {
+                "description": "'false' publishes a flag file even if a flag in it can't be evaluated.",
+                "type": "boolean"
+              },
               "lists": {
                 "description": "'indexed' makes each element of a list a key of its own.",
                 "const": "indexed"

@@ -14,6 +14,8 @@ public struct Settings: Sendable {
     var schema: NamedSchema?
     var reading = FileReading()
     var nulls: Nulls?
+    /// False if the mistakes in a flag file are not reported.
+    var checksFlags: Bool = true
     var place: SourceSpan
   }
 
@@ -275,13 +277,18 @@ struct SettingsReader {
       case ("encode", _): encoding = self.encoding(member.value)
       case ("ignore", .boolean(let flag)): isIgnored = flag
       case ("ignore", _): invalid(member.value.span, "ignore is true or false")
+      case ("checkFlags", .boolean): break
+      case ("checkFlags", _): invalid(member.value.span, "checkFlags is true or false")
       case ("nulls", _): nulls = self.nulls(member.value)
       case ("schema", _): schema = namedSchema(member.value)
       case ("syntax", _), ("documents", _), ("lists", _): read(member, into: &reading)
       default:
         unknown(
           member,
-          among: ["match", "encode", "ignore", "schema", "nulls", "syntax", "documents", "lists"])
+          among: [
+            "match", "encode", "ignore", "schema", "nulls", "syntax", "documents", "lists",
+            "checkFlags",
+          ])
       }
     }
     if let schema, encoding == .raw || isIgnored {
@@ -295,7 +302,9 @@ struct SettingsReader {
       settings.files.append(
         Settings.FileRule(
           match: match, encoding: encoding, isIgnored: isIgnored, schema: schema,
-          reading: reading, nulls: nulls, place: value["match"]?.span ?? value.span))
+          reading: reading, nulls: nulls,
+          checksFlags: value["checkFlags"]?.content != .boolean(false),
+          place: value["match"]?.span ?? value.span))
     }
   }
 

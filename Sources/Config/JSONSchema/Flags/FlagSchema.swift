@@ -72,6 +72,6 @@ package enum FlagSchema {
 
   /// Returns true if a URI names one of flagd's own schemas of a flag file.
   package static func isFlagd(uri: String) -> Bool {
-    uri.contains(#/\Ahttps://flagd\.dev/schema/v0/(flags|flagd)\.json(#|\z)/#)
+    ["flags", "flagd"].contains { uri.hasPrefix("https://flagd.dev/schema/v0/\($0).json") }
   }
 }
