@@ -15,7 +15,35 @@ logs python 'bob@example.com: False (off)'
 change production/flags/shop.yaml 's/Variant: "off"/Variant: "on"/'
 logs python 'bob@example.com: True (on)'
 
-change production/flags/shop.yaml 's/Variant: "on"/Variant: maybe/'
+# A second set has the same name, in leaves, with an evaluator that the provider could not expand.
+cat >production/flags/app.json <<'END'
+{"metadata": {"flagSetId": "app"},
+ "$evaluators": {"local": {"in": [{"var": "city"}, ["München"]]}},
+ "flags": {"new-checkout": {"description": "Leaves", "state": "ENABLED", "defaultVariant": "0",
+   "variants": {"0": "1.0", "1": "2.0"}, "targeting": {"if": [{"$ref": "local"}, "1", null]}}}}
+END
+publish
+says 0 "" rollout /production/
+says 0 "2.0 1.0" "$(python_of consumers)" - "${ports[2]}" <<'END'
+import os, sys, threading
+from openfeature import api
+from openfeature.contrib.provider.flagd import FlagdProvider
+from openfeature.contrib.provider.flagd.config import ResolverType
+from openfeature.evaluation_context import EvaluationContext
+from openfeature.event import ProviderEvent
+ready = threading.Event()
+api.add_handler(ProviderEvent.PROVIDER_READY, lambda _: ready.set())
+api.set_provider(FlagdProvider(resolver_type=ResolverType.IN_PROCESS, host="127.0.0.1",
+                               port=int(sys.argv[1]), selector="flagSetId=app", deadline_ms=60000))
+assert ready.wait(120)
+users = [EvaluationContext(attributes={"city": city}) for city in ("München", "Bonn")]
+print(*(api.get_client().get_string_value("new-checkout", "none", u) for u in users), flush=True)
+os._exit(0)
+END
+
+sed -i 's/Variant: "on"/Variant: maybe/' production/flags/shop.yaml
+says 1 "has no variant 'maybe'" configsync validate
+change configsync.yaml '/flags/s/}/, checkFlags: false}/'
 says 1 "has no variant 'maybe'" rollout /production/
 fetch() { # SELECTOR
   "$(python_of consumers)" - "127.0.0.1:${ports[2]}" "$1" <<'END'
@@ -27,6 +55,9 @@ END
 }
 says 0 '"defaultVariant":"on"' fetch shop
 says 1 NOT_FOUND fetch other
+says 1 INVALID_ARGUMENT fetch set=app
+says 0 '{"flags":{}}' fetch flagSetId=typo
+logs flags "selector matches no flag"
 ends flags 0 TERM
 sed -i 's/ENABLED/enabled/' production/flags/shop.yaml
 says 1 'production/flags/shop.yaml:3' configsync validate
