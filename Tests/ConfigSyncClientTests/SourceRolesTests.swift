@@ -14,6 +14,7 @@ struct SourceRolesTests {
       ClientPermission(.readWrite, prefix("/shop/")),
       ClientPermission(.readWrite, prefix("/.configsync/sources/shop/")),
       ClientPermission(.read, prefix("/.configsync/sources/")),
+      ClientPermission(.readWrite, prefix(".type:/shop/")),
       ClientPermission(.readWrite, .key(Array("/shop".utf8))),
     ]
     #expect(try permissions(of: "reconciler-shop", in: roles) == expected)
@@ -41,7 +42,10 @@ struct SourceRolesTests {
       assigned == [
         "root: root ada", "reader-/a/: CN=/api", "reader-/b/: web batch", "consumer-/a/: cart",
       ])
-    #expect(try permissions(of: "reader-/a/", in: roles) == [.init(.read, prefix("/a/"))])
-    #expect(try permissions(of: "consumer-/a/", in: roles).map(\.kind) == [.read, .write])
+    #expect(
+      try permissions(of: "reader-/a/", in: roles) == [
+        .init(.read, prefix("/a/")), .init(.read, prefix(".type:/a/")),
+      ])
+    #expect(try permissions(of: "consumer-/a/", in: roles).map(\.kind) == [.read, .read, .write])
   }
 }

@@ -38,7 +38,8 @@ struct AccessTests {
     #expect(first.users == ["alice", "bob"] && first.members["pay"] == ["alice", "bob"])
     #expect(
       first.roles["pay"] == [
-        KeySpan(key: Array("/pay/".utf8), rangeEnd: Array("/pay0".utf8)): .read
+        KeySpan(key: Array("/pay/".utf8), rangeEnd: Array("/pay0".utf8)): .read,
+        KeySpan(prefix: ".type:/pay/".utf8): .read,
       ]
     )
 

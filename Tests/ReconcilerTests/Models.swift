@@ -106,12 +106,19 @@ final class ModelTarget: ConfigTarget {
     /// Changes that another client makes right after the next look at users and roles.
     var rivals: [AccessChange] = []
     var restoredRevision: Int64?
+    /// The reconciler's permission on type marks; nil for none.
+    var markRight: AccessPolicy.Right? = .readwrite
+    /// The store's `--max-txn-ops`.
+    var maximumOperations: Int = .max
     var watchers: [(prefix: [UInt8], told: @Sendable (Int64, [[UInt8]]) -> Void)] = []
   }
   let state = Mutex(State())
 
   func items(under prefix: [UInt8]) throws -> [StoredItem] {
-    state.withLock { $0.items.values.filter { $0.key.starts(with: prefix) } }
+    if prefix.starts(with: TypeMark.prefix.utf8), state.withLock(\.markRight) == nil {
+      throw StoreFailure.refused("permission denied", cause: .permissionDenied)
+    }
+    return state.withLock { $0.items.values.filter { $0.key.starts(with: prefix) } }
       .sorted { $0.key.lexicographicallyPrecedes($1.key) }
   }
   func item(_ key: [UInt8]) throws -> StoredItem? { state.withLock { $0.items[key] } }
@@ -141,7 +148,21 @@ final class ModelTarget: ConfigTarget {
     try await forever()
   }
 
+  /// Refuses a transaction for its size and then for its permissions, as etcd does.
+  private func check(_ transaction: StoreTransaction) throws {
+    let keys: [[UInt8]] = transaction.puts.map(\.key) + transaction.deletes
+    guard keys.count <= state.withLock(\.maximumOperations) else {
+      throw StoreFailure.refused("too many operations", cause: .tooManyOperations)
+    }
+    if keys.contains(where: { $0.starts(with: TypeMark.prefix.utf8) }),
+      state.withLock(\.markRight) != .readwrite
+    {
+      throw StoreFailure.refused("permission denied", cause: .permissionDenied)
+    }
+  }
+
   func commit(_ transaction: StoreTransaction) throws -> CommitOutcome {
+    try check(transaction)
     let (outcome, fault) = state.withLock { state in
       let fault = state.faults.isEmpty ? nil : state.faults.removeFirst()
       if fault == .loseBefore { return (CommitOutcome.fenced, fault) }
@@ -189,17 +210,29 @@ final class ModelTarget: ConfigTarget {
     }
   }
 
-  /// All keys but the program's own records.
+  /// All keys but the program's own records and type marks.
   var content: [String: String] {
     state.withLock { state in
       var content: [String: String] = [:]
       for item in state.items.values {
         let key = String(decoding: item.key, as: UTF8.self)
-        if !key.hasPrefix(ReservedKeys.prefix) {
+        if !ReservedKeys.contains(item.key) {
           content[key] = String(decoding: item.value, as: UTF8.self)
         }
       }
       return content
+    }
+  }
+  /// The type marks, by the key or folder that they describe.
+  var marks: [String: String] {
+    state.withLock { state in
+      var marks: [String: String] = [:]
+      for item in state.items.values where item.key.starts(with: TypeMark.prefix.utf8) {
+        let subject: String = String(
+          decoding: item.key.dropFirst(TypeMark.prefix.utf8.count), as: UTF8.self)
+        marks[subject] = String(decoding: item.value, as: UTF8.self)
+      }
+      return marks
     }
   }
   var revision: Int64 { state.withLock { $0.revision } }

@@ -162,9 +162,8 @@ struct WatchCommand: AsyncParsableCommand {
   ///
   /// - Returns: false if there was nothing to print, since only records of the program changed.
   private func show(_ batch: ClientBatch, _ client: ConfigClient) async throws -> Bool {
-    let reserved = Array(ReservedKeys.prefix.utf8)
-    let isAsked = all || Array(key.utf8).starts(with: reserved)
-    let events = batch.events.filter { isAsked || !$0.key.starts(with: reserved) }
+    let isAsked = all || ReservedKeys.contains(Array(key.utf8))
+    let events = batch.events.filter { isAsked || !ReservedKeys.contains($0.key) }
     guard !events.isEmpty else { return false }
     let event = await client.event(at: batch.revision)
     let shown = Shown(

@@ -11,7 +11,7 @@ first=$(revision_of /app/a)
 same "$(sh -c "$(configsync get --prefix /app/ -o env)"'; echo "$A $B_C"')" "1 it's"
 same "$(configsync get /app/a -o env)" "A='1'"
 same "$(configsync get --prefix / -o yaml)" $'app:\n  a: 1\n  b:\n    c: "it\'s"'
-same "$(configsync get /app/a -o json)" '{"keys":{"/app/a":"1"}}'
+same "$(configsync get /app/a -o json)" '{"keys":{"/app/a":"1"},"types":{"/app/a":"number"}}'
 
 change app.yaml 's/a: 1/a: 2/'
 watch() { configsync watch --prefix /app/ --from-revision "$first" --count 2 "$@"; }
