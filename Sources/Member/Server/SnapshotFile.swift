@@ -2,6 +2,7 @@ import Cluster
 import Crypto
 import EtcdBackup
 import Foundation
+import HostSystem
 import Store
 
 /// A disk without room for the working copy of a snapshot. The snapshot itself may be sound.
@@ -30,6 +31,9 @@ package struct SnapshotFile: Sendable {
     package var cluster: UInt64
     /// True if the restored cluster has the id of the saved one: clients can't tell the two apart.
     package var keepsClusterID = false
+    /// True for the database of an etcd data directory. It has no hash, and lacks the writes that
+    /// were only in etcd's write-ahead log.
+    package var isUnverified: Bool = false
 
     init(_ facts: SnapshotFacts) {
       revision = facts.revision.rawValue
@@ -40,15 +44,34 @@ package struct SnapshotFile: Sendable {
     }
   }
 
-  package let path: String
+  /// The treatment of an etcd database without a hash. A hash that is present is always checked.
+  package enum MissingHash: Sendable { case refused, accepted }
 
-  package init(_ path: String) { self.path = path }
+  package let path: String
+  private let missingHash: MissingHash
+
+  package init(_ path: String, missingHash: MissingHash = .refused) {
+    self.path = path
+    self.missingHash = missingHash
+  }
 
   /// Checks the hash and the database, and returns facts about the content.
   ///
   /// - Throws: `OptionsError` if the file can't be used; `NoRoomForCopy`.
   package func inspect() throws -> Summary {
-    try withDatabase { Summary(try KeyValueStore.inspectSnapshot($0)) }
+    try withDatabase { summary(of: try KeyValueStore.inspectSnapshot($0)) }
+  }
+
+  private func summary(of facts: SnapshotFacts) -> Summary {
+    var summary: Summary = Summary(facts)
+    summary.isUnverified = isBareEtcdDatabase
+    return summary
+  }
+
+  /// True if the file begins like a database of etcd, and consists of whole pages without a hash.
+  private var isBareEtcdDatabase: Bool {
+    EtcdImport.recognizes(path)
+      && FileStatus(resolving: path)?.byteCount.isMultiple(of: 512) == true
   }
 
   /// Makes the data directory of a member that begins a new cluster with the snapshot.
@@ -77,7 +100,7 @@ package struct SnapshotFile: Sendable {
       try KeyValueStore.restoreSnapshot(
         database, into: unfinished + "/state", cluster: configuration.clusterID, skipping: skipped)
       try KeyValueStore.moveDurably(unfinished, to: directory)
-      var summary = Summary(facts)
+      var summary = summary(of: facts)
       summary.keepsClusterID = facts.cluster == configuration.clusterID
       return summary
     }
@@ -127,6 +150,10 @@ package struct SnapshotFile: Sendable {
     guard access(path, R_OK) == 0 else {
       throw OptionsError("\(path) can't be read: \(String(cString: strerror(errno)))")
     }
+    if access(path + "/member/snap/db", F_OK) == 0 {
+      throw OptionsError(
+        "\(path) is etcd's data directory: name its file member/snap/db, with --skip-hash-check")
+    }
     if access(path + "/.", F_OK) == 0 { throw OptionsError("\(path) is a folder, and no snapshot") }
     let folder = folder ?? URL(fileURLWithPath: path).deletingLastPathComponent()
     let scratch = folder.appendingPathComponent(".configsync-\(UUID().uuidString)")
@@ -165,19 +192,33 @@ package struct SnapshotFile: Sendable {
     }
   }
 
+  /// Checks that a file without a hash may be used: it is the database of an etcd that has stopped.
+  private func checkWithoutHash(_ file: FileHandle) throws(OptionsError) {
+    guard isBareEtcdDatabase else {
+      let cause: String =
+        EtcdImport.recognizes(path) ? "truncated" : "truncated, compressed, or another kind of file"
+      throw OptionsError("\(path) is no snapshot: its hash is missing. It is \(cause)")
+    }
+    guard missingHash == .accepted else {
+      throw OptionsError(
+        "\(path) has no hash: it is truncated, or comes from etcd's data directory. If etcd still "
+          + "runs, use 'etcdctl snapshot save'; otherwise add --skip-hash-check")
+    }
+    // etcd holds an exclusive lock while it runs, and reuses pages during a copy.
+    guard flock(file.fileDescriptor, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
+      throw OptionsError(
+        "\(path) is in use by a running etcd: stop it, or use 'etcdctl snapshot save'")
+    }
+  }
+
   private func extract(to copy: URL) throws {
     guard let file = FileHandle(forReadingAtPath: path) else {
       throw OptionsError("\(path) can't be read")
     }
     defer { try? file.close() }
     let size = try file.seekToEnd()
-    guard size > SnapshotFile.hashBytes, size % 512 == SnapshotFile.hashBytes else {
-      let advice =
-        EtcdImport.recognizes(path)
-        ? ". It is cut off, or a copy from etcd's data directory: take one with 'etcdctl snapshot save'"
-        : ". It is cut off, compressed, or another kind of file"
-      throw OptionsError("\(path) is no snapshot: its hash is missing\(advice)")
-    }
+    let hasHash: Bool = size > SnapshotFile.hashBytes && size % 512 == SnapshotFile.hashBytes
+    if !hasHash { try checkWithoutHash(file) }
     try file.seek(toOffset: 0)
     guard
       FileManager.default.createFile(
@@ -186,7 +227,7 @@ package struct SnapshotFile: Sendable {
     else { throw OptionsError("\(copy.path) can't be written") }
     defer { try? target.close() }
     var hash = SHA256()
-    var left = size - SnapshotFile.hashBytes
+    var left = hasHash ? size - SnapshotFile.hashBytes : size
     while left > 0 {
       let wanted = Int(min(left, UInt64(SnapshotFile.blockBytes)))
       guard let block = try file.read(upToCount: wanted), !block.isEmpty else { break }
@@ -195,7 +236,7 @@ package struct SnapshotFile: Sendable {
       left -= UInt64(block.count)
     }
     let stored = try file.read(upToCount: Int(SnapshotFile.hashBytes))
-    guard left == 0, stored == Data(hash.finalize()) else {
+    guard left == 0, !hasHash || stored == Data(hash.finalize()) else {
       throw OptionsError("\(path) is damaged: its SHA-256 is another")
     }
   }

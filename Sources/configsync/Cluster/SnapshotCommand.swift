@@ -122,10 +122,12 @@ struct SnapshotCommand: AsyncParsableCommand {
           configsync snapshot status backup.snapshot
         """)
     @Argument(help: "The file.") var file: String
+    @OptionGroup var hash: HashOptions
     @OptionGroup var form: OutputOptions
 
     func run() async throws {
-      let facts = try checking { try SnapshotFile(file).inspect() }
+      let facts = try checking { try hash.snapshot(at: file).inspect() }
+      hash.warn(about: facts)
       try form.show(SnapshotAnswer(file, facts)) {
         print(
           """
@@ -143,7 +145,7 @@ struct SnapshotCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Make the data directory of a member of a new cluster from a snapshot.",
       discussion: """
-        The snapshot may also be one of etcd 3.5. Run the command for each member with the flags that its server will have. The new cluster has another \
+        The snapshot may also be one of etcd 3.4 or 3.5, or its file member/snap/db with --skip-hash-check. Run the command for each member with the flags that its server will have. The new cluster has another \
         id, so that no member or client takes it for the old one.
 
         Sources in the backup are suspended until 'configsync resume'.
@@ -166,6 +168,7 @@ struct SnapshotCommand: AsyncParsableCommand {
         clients of etcd that watch are then told to read anew, instead of missing changes. The same for each member.
         """)
     var bumpRevision: Int64 = 0
+    @OptionGroup var hash: HashOptions
 
     func validate() throws {
       guard (0...SnapshotFile.mostSkipped).contains(bumpRevision) else {
@@ -180,7 +183,10 @@ struct SnapshotCommand: AsyncParsableCommand {
       options.initialAdvertisePeerURLs = initialAdvertisePeerUrls.commaSeparated
       options.initialCluster = initialCluster
       options.initialClusterToken = initialClusterToken
-      let facts = try checking { try SnapshotFile(file).restore(options, skipping: bumpRevision) }
+      let facts = try checking {
+        try hash.snapshot(at: file).restore(options, skipping: bumpRevision)
+      }
+      hash.warn(about: facts)
       if facts.keepsClusterID {
         printError(
           "configsync: warning: the new cluster has the id of the saved one, so that watches go on as if nothing had "
@@ -205,6 +211,29 @@ struct SnapshotCommand: AsyncParsableCommand {
   }
 }
 
+extension SnapshotCommand {
+  /// The flag with which `status` and `restore` read the database of a stopped etcd.
+  struct HashOptions: ParsableArguments {
+    @Flag(
+      help:
+        "Accept member/snap/db of a stopped etcd, which has no hash. A wrong hash is still refused."
+    )
+    var skipHashCheck: Bool = false
+
+    func snapshot(at path: String) -> SnapshotFile {
+      SnapshotFile(path, missingHash: skipHashCheck ? .accepted : .refused)
+    }
+
+    func warn(about facts: SnapshotFile.Summary) {
+      guard facts.isUnverified else { return }
+      printError(
+        "warning: this database ends at revision \(facts.revision). Writes that were only in etcd's "
+          + "write-ahead log (member/wal) are missing, even if etcd acknowledged them. "
+          + "The file has no hash, so corrupt values can't be detected")
+    }
+  }
+}
+
 /// JSON output of the `snapshot` commands.
 private struct SnapshotAnswer: Encodable {
   var path: String
@@ -213,7 +242,8 @@ private struct SnapshotAnswer: Encodable {
   var keys: Int
   var bytes: Int64
   var cluster: String
-  /// True if the saved member could not prove that it was up to date; otherwise absent.
+  /// True if the saved member could not prove that it was up to date, or the file is
+  /// the database of an etcd data directory; otherwise absent.
   var mayBeStale: Bool?
 
   init(_ path: String, _ facts: SnapshotFile.Summary) {
@@ -223,6 +253,7 @@ private struct SnapshotAnswer: Encodable {
     keys = facts.keys
     bytes = facts.bytes
     cluster = String(facts.cluster, radix: 16)
+    mayBeStale = facts.isUnverified ? true : nil
   }
 }
 
