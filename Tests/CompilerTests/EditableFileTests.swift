@@ -38,6 +38,9 @@ struct EditableFileTests {
     ["env", "A=1", "B", "A=1\n\nB=!sealed S\n"],
     ["ini", "[a]\nx = 1\n", "b/y", "[a]\nx = 1\n\n[b]\ny = !sealed S\n"],
     ["properties", "a.b=1\n", "a.b", "a.b=!sealed S\n"],
+    ["properties", "a=1\na.b=2\n", "a.b", "a=1\na.b=!sealed S\n"],
+    ["properties", "a=1\n", "a.b", "a=1\n\na.b=!sealed S\n"],
+    ["env", "A=  # why\n", "A", "A=!sealed S  # why\n"],
   ]) func sealingChangesNothingElse(_ row: [String]) throws {
     let before = try file(row[0], row[1])
     let keys = before.keys(named: row[2])

@@ -77,6 +77,10 @@ public enum CompilerLimits {
   public static let ownerFindings = 1000
   /// The maximum number of grants and members in access.yaml.
   public static let accessEntries = 10_000
+  /// The maximum number of keys and maps in a `.properties`, `.env` or `.ini` file.
+  static let lineNames: Int = 2_000_000
+  /// The maximum number of warnings, and of notes, about such a file. Further ones are dropped.
+  static let lineWarnings: Int = 50
   /// The maximum number of findings about one file. Further ones are dropped.
   public static let diagnosticsPerFile = 200
 }

@@ -97,7 +97,14 @@ struct Explainer {
   ) {
     let rest = key.segments(below: file.key)
     let lists = file.published.reading.lists
-    guard let found = Explainer.find(rest[...], in: value, lists) else { return }
+    let isProperty: Bool =
+      file.published.reading.nestsNames && !rest.isEmpty && explanation.value != nil
+    let property: Found? = isProperty ? Explainer.find(property: rest, in: value) : nil
+    // Only lists have keys below a property.
+    let isByName: Bool = isProperty && (property != nil || lists == .whole)
+    guard let found = isByName ? property : Explainer.find(rest[...], in: value, lists) else {
+      return
+    }
     let isFirst = explanation.steps.isEmpty
     add(found, to: &explanation)
     if isFirst, found.isWhole {
@@ -152,6 +159,14 @@ struct Explainer {
     /// False if the file has a value other than a map at a folder of the key, which excludes the
     /// key.
     var isWhole = true
+  }
+
+  /// Returns a property by its name, since other layers may change how the name nests.
+  private static func find(property segments: [String], in value: ConfigValue) -> Found? {
+    let name: ExactText = ExactText(segments.compactMap(ConfigPath.unescape).joined(separator: "."))
+    var rest: ConfigValue = value
+    return PropertyNames.extract(from: &rest, files: [value.span.file])
+      .first { ExactText($0.key) == name }.map { Found(value: $0.value, place: $0.keySpan) }
   }
 
   /// Returns the value at a path of segments, or the value that ends the path early because it is

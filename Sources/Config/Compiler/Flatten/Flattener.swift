@@ -25,6 +25,8 @@ struct Document: Sendable {
   var nulls: Settings.Nulls?
   /// True if the document is one of several that are published under their numbers.
   var isListItem: Bool = false
+  /// The `.properties` files with nested names from which the document has values.
+  var propertyFiles: Set<String> = []
 
   /// The document as it is published: with `${/` for each `$${/`. It must have no references.
   var closed: Document {
@@ -53,6 +55,7 @@ extension Document {
     document.schemaMember = parsed.schemaMember
     document.lists = file.reading.lists
     document.nulls = file.nulls
+    if file.reading.nestsNames { document.propertyFiles = [file.file.path] }
     document.isListItem = file.reading.documents == .numbered
     switch parsed.content {
     case .nothing:
@@ -184,6 +187,9 @@ struct Flattener {
         .rootNotMap, value.span,
         "a file that adds no segment must hold a map: this value would have no key")
     }
+    if !document.propertyFiles.isEmpty {
+      result.warnings += PropertyNames.notes(on: value, files: document.propertyFiles)
+    }
     switch document.encoding {
     case .leaf: publishLeaves(value, document.path, place: start(of: value))
     case .document: publishDocument(value)
@@ -236,7 +242,7 @@ struct Flattener {
     }
     result.warnings.append(
       Diagnostic(
-        .configUnused, .warning, at: place, "this null removes nothing and is not published",
+        .nullDropped, .warning, at: place, "this null removes nothing and is not published",
         hint:
           "set 'nulls: keep' in \(Settings.fileName) to publish it, or 'nulls: drop' to leave it out"
       ))

@@ -3,13 +3,19 @@ import ConfigModel
 /// The merge of documents, within a layer and from layer to layer.
 enum LayerMerge {
   /// Returns the document of the higher layer, completed by values of the lower one.
-  static func lay(_ high: Document, over low: Document) -> Document {
-    guard case .value(let below) = low.content, case .value(let above) = high.content else {
+  static func lay(_ high: Document, over low: Document, _ diagnostics: inout [Diagnostic])
+    -> Document
+  {
+    guard case .value(var below) = low.content, case .value(var above) = high.content else {
       return high
     }
     if high.isUnwritten || low.isUnwritten { return written(of: high, low) }
     var document = high
     document.nulls = high.nulls ?? low.nulls
+    document.propertyFiles.formUnion(low.propertyFiles)
+    if !high.isJoined, !high.propertyFiles.isEmpty, !low.propertyFiles.isEmpty {
+      PropertyNames.lift(from: &below, files: low.propertyFiles, into: &above, &diagnostics)
+    }
     if above.removes(below, nulls: document.nulls) {
       // Schemas still check the null.
       document.isUnwritten = true
@@ -44,6 +50,7 @@ enum LayerMerge {
       return first
     }
     var document = second
+    document.propertyFiles.formUnion(first.propertyFiles)
     document.content = .value(join(known, value, at: second.path, &diagnostics))
     document.references.merge(first.references) { own, _ in own }
     document.add(schemasOf: first)

@@ -113,7 +113,7 @@ struct LayeredNamespace {
         joined = LayerMerge.join(joined, next.document, &diagnostics)
         rest = rest.dropFirst()
       }
-      below = below.map { LayerMerge.lay(joined, over: $0) } ?? joined
+      below = below.map { LayerMerge.lay(joined, over: $0, &diagnostics) } ?? joined
     }
     return below
   }

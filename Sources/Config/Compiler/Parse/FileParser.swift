@@ -50,9 +50,10 @@ enum FileParser {
   /// Returns the value of a structured file, or nil if it is malformed. Reports each syntax error
   /// with its likely cause.
   static func parse(
-    _ bytes: [UInt8], of file: String, _ format: Format, _ diagnostics: inout [Diagnostic]
+    _ bytes: [UInt8], of file: String, _ format: Format, lines: LineReading = LineReading(),
+    _ diagnostics: inout [Diagnostic]
   ) -> (value: ConfigValue, text: SourceText)? {
-    let bytes = format == .properties ? PropertiesParser.decoded(bytes) : bytes
+    let bytes = format.normalized(bytes)
     guard let text = SourceText.decode(bytes, file: file, &diagnostics) else { return nil }
     var found: [Diagnostic] = []
     let value: ConfigValue? =
@@ -60,9 +61,9 @@ enum FileParser {
       case .yaml: YAMLComposer.parse(text, &found)
       case .json: JSONParser.parse(text, &found)
       case .jsonc: JSONParser.parse(text, as: .withComments, &found)
-      case .properties: PropertiesParser.parse(text, &found)
-      case .env: EnvParser.parse(text, &found)
-      case .ini: INIParser.parse(text, &found)
+      case .properties: PropertiesParser.parse(text, lines, &found)
+      case .env: EnvParser.parse(text, lines, &found)
+      case .ini: INIParser.parse(text, lines, &found)
       case .toml: TOMLParser.parse(text, &found)
       }
     diagnostics += found.map { SyntaxCause.explained($0, in: text, format) }

@@ -1,4 +1,4 @@
-/// The settings `syntax`, `documents` and `lists` of a rule under `files`.
+/// The settings of a rule under `files` that say how a file is read.
 struct FileReading: Hashable, Sendable {
   enum Documents: Hashable, Sendable {
     /// The file holds a single document.
@@ -20,6 +20,10 @@ struct FileReading: Hashable, Sendable {
   var syntax: FileParser.Format?
   var documents = Documents.one
   var lists = Lists.whole
+  var lines: LineReading = LineReading()
+
+  /// True for a `.properties` file whose names nest at their dots.
+  var nestsNames: Bool { syntax == .properties && lines.names == .nested }
 
   /// True if the file's name alone decides how its bytes are read.
   var isByName: Bool { syntax == nil && documents == .one }

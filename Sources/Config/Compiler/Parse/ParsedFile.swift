@@ -180,6 +180,9 @@ struct FileReader {
       return nil
     }
     let encrypted = StandIn.ofSOPS(in: bytes, file: file.path)
+    var lines: LineReading = published.reading.lines
+    // The checksum of SOPS covers the values as they are written.
+    if encrypted != nil { lines.dialect = .python }
     let parsed: (values: [ConfigValue], text: SourceText)? =
       if published.reading.documents != .one {
         FileParser.documents(of: bytes, in: file.path, &result.diagnostics)
@@ -187,7 +190,8 @@ struct FileReader {
         SourceText.decode(bytes, file: file.path, &result.diagnostics)
           .map { ([SOPSReader.variables(in: $0, &result.diagnostics)], $0) }
       } else {
-        FileParser.parse(bytes, of: file.path, format, &result.diagnostics).map { ([$0], $1) }
+        FileParser.parse(bytes, of: file.path, format, lines: lines, &result.diagnostics)
+          .map { ([$0], $1) }
       }
     guard var finding = encrypted, let parsed else { return parsed }
     do {

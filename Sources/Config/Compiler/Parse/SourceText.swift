@@ -23,16 +23,30 @@ struct SourceText {
       diagnostics.append(
         Diagnostic(
           .textEncoding, at: text.span(offset, offset), "the file is not UTF-8",
-          hint: "byte 0x\(String(text.bytes[offset], radix: 16)) can't stand here; save it as UTF-8"
+          hint: isWide(bytes)
+            ? wideHint
+            : "byte 0x\(String(text.bytes[offset], radix: 16)) can't stand here; save it as UTF-8"
         ))
       return nil
     }
     if let offset = text.bytes.firstIndex(of: 0) {
       diagnostics.append(
-        Diagnostic(.textNUL, at: text.span(offset, offset), "a NUL character can't be published"))
+        Diagnostic(
+          .textNUL, at: text.span(offset, offset), "a NUL character can't be published",
+          hint: isWide(bytes) ? wideHint : nil))
       return nil
     }
     return text
+  }
+
+  private static let wideHint: String = "the file appears to be UTF-16; save it as UTF-8"
+
+  /// Returns true if a file begins like UTF-16: with its byte order mark, or with two ASCII
+  /// characters of two bytes each.
+  static func isWide(_ bytes: [UInt8]) -> Bool {
+    let zeros: [Bool] = bytes.prefix(4).map { $0 == 0 }
+    return bytes.starts(with: [0xff, 0xfe]) || bytes.starts(with: [0xfe, 0xff])
+      || zeros == [false, true, false, true] || zeros == [true, false, true, false]
   }
 
   init(file: String, bytes: [UInt8]) {

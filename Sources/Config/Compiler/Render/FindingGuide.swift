@@ -50,11 +50,16 @@ public struct FindingGuide: Sendable {
     closed, or a variable has no value in the lines before it. No environment is read, so that a \
     commit gives the same values everywhere.
     Give the variable a value above, or a default: `${HOST:-localhost}`. For a dollar write \
-    `\\$`.
+    `$$`.
     ini.syntax
-    A file that is read as `.ini` has a line that is neither `key = value`, a section in \
-    brackets, nor a comment.
-    Close the bracket, or begin a comment with `#` or `;`.
+    A file that is read as `.ini` has a line that is not an option, a section in brackets or a \
+    comment, includes another file, or has a value that is malformed in its `dialect`.
+    Close the bracket or quote, or begin a comment with `#` or `;`.
+    line.ambiguous
+    A warning: other programs read this line of a `.env`, `.ini` or `.properties` file \
+    differently, so the published value may not be the intended one.
+    Follow the hint. For an `.ini` file, set `dialect` in its rule to `python`, `php`, `mysql` \
+    or `git`.
     key.duplicate
     A key stands twice in one map, or a TOML table is defined twice.
     Remove one of them. Keys are compared as text, so `1` and `"1"` are the same key.
@@ -71,6 +76,11 @@ public struct FindingGuide: Sendable {
     key.empty
     A map has an empty key, which can't be a segment of a path.
     Give it a name, or publish the file as a document with `encode: document`.
+    key.dotted
+    A note: the last segment of a property's key keeps its dots, because a shorter name also has \
+    a value, or because the name has an empty part.
+    No change is needed. Here the keys are `/app/cors` and `/app/cors.origins`. With `names: \
+    flat` in the rule, no name nests.
     key.complex
     A key in YAML is a map or a sequence.
     Use a text, a number, a boolean or null as the key.

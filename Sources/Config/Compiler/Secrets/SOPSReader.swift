@@ -134,11 +134,13 @@ struct SOPSReader {
         break
       }
       let value = String(decoding: bytes[(sign + 1)...], as: UTF8.self).replacing("\\n", with: "\n")
-      map.add(
+      let error: Diagnostic? = map.add(
         [String(decoding: bytes[..<sign], as: UTF8.self)],
         ConfigValue(.string(value), at: text.span(sign + 1, bytes.endIndex)),
-        at: text.span(bytes.startIndex, sign),
-        &diagnostics)
+        at: text.span(bytes.startIndex, sign))
+      if let error, diagnostics.count < CompilerLimits.diagnosticsPerFile {
+        diagnostics.append(error)
+      }
     }
     return map.value
   }

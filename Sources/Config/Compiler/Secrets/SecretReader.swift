@@ -106,7 +106,19 @@ extension Settings {
     case .value:
       return SecretBinding(
         scope, repository: name, file: file,
-        path: path.map(ConfigPath.escape).joined(separator: "/"))
+        path: boundPath(path, in: file).map(ConfigPath.escape).joined(separator: "/"))
+    }
+  }
+
+  /// Returns the path that a sealed value is bound to. That of a property depends only on its
+  /// name, so the value still opens if another line changes how the name nests.
+  private func boundPath(_ path: [String], in file: String) -> [String] {
+    let rules: PublishingRules = PublishingRules(settings: self)
+    guard path.contains(where: { $0.contains(".") }),
+      rules.rule(for: rules.name(ofPath: file) ?? file)?.reading.syntax == .properties
+    else { return path }
+    return path.flatMap {
+      $0.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
     }
   }
 }

@@ -59,6 +59,18 @@ public enum ConfigurationSchema {
                 "description": "What the file is read as, whatever its name.",
                 "enum": ["json", "jsonc", "yaml", "toml", "properties", "env", "ini"]
               },
+              "dialect": {
+                "description": "The program whose rules for quotes and comments apply to an ini file.",
+                "enum": ["python", "php", "mysql", "git"]
+              },
+              "duplicates": {
+                "description": "What a repeated name in a properties, env or ini file gives.",
+                "enum": ["error", "last", "list"], "default": "error"
+              },
+              "names": {
+                "description": "Whether the names of a properties file nest at their dots.",
+                "enum": ["nested", "flat"], "default": "nested"
+              },
               "documents": {
                 "description": "Publishes each document of a YAML file: 'index' under its number, a path of keys as 'metadata.name' under the text there.",
                 "type": "string", "pattern": "^[^.]+(\\.[^.]+)*$"

@@ -281,14 +281,14 @@ struct SettingsReader {
       case ("checkFlags", _): invalid(member.value.span, "checkFlags is true or false")
       case ("nulls", _): nulls = self.nulls(member.value)
       case ("schema", _): schema = namedSchema(member.value)
-      case ("syntax", _), ("documents", _), ("lists", _): read(member, into: &reading)
+      case _ where SettingsReader.readingKeys.contains(member.key): read(member, into: &reading)
       default:
         unknown(
           member,
-          among: [
-            "match", "encode", "ignore", "schema", "nulls", "syntax", "documents", "lists",
+          among: SettingsReader.readingKeys.union([
+            "match", "encode", "ignore", "schema", "nulls",
             "checkFlags",
-          ])
+          ]))
       }
     }
     if let schema, encoding == .raw || isIgnored {

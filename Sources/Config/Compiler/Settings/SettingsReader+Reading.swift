@@ -1,18 +1,30 @@
 import ConfigModel
 
-/// The settings `syntax`, `documents` and `lists` of a rule under `files`.
+/// The settings of a rule under `files` that say how a file is read.
 extension SettingsReader {
+  static let readingKeys: Set<String> = [
+    "syntax", "documents", "lists", "dialect", "duplicates", "names",
+  ]
+
+  /// Returns the case that a setting names. If there is none, reports that and returns nil.
+  private mutating func choice<Choice: RawRepresentable<String> & CaseIterable>(
+    _ text: String, of member: ConfigValue.Member
+  ) -> Choice? {
+    if let choice = Choice(rawValue: text) { return choice }
+    let known: String = Choice.allCases.map(\.rawValue).joined(separator: ", ")
+    invalid(member.value.span, "\(member.key) is one of \(known)")
+    return nil
+  }
+
   mutating func read(_ member: ConfigValue.Member, into reading: inout FileReading) {
     guard case .string(let text) = member.value.content, !text.isEmpty else {
       return invalid(member.value.span, "\(member.key) is a text")
     }
     switch member.key {
-    case "syntax":
-      reading.syntax = FileParser.Format(rawValue: text)
-      if reading.syntax == nil {
-        let known = FileParser.Format.allCases.map(\.rawValue).joined(separator: ", ")
-        invalid(member.value.span, "syntax is one of \(known)")
-      }
+    case "syntax": reading.syntax = choice(text, of: member)
+    case "dialect": reading.lines.dialect = choice(text, of: member)
+    case "duplicates": reading.lines.duplicates = choice(text, of: member) ?? .error
+    case "names": reading.lines.names = choice(text, of: member) ?? .nested
     case "documents":
       let names = text.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
       guard !names.contains("") else {
@@ -61,6 +73,15 @@ extension SettingsReader {
     }
     if reading.documents != .one, let syntax = reading.syntax, syntax != .yaml {
       invalid(span, "only a YAML file has several documents")
+    }
+    if reading.lines.dialect != nil, reading.syntax != .ini {
+      invalid(span, "dialect needs 'syntax: ini'")
+    }
+    if reading.lines.names == .flat, reading.syntax != .properties {
+      invalid(span, "names needs 'syntax: properties'")
+    }
+    if reading.lines.duplicates != .error, reading.syntax?.hasOnlyTexts != true {
+      invalid(span, "duplicates needs the syntax properties, env or ini")
     }
     if reading.lists == .indexed, encoding == .document {
       invalid(span, "a file that is one document has no keys for the elements of its lists")

@@ -7,7 +7,7 @@ import ConfigModel
 struct EnvParser {
   private let text: SourceText
   private var at = 0
-  private var diagnostics: [Diagnostic] = []
+  private var diagnostics: LineDiagnostics = LineDiagnostics()
   private var known: [String: String] = [:]
   /// The number of defaults inside each other, as in `${A:-${B:-c}}`.
   private var depth = 0
@@ -16,10 +16,20 @@ struct EnvParser {
   /// before.
   private var bytesLeft = CompilerLimits.fileBytes
 
-  static func parse(_ text: SourceText, _ diagnostics: inout [Diagnostic]) -> ConfigValue? {
+  /// Stands for an escaped dollar until variables are replaced. No source text contains a NUL.
+  private static let literalDollar: UInt8 = 0
+  private static let escapes: [UInt8: UInt8] = [
+    UInt8(ascii: "n"): 0x0a, UInt8(ascii: "r"): 0x0d, UInt8(ascii: "t"): 0x09,
+    UInt8(ascii: "\\"): UInt8(ascii: "\\"), UInt8(ascii: "\""): UInt8(ascii: "\""),
+    UInt8(ascii: "$"): literalDollar,
+  ]
+
+  static func parse(
+    _ text: SourceText, _ reading: LineReading, _ diagnostics: inout [Diagnostic]
+  ) -> ConfigValue? {
     var parser = EnvParser(text: text)
-    let value = parser.map()
-    diagnostics += parser.diagnostics
+    let value = parser.map(duplicates: reading.duplicates)
+    diagnostics += parser.diagnostics.all
     return parser.diagnostics.hasErrors ? nil : value
   }
 
@@ -27,22 +37,23 @@ struct EnvParser {
 
   private var byte: UInt8? { at < text.bytes.count ? text.bytes[at] : nil }
 
-  private mutating func map() -> ConfigValue {
-    var map = NestedMap(at: text.span(0, text.bytes.count))
-    while true {
+  private mutating func map(duplicates: LineReading.Duplicates) -> ConfigValue {
+    var map = NestedMap(at: text.span(0, text.bytes.count), duplicates: duplicates)
+    while !diagnostics.isFull, !map.isFull {
       while let byte, byte <= 0x20 { at += 1 }
-      guard let first = byte else { return map.value }
+      guard let first = byte else { break }
       guard first != UInt8(ascii: "#") else {
         skipLine()
         continue
       }
-      if text.bytes[at...].starts(with: "export ".utf8) {
+      if text.bytes[at...].starts(with: "export ".utf8)
+        || text.bytes[at...].starts(with: "export\t".utf8)
+      {
         at += 7
         skipSpace()
       }
       let start = at
-      while let byte, byte.isLetter || byte.isDigit || "_.-".utf8.contains(byte) { at += 1 }
-      let name = String(decoding: text.bytes[start..<at], as: UTF8.self)
+      let name: String = name()
       let keySpan = text.span(start, at)
       skipSpace()
       guard !name.isEmpty, byte == UInt8(ascii: "=") || byte == UInt8(ascii: ":") else {
@@ -55,23 +66,27 @@ struct EnvParser {
         continue
       }
       at += 1
-      skipSpace()
-      let valueStart = at
-      let isQuoted = byte == UInt8(ascii: "'") || byte == UInt8(ascii: "\"")
-      let value = value()
-      if isQuoted {
-        let end = at
-        skipSpace()
-        if let byte, byte != UInt8(ascii: "#"), byte != 0x0a, byte != 0x0d {
-          report("text follows the closing quote", from: end)
-        }
-      }
+      let (value, span): (String, SourceSpan) = value()
       known[name] = value
-      map.add(
-        [name], ConfigValue(.string(value), at: text.span(valueStart, at)), at: keySpan,
-        &diagnostics)
+      if let error = map.add([name], ConfigValue(.string(value), at: span), at: keySpan) {
+        diagnostics.add(error)
+      }
       skipLine()
     }
+    return map.value
+  }
+
+  /// Reads the letters and digits of any script, and `_.-[]`.
+  private mutating func name() -> String {
+    let word: ArraySlice<UInt8> = text.bytes[at...].prefix {
+      $0.isLetter || $0.isDigit || $0 >= 0x80 || "_.-[]".utf8.contains($0)
+    }
+    let scalars = String(decoding: word, as: UTF8.self).unicodeScalars.prefix {
+      $0.isASCII || $0.properties.isAlphabetic || $0.properties.numericType != nil
+    }
+    let name: String = String(scalars)
+    at += name.utf8.count
+    return name
   }
 
   private mutating func skipSpace() {
@@ -83,26 +98,84 @@ struct EnvParser {
   }
 
   private mutating func report(_ message: String, from start: Int, hint: String? = nil) {
-    guard diagnostics.count < CompilerLimits.diagnosticsPerFile else { return }
-    diagnostics.append(
+    diagnostics.add(
       Diagnostic(.envSyntax, at: text.span(start, max(start, at)), message, hint: hint))
   }
 
-  private mutating func value() -> String {
-    switch byte {
-    case UInt8(ascii: "'"): return quoted(by: UInt8(ascii: "'"))
-    case UInt8(ascii: "\""): return quoted(by: UInt8(ascii: "\""))
-    default:
-      let start = at
-      while let byte, byte != 0x0a {
-        // `#` begins a comment only after white space.
-        if byte == UInt8(ascii: "#"), at > start, text.bytes[at - 1] <= 0x20 { break }
+  // MARK: - Values
+
+  /// Reads the value after the `=`.
+  private mutating func value() -> (String, SourceSpan) {
+    let sign: Int = at
+    skipSpace()
+    let start: Int = at
+    if let quote = byte, quote == UInt8(ascii: "'") || quote == UInt8(ascii: "\"") {
+      let value: String = quoted(by: quote)
+      let end: Int = at
+      skipSpace()
+      if let byte, byte != UInt8(ascii: "#"), byte != 0x0a, byte != 0x0d {
+        report("text follows the closing quote", from: end)
+      }
+      return (value, text.span(start, at))
+    }
+    if byte == UInt8(ascii: "#") {
+      let isFollowedBySpace: Bool = text.bytes[at...].dropFirst().first.map { $0 <= 0x20 } ?? true
+      if start > sign, isFollowedBySpace {
+        warn(
+          at: at, "the value is empty, but Docker Compose takes the comment as the value",
+          hint: "write NAME=\"\" before the comment")
+        return ("", text.span(sign, sign))
+      }
+      if start > sign || isFollowedBySpace {
+        warn(
+          at: at, "the value begins with '#', which other programs read as a comment",
+          hint: "quote the value, or write NAME=\"\" before a comment")
+      }
+    }
+    return (unquoted(), text.span(start, at))
+  }
+
+  private mutating func warn(at offset: Int, _ message: String, hint: String) {
+    diagnostics.warn(at: text.span(offset, offset + 1), message, hint: hint)
+  }
+
+  private mutating func unquoted() -> String {
+    let start: Int = at
+    var bytes: [UInt8] = []
+    while let byte, byte != 0x0a {
+      // `#` begins a comment only after white space.
+      if byte == UInt8(ascii: "#"), at > start, text.bytes[at - 1] <= 0x20 {
+        if text.bytes[at - 1] != 0x20 {
+          warn(
+            at: at, "Docker Compose takes a comment after a tab as part of the value",
+            hint: "put a space before the '#'")
+        }
+        break
+      }
+      if text.bytes[at...].starts(with: "\\$".utf8) {
+        warn(
+          at: at, "the backslash is dropped, but Docker Compose keeps it outside of quotes",
+          hint: "write '$$' for a dollar, or put the value in single quotes")
+        bytes.append(EnvParser.literalDollar)
+        at += 2
+      } else {
+        bytes.append(byte)
         at += 1
       }
-      let end = Line(range: start..<at).trimmed(in: text).upperBound
-      at = max(start, min(at, end))
-      return filled(Array(text.bytes[start..<at]), from: start)
     }
+    while at > start, text.bytes[at - 1] <= 0x20, !bytes.isEmpty {
+      bytes.removeLast()
+      at -= 1
+    }
+    let written: String = String(decoding: text.bytes[start..<at], as: UTF8.self)
+    if [written.unicodeScalars.first, written.unicodeScalars.last].contains(where: {
+      $0?.properties.isWhitespace == true
+    }) {
+      warn(
+        at: start, "the value begins or ends with a special space, which other programs drop",
+        hint: "remove the space, or quote the value")
+    }
+    return filled(bytes, from: start)
   }
 
   /// Parses a quoted value, which may span lines. Variables and escapes are replaced only in double
@@ -112,19 +185,20 @@ struct EnvParser {
     at += 1
     var bytes: [UInt8] = []
     while let byte, byte != quote {
-      if byte == UInt8(ascii: "\\"), at + 1 < text.bytes.count {
+      if byte == UInt8(ascii: "\\"), at + 1 < text.bytes.count, text.bytes[at + 1] != 0x0d {
         let next = text.bytes[at + 1]
-        let escapes: [UInt8: UInt8] = [
-          UInt8(ascii: "n"): 0x0a, UInt8(ascii: "r"): 0x0d, UInt8(ascii: "t"): 0x09,
-          UInt8(ascii: "\\"): UInt8(ascii: "\\"), UInt8(ascii: "\""): UInt8(ascii: "\""),
-        ]
-        if quote == UInt8(ascii: "'") {
-          // In single quotes only `\'` is an escape.
-          if next == quote { bytes.append(quote) } else { bytes += [byte, next] }
-          at += 2
-          continue
+        if next == quote {
+          bytes.append(quote)
+        } else if quote == UInt8(ascii: "\""), let escaped = EnvParser.escapes[next] {
+          bytes.append(escaped)
+        } else {
+          if quote == UInt8(ascii: "\""), "abfv0".utf8.contains(next) {
+            warn(
+              at: at, "the backslash is kept, but Docker Compose reads an escape here",
+              hint: "double the backslash, or put the value in single quotes")
+          }
+          bytes += [byte, next]
         }
-        if let escaped = escapes[next] { bytes.append(escaped) } else { bytes += [byte, next] }
         at += 2
         continue
       }
@@ -146,13 +220,14 @@ struct EnvParser {
   // MARK: - Variables
 
   /// Returns the text with the values of `$NAME`, `${NAME}` and `${NAME:-default}` in their places.
-  /// `\$` and `$$` give a dollar.
+  /// `$$` and `literalDollar` give a dollar.
   private mutating func filled(_ bytes: [UInt8], from start: Int) -> String {
-    guard bytes.contains(UInt8(ascii: "$")) else { return String(decoding: bytes, as: UTF8.self) }
     var result: [UInt8] = []
     var rest = bytes[...]
     while let byte = rest.popFirst() {
-      if byte == UInt8(ascii: "\\") || byte == UInt8(ascii: "$"), rest.first == UInt8(ascii: "$") {
+      if byte == EnvParser.literalDollar {
+        result.append(UInt8(ascii: "$"))
+      } else if byte == UInt8(ascii: "$"), rest.first == UInt8(ascii: "$") {
         result.append(UInt8(ascii: "$"))
         rest = rest.dropFirst()
       } else if byte == UInt8(ascii: "$") {
@@ -170,9 +245,15 @@ struct EnvParser {
     }
     guard rest.first == UInt8(ascii: "{") else {
       let found = name(rest)
+      let variable: String = String(decoding: found, as: UTF8.self)
+      if found.first?.isDigit != false {
+        guard known[variable] != nil else { return "$" }
+        warn(
+          at: start, "Docker Compose does not replace a variable that begins with a digit",
+          hint: "rename the variable, or write '$$' for a dollar")
+      }
       rest = rest.dropFirst(found.count)
-      if found.isEmpty { return "$" }
-      return look(up: String(decoding: found, as: UTF8.self), from: start)
+      return look(up: variable, from: start)
     }
     guard let end = EnvParser.end(of: rest) else {
       report("'${' is never closed by '}'", from: start)
@@ -195,7 +276,9 @@ struct EnvParser {
     case UInt8(ascii: "-"): return inner(operation.dropFirst(), from: start)
     case UInt8(ascii: "+"): return value == nil ? "" : inner(operation.dropFirst(), from: start)
     default:
-      report("'${\(String(decoding: content, as: UTF8.self))}' has no value", from: start)
+      report(
+        "'${\(String(decoding: content, as: UTF8.self))}' has no value", from: start,
+        hint: found.isEmpty ? "write a reference to another key as '$${/key}'" : nil)
       return ""
     }
   }
@@ -231,7 +314,8 @@ struct EnvParser {
     }
     report(
       "no line before this one gives '\(variable)' a value", from: start,
-      hint: "no environment is read: write '\\$' for a dollar, or '${\(variable):-default}'")
+      hint: "no environment is read: write '${\(variable):-default}', or '$$' for a dollar, "
+        + "or put a password in single quotes")
     return ""
   }
 }

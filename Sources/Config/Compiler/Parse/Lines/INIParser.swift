@@ -1,101 +1,220 @@
 import ConfigModel
 
-/// A parser of `.ini` files. A value ends with its line, unless the next lines have a deeper indent
-/// and continue it. Comments have lines of their own. Keys before the first section belong to no
-/// section.
-enum INIParser {
-  /// Returns the name in the brackets of a section. If the line is malformed, reports that and
-  /// returns nil.
-  private static func section(
-    in line: Range<Int>, of text: SourceText, _ diagnostics: inout [Diagnostic]
-  ) -> String? {
-    guard text.bytes[line].last == UInt8(ascii: "]"), line.count > 2 else {
-      diagnostics.append(
-        Diagnostic(
-          .iniSyntax, at: text.span(line.lowerBound, line.upperBound),
-          "the name of a section stands between brackets"))
+/// A parser of `.ini` files. Keys before the first section belong to no section.
+///
+/// Without a dialect, a value is the rest of its line and any lines with a deeper indent, and a
+/// warning marks each line on which common readers disagree.
+struct INIParser {
+  private let text: SourceText
+  private let reading: LineReading
+  private var map: NestedMap
+  private var diagnostics: LineDiagnostics = LineDiagnostics()
+  /// The offset of the first line that has not been read.
+  private var at: Int = 0
+  private var section: [String] = []
+  private var sections: [[ExactText]: SourceSpan] = [:]
+
+  static func parse(
+    _ text: SourceText, _ reading: LineReading, _ diagnostics: inout [Diagnostic]
+  ) -> ConfigValue? {
+    var parser: INIParser = INIParser(text: text, reading: reading)
+    parser.readLines()
+    diagnostics += parser.diagnostics.all
+    return parser.diagnostics.hasErrors ? nil : parser.map.value
+  }
+
+  private init(text: SourceText, reading: LineReading) {
+    self.text = text
+    self.reading = reading
+    map = NestedMap(at: text.span(0, text.bytes.count), duplicates: reading.duplicates)
+  }
+
+  /// True if values have no quotes, escapes or inline comments.
+  private var isLiteral: Bool { reading.dialect == nil || reading.dialect == .python }
+
+  private func span(_ range: Range<Int>) -> SourceSpan {
+    text.span(range.lowerBound, range.upperBound)
+  }
+
+  private func string(_ range: Range<Int>) -> String {
+    String(decoding: text.bytes[range], as: UTF8.self)
+  }
+
+  private func isComment(_ range: Range<Int>) -> Bool {
+    text.bytes[range].first.map("#;".utf8.contains) ?? false
+  }
+
+  private mutating func report(_ message: String, at range: Range<Int>, hint: String? = nil) {
+    diagnostics.add(Diagnostic(.iniSyntax, at: span(range), message, hint: hint))
+  }
+
+  private mutating func readLines() {
+    while at < text.bytes.count, !diagnostics.isFull, !map.isFull {
+      let line: Line = Line.rest(of: text, from: at)
+      let content: Range<Int> = line.trimmed(in: text)
+      at = line.range.upperBound + 1
+      guard !content.isEmpty, !isComment(content) else { continue }
+      if text.bytes[content.lowerBound] == UInt8(ascii: "[") {
+        readSection(content)
+      } else {
+        readOption(content, indent: content.lowerBound - line.range.lowerBound)
+      }
+    }
+  }
+
+  // MARK: - Sections
+
+  private mutating func readSection(_ line: Range<Int>) {
+    let close: Int? = line.first { offset in
+      guard text.bytes[offset] == UInt8(ascii: "]") else { return false }
+      let next: UInt8? = text.bytes[(offset + 1)..<line.upperBound].first { $0 > 0x20 }
+      return next.map("#;".utf8.contains) ?? true
+    }
+    guard let close, close > line.lowerBound + 1 else {
+      return report("a section header is a name in brackets, on a line of its own", at: line)
+    }
+    let name: Range<Int> = (line.lowerBound + 1)..<close
+    section = reading.dialect == .git ? subsection(name) : [string(name)]
+    let first: SourceSpan? = sections.updateValue(span(line), forKey: section.map { ExactText($0) })
+    if let first, reading.duplicates == .error {
+      diagnostics.add(NestedMap.duplicate(string(name), at: span(line), first: first))
+    }
+  }
+
+  /// Returns the two names of `remote "origin"`, or the only one.
+  private func subsection(_ name: Range<Int>) -> [String] {
+    guard let quote = text.bytes[name].firstIndex(of: UInt8(ascii: "\"")),
+      quote + 1 < name.upperBound, text.bytes[name].last == UInt8(ascii: "\"")
+    else { return [string(name)] }
+    var rest: ArraySlice<UInt8> = text.bytes[(quote + 1)..<(name.upperBound - 1)]
+    var inner: [UInt8] = []
+    while let byte = rest.popFirst() {
+      inner.append(byte == UInt8(ascii: "\\") ? rest.popFirst() ?? byte : byte)
+    }
+    let outer: Range<Int> = Line(range: name.lowerBound..<quote).trimmed(in: text)
+    return [string(outer), String(decoding: inner, as: UTF8.self)]
+  }
+
+  // MARK: - Options
+
+  private mutating func readOption(_ line: Range<Int>, indent: Int) {
+    guard !text.bytes[line].starts(with: "!include".utf8) else {
+      return report(
+        "other files can't be included", at: line,
+        hint: "copy their options here, use layers, or publish the file with 'encode: raw'")
+    }
+    let ends: String = isLiteral ? "=:" : "=#;"
+    guard let sign = text.bytes[line].firstIndex(where: ends.utf8.contains),
+      !isComment(sign..<line.upperBound)
+    else { return readFlag(line) }
+    guard sign > line.lowerBound else { return report("the option has no name", at: line) }
+    let name: Range<Int> = Line(range: line.lowerBound..<sign).trimmed(in: text)
+    let rest: Range<Int> = Line(range: (sign + 1)..<line.upperBound).trimmed(in: text)
+    guard let value = isLiteral ? literal(rest, indent: indent) : quoted(rest) else { return }
+    add(name, value)
+  }
+
+  /// Reads an option without a value, such as MySQL's `skip-name-resolve`.
+  private mutating func readFlag(_ line: Range<Int>) {
+    let end: Int = text.bytes[line].prefix { $0.isLetter || $0.isDigit || "_-.".utf8.contains($0) }
+      .endIndex
+    let rest: Range<Int> = Line(range: end..<line.upperBound).trimmed(in: text)
+    guard rest.isEmpty || isComment(rest) else {
+      return report("a line is 'key = value', a key, a section in brackets, or a comment", at: line)
+    }
+    let value: String = reading.dialect == .git ? "true" : ""
+    add(line.lowerBound..<end, ConfigValue(.string(value), at: span(end..<end)))
+  }
+
+  private mutating func add(_ name: Range<Int>, _ value: ConfigValue) {
+    if let error = map.add(section + [string(name)], value, at: span(name)) {
+      diagnostics.add(error)
+    }
+  }
+
+  /// Reads a value by the rules of PHP, MySQL or Git. Returns nil if it is malformed.
+  private mutating func quoted(_ rest: Range<Int>) -> ConfigValue? {
+    var reader: INIValueReader = INIValueReader(text, at: rest.lowerBound)
+    defer { at = Line.rest(of: text, from: reader.at).range.upperBound + 1 }
+    do {
+      let bytes: [UInt8] =
+        switch reading.dialect {
+        case .php: try reader.php()
+        case .git: try reader.git()
+        default: reader.mysql()
+        }
+      return ConfigValue(
+        .string(String(decoding: bytes, as: UTF8.self)), at: span(rest.lowerBound..<reader.end))
+    } catch {
+      report(error.message, at: rest)
       return nil
     }
-    return String(decoding: text.bytes[line].dropFirst().dropLast(), as: UTF8.self)
   }
 
-  static func parse(_ text: SourceText, _ diagnostics: inout [Diagnostic]) -> ConfigValue? {
-    var map = NestedMap(at: text.span(0, text.bytes.count))
-    var found: [Diagnostic] = []
-    var folder: [String] = []
-    /// The key that was read last; a line with a deeper indent continues its value.
-    var last:
-      (names: [String], keySpan: SourceSpan, value: String, start: Int, end: Int, indent: Int)?
-    var sections: [[UInt8]: SourceSpan] = [:]
-    func finish() {
-      guard let done = last else { return }
-      let value = ConfigValue(.string(done.value), at: text.span(done.start, done.end))
-      map.add(done.names, value, at: done.keySpan, &found)
-      last = nil
-    }
-    for line in Line.all(of: text) {
-      let content = line.trimmed(in: text)
-      let indent = content.lowerBound - line.range.lowerBound
-      guard let first = text.bytes[content].first, !"#;".utf8.contains(first) else { continue }
-      if let known = last, indent > known.indent {
-        last?.value += "\n" + String(decoding: text.bytes[content], as: UTF8.self)
-        last?.end = content.upperBound
-        continue
-      }
-      finish()
-      if first == UInt8(ascii: "[") {
-        guard let name = section(in: content, of: text, &found) else { continue }
-        let place = text.span(content.lowerBound, content.upperBound)
-        if let known = sections.updateValue(place, forKey: Array(name.utf8)) {
-          found.append(.duplicateKey(name, at: place, first: known))
+  /// Reads the rest of a line, and the following lines that have a deeper indent.
+  private mutating func literal(_ first: Range<Int>, indent: Int) -> ConfigValue {
+    var value: String = string(first)
+    var end: Int = first.upperBound
+    var blankLines: Int = 0
+    warnOfDisagreement(in: first)
+    while at < text.bytes.count {
+      let line: Line = Line.rest(of: text, from: at)
+      let content: Range<Int> = line.trimmed(in: text)
+      if content.isEmpty {
+        blankLines += 1
+      } else if !isComment(content) {
+        guard content.lowerBound - line.range.lowerBound > indent else { break }
+        if blankLines > 0 {
+          warn(at: content, "the blank line above is dropped from the value, but Python keeps it")
+        } else if !first.isEmpty, looksLikeOption(content) {
+          warn(at: content, "the indented line continues the value above, and is not an option")
         }
-        folder = [name]
-        continue
+        value += String(repeating: "\n", count: reading.dialect == nil ? 1 : blankLines + 1)
+        value += string(content)
+        end = content.upperBound
+        blankLines = 0
       }
-      guard let sign = text.bytes[content].firstIndex(where: { "=:".utf8.contains($0) }),
-        sign > content.lowerBound
-      else {
-        found.append(
-          Diagnostic(
-            .iniSyntax, at: text.span(content.lowerBound, content.upperBound),
-            "a line is 'key = value', a section in brackets, or a comment"))
-        continue
-      }
-      let key = Line(range: content.lowerBound..<sign).trimmed(in: text)
-      let value = Line(range: (sign + 1)..<content.upperBound).trimmed(in: text)
-      last = (
-        folder + [String(decoding: text.bytes[key], as: UTF8.self)],
-        text.span(key.lowerBound, key.upperBound),
-        String(decoding: text.bytes[value], as: UTF8.self), value.lowerBound, value.upperBound,
-        indent
-      )
+      at = line.range.upperBound + 1
     }
-    finish()
-    diagnostics += found.prefix(CompilerLimits.diagnosticsPerFile)
-    return found.hasErrors ? nil : map.value
-  }
-}
-
-/// A line of a text, without its line feed.
-struct Line {
-  var range: Range<Int>
-
-  static func all(of text: SourceText) -> [Line] {
-    var lines: [Line] = []
-    var start = 0
-    for (offset, byte) in text.bytes.enumerated() where byte == 0x0a {
-      lines.append(Line(range: start..<offset))
-      start = offset + 1
-    }
-    return lines + [Line(range: start..<text.bytes.count)]
+    return ConfigValue(.string(value), at: span(first.lowerBound..<end))
   }
 
-  /// Returns the range without white space at its ends.
-  func trimmed(in text: SourceText) -> Range<Int> {
-    let bytes = text.bytes[range]
-    guard let first = bytes.firstIndex(where: { $0 > 0x20 }),
-      let last = bytes.lastIndex(where: { $0 > 0x20 })
-    else { return range.upperBound..<range.upperBound }
-    return first..<(last + 1)
+  // MARK: - Warnings
+
+  private mutating func warn(at range: Range<Int>, _ message: String) {
+    guard reading.dialect == nil else { return }
+    diagnostics.warn(
+      at: span(range), message,
+      hint: "add 'dialect: php', 'mysql' or 'git' to the file's rule, "
+        + "or 'dialect: python' for literal values")
+  }
+
+  private mutating func warnOfDisagreement(in value: Range<Int>) {
+    let bytes: ArraySlice<UInt8> = text.bytes[value]
+    // `color = #fff` is a value for most readers.
+    let comment: Int? = value.first { offset in
+      let isColor: Bool =
+        offset == value.lowerBound && bytes[offset] == UInt8(ascii: "#")
+        && bytes.dropFirst().first.map { $0 > 0x20 } == true
+      return "#;".utf8.contains(bytes[offset]) && text.bytes[offset - 1] <= 0x20 && !isColor
+    }
+    if let quote = bytes.first, "\"'".utf8.contains(quote), bytes.dropFirst().contains(quote) {
+      warn(at: value, "the quotes are published as part of the value")
+    } else if let comment {
+      warn(at: comment..<value.upperBound, "the comment is published as part of the value")
+    } else if bytes.last == UInt8(ascii: "\\") {
+      warn(at: value, "the final backslash is published, and does not continue the line")
+    }
+  }
+
+  /// Returns true for `name = value` and `[section]`, but not for a requirement like `name==1.0`.
+  private func looksLikeOption(_ line: Range<Int>) -> Bool {
+    let bytes: ArraySlice<UInt8> = text.bytes[line]
+    if bytes.first == UInt8(ascii: "["), bytes.last == UInt8(ascii: "]") { return true }
+    let rest: ArraySlice<UInt8> = bytes.drop {
+      $0.isLetter || $0.isDigit || "_-.".utf8.contains($0)
+    }
+    .drop { $0 <= 0x20 }
+    return rest.first == UInt8(ascii: "=") && !rest.starts(with: "==".utf8)
   }
 }

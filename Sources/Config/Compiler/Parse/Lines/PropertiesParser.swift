@@ -1,27 +1,29 @@
 import ConfigModel
 
 /// A parser of `.properties` files with the rules of Java (`java.util.Properties.load`). Dots in
-/// keys make nested maps.
+/// keys make nested maps, as `PropertyNames` describes.
 struct PropertiesParser {
   private let text: SourceText
+  private let reading: LineReading
   private var at = 0
-  private var diagnostics: [Diagnostic] = []
+  private var diagnostics: LineDiagnostics = LineDiagnostics()
 
-  static func parse(_ text: SourceText, _ diagnostics: inout [Diagnostic]) -> ConfigValue? {
-    var parser = PropertiesParser(text: text)
-    let value = parser.map()
-    diagnostics += parser.diagnostics
+  static func parse(
+    _ text: SourceText, _ reading: LineReading, _ diagnostics: inout [Diagnostic]
+  ) -> ConfigValue? {
+    var parser = PropertiesParser(text: text, reading: reading)
+    var value = parser.map()
+    if reading.names == .nested, case .map(let properties) = value.content {
+      value = PropertyNames.nested(properties, at: value.span, &parser.diagnostics)
+    }
+    diagnostics += parser.diagnostics.all
     return parser.diagnostics.hasErrors ? nil : value
   }
 
-  /// Returns the bytes as UTF-8. Bytes that are not UTF-8 are taken for ISO 8859-1, as Java does
-  /// with resource bundles.
-  static func decoded(_ bytes: [UInt8]) -> [UInt8] {
-    if String(validating: bytes, as: UTF8.self) != nil { return bytes }
-    return bytes.flatMap { Array(String(UnicodeScalar($0)).utf8) }
+  private init(text: SourceText, reading: LineReading) {
+    self.text = text
+    self.reading = reading
   }
-
-  private init(text: SourceText) { self.text = text }
 
   private var byte: UInt8? { at < text.bytes.count ? text.bytes[at] : nil }
 
@@ -30,13 +32,18 @@ struct PropertiesParser {
   }
   private static func isLineEnd(_ byte: UInt8) -> Bool { byte == 0x0a || byte == 0x0d }
 
+  /// Returns the properties by their full names.
   private mutating func map() -> ConfigValue {
-    var map = NestedMap(at: text.span(0, text.bytes.count))
-    while true {
-      while let byte, Self.isSpace(byte) || Self.isLineEnd(byte) { at += 1 }
-      guard let first = byte else { return map.value }
+    var map = NestedMap(at: text.span(0, text.bytes.count), duplicates: reading.duplicates)
+    while !diagnostics.isFull, !map.isFull {
+      skipSpace()
+      guard let first = byte else { break }
+      if Self.isLineEnd(first) {
+        at += 1
+        continue
+      }
       if first == UInt8(ascii: "#") || first == UInt8(ascii: "!") {
-        while let byte, !Self.isLineEnd(byte) { at += 1 }
+        skipComment()
         continue
       }
       let keyStart = at
@@ -49,10 +56,23 @@ struct PropertiesParser {
       }
       let start = at
       let value = part { _ in false }
-      let names = key.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
-      map.add(
-        names, ConfigValue(.string(value), at: text.span(start, at)), at: keySpan, &diagnostics)
+      let content: ConfigValue = ConfigValue(.string(value), at: text.span(start, at))
+      if let error = map.add([key], content, at: keySpan) { diagnostics.add(error) }
     }
+    return map.value
+  }
+
+  private mutating func skipComment() {
+    let start: Int = at
+    while let byte, !Self.isLineEnd(byte) { at += 1 }
+    let comment: Range<Int> = Line(range: (start + 1)..<at).trimmed(in: text)
+    guard comment.lowerBound == start + 1, text.bytes[comment].elementsEqual("---".utf8) else {
+      return
+    }
+    diagnostics.warn(
+      at: text.span(start, at),
+      "Spring Boot begins another document here, but all lines are published as one",
+      hint: "move each profile to a file or layer of its own, or remove the line")
   }
 
   /// Skips white space, and line breaks after a backslash.
@@ -134,7 +154,6 @@ struct PropertiesParser {
   }
 
   private mutating func report(_ code: DiagnosticCode, _ start: Int, _ message: String) {
-    guard diagnostics.count < CompilerLimits.diagnosticsPerFile else { return }
-    diagnostics.append(Diagnostic(code, at: text.span(start, max(start, at)), message))
+    diagnostics.add(Diagnostic(code, at: text.span(start, max(start, at)), message))
   }
 }

@@ -31,6 +31,7 @@ package struct EditableFile {
   let format: FileParser.Format
   let text: SourceText
   private let start: [UInt8]
+  private let names: LineReading.Names
   /// The file's value; a map by name if it has several documents.
   let root: ConfigValue
   package private(set) var leaves: [Leaf] = []
@@ -52,10 +53,11 @@ package struct EditableFile {
       )
     }
     (self.settings, self.format) = (settings, format)
+    names = reading.lines.names
     start = bytes.starts(with: Self.byteOrderMark) ? Self.byteOrderMark : []
     let rest = Array(bytes.dropFirst(start.count))
     text = SourceText(
-      file: path, bytes: format == .properties ? PropertiesParser.decoded(rest) : rest)
+      file: path, bytes: format.normalized(rest))
     let file = SourceTree.File(path: path, byteCount: bytes.count) { bytes }
     let parsed =
       bytes.isEmpty
@@ -118,9 +120,17 @@ package struct EditableFile {
   /// Returns the keys that a person means by `a/b`. `a.b` means the same if the file has a map `a` and no key `a.b`.
   package func keys(named name: String) -> [String] {
     let keys = name.split(separator: "/").map { ConfigPath.unescape(String($0)) ?? String($0) }
+    if format == .properties { return self.keys(ofProperty: keys.joined(separator: ".")) }
     let dotted = keys.flatMap { $0.split(separator: ".").map(String.init) }
     guard let first = keys.first, let map = dotted.first else { return keys }
-    return format == .properties || root[first] == nil && root[map]?.isMap == true ? dotted : keys
+    return root[first] == nil && root[map]?.isMap == true ? dotted : keys
+  }
+
+  /// Returns the keys that a property has in the file, or would have if it were added.
+  private func keys(ofProperty name: String) -> [String] {
+    guard names == .nested else { return [name] }
+    return PropertyNames.segments(
+      of: name, among: Set(leaves.map { ExactText($0.path.joined(separator: ".")) }))
   }
 
   private mutating func collect(_ value: ConfigValue, at path: [String]) {

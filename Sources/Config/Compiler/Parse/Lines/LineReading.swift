@@ -1,0 +1,84 @@
+import ConfigModel
+
+/// The settings of a rule under `files` that apply to `.properties`, `.env` and `.ini` files.
+struct LineReading: Hashable, Sendable {
+  /// The treatment of a name that a file sets more than once.
+  enum Duplicates: String, Hashable, Sendable, CaseIterable { case error, last, list }
+
+  /// The treatment of the dots in the name of a property.
+  enum Names: String, Hashable, Sendable, CaseIterable { case nested, flat }
+
+  var duplicates: Duplicates = .error
+  var names: Names = .nested
+  /// If nil, values are taken literally, with a warning where INI readers disagree.
+  var dialect: INIDialect?
+}
+
+/// The diagnostics of one line-based file. Warnings have their own limit, so they never displace
+/// an error.
+struct LineDiagnostics {
+  private(set) var all: [Diagnostic] = []
+  private(set) var hasErrors: Bool = false
+  private var warningCount: Int = 0
+
+  /// True if further errors would be dropped, so parsing can stop.
+  var isFull: Bool { all.count >= CompilerLimits.diagnosticsPerFile }
+
+  mutating func add(_ diagnostic: Diagnostic) {
+    if diagnostic.severity == .error {
+      hasErrors = true
+    } else {
+      warningCount += 1
+      guard warningCount <= CompilerLimits.lineWarnings else { return }
+    }
+    if !isFull { all.append(diagnostic) }
+  }
+
+  /// Warns of a line that other programs read differently. The message must not quote the value.
+  mutating func warn(at span: SourceSpan, _ message: String, hint: String) {
+    add(Diagnostic(.lineAmbiguous, .warning, at: span, message, hint: hint))
+  }
+}
+
+/// A line of a text, without its line feed.
+struct Line {
+  var range: Range<Int>
+
+  /// Returns the line that continues from `offset`.
+  static func rest(of text: SourceText, from offset: Int) -> Line {
+    Line(range: offset..<(text.bytes[offset...].firstIndex(of: 0x0a) ?? text.bytes.count))
+  }
+
+  static func all(of text: SourceText) -> [Line] {
+    var lines: [Line] = []
+    var start = 0
+    for (offset, byte) in text.bytes.enumerated() where byte == 0x0a {
+      lines.append(Line(range: start..<offset))
+      start = offset + 1
+    }
+    return lines + [Line(range: start..<text.bytes.count)]
+  }
+
+  /// Returns the range without white space at its ends.
+  func trimmed(in text: SourceText) -> Range<Int> {
+    let bytes = text.bytes[range]
+    guard let first = bytes.firstIndex(where: { $0 > 0x20 }),
+      let last = bytes.lastIndex(where: { $0 > 0x20 })
+    else { return range.upperBound..<range.upperBound }
+    return first..<(last + 1)
+  }
+}
+
+extension FileParser.Format {
+  /// Returns the bytes of a file as its parser reads them. In a line-based format, carriage returns
+  /// end the lines of a file without line feeds. A `.properties` file that is not UTF-8 is
+  /// ISO 8859-1, as in Java's resource bundles.
+  func normalized(_ bytes: [UInt8]) -> [UInt8] {
+    guard hasOnlyTexts, !SourceText.isWide(bytes) else { return bytes }
+    let lines: [UInt8] = bytes.contains(0x0a) ? bytes : bytes.map { $0 == 0x0d ? 0x0a : $0 }
+    guard self == .properties, String(validating: lines, as: UTF8.self) == nil else { return lines }
+    return lines.trimmingPrefix([0xef, 0xbb, 0xbf]).flatMap { (byte: UInt8) -> [UInt8] in
+      byte < 0x80 ? [byte] : [0xc0 | byte >> 6, 0x80 | byte & 0x3f]
+    }
+  }
+}
