@@ -138,7 +138,7 @@ targets += module(
 // Layer 2: shell.
 targets += module(
   "Cluster", in: .member, ["BinaryCoding", "Raft", "RaftLog", "Store", heap, logging])
-targets += module("Importer", in: .config, ["Compiler", "ConfigModel"])
+targets += module("Importer", in: .config, ["Compiler", "ConfigModel", "HostSystem"])
 targets += module(
   "Reconciler", in: .config, ["HostSystem", "Compiler", "ConfigModel", "Records", "StoreModel"],
   testing: [ordered])

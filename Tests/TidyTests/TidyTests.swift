@@ -65,7 +65,7 @@ import Testing
       "NIOCore", "NIOHTTP1",
       "NIOSSL",
     ],
-    "Importer": ["Compiler", "ConfigModel", "Foundation"],
+    "Importer": ["Compiler", "ConfigModel", "Foundation", "HostSystem"],
     "Reconciler": ["HostSystem", "Compiler", "ConfigModel", "Records", "StoreModel"],
     "ConfigSyncClient": [
       "TextCoding", "EtcdProtos", "Foundation", "GRPCCore", "GRPCNIOTransportHTTP2", "GRPCProtobuf",

@@ -21,6 +21,10 @@ extension ImportedRepository {
     for (bytes, value) in items {
       let key = ConfigPath(key: String(decoding: bytes, as: UTF8.self))
       guard key.isInside(prefix), !key.isReserved else { continue }
+      guard bytes.count <= CompilerLimits.keyBytes else {
+        omit(key, "its name has more than \(CompilerLimits.keyBytes) bytes")
+        continue
+      }
       let segments = key.segments(below: top)
       let names = segments.compactMap(ConfigPath.unescape).filter { !$0.isEmpty }
       if names.map(ConfigPath.escape) == segments, key.text.utf8.elementsEqual(bytes),

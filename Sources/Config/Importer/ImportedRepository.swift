@@ -20,12 +20,23 @@ package struct ImportedRepository: Sendable {
 
   package let prefix: ConfigPath
   package var omissions: [Omission] = []
+  /// Files and directories that may hold configuration, but were not candidates for the import.
+  package var skipped: [Omission] = []
   /// The files below `config/`.
   var files: [ExactText: [UInt8]] = [:]
   /// The entries of `files` in configsync.yaml.
   var rules: [String] = []
   /// The keys that the files must give; nil if they were copied.
   var expected: [ConfigPath: [UInt8]]?
+  /// The path from which each file was copied.
+  var origins: [ExactText: String] = [:]
+  /// The line-based formats of the copied files. Each gets a rule.
+  var syntaxes: Set<String> = []
+  var syntaxesWithDuplicates: Set<String> = []
+  /// The lines of the copied files that count towards `ImportLimits.keys`.
+  var lineCount: Int = 0
+  /// True if a copied file needs more than the default limit for a value.
+  var hasLargeValues: Bool = false
 
   /// Returns true if the name of a key suggests a secret, or if its value is a private key or a URL with a password.
   package static func mayBeSecret(_ key: ConfigPath, _ value: [UInt8]) -> Bool {
@@ -49,11 +60,17 @@ package struct ImportedRepository: Sendable {
     let start = prefix.isBare ? "" : prefix == .root ? "/" : prefix.text
     var settings = [
       "apiVersion: configsync/v1", "name: \(Quoting.double(name))", "root: config",
-      "prefix: \(Quoting.double(start))",
+      "prefix: \(Quoting.double(start))", "nulls: keep",
     ]
-    if expected?.values.contains(where: { $0.count > 1 << 20 }) == true {
+    if hasLargeValues || expected?.values.contains(where: { $0.count > 1 << 20 }) == true {
       settings.append("limits: {maxValueBytes: 8MiB}")
     }
+    let rules: [String] =
+      rules
+      + syntaxes.sorted().map { syntax in
+        let duplicates: String = syntaxesWithDuplicates.contains(syntax) ? ", duplicates: last" : ""
+        return "{match: \"**/*.\(syntax)\", syntax: \(syntax)\(duplicates)}"
+      }
     if !rules.isEmpty { settings += ["files:"] + rules.map { "  - " + $0 } }
     let own = [
       ("configsync.yaml", settings.joined(separator: "\n") + "\n"),

@@ -4,6 +4,7 @@ import ConfigModel
 import ConfigSyncClient
 import Foundation
 import GitSource
+import HostSystem
 import Importer
 
 struct ImportCommand: AsyncParsableCommand {
@@ -15,16 +16,28 @@ struct ImportCommand: AsyncParsableCommand {
 
       Exit code 1: something was left out, or nothing could be imported.
 
-      Example:
+      Examples:
         configsync import --from http://127.0.0.1:2379 --prefix /shop/ shop-config
+        consul kv export shop/ | configsync import --from - shop-config
+        configsync import --from ./app --include application.yml shop-config
       """)
 
   /// Number of keys or files that a list names. JSON has all.
   private static let mostNames = 20
 
   @Option(
-    help: "Endpoints, a file of 'consul kv export', or a folder with .env and .properties files.")
+    help: """
+      Endpoints, the output of 'consul kv export', a configuration file, a directory with .env and \
+      .properties files, or '-' for standard input.
+      """)
   var from: String
+
+  @Option(help: "The format of a single file or pipe, if its name doesn't tell.")
+  var syntax: Syntax?
+
+  @Option(
+    help: "A path in the --from directory to import although it would be skipped. Repeatable.")
+  var include: [String] = []
 
   @Option(
     name: [.long, .customShort("p")],
@@ -40,16 +53,31 @@ struct ImportCommand: AsyncParsableCommand {
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
+  enum Syntax: String, ExpressibleByArgument, CaseIterable {
+    case env, properties, ini, yaml, json, toml
+  }
+
   private struct Answer: Encodable {
     var keys: Int
     var leftOut: [ImportedRepository.Omission]
     /// Keys whose names or values suggest a secret.
-    var suspected: [String]
+    var suspected: [String] = []
+    /// Files and directories that were not candidates. They don't affect the exit code.
+    var skipped: [ImportedRepository.Omission]
+    /// Lines whose values may differ from what the application read.
+    var warnings: [String] = []
   }
 
   func validate() throws {
     guard !prefix.isEmpty, !directory.isEmpty else {
       throw ValidationError("neither --prefix nor the folder may be empty")
+    }
+    guard !from.isEmpty else { throw ValidationError("--from is empty") }
+    guard include.isEmpty || origin == .directory else {
+      throw ValidationError("--include needs a directory as --from")
+    }
+    guard syntax == nil || origin == .file else {
+      throw ValidationError("--syntax needs a single file or pipe as --from")
     }
     // A folder that can't be listed is missing, or fails when it is written.
     guard
@@ -63,34 +91,32 @@ struct ImportCommand: AsyncParsableCommand {
 
   func run() async throws {
     do {
-      let imported = try await read()
-      let tree = imported.tree(name: source)
-      guard tree.hasFiles(below: "config/") else {
-        try form.show(Answer(keys: 0, leftOut: imported.omissions, suspected: [])) {
-          list("left out", imported.omissions.map { "\($0.name): \($0.reason)" })
-        }
+      var imported = try await read()
+      var answer: Answer = Answer(keys: 0, leftOut: imported.omissions, skipped: imported.skipped)
+      guard imported.tree(name: source).hasFiles(below: "config/") else {
+        try form.show(answer) { listExclusions(of: answer) }
         throw CommandFailure(.no, "'\(from)' has nothing to import for the prefix \(prefix)")
       }
-      let compilation = compile(tree)
+      let compilation: Compilation = imported.compiled(name: source)
       guard let keys = compilation.keySpace else {
-        // The message and the line of a finding may quote a password.
-        for finding in compilation.diagnostics.prefix(ImportCommand.mostNames) {
-          let place = "\(finding.span.file):\(finding.span.start.line)"
-          printError(
-            printableLine(
-              "\(place): \(finding.code.rawValue), which diagnostics.md of the manual explains"))
+        let errors: [Diagnostic] = compilation.diagnostics.filter { $0.severity == .error }
+        for error in errors.prefix(ImportCommand.mostNames) {
+          printError(printableLine(imported.summary(of: error)))
         }
-        if compilation.diagnostics.contains(where: { $0.code == .envSyntax }) {
+        if errors.contains(where: { $0.code == .envSyntax }) {
           printError(
-            "hint: _.env is your .env. In a value, $ begins a variable, and $$ is a dollar")
+            "hint: in a value, $ begins a variable. Write $$ for a dollar, or use single quotes")
         }
         throw CommandFailure(.no, "the repository would be invalid; nothing is written")
       }
       try imported.verify(keys)
-      try write(tree)
-      let suspected = keys.items.filter { ImportedRepository.mayBeSecret($0.key, $0.value.value) }
-        .map(\.key.text)
-      try show(Answer(keys: keys.count, leftOut: imported.omissions, suspected: suspected))
+      try write(imported.tree(name: source))
+      answer.keys = keys.count
+      answer.suspected = keys.items
+        .filter { ImportedRepository.mayBeSecret($0.key, $0.value.value) }.map(\.key.text)
+      answer.warnings = compilation.diagnostics.filter { $0.severity == .warning }
+        .map(imported.summary)
+      try show(answer)
     } catch let error as ImportError {
       throw CommandFailure(.no, printableLine(error.description))
     } catch let error as CocoaError {
@@ -99,20 +125,36 @@ struct ImportCommand: AsyncParsableCommand {
     }
   }
 
+  private enum Origin { case directory, file, store }
+
+  private var origin: Origin {
+    guard from != "-" else { return .file }
+    guard let status = FileStatus(resolving: from) else {
+      return from.contains(":") ? .store : .file
+    }
+    return status.kind == .directory ? .directory : .file
+  }
+
   private func read() async throws -> ImportedRepository {
     let folder = prefix == "/" ? ConfigPath.root : ConfigPath(key: prefix).folder
-    var isFolder: ObjCBool = false
-    if FileManager.default.fileExists(atPath: from, isDirectory: &isFolder) || !from.contains(":") {
-      if isFolder.boolValue { return try ImportedRepository(folder: from, below: folder) }
-      return try ImportedRepository(
-        consulExport: Array(Data(contentsOf: URL(fileURLWithPath: from))), below: folder)
+    return switch origin {
+    case .directory: try ImportedRepository(folder: from, including: include, below: folder)
+    case .file: try ImportedRepository(file: from, syntax: syntax?.rawValue, below: folder)
+    case .store: try await readStore(below: folder)
     }
+  }
+
+  private func readStore(below folder: ConfigPath) async throws -> ImportedRepository {
     var store = cluster
     store.endpoints = from
-    let items = try await store.withReadingClient {
-      try await $0.range(.prefix(Array(folder.inside.utf8)), secrets: .marked)
+    let range: ClientRange = .prefix(Array(folder.inside.utf8))
+    let found: [ClientItem]? = try await store.withReadingClient { client in
+      let count: Int64 = try await client.range(range, limit: 1, secrets: .marked).count
+      guard count <= ImportLimits.keys else { return nil }
+      return try await client.range(range, secrets: .marked).items
     }
-    .items.filter { !$0.key.starts(with: ReservedKeys.prefix.utf8) }
+    guard let found else { throw ImportError.limit("the prefix", "\(ImportLimits.keys) keys") }
+    let items: [ClientItem] = found.filter { !ReservedKeys.contains($0.key) }
     let isLasting = { (item: ClientItem) in item.lease == 0 && item.secrecy == .plain }
     var imported = ImportedRepository(
       items.filter(isLasting).map { ($0.key, $0.value) }, below: folder)
@@ -141,7 +183,8 @@ struct ImportCommand: AsyncParsableCommand {
   private func show(_ answer: Answer) throws {
     try form.show(answer) {
       print("imported \(counted(answer.keys, "key")) into \(directory)")
-      list("left out", answer.leftOut.map { "\($0.name): \($0.reason)" })
+      listExclusions(of: answer)
+      list("check these lines", answer.warnings)
       list(
         "these may be secrets: seal them by 'configsync secret seal' before the first commit",
         answer.suspected)
@@ -150,6 +193,14 @@ struct ImportCommand: AsyncParsableCommand {
       )
     }
     if !answer.leftOut.isEmpty { throw CommandFailure(.no, "") }
+  }
+
+  private func listExclusions(of answer: Answer) {
+    list("left out", answer.leftOut.map { "\($0.name): \($0.reason)" })
+    list("skipped", answer.skipped.map { "\($0.name): \($0.reason)" })
+    if origin == .directory, !(answer.leftOut + answer.skipped).isEmpty {
+      printError("\nhint: --include PATH imports a file or directory that is excluded by its name")
+    }
   }
 
   private func list(_ title: String, _ lines: [String]) {

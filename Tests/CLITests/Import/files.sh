@@ -32,7 +32,7 @@ says 1 'not from' configsync import --from old/README never
 touch old/.env.example old/.hidden.env
 ln -s web old/link
 same "$(configsync import --from old partly -o json | jq -c '[.keys, .leftOut[].name]')" '[4,".env.example",".hidden.env","link"]'
-echo 'db=canary' >>old/app.properties
+printf '%s\n' 'db=canary\u12' >>old/app.properties
 # shellcheck disable=SC2016  # The dollar is part of the password.
 echo 'PIN=a$canary' >old/.env
 says 1 'begins a variable' configsync import --from old never
@@ -40,8 +40,36 @@ says 1 'config/app.properties:' configsync import --from old never
 test ! -e never
 says 1 '' grep canary commands.log
 
+# Pipes, single files, and input without an end.
+configsync import --from - --prefix /app piped <windows.json
+same "$(keys piped)" "$(keys consul)"
+configsync import --from <(echo A=1) --syntax env substituted
+same "$(keys substituted)" '{"/A":"1"}'
+says 1 'is empty' configsync import --from /dev/null never
+says 1 'not from' configsync import --from /dev/zero never
+says 1 'limit of 16 MiB' configsync import --from /dev/zero --syntax env never
+says 2 'needs a directory' configsync import --from export.json --include a never
+
+mkdir -p java/target/classes
+printf 'cors=true\ncors.origins=a\nport=1\nport=2\n.level=INFO\nextras={}\n' >java/app.properties
+cp java/app.properties java/target/classes
+echo 'a: 1' >java/application.yml
+mkfifo java/pipe.env
+says 1 'target/: it holds dependencies' configsync import --from java --prefix /java spring
+logs commands 'application.yml: it is not a .env or .properties file'
+logs commands 'pipe.env: it is not a regular file'
+logs commands 'app.properties:4: key.duplicate'
+test ! -e never
+
 serve
+git -C spring add -A
+git -C spring commit -qm Import
+configsync apply --repo spring
+same "$(configsync render --prefix /java/app/ --format properties | xargs)" \
+  '.level=INFO cors=true cors.origins=a extras={} port=2'
+configsync import --from "$CONFIGSYNC_ENDPOINTS" --prefix /java/app --source again again
+same "$(keys again)" "$(keys spring)"
 configsync put /private/pin canary
 configsync put /a 1
 says 1 '/private/pin: it is encrypted' configsync import --from "$CONFIGSYNC_ENDPOINTS" member
-same "$(keys member)" '{"/a":"1"}'
+same "$(keys member)" "$(keys spring | jq -c '{"/a": "1"} + .')"
