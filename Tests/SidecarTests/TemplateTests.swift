@@ -34,6 +34,7 @@ struct TemplateTests {
 
   @Test(arguments: [
     ("{{=<% %>=}}{{ $value }} > <%workers%>", "{{ $value }} > 4"),
+    ("{{=(( ))=}}((url(json(mode))))", "%22live%22"),
     ("{{=[[ ]]=}}\n[[#hosts]]\n{{[[.]]}}\n[[/hosts]]\n[[={{ }}=]]{{mode}}", "{{a}}\n{{b}}\nlive"),
     (#"{{"{{"}} x {{"}}"}}{{! "quote }}"#, "{{ x }}"),
     (#"{"a":{{workers}}} {"b":{{{workers}}}} {{& mode}}"#, #"{"a":4} {"b":4} live"#),

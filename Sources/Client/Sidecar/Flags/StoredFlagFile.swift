@@ -83,8 +83,10 @@ struct StoredFlagFile {
     of tree: ValueTree, named name: String, member: ExactText = "", _ keys: ConfigKeys
   ) throws -> ConfigValue {
     let span: SourceSpan = SourceSpan(file: "")
+    // The value of a variant is data, whose members may have any name.
+    let isData: Bool = ConfigPath.segments(of: name).dropLast().contains("variants")
     switch tree {
-    case .stored where member == "defaultVariant" && !tree.isNull:
+    case .stored where member == "defaultVariant" && !isData && !tree.isNull:
       // The name of a variant is a string, even if the store has no type marks.
       return ConfigValue(.string(tree.text ?? ""), at: span)
     case .stored:
@@ -105,8 +107,8 @@ struct StoredFlagFile {
         // Values inside one key keep its name, so they are never taken for an indexed list.
         try value(of: inner, named: isPrefix ? child(key, of: name) : name, member: key, keys)
       }
-      if isPrefix, member != "variants", !keys.maps.contains(ExactText(name)),
-        let items: [ValueTree] = tree.items ?? operands(members, named: name)
+      if isPrefix, isData || member != "variants", !keys.maps.contains(ExactText(name)),
+        let items: [ValueTree] = tree.items ?? (isData ? nil : operands(members, named: name))
       {
         let values: [ConfigValue] = try items.enumerated().map {
           try converted(ExactText(String($0)), $1)

@@ -2,7 +2,7 @@ package import ConfigSyncClient
 import Foundation
 import HostSystem
 
-/// A Mustache template for a configuration file. Unlike one for a page, it escapes nothing by itself, and a missing
+/// A Mustache template for a configuration file. Unlike one for a page, it escapes nothing automatically, and a missing
 /// value is an error.
 package struct Template: Sendable {
   /// The markers that open and close a tag.

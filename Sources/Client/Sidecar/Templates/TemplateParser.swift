@@ -107,10 +107,10 @@ struct TemplateParser {
       position += 1
     }
     let start: Int = position
-    var isQuoted: Bool = false
-    while position < bytes.count, isQuoted || !isAt(close) {
-      if bytes[position] == UInt8(ascii: "\""), kind != "!", kind != "=" { isQuoted.toggle() }
-      position += isQuoted && bytes[position] == UInt8(ascii: "\\") ? 2 : 1
+    if kind == "!" || kind == "=" {
+      while position < bytes.count, !isAt(close) { position += 1 }
+    } else {
+      skipExpression()
     }
     guard position < bytes.count else {
       tag.content = bytes[first...].prefix { $0 != UInt8(ascii: "\n") }
@@ -123,6 +123,23 @@ struct TemplateParser {
     if kind == "{", isAt([UInt8(ascii: "}")] + close) { position += 1 }
     position += close.count
     return tag
+  }
+
+  /// Skips to the closing delimiter. Its characters may also appear in a string, or close a call.
+  private mutating func skipExpression() {
+    var isQuoted: Bool = false
+    var openCalls: Int = 0
+    while position < bytes.count {
+      switch Unicode.Scalar(bytes[position]) {
+      case "\\" where isQuoted: position += 1
+      case ")" where !isQuoted && openCalls > 0: openCalls -= 1
+      case _ where !isQuoted && isAt(delimiters.close): return
+      case "(" where !isQuoted: openCalls += 1
+      case "\"": isQuoted.toggle()
+      default: break
+      }
+      position += 1
+    }
   }
 
   private func isAt(_ marker: [UInt8]) -> Bool {
