@@ -137,6 +137,7 @@ struct ConfigSync: AsyncParsableCommand {
     var command: any ParsableCommand = try parseAsRoot(arguments)
     // `help` must work even if a `CONFIGSYNC_…` variable is invalid.
     if type(of: command).configuration.commandName != "help" { try EnvironmentProblems.check() }
+    try RepeatedFlags.warn(about: arguments, of: type(of: command))
     if var asynchronous = command as? any AsyncParsableCommand {
       try await asynchronous.run()
     } else {

@@ -24,7 +24,11 @@ package struct EtcdCommandLine {
     _ written: [String], environment: [String: String] = [:],
     load: (String) throws -> [UInt8] = EtcdCommandLine.content
   ) throws {
-    let path = EtcdCommandLine.configurationFile(written) ?? environment["ETCD_CONFIG_FILE"] ?? ""
+    let paths: [String] = EtcdCommandLine.configurationFiles(written)
+    if Set(paths).count > 1 {
+      notices.append("--config-file takes one value but was given \(paths.count); using the last")
+    }
+    let path = paths.last ?? environment["ETCD_CONFIG_FILE"] ?? ""
     try take(written, all: path.isEmpty)
     guard path.isEmpty else {
       notices.append("--config-file is given: etcd's other flags and variables do not count")
@@ -76,13 +80,13 @@ package struct EtcdCommandLine {
     return (String(name), parts.count > 1 ? String(parts[1]) : nil)
   }
 
-  private static func configurationFile(_ written: [String]) -> String? {
-    var path: String?
+  private static func configurationFiles(_ written: [String]) -> [String] {
+    var paths: [String] = []
     for (index, argument) in written.enumerated() {
       guard let (name, value) = flag(argument), name == "config-file" else { continue }
-      path = value ?? (index + 1 < written.count ? written[index + 1] : "")
+      paths.append(value ?? (index + 1 < written.count ? written[index + 1] : ""))
     }
-    return path
+    return paths
   }
 
   /// Adds the arguments, with etcd's flags translated.
@@ -126,7 +130,10 @@ package struct EtcdCommandLine {
     }
     switch flag {
     case .own(let own, let form):
-      given.insert(own)
+      let isRepeated: Bool = !given.insert(own).inserted
+      if form == .boolean, isRepeated, arguments.contains("--\(own)") != (value == "true") {
+        notices.append("\(origin) was given as both true and false; using true")
+      }
       if form == .value {
         arguments += ["--\(own)=\(EtcdCommandLine.translated(value, of: own))"]
       } else if value == "true" {
