@@ -201,8 +201,8 @@ targets += module(
   [
     "HostProcess", "HostSystem", logging, "ConfigModel", "ConfigSyncClient", "EtcdProtos",
     "GRPCServer", "Identity",
-    "JSONSchema", "Records", "StoreModel", protobuf, signals,
-  ])
+    "CProcess", "JSONSchema", "Records", "StoreModel", protobuf, signals,
+  ], testing: ["Compiler"])
 targets += module(
   "Daemon", in: .config,
   [

@@ -44,6 +44,10 @@ private func run(_ scenario: String) async throws {
     arguments: ["formats", "round-trip", "flags", "python", "etcd"])
   func withPackagesOfPyPI(_ name: String) async throws { try await run("Consumers/" + name) }
 
+  @Test func outputs() async throws { try await run("Consumers/outputs") }
+
+  @Test(.needsNamespaces) func mounts() async throws { try await run("Consumers/mounts") }
+
   @Test(.enabled(if: isInstalled("traefik"))) func withTraefik() async throws {
     try await run("Consumers/traefik")
   }

@@ -77,7 +77,7 @@ import Testing
     "ConfigSyncProvider": ["ConfigSyncClient", "Configuration", "Foundation", "ServiceLifecycle"],
     "Sidecar": [
       "Logging", "HostProcess", "HostSystem", "ConfigModel", "ConfigSyncClient", "EtcdProtos",
-      "Foundation", "GRPCServer",
+      "CProcess", "Foundation", "GRPCServer",
       "Identity", "JSONSchema", "SwiftProtobuf", "UnixSignals", "Records", "StoreModel",
     ],
     "Daemon": [

@@ -1,154 +1,112 @@
 import ArgumentParser
+import ConfigModel
 import ConfigSyncClient
 import Foundation
 import HostProcess
-import HostSystem
 import Logging
 import ServiceLifecycle
 import Sidecar
 import UnixSignals
 
-extension FileFormat: ExpressibleByArgument {}
-
 struct RenderCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "render", abstract: "Keep a file in step with keys, and let a service reload it.",
+    commandName: "render", abstract: "Keep files in sync with keys, and reload a service.",
     discussion: """
-      The file has the keys of one revision, and is replaced in one step. If --check fails, the file stays, \
-      and 'status' shows why. Runs until it is interrupted.
+      The outputs have the keys of one revision, and are replaced atomically. If --check fails, they stay \
+      as they are, and 'status' shows why. To write a single key, give its name as --prefix. Runs until \
+      it is interrupted; SIGHUP rereads the templates and --config.
 
       With --once, exit code 1: the keys are rejected, or a command has failed; 2: there is no cluster.
 
-      Example:
+      Examples:
+        configsync render --prefix /production/proxy.conf --out proxy.conf
         configsync render --prefix /production/web/ --template nginx.conf.mustache --out nginx.conf \\
           --check 'nginx -t -c "$CONFIGSYNC_FILE"' --command 'nginx -s reload'
       """)
 
   @OptionGroup var keys: ConsumerOptions
+  @OptionGroup var outputs: RenderOptions
 
-  @Option(help: "The file. Without it the text is printed once.")
-  var out: String?
-
-  @Option(help: "The format. Default: the extension of --out.")
-  var format: FileFormat?
-
-  @Option(help: "A Mustache template, instead of --format.")
-  var template: String?
-
-  @Option(
-    help:
-      "A key or folder, such as image/tag, whose values are strings even if they look like numbers. It can be repeated."
-  )
-  var string: [String] = []
-
-  @Option(help: "For the format env: a text before the name of each variable.")
-  var variablePrefix = ""
-
-  @Option(help: "The file's mode, such as 0640. Default: as it is, or 0600 for a new file.")
-  var mode: String?
-
-  @Option(help: "USER, USER:GROUP or :GROUP of the file. Default: as it is.")
-  var owner: String?
-
-  @Option(help: "A shell command that must accept $CONFIGSYNC_FILE before that replaces the file.")
-  var check: String?
-
-  @Option(help: "A shell command that runs at the start, and after each change of the file.")
-  var command: String?
-
-  @Option(help: "Time after which --check or --command is killed.")
-  var commandTimeout = TimeSpan(.seconds(30))
-
-  @Flag(help: "Write the file once, and end.")
+  @Flag(help: "Write the outputs once, and exit.")
   var once = false
 
-  @Option(help: "Time without a further change before the file gets a change.")
+  @Option(help: "Time without a further change before the outputs get a change.")
   var quietPeriod = TimeSpan(.zero)
+
+  @Option(help: "Interval at which removed or edited outputs are detected and restored. 0: never.")
+  var repairInterval: TimeSpan = TimeSpan(RenderLimits.repairInterval)
 
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
   @OptionGroup var logging: LoggingOptions
 
   func validate() throws {
-    guard format == nil || template == nil else {
-      throw ValidationError("give --format or --template, not both")
+    guard keys.prefix.isEmpty || outputs.config == nil else {
+      throw ValidationError("with --config, set the prefixes in that file instead of --prefix")
     }
-    let files = [out, template].compactMap {
-      $0.map { URL(fileURLWithPath: $0).resolvingSymlinksInPath() }
-    }
-    guard Set(files).count == files.count else {
-      throw ValidationError("--out would replace the template")
-    }
-    guard out != "-" else { throw ValidationError("to print the text, leave out --out") }
-    guard out != nil || [mode, owner, check, command].allSatisfy({ $0 == nil }) else {
-      throw ValidationError("--mode, --owner, --check and --command need --out")
+    guard !keys.prefix.isEmpty || outputs.config != nil else {
+      let isKeyMeant: Bool = !cluster.key.isEmpty && cluster.cert.isEmpty
+      throw ValidationError(
+        isKeyMeant
+          ? "--key is the TLS key of --cert. To write a single key, give its name as --prefix"
+          : "give --prefix or --config")
     }
   }
 
   func run() async throws {
-    var settings = try keys.settings(cluster, logging.makeLogger("render"))
-    (settings.quietPeriod, settings.retryPause) = (quietPeriod.duration, SidecarLimits.retryPause)
+    let logger: Logger = logging.makeLogger("render")
+    // SIGHUP is trapped first, so that it can't end a process that is still starting.
+    let endingSignals: [UnixSignal] = ChildProcess.ignoresHangUp ? [] : [.sighup]
+    let hangUps: UnixSignalsSequence? =
+      once || outputs.isForStandardOutput ? nil : await UnixSignalsSequence(trapping: .sighup)
+    let job: RenderJob = try outputs.job(for: keys)
+    var base: ConsumerSettings = try keys.settings(cluster, logger, prefixes: job.prefixes)
+    base.quietPeriod = quietPeriod.duration
+    let settings: ConsumerSettings = base
+    try await runService(logger, more: hangUps == nil ? endingSignals : []) {
+      try await settings.explaining {
+        if let hangUps { return try await follow(job, settings: settings, hangUps: hangUps) }
+        try await cancelWhenGracefulShutdown {
+          guard !outputs.isForStandardOutput else {
+            return try await print(job, settings: settings)
+          }
+          try await RenderService(job: job, settings: settings).runOnce()
+        }
+      }
+    }
+  }
+
+  private func follow(_ job: RenderJob, settings: ConsumerSettings, hangUps: UnixSignalsSequence)
+    async throws
+  {
+    let requests = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      group.addTask { for await _ in hangUps { requests.continuation.yield() } }
+      defer { group.cancelAll() }
+      try await RenderService(job: job, settings: settings).run(
+        repairInterval: repairInterval.duration, reloads: requests.stream
+      ) { try outputs.job(for: keys) }
+    }
+  }
+
+  private func print(_ job: RenderJob, settings base: ConsumerSettings) async throws {
+    let logger: Logger = base.logger
+    var settings: ConsumerSettings = job.settings(from: base)
     // A person who tries a template is no consumer, and gets the error from the command itself.
-    if out == nil { (settings.instance, settings.logger.logLevel) = (nil, .critical) }
-    let (text, file) = (try writer(), try file())
-    let consumer = Consumer(settings) {
-      [keys, string, logger = logging.makeLogger("render")] found, _ in
-      if let mistake = found.mistake(in: string) {
+    settings.instance = nil
+    settings.logger.logLevel = .critical
+    let consumer: Consumer = Consumer(settings) { found, _ in
+      for mistake in job.ineffectiveStrings(in: found) {
         logger.warning("--string has no effect", metadata: ["reason": "\(mistake)"])
       }
-      try keys.checkPresence(of: found)
-      guard let file else { return print(try text(found), terminator: "") }
-      try await file.replace(by: text(found), of: found)
-    }
-    try await runService(settings.logger, more: ChildProcess.ignoresHangUp ? [] : [.sighup]) {
-      [settings, once] in
-      try await settings.explaining {
-        guard once || file == nil else { return try await consumer.run() }
-        try await cancelWhenGracefulShutdown { try await consumer.start() }
+      for layer in found.all where layer.lacksMarks {
+        logger.warning(
+          "the type marks can't be read, so types are guessed from the values",
+          metadata: [
+            "hint": "grant this user read access to the prefix \(TypeMark.key(for: layer.prefix))"
+          ])
       }
+      for byte in try job.outputs[0].bytes(of: found) { putchar(Int32(byte)) }
     }
-  }
-
-  private func writer() throws -> @Sendable (ConfigKeys) throws -> String {
-    if let template = try template.map(Template.init(file:)) {
-      return { [string] in try template.text(of: $0, strings: string) }
-    }
-    guard let format = format ?? out.flatMap(FileFormat.init(file:)) else {
-      throw CommandFailure(
-        .unknown, "give --template, or --format env, json, yaml, toml or properties")
-    }
-    return { [self] in
-      try format.text(of: $0, strings: string, naming: .init(start: variablePrefix))
-    }
-  }
-
-  private func file() throws -> RenderedFile? {
-    guard let out else { return nil }
-    var file = RenderedFile.Settings(path: out)
-    (file.check, file.command, file.timeout) = (check, command, commandTimeout.duration)
-    let names =
-      owner?.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-      ?? []
-    file.access = try FileAccess(
-      mode: number(mode, "mode such as 0640") {
-        UInt32($0, radix: 8).flatMap { $0 <= 0o777 ? $0 : nil }
-      },
-      user: number(names.first, "user of this machine") {
-        getpwnam($0)?.pointee.pw_uid ?? UInt32($0)
-      },
-      group: number(names.dropFirst().first, "group of this machine") {
-        getgrnam($0)?.pointee.gr_gid ?? UInt32($0)
-      })
-    // A file that can't be written is a mistake of the command line, not of a revision.
-    _ = try StagedFile([], for: out, file.access)
-    return RenderedFile(file)
-  }
-
-  private func number(_ text: String?, _ kind: String, read: (String) -> UInt32?) throws -> UInt32?
-  {
-    guard let text, !text.isEmpty else { return nil }
-    guard let number = read(text) else {
-      throw CommandFailure(.unknown, "'\(printableLine(text))' is no \(kind)")
-    }
-    return number
+    try await consumer.start()
   }
 }

@@ -1,0 +1,174 @@
+import ConfigSyncClient
+import Foundation
+import HostProcess
+import HostSystem
+import Logging
+
+/// Keeps outputs on the disk: it checks each change, replaces the outputs, and runs the reload command.
+///
+/// Calls of `install` and `restore` must not overlap. `poll` may be called at any time.
+actor OutputInstaller {
+  private typealias Fingerprint = [FileStatus?]
+
+  private let logger: Logger?
+  /// The outputs that were committed last, whether or not their reload has succeeded.
+  private var installed: OutputSet?
+  private var known: KnownPermissions = KnownPermissions()
+  /// True until a first reload has succeeded or was not needed, and after a failed one.
+  private var owesReload: Bool = true
+  /// The state of the disk that needs no further attention; nil if the outputs have to be compared.
+  private var settled: Fingerprint?
+  /// Number of consecutive reloads after which an output differed from what was written.
+  private var modifyingReloads: Int = 0
+  /// A counter that is odd while outputs are being installed.
+  private var phase: Int = 0
+
+  init(logger: Logger? = nil) { self.logger = logger }
+
+  /// Brings outputs to the service, unless it has them.
+  ///
+  /// - Parameter hasSecrets: true if the output of a check may quote a secret.
+  /// - Throws: `ConfigRejection`. Unless it is about the reload command, no output has changed.
+  func install(_ set: OutputSet, hasSecrets: Bool) async throws {
+    try await exclusively {
+      if try await replace(with: set, hasSecrets: hasSecrets) { try await reload(set) }
+    }
+  }
+
+  /// Writes the last committed outputs again if they were removed or modified. They need no second check.
+  func restore() async throws {
+    guard var set: OutputSet = installed, modifyingReloads < RenderLimits.modifyingReloads else {
+      return
+    }
+    set.commands.check = nil
+    try await exclusively { [set] in
+      guard try await !onFileThread({ set.targets.allSatisfy(\.isCurrent) }) else { return }
+      _ = try await replace(with: set, hasSecrets: true)
+      try await reload(set)
+    }
+  }
+
+  /// Examines the disk.
+  ///
+  /// - Returns: true if an output has newly been removed or modified.
+  func poll() async -> Bool {
+    guard let set: OutputSet = installed, phase.isMultiple(of: 2) else { return false }
+    let start: Int = phase
+    guard let seen: Fingerprint = try? await onFileThread({ set.fingerprint }),
+      seen != settled
+    else { return false }
+    let permissions: KnownPermissions? = try? await observedPermissions(of: set)
+    let modified: [String]? = try? await onFileThread {
+      set.outputs.filter { !$0.isCurrent }.map(\.path)
+    }
+    guard phase == start, let modified else { return false }
+    settled = seen
+    known = permissions ?? known
+    for path in modified {
+      logger?.warning(
+        "an output was removed or modified; restoring it", metadata: ["path": "\(path)"])
+    }
+    return !modified.isEmpty
+  }
+
+  /// Removes the previous versions of directories.
+  ///
+  /// - Returns: false if one must be retained a little longer.
+  @discardableResult func removePreviousVersions() async -> Bool {
+    let targets: [DirectoryTarget] = installed?.targets.compactMap { $0 as? DirectoryTarget } ?? []
+    guard !targets.isEmpty else { return true }
+    let results: [Bool]? = try? await onFileThread { targets.map { $0.removeLeftovers() } }
+    return results?.contains(false) != true
+  }
+
+  private func exclusively(_ body: () async throws -> Void) async throws {
+    phase += 1
+    defer { phase += 1 }
+    do {
+      try await body()
+    } catch  where error is FileProblem || error is ProgramError {
+      throw ConfigRejection("\(error)")
+    }
+  }
+
+  /// - Returns: true if the service has to reload.
+  private func replace(with set: OutputSet, hasSecrets: Bool) async throws -> Bool {
+    if let installed { known = try await observedPermissions(of: installed) }
+    let isFirst: Bool = installed == nil
+    let isStale: [Bool] = try await onFileThread { set.targets.map { !$0.isCurrent } }
+    let hasChanges: Bool = isStale.contains(true)
+    let isPending: Bool = try await onFileThread { set.isReloadPending }
+    let wantsReload: Bool = owesReload && (!isFirst || set.commands.initialReload == .always)
+    if hasChanges || isFirst {
+      let staged: [(any StagedOutput)?] = try await onFileThread { [known] in
+        try zip(set.targets, isStale).map { target, isStale in
+          isStale || set.commands.check != nil ? try target.stage(keeping: known) : nil
+        }
+      }
+      try await check(set, at: staged.compactMap { $0?.path.description }, hasSecrets: hasSecrets)
+      try await onFileThread {
+        try set.commit(
+          set.outputs.indices.filter { isStale[$0] }.compactMap { index in
+            staged[index].map { (set.outputs[index].target, $0) }
+          })
+      }
+      settled = nil
+    }
+    installed = set
+    owesReload = hasChanges || isPending || wantsReload
+    known = try await observedPermissions(of: set)
+    return owesReload
+  }
+
+  private func check(_ set: OutputSet, at paths: [String], hasSecrets: Bool) async throws {
+    guard let text: String = set.commands.check else { return }
+    let output: MemoryFile = try MemoryFile()
+    var command: ShellCommand = set.command(text, paths: paths)
+    command.endsGroup = true
+    guard let failure: String = try await command.run(output: output) else { return }
+    // A checker quotes the line that it does not like.
+    guard !hasSecrets else {
+      throw ConfigRejection(
+        "the check \(failure); its output is left out because it may quote a secret")
+    }
+    var quoted: String = output.tail(bytes: SidecarLimits.quotedBytes)
+    for (path, output) in zip(paths, set.outputs) { quoted.replace(path, with: output.path) }
+    throw ConfigRejection("the check \(failure)" + (quoted.isEmpty ? "" : ": \(quoted)"))
+  }
+
+  private func reload(_ set: OutputSet) async throws {
+    var failure: String?
+    if let text: String = set.commands.reload {
+      failure = try await set.command(text, paths: set.outputs.map(\.path)).run()
+    }
+    try await noteModifications(of: set)
+    if let failure { throw ConfigRejection("the command \(failure)") }
+    if set.commands.reload != nil { try await onFileThread { set.clearPendingReload() } }
+    owesReload = false
+  }
+
+  /// Keeps a command that moves or edits an output from causing an endless series of repairs and reloads.
+  private func noteModifications(of set: OutputSet) async throws {
+    let seen: Fingerprint? = try await onFileThread {
+      set.isCurrent ? nil : set.fingerprint
+    }
+    modifyingReloads = seen == nil ? 0 : modifyingReloads + 1
+    guard modifyingReloads >= RenderLimits.modifyingReloads else { return }
+    settled = seen
+    if modifyingReloads == RenderLimits.modifyingReloads {
+      logger?.warning("an output changes during every reload; leaving it as the command left it")
+    }
+  }
+
+  /// Returns the permissions of the files that have their content, and the known ones of the others.
+  private func observedPermissions(of set: OutputSet) async throws -> KnownPermissions {
+    try await onFileThread { [known] in
+      var result: KnownPermissions = KnownPermissions()
+      for (path, bytes) in set.targets.flatMap(\.files) {
+        let found: FilePermissions? = path.holds(bytes) ? try FilePermissions(of: path) : nil
+        result.byPath[path] = found ?? known.byPath[path]
+      }
+      return result
+    }
+  }
+}
