@@ -109,6 +109,10 @@ private func run(_ scenario: String) async throws {
 struct ImportScenarioTests {
   @Test func fromFilesAndAMember() async throws { try await run("Import/files") }
 
+  @Test(.enabled(if: pythonOfClient("etcd3") != nil)) func fromADeadEtcd() async throws {
+    try await run("Import/dead-etcd")
+  }
+
   @Test(.enabled(if: pythonOfClient("etcd3") != nil)) func fromEtcd() async throws {
     try await run("Import/etcd")
   }
