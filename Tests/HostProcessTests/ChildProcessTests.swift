@@ -32,6 +32,31 @@ import Testing
     #expect(output.standardOutput == Array("yes none typed\n".utf8))
   }
 
+  @Test func aCancelledProgramThatIgnoresSIGTERMIsKilled() async throws {
+    var ends: [Int32] = [-1, -1]
+    try #require(pipe(&ends) == 0)
+    defer { close(ends[0]) }
+    var options: ChildProcess.Options = ChildProcess.Options()
+    options.output = .descriptor(ends[1])
+    let child: ChildProcess = try ChildProcess(
+      ["sh", "-c", "trap '' TERM; echo; exec sleep 3600"], options: options)
+    close(ends[1])
+    var byte: UInt8 = 0
+    #expect(read(ends[0], &byte, 1) == 1)
+    let waiting: Task<Int32, Never> = Task { await child.wait(patience: .zero) }
+    waiting.cancel()
+    #expect(await waiting.value == 137)
+  }
+
+  @Test(
+    arguments: [("sh", nil), ("no-such-program", 127), ("/", 126), ("/etc/passwd", 126)]
+      as [(String, Int32?)])
+  func aProgramIsCheckedWithoutBeingRun(program: String, status: Int32?) {
+    var found: Int32?
+    do { try ChildProcess.checkExecutable(program) } catch { found = error.status }
+    #expect(found == status)
+  }
+
   @Test func aMissingProgramHasTheShellsExitCode() async {
     let error: ProgramError? = await #expect(throws: ProgramError.self) {
       try await ChildProcess.output(of: ["/no/such/program"], limit: 1)

@@ -114,7 +114,7 @@ package actor ProgramConsumer {
     }
     if plan == .reload { try await gate?.enter(for: keys) }
     do {
-      try await file?.replace(by: variables.script, of: keys)
+      try await file?.replace(by: variables.scriptBytes, of: keys)
       guard plan != .keep else { return }
       let result: TrialResult =
         plan == .recheck ? await supervisor.recheck() : await supervisor.apply(environment)
@@ -164,7 +164,7 @@ package actor ProgramConsumer {
     case .fallBack(let variables):
       logger.warning("falling back to the last accepted keys", metadata: ["reason": "\(reason)"])
       do {
-        try await file?.replace(by: variables.script, of: keys)
+        try await file?.replace(by: variables.scriptBytes, of: keys)
         let result: TrialResult = await supervisor.apply(try variables.environment())
         if case .fail(let reason) = state.note(result, of: variables) {
           throw ConfigRejection(reason)

@@ -99,9 +99,9 @@ actor Supervisor {
       child?.send(signal)
       return { [child, settings] in await child?.kill(after: settings.stopTimeout) }
     case .probe(let trial, let attempts):
-      probe = Task { [settings, options = options(for: variables)] in
+      probe = Task { [settings, variables] in
         do {
-          let failure: String? = try await settings.readiness.wait(attempts, options: options)
+          let failure: String? = try await settings.readiness.wait(attempts, variables: variables)
           sink.yield(.probed(trial: trial, failure: failure))
         } catch {
           // The trial is over, since the program has exited.
@@ -127,18 +127,13 @@ actor Supervisor {
     if child != nil, var terminal, tcgetpgrp(STDIN_FILENO) == getpgrp() {
       tcsetattr(STDIN_FILENO, TCSANOW, &terminal)
     }
-    var options: ChildProcess.Options = options(for: variables)
+    var options: ChildProcess.Options = ChildProcess.Options()
+    options.environment = ProgramEnvironment.withoutLogin()
+    options.binaryEnvironment = variables
     options.descriptors = Inheritance.programDescriptors
     let started: ChildProcess = try SocketActivation.start(settings.words, options: options)
     child = started
     return started
-  }
-
-  private func options(for variables: ProgramVariables) -> ChildProcess.Options {
-    var options: ChildProcess.Options = ChildProcess.Options()
-    options.environment = ProgramEnvironment.withoutLogin()
-    options.binaryEnvironment = variables
-    return options
   }
 
   private nonisolated func report(_ signals: UnixSignalsSequence) async {

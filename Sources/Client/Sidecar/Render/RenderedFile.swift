@@ -24,8 +24,4 @@ package struct RenderedFile: Sendable {
       OutputSet(outputs: [output], commands: RenderCommands(), revision: keys.revision),
       hasSecrets: keys.hasSecrets)
   }
-
-  package func replace(by text: String, of keys: ConfigKeys) async throws {
-    try await replace(by: Array(text.utf8), of: keys)
-  }
 }

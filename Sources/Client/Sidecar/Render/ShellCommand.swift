@@ -11,6 +11,10 @@ struct ShellCommand: Sendable {
   let variables: [String: String]
   /// True if processes that the command leaves behind are killed. A reload command may start a daemon.
   var endsGroup: Bool = false
+  /// Further environment variables, whose values need not be UTF-8.
+  var binaryVariables: ProgramVariables = [:]
+  /// Time that the command has to stop if the task is cancelled; nil for `timeout`. Then it is killed.
+  var stopTimeout: Duration?
 
   /// Runs the command.
   ///
@@ -20,6 +24,7 @@ struct ShellCommand: Sendable {
     let deadline: ContinuousClock.Instant = .now + timeout
     var options: ChildProcess.Options = ChildProcess.Options()
     options.environment = ProgramEnvironment.withoutLogin(adding: variables)
+    options.binaryEnvironment = binaryVariables
     options.group = .own
     options.endsGroup = endsGroup
     options.input = .null
@@ -29,7 +34,7 @@ struct ShellCommand: Sendable {
     let isFlooding = { @Sendable in output?.size ?? 0 > SidecarLimits.outputBytes }
     async let _ = child.kill(after: timeout)
     async let _ = every(SidecarLimits.lookPause) { if isFlooding() { child.send(SIGKILL) } }
-    let status: Int32 = await child.wait()
+    let status: Int32 = await child.wait(patience: stopTimeout ?? timeout)
     // A check that was told to end has judged nothing, whatever its exit code is.
     try Task.checkCancellation()
     guard status != 0 else { return nil }
