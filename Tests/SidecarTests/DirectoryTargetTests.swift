@@ -23,8 +23,8 @@ struct DirectoryTargetTests {
   }
 
   @Test func filesFollowKeysEvenBetweenFileAndDirectory() async throws {
-    try await install(["a": "1", "b/c/d": "", "gone/x": "3"])
-    #expect(listing == ["a=1", "b/c/d=", "gone/x=3"])
+    try await install(["._": "0", "a": "1", "b/c/d": "", "gone/x": "3"])
+    #expect(listing == ["._=0", "a=1", "b/c/d=", "gone/x=3"])
     try await install(["a/x": "1", "b": "2"])
     #expect(listing == ["a/x=1", "b=2"])
     #expect((out / "gone").status == nil)

@@ -5,6 +5,7 @@ extension ConfigRejection {
   package init(emptyPrefix prefix: String) {
     let hint: String =
       prefix.hasPrefix("/") ? "correct --prefix, or give --allow-empty" : "most keys begin with '/'"
-    self.init("there is no key below \(prefix): \(hint)")
+    let own: String = prefix.hasSuffix("/") ? "" : ", nor a key of that name"
+    self.init("there is no key below \(ConfigKeys.folder(prefix))\(own): \(hint)")
   }
 }

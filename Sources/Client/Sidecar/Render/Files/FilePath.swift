@@ -43,7 +43,10 @@ struct FilePath: Hashable, Comparable, Sendable, CustomStringConvertible {
 
   /// The sorted names in a directory; empty if it can't be read.
   var children: [String] {
-    ((try? FileManager.default.contentsOfDirectory(atPath: description)) ?? []).sorted()
+    var names: [String] = (try? FileManager.default.contentsOfDirectory(atPath: description)) ?? []
+    // Foundation leaves this name out.
+    if !names.contains("._"), (self / "._").status != nil { names.append("._") }
+    return names.sorted()
   }
 
   /// The relative paths of everything below a directory, except directories. Links are not followed.

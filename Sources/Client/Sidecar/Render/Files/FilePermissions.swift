@@ -49,8 +49,9 @@ struct FilePermissions: Equatable, Sendable {
 
   /// Sets the permissions of a new, private file. No step grants more than the result does.
   func apply(to descriptor: Int32, of path: FilePath) throws(FileProblem) {
-    for (name, value) in (attributes ?? [:]).sorted(by: { $0.key < $1.key })
-    where name != FilePermissions.aclName {
+    let sorted: [(key: String, value: [UInt8])] = (attributes ?? [:]).sorted { $0.key < $1.key }
+    // POSIX and NFSv4 ACLs grant access to the owning group, so they are set after it.
+    for (name, value) in sorted where !name.hasPrefix("system.") {
       try FilePermissions.set(name, to: value, on: descriptor, of: path)
     }
     guard fchown(descriptor, user ?? .max, group ?? .max) == 0 else {
@@ -59,16 +60,19 @@ struct FilePermissions: Equatable, Sendable {
       problem.description += ". Run as that user or as root, or choose another owner with --owner"
       throw problem
     }
-    if let acl: [UInt8] = attributes?[FilePermissions.aclName] {
-      try FilePermissions.set(FilePermissions.aclName, to: acl, on: descriptor, of: path)
-    } else if attributes != nil {
+    for (name, value) in sorted where name.hasPrefix("system.") {
+      try FilePermissions.set(name, to: value, on: descriptor, of: path)
+    }
+    if let attributes, attributes[FilePermissions.aclName] == nil {
       // The mode would activate the entries that the directory's default ACL has passed on.
       guard
         fremovexattr(descriptor, FilePermissions.aclName) == 0
           || [ENODATA, ENOTSUP].contains(errno)
       else { throw FileProblem(failedTo: "remove the inherited ACL of", "\(path)") }
     }
-    guard fchmod(descriptor, mode_t(mode)) == 0 else {
+    // Some NFS servers discard the ACL on every chmod.
+    guard FileStatus(descriptor: descriptor)?.mode == mode || fchmod(descriptor, mode_t(mode)) == 0
+    else {
       throw FileProblem(failedTo: "set the mode of", "\(path)")
     }
   }
