@@ -75,7 +75,7 @@ check_drift_and_removal() {
   local all
   all=$(marks)
   background daemon "$program" run --repo . --user ci:secret --secret-key "$key" --allow-unencrypted-secrets --interval 1h
-  configsync sync
+  eventually configsync sync
   etcdctl del .type:/shop/api/version
   etcdctl put .type:/shop/api/port string
   eventually has_marks "$all"

@@ -114,15 +114,15 @@ extension SourceRun {
   private mutating func markEdits(
     toward desired: DesiredMarks, _ settings: Settings
   ) async throws -> [MarkEdit]? {
-    let former: ConfigPath? = actual.headRecord?.path
-    let prefixes: [ConfigPath] = [desired.prefix] + (former.map { [$0] } ?? [])
+    let previous: ConfigPath? = actual.headRecord?.path
+    let prefixes: [ConfigPath] = [desired.prefix] + (previous.map { [$0] } ?? [])
     if let denied = try await reader.readMarks(under: prefixes, into: &actual.marks) {
       actual.marks.matched = nil
       actual.marks.permission =
         settings.publishesTypes ? .missing(prefix: StoredMarks.range(of: denied)) : .sufficient
       return nil
     }
-    return actual.marks.edits(toward: desired, from: former, isForeign: actual.isForeign)
+    return actual.marks.edits(toward: desired, from: previous, isForeign: actual.isForeign)
   }
 
   private mutating func completeMarks(_ edits: [MarkEdit], toward desired: DesiredMarks)

@@ -70,11 +70,11 @@ struct StoredMarks: Sendable {
   /// Returns the edits that make the store hold exactly the desired marks, sorted by key.
   ///
   /// - Parameters:
-  ///   - former: the prefix of the store's commit, whose marks are deleted if the prefix changes.
+  ///   - previous: the prefix of the store's commit, whose marks are deleted if the prefix changes.
   ///   - isForeign: returns true for an existing key of another client. Its mark is left alone.
   /// - Complexity: O(*m* log *n*) in changed keys if `matched` is known; otherwise O(*n*).
   func edits(
-    toward desired: DesiredMarks, from former: ConfigPath?, isForeign: (ConfigPath) -> Bool
+    toward desired: DesiredMarks, from previous: ConfigPath?, isForeign: (ConfigPath) -> Bool
   ) -> [MarkEdit] {
     var wanted: [MarkSubject: TypeMark] = [:]
     var subjects: Set<MarkSubject>
@@ -85,7 +85,7 @@ struct StoredMarks: Sendable {
       wanted = desired.keys.marks(under: desired.prefix)
       subjects = Set(wanted.keys)
       for subject in values.keys
-      where subject.belongs(to: desired.prefix) || former.map(subject.belongs) == true {
+      where subject.belongs(to: desired.prefix) || previous.map(subject.belongs) == true {
         subjects.insert(subject)
       }
     }
