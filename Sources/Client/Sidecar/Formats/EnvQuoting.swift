@@ -58,6 +58,8 @@ enum EnvQuoting {
     let isTrimmed: Bool = [first, last].allSatisfy {
       $0 > " " && $0 != "\u{feff}" && !$0.properties.isWhitespace
     }
+    // In a repository's own .env files, a bare `\$` is an escape.
+    guard !scalars.contains(["\\", "$"] as Scalars) else { return false }
     return isTrimmed && !"'\"`".unicodeScalars.contains(first) && !scalars.contains("\n")
       && !scalars.contains("#")
   }
