@@ -9,7 +9,7 @@ refused() { # TEXT FILE
   says 1 "$1" configsync snapshot restore "$2" --skip-hash-check --data-dir never
 }
 
-serve_etcd
+serve_etcd --name dead
 etcdctl put /shop/replicas 3
 # A snapshot also makes etcd commit its database.
 etcdctl snapshot save whole.db
