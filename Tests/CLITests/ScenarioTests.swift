@@ -60,6 +60,14 @@ private func run(_ scenario: String) async throws {
   }
 }
 
+@Suite(.serialized) struct TypeScenarioTests {
+  @Test func alone() async throws { try await run("Consumers/types") }
+
+  @Test(.enabled(if: pythonOfClient("etcd3") != nil)) func onEtcd() async throws {
+    try await run("Consumers/types-etcd")
+  }
+}
+
 @Suite(.serialized) struct FailoverScenarioTests {
   @Test func refusals() async throws { try await run("Failover/refusals") }
 

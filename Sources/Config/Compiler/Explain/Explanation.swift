@@ -118,7 +118,7 @@ struct Explainer {
       if case .string(let text) = value.content { text } else {
         String(decoding: value.canonicalJSON(nulls: .kept), as: UTF8.self)
       }
-    let takesAway = value.isNothing || !found.isWhole
+    let takesAway = value.isNothing && explanation.value == nil || !found.isWhole
     // If the key is published, the map is the value of a document.
     let isFolder = value.isMap && explanation.value == nil
     let verdict: Explanation.Step.Verdict =

@@ -71,7 +71,7 @@ public struct FindingGuide: Sendable {
     Rename one of them. Here `/app/db` is a value, and `/app/db/host` can't be below it.
     key.reserved
     A file gives a key under `/.configsync`, where the program keeps its own records of what was \
-    applied.
+    applied, or one that begins with `.type:`.
     Rename the key.
     key.empty
     A map has an empty key, which can't be a segment of a path.
