@@ -26,7 +26,7 @@ private func run(_ scenario: String) async throws {
   @Test(arguments: ["git", "reconcile", "store", "backup"])
   func alone(_ name: String) async throws { try await run("Secrets/" + name) }
 
-  @Test(.enabled(if: pythonOfClient("secrets") != nil), arguments: ["sops", "kms"])
+  @Test(.enabled(if: pythonOfClient("secrets") != nil), arguments: ["sops", "url", "kms"])
   func withSOPSAndMoto(_ name: String) async throws { try await run("Secrets/" + name) }
 
   @Test(
