@@ -84,7 +84,8 @@ def real_cases(program: str, folder: Path, counts: collections.Counter[str]) -> 
         cases[-1].file.write_bytes(source.read_bytes())
     while True:
         report = subprocess.run([program, "validate", "-o", "json"], capture_output=True).stdout
-        codes = {item.get("file"): item["code"] for item in json.loads(report)["diagnostics"]}
+        findings = json.loads(report)["diagnostics"]
+        codes = {item.get("file"): item["code"] for item in findings if item["severity"] != "note"}
         reported = [case for case in cases if str(case.file) in codes]
         if not reported:
             break
