@@ -38,7 +38,7 @@ check_upgrade() {
   same "$(types_for api)" 'string null number number string'
   says 0 'version: "1.10"' as api get --prefix /shop/api/ -o yaml
   says 1 'permission denied' env ETCDCTL_USER=api:secret etcdctl get --prefix .type:/shop/
-  same "$(configsync get --prefix '' --keys-only | grep -c '^.type:')" 0
+  same "$(configsync get --prefix '' --keys-only | grep -c '^.type:' || true)" 0
 }
 
 check_type_change() {
@@ -52,7 +52,7 @@ check_type_change() {
   revision=$(revision_of .type:/shop/api/port)
   same "$(revision_of /shop/api/port) $(revision_of /shop/api/pin)" "$revision $revision"
   same "$(configsync show "$revision" | grep -c '(number → string)$')" 2
-  same "$(configsync show "$revision" | grep -c .type:)" 0
+  same "$(configsync show "$revision" | grep -c .type: || true)" 0
   same "$(types_for api)" 'string null string string string'
   git revert --no-edit HEAD >/dev/null
   says 0 '1 applied' reconcile
