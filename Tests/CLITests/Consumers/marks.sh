@@ -28,6 +28,13 @@ check_upgrade() {
   says 0 "lacks readwrite on the prefix '.type:/shop/'" configsync status
   says 0 'types are guessed' as api get /shop/api/version -o json
 
+  # Reading the marks is not enough, either.
+  configsync auth role grant reconciler-acme read --prefix .type:/shop/
+  sed -i 's/7/8/' hr.yaml
+  commit
+  says 0 "lacks readwrite on the prefix '.type:/shop/'" reconcile
+  has /shop/hr/id 8
+
   local written
   written=$(revision_of /shop/api/version)
   init_roles
@@ -62,9 +69,10 @@ check_type_change() {
 # The store takes 128 operations in a transaction.
 check_large_commit() {
   for number in $(seq 100); do echo "k$number: '$number'"; done >many.yaml
+  seal many.yaml token secret
   commit
   says 0 '1 applied' reconcile
-  same "$(configsync get --prefix /shop/many/ -o json | jq -c '[.types[]] | [length, unique]')" '[100,["string"]]'
+  same "$(configsync get --prefix /shop/many/ -o json | jq -c '[.types[]] | [length, unique]')" '[101,["string"]]'
   (($(revision_of .type:/shop/many/k1) < $(revision_of /shop/many/k1)))
   git rm -q many.yaml
   commit
