@@ -52,6 +52,7 @@ struct FlagTests {
     "{}", "null", "{var: color}", "{if: [{var: a}, 'on', {var: b}, 'off', null]}",
     "{fractional: [{cat: [{var: $flagd.flagKey}, a]}, ['on', {var: w}], ['off']]}",
     "{if: [{fractional: [[true, 1], [false, 9]]}, 'on']}", "{or: [{var: a}, 'on']}",
+    "{if: [false, a, {ends_with: [{var: v}, 1]}, b, {sem_ver: [{var: v}, '=', 1.2.3.4]}, c]}",
     "{if: [{in: [{var: a}, [{x: 1, y: 2}]]}, 'on']}",
     "{}, description: A banner, defaultVariant: null",
   ])

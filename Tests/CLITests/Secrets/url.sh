@@ -44,4 +44,4 @@ commit
 says 1 /p/db/changed configsync diff HEAD~1..HEAD
 says 0 "1 applied" apply --repo .
 has /p/db/changed 'canary%40%3A%2F%3F%23%25%20%2B%26%3D%C3%BC%E2%82%AC'
-same "$(cat "$work"/*.log | grep -c canary)" 0
+says 1 "" grep -l canary "$work"/*.log

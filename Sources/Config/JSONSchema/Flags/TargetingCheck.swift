@@ -93,7 +93,8 @@ struct TargetingCheck {
       let isLast: Bool = index == operands.count - 1
       let inner: Role =
         switch (name, role) {
-        case ("if", _), ("?:", _): isLast || index % 2 == 1 ? role : .operand
+        case ("if", _), ("?:", _):
+          (index % 2 == 1 ? !Self.neverHolds(operands[index - 1]) : isLast) ? role : .operand
         case ("and", .result), ("or", .result): isLast ? .result : .resultIf(name == "or")
         default: .operand
         }
@@ -138,6 +139,21 @@ struct TargetingCheck {
       }
       check(parts[0], as: role)
       for weight in parts.dropFirst() { check(weight, as: .operand) }
+    }
+  }
+
+  /// Returns true if a condition is false in every context, so that its branch is never returned.
+  /// flagd's custom operators give null for an operand that is not a string, or not a version.
+  private static func neverHolds(_ condition: ConfigValue) -> Bool {
+    if let operands: [ConfigValue] = (condition["starts_with"] ?? condition["ends_with"])?.listItems
+    {
+      return operands.contains { if case .number = $0.content { true } else { false } }
+    }
+    guard let operands: [ConfigValue] = condition["sem_ver"]?.listItems, operands.count == 3 else {
+      return condition.content == .boolean(false)
+    }
+    return [operands[0], operands[2]].compactMap(\.scalarText).contains { version in
+      version.prefix { $0 != "-" && $0 != "+" }.count { $0 == "." } > 2
     }
   }
 
