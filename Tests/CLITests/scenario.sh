@@ -61,6 +61,15 @@ background() { # NAME PROGRAM...
   pids[$1]=$!
 }
 
+# Closes the descriptors that the scenario's caller has left open, which `exec` would pass on. Bash uses 255.
+close_inherited() {
+  local path number
+  for path in "/proc/$$/fd"/*; do
+    number=${path##*/}
+    ((number <= 2 || number == 255)) || exec {number}>&-
+  done
+}
+
 stop() {
   kill -KILL "${pids[$1]}" 2>/dev/null || true
   wait "${pids[$1]}" 2>/dev/null || true

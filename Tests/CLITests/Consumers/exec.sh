@@ -4,6 +4,7 @@
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
 
+close_inherited
 serve
 printf 'pool: {max-size: 1}\ntext: "$(false) \\"x"\n' >app.yaml
 echo 'other: 1' >app2.yaml

@@ -28,7 +28,7 @@ echo 'mode: one' >app.yaml
 publish
 
 # The instances have only the permissions of a consumer: they can't read the records that they write.
-configsync auth init --source acme --prefix / --consumer api=/app/ >/dev/null
+configsync auth init --admin root --consumer api=/app/ >/dev/null
 for user in root api; do configsync auth user password "$user" --new-password secret >/dev/null; done
 configsync auth enable >/dev/null
 export CONFIGSYNC_USER=root CONFIGSYNC_PASSWORD=secret
@@ -52,7 +52,8 @@ same "$(starts two)" 10
 change app.yaml 's/two/picky/'
 eventually rejections 10
 same "$(starts picky)" 1
-configsync lease revoke "$(configsync status -o json | grep -om1 'lease revoke [0-9a-f]*' | sed -n '1s/.* //p')" >/dev/null
+says 1 'the rollout is paused' configsync status
+configsync lease revoke "$(sed -n 's/.*lease revoke \([0-9a-f]*\).*/\1/p' "$work/commands.log" | tail -n 1)" >/dev/null
 nine_are_up() { same "$(grep -c '^up .* picky$' "$journal")" 9; }
 eventually nine_are_up
 eventually rejections 1

@@ -4,12 +4,13 @@
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
 
+close_inherited
 serve_plain
 printf 'mode: one\ndb: {Host: a}\nPKR_VAR_zone: z\n' >app.yaml
 publish
 once() { configsync exec --once --prefix /app/ "$@"; }
 says 0 'use --variable-case keep' once -- true
-same "$(once --variable-case keep --variable-separator __ -- printenv db__Host PKR_VAR_zone 2>&1 | xargs)" 'a z'
+same "$(once --variable-case keep --variable-separator __ -- printenv db__Host PKR_VAR_zone | xargs)" 'a z'
 says 2 '--variable-separator must' once --variable-separator = -- true
 same "$(once -- grep -E '^Sig(Blk|Ign)' /proc/self/status | tr -d '0\t' | xargs)" 'SigBlk: SigIgn:'
 
