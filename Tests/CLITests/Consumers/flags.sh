@@ -25,19 +25,20 @@ END
 publish
 says 0 "" rollout /production/
 says 0 "2.0 1.0" "$(python_of consumers)" - "${ports[2]}" <<'END'
-import os, sys, threading
+import os, sys, time
 from openfeature import api
 from openfeature.contrib.provider.flagd import FlagdProvider
 from openfeature.contrib.provider.flagd.config import ResolverType
 from openfeature.evaluation_context import EvaluationContext
-from openfeature.event import ProviderEvent
-ready = threading.Event()
-api.add_handler(ProviderEvent.PROVIDER_READY, lambda _: ready.set())
+from openfeature.provider import ProviderStatus
 api.set_provider(FlagdProvider(resolver_type=ResolverType.IN_PROCESS, host="127.0.0.1",
                                port=int(sys.argv[1]), selector="flagSetId=app", deadline_ms=60000))
-assert ready.wait(120)
+client, end = api.get_client(), time.monotonic() + 120
+while client.get_provider_status() != ProviderStatus.READY and time.monotonic() < end:
+    time.sleep(0.05)
 users = [EvaluationContext(attributes={"city": city}) for city in ("München", "Bonn")]
-print(*(api.get_client().get_string_value("new-checkout", "none", u) for u in users), flush=True)
+flags = [client.get_string_details("new-checkout", "none", user) for user in users]
+print(*(flag.error_message or flag.value for flag in flags), flush=True)
 os._exit(0)
 END
 
