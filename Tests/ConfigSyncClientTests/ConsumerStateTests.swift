@@ -47,6 +47,14 @@ struct ConsumerStateTests {
     #expect(give(keys("good", 9)) == "seen 9 -")
   }
 
+  @Test mutating func keysThatFailAtARefreshAreNoLongerAccepted() {
+    #expect(give(keys("good", 2)) == "seen 2 -")
+    _ = state.reject(keys("good", 2), because: "the file can't be restored", at: "")
+    #expect(give(keys("good", 3)) == "same - 3")
+    state.accept(keys("good", 3), at: "")
+    #expect(give(keys("good", 3)) == "same 3 -")
+  }
+
   @Test mutating func aRetryAlertsOnlyForAnotherReason() {
     let bad = keys("bad", 2)
     #expect(["a", "a", "b"].map { state.reject(bad, because: $0, at: "") } == [true, false, true])

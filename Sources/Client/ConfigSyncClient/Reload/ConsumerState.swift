@@ -64,6 +64,8 @@ struct ConsumerState {
   /// - Returns: false if it has rejected them for this reason before.
   mutating func reject(_ keys: ConfigKeys, because reason: String, at time: String) -> Bool {
     record.pending = nil
+    // Keys that fail at a refresh, as when their file can't be restored, are no longer in use.
+    if record.rejected == nil, record.accepted?.revision == keys.revision { record.accepted = nil }
     guard record.rejected?.revision != keys.revision || record.reason != reason else {
       return false
     }

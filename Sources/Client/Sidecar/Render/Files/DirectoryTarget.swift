@@ -135,7 +135,11 @@ struct DirectoryTarget: OutputTarget {
 
   /// Makes a version the current one. Its links come first, so that new names appear with the switch.
   private func activate(_ version: FilePath) throws {
-    for name in version.descendants where !isLinked(name) { try addLink(for: name) }
+    let added: [FilePath] = version.descendants.filter { !isLinked($0) }
+    for name in added { try addLink(for: name) }
+    for directory in Set(added.flatMap(\.ancestors)).sorted() {
+      try StagedFile.sync(directory: (path / directory).description)
+    }
     let previous: FilePath? = currentVersion
     // The retention of the previous version counts from now.
     if let previous { utimes(previous.description, nil) }
@@ -197,7 +201,6 @@ struct DirectoryTarget: OutputTarget {
       rmdir((path / name).description)
     }
     try replace(path / name, withLinkTo: linkTarget(for: name).description)
-    if !name.ancestors.isEmpty { try StagedFile.sync(directory: (path / name).parent.description) }
   }
 
   private func replace(_ entry: FilePath, withLinkTo target: String) throws {
