@@ -20,7 +20,7 @@ struct ValueDiffTests {
 
   @Test func shortValuesAreShownWhole() {
     #expect(printed("1", "2") == ["1 → 2"])
-    #expect(printed("", "2") == [" → 2"])
+    #expect(printed("", "2") == ["(empty) → 2"])
     #expect(printed("[1,2]", "[1,3]") == ["[1,2] → [1,3]"])
     #expect(printed("(sealed)", "(sealed)") == ["(sealed) → (sealed)"])
   }
