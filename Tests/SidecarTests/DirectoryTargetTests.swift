@@ -80,6 +80,20 @@ struct DirectoryTargetTests {
     #expect((out / "..data/s").status?.mode == 0o700)
   }
 
+  @Test func directoriesKeepTheirModesThroughARemoval() async throws {
+    try await install(["s/a": "1"])
+    try await fixture.shell("chmod 750 out; chmod 700 out/s")
+    #expect(await installer.poll())
+    for damage in ["true", "rm -r out"] {
+      try await fixture.shell(damage)
+      try await installer.restore()
+      #expect([out, out / "s", out / "..data/s"].map(\.status?.mode) == [0o750, 0o700, 0o700])
+    }
+    try await install(["b": "1"])
+    try await install(["s/a": "1"])
+    #expect((out / "..data/s").status?.mode == 0o700)
+  }
+
   @Test func readersSeeNoGapAndNoMixture() async throws {
     try await install(["a": "0", "s/b": "0"])
     let isDone: Atomic<Bool> = Atomic(false)

@@ -168,6 +168,9 @@ actor OutputInstaller {
         let found: FilePermissions? = path.holds(bytes) ? try FilePermissions(of: path) : nil
         result.byPath[path] = found ?? known.byPath[path]
       }
+      for path in set.targets.flatMap(\.directories) {
+        result.byDirectory[path] = try known.permissions(ofDirectory: path)
+      }
       return result
     }
   }

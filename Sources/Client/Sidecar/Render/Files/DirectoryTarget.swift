@@ -14,6 +14,8 @@ import HostSystem
 struct DirectoryTarget: OutputTarget {
   private static let versionStart: String = "..configsync-"
   private static let currentName: String = "..data"
+  /// The mode of a new directory. Each file has its own permissions.
+  private static let directoryMode: UInt32 = 0o755
 
   let path: FilePath
   /// The content by relative path.
@@ -30,17 +32,22 @@ struct DirectoryTarget: OutputTarget {
     Dictionary(uniqueKeysWithValues: contents.map { (current / $0.key, $0.value) })
   }
 
+  var directories: [FilePath] { [path] + subdirectories.map { path / $0 } }
+
   var reloadMarker: FilePath { path / (DirectoryTarget.versionStart + "reload") }
 
   var fingerprint: [FileStatus?] {
-    [current.status] + names.flatMap { [(current / $0).status, (path / $0).status] }
+    let entries: [FilePath] = names.flatMap { [current / $0, path / $0] }
+    return ([current] + directories + entries).map(\.status)
   }
 
   var isCurrent: Bool {
     currentVersion?.descendants.sorted() == names && hasCurrentFiles && names.allSatisfy(isLinked)
+      && subdirectories.allSatisfy(hasSameAccessInVersion)
   }
 
   private var names: [FilePath] { contents.keys.sorted() }
+  private var subdirectories: [FilePath] { Set(contents.keys.flatMap(\.ancestors)).sorted() }
   private var current: FilePath { path / DirectoryTarget.currentName }
 
   private var currentVersion: FilePath? {
@@ -53,18 +60,17 @@ struct DirectoryTarget: OutputTarget {
   func stage(keeping known: KnownPermissions) throws -> any StagedOutput {
     try checkForObstacles()
     let isNew: Bool = path.status == nil
-    if isNew { try DirectoryTarget.makeDirectory(path) }
+    if isNew { try DirectoryTarget.makeDirectory(path, permissions: known.byDirectory[path]) }
     let version: FilePath = newVersionPath()
     try DirectoryTarget.makeDirectory(version)
     let staged: Staged = Staged(target: self, path: version, createdRoot: isNew)
-    let directories: [FilePath] = Set(contents.keys.flatMap(\.ancestors)).sorted()
-    for name in directories {
+    for name in subdirectories {
       // A file must not be easier to reach through the version than through its link.
-      let model: FilePermissions? = try FilePermissions(of: path / name, kind: .directory)
+      let model: FilePermissions? = try known.permissions(ofDirectory: path / name)
       try DirectoryTarget.makeDirectory(version / name, permissions: model)
     }
     for name in names { try write(name, into: version, keeping: known) }
-    for directory in directories.map({ version / $0 }) + [version] {
+    for directory in subdirectories.map({ version / $0 }) + [version] {
       try StagedFile.sync(directory: directory.description)
     }
     return staged
@@ -99,7 +105,16 @@ struct DirectoryTarget: OutputTarget {
     path / (DirectoryTarget.versionStart + StagingLock.randomID())
   }
 
-  /// - Parameter permissions: nil for a directory that everyone may enter. Each file has its own permissions.
+  /// Returns true if a subdirectory of the current version has the mode and the owner of the visible one.
+  private func hasSameAccessInVersion(_ name: FilePath) -> Bool {
+    guard let visible: FileStatus = (path / name).status,
+      let hidden: FileStatus = (current / name).status
+    else { return false }
+    return visible.mode & 0o777 == hidden.mode & 0o777 && visible.user == hidden.user
+      && visible.group == hidden.group
+  }
+
+  /// - Parameter permissions: nil for those of a new directory.
   private static func makeDirectory(_ path: FilePath, permissions: FilePermissions? = nil) throws {
     guard mkdir(path.description, 0o700) == 0 else {
       throw FileProblem(failedTo: "create the directory", path.description)
@@ -108,7 +123,8 @@ struct DirectoryTarget: OutputTarget {
     guard descriptor >= 0 else { throw FileProblem(failedTo: "open", path.description) }
     defer { close(descriptor) }
     let setgid: UInt32 = (FileStatus(descriptor: descriptor)?.mode ?? 0) & 0o2000
-    try (permissions ?? FilePermissions(mode: 0o755 | setgid)).apply(to: descriptor, of: path)
+    try (permissions ?? FilePermissions(mode: directoryMode | setgid)).apply(
+      to: descriptor, of: path)
   }
 
   private func write(_ name: FilePath, into version: FilePath, keeping known: KnownPermissions)
@@ -136,7 +152,7 @@ struct DirectoryTarget: OutputTarget {
   /// Makes a version the current one. Its links come first, so that new names appear with the switch.
   private func activate(_ version: FilePath) throws {
     let added: [FilePath] = version.descendants.filter { !isLinked($0) }
-    for name in added { try addLink(for: name) }
+    for name in added { try addLink(for: name, of: version) }
     for directory in Set(added.flatMap(\.ancestors)).sorted() {
       try StagedFile.sync(directory: (path / directory).description)
     }
@@ -189,11 +205,12 @@ struct DirectoryTarget: OutputTarget {
     }
   }
 
-  private func addLink(for name: FilePath) throws {
+  private func addLink(for name: FilePath, of version: FilePath) throws {
     for directory in name.ancestors {
       if isLinked(directory) { unlink((path / directory).description) }
       if (path / directory).status?.kind != .directory {
-        try DirectoryTarget.makeDirectory(path / directory)
+        try DirectoryTarget.makeDirectory(
+          path / directory, permissions: FilePermissions(of: version / directory, kind: .directory))
       }
     }
     if (path / name).status?.kind == .directory {
@@ -217,14 +234,18 @@ struct DirectoryTarget: OutputTarget {
     }
   }
 
-  /// Removes a link of ours, and the directories that this leaves empty.
+  /// Removes a link of ours, and the directories that this leaves empty. A directory whose mode was changed stays, so
+  /// that it protects later files too.
   ///
   /// - Parameter kept: a directory that stays, with those above it.
   private func removeLink(for name: FilePath, below kept: FilePath? = nil) {
     guard isLinked(name) else { return }
     unlink((path / name).description)
     for directory in name.ancestors.reversed() {
-      guard directory != kept, rmdir((path / directory).description) == 0 else { return }
+      let mode: UInt32 = (path / directory).status?.mode ?? 0
+      guard directory != kept, mode & 0o777 == DirectoryTarget.directoryMode,
+        rmdir((path / directory).description) == 0
+      else { return }
     }
   }
 

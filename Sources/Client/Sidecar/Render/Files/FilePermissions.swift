@@ -137,6 +137,13 @@ struct FilePermissions: Equatable, Sendable {
 /// A file that was removed or overwritten gets these back, and not those of whatever took its place.
 struct KnownPermissions: Sendable {
   var byPath: [FilePath: FilePermissions] = [:]
+  /// The permissions that directories were last seen with.
+  var byDirectory: [FilePath: FilePermissions] = [:]
+
+  /// Returns the permissions of a directory, or those that it had before it was removed; nil for a new one.
+  func permissions(ofDirectory path: FilePath) throws(FileProblem) -> FilePermissions? {
+    try FilePermissions(of: path, kind: .directory) ?? byDirectory[path]
+  }
 
   /// Returns the permissions for the next version of a file.
   func next(for path: FilePath, access: FileAccess) throws(FileProblem) -> FilePermissions {

@@ -17,6 +17,7 @@ struct FileTarget: OutputTarget {
   }
 
   var files: [FilePath: [UInt8]] { [path: bytes] }
+  var directories: [FilePath] { [] }
   var reloadMarker: FilePath { path.parent / (FileTarget.hiddenStart + "reload" + hiddenEnd + "~") }
   var fingerprint: [FileStatus?] { [path.status] }
   var isCurrent: Bool { hasCurrentFiles }

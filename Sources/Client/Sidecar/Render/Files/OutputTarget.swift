@@ -7,6 +7,8 @@ protocol OutputTarget: Sendable {
   var path: FilePath { get }
   /// The content by the path at which it is stored.
   var files: [FilePath: [UInt8]] { get }
+  /// The directories that belong to the output.
+  var directories: [FilePath] { get }
   var access: FileAccess { get }
   /// The file that exists from a change of the output until the service has reloaded it.
   var reloadMarker: FilePath { get }
