@@ -117,6 +117,28 @@ struct FlagTests {
     }
   }
 
+  @Test func anEvaluatorOutsideTheDirectoryIsAWarning() {
+    let files: [String: String] = [
+      "p/flags/f.yaml": Self.file(rule: "{if: [{$ref: staff}, 'on']}"),
+      "p/shared.yaml": "{flags: {}, $evaluators: {staff: {var: staff}}}",
+    ]
+    let found: [Diagnostic] = compile(Self.tree(files)).diagnostics
+    #expect(found.map(\.severity) == [.warning])
+    #expect(found.first?.message.contains("prefix includes '/p/shared'") == true)
+  }
+
+  @Test func evaluatorsThatDoubleAreRefused() {
+    let evaluators: [String] = (0..<60).map {
+      "e\($0): {or: [{$ref: e\($0 + 1)}, {$ref: e\($0 + 1)}]}, "
+    }
+    let file: String =
+      Self.file(rule: "{if: [{$ref: e0}, 'on']}")
+      + "$evaluators: {\(evaluators.joined())e60: {var: a}}"
+    #expect(
+      Self.messages(["p/f.yaml": file])
+        == ["p/f.yaml: the flags have more than 4193280 bytes after evaluators are expanded"])
+  }
+
   @Test func aNameIsUniqueOnlyWithinItsSet() {
     let file: String = Self.file(rule: "{}")
     let same: Compilation = compile(Self.tree(["p/a.yaml": file, "p/b.yaml": file]))

@@ -19,7 +19,7 @@ package struct FlagSet: Sendable {
     let catalog: FlagCatalog = FlagCatalog(
       stored.map { FlagFile($0.value, segments: ConfigPath.segments(of: $0.name)) },
       byteLimit: FlagLimits.bytes)
-    for (index, problem) in catalog.problems {
+    for (index, problem) in catalog.problems where problem.kind != .distant {
       let path: [String] = [stored[index].name].filter { !$0.isEmpty } + problem.path
       let key: String = keys.prefix + path.joined(separator: "/")
       guard problem.kind == .unevaluable else { throw ConfigRejection(problem.message, key: key) }

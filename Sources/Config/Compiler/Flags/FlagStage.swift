@@ -36,13 +36,15 @@ struct FlagStage {
     var counts: [Int] = documents.map { _ in 0 }
     // A limit ends the validation of the other files too, so it can't be disabled.
     for (index, problem) in catalog.problems where isChecked[index] || problem.kind == .limit {
-      counts[index] += 1
+      // Warnings are limited to one for each flag, and must not displace an error.
+      let severity: Diagnostic.Severity = problem.kind == .distant ? .warning : .error
+      if severity == .error { counts[index] += 1 }
       guard counts[index] <= CompilerLimits.diagnosticsPerFile,
         problem.kind != .malformed || !documents[index].hasSchemaErrors
       else { continue }
       found.append(
         Diagnostic(
-          .flagInvalid, at: problem.span, key: documents[index].path, problem.message,
+          .flagInvalid, severity, at: problem.span, key: documents[index].path, problem.message,
           hint: problem.hint, related: problem.related))
     }
     for (flag, first) in catalog.duplicates(scope: { documents[$0].path.parent?.text ?? "" })

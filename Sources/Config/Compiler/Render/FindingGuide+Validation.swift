@@ -66,7 +66,8 @@ extension FindingGuide {
     Keep a copy of the schema in the repository; nothing is ever fetched.
     flag.invalid
     A feature flag is malformed or can't be evaluated: an evaluator, variant or operator is \
-    unknown, or a rule has two operators after layers are merged.
+    unknown, or a rule has two operators after layers are merged. An evaluator from outside the \
+    flag's directory is a warning.
     Fix the flag. To publish the file anyway, set `checkFlags: false` in its rule under `files`.
     flag.duplicate
     A warning: two files in one directory define the same flag in the same flag set, so \

@@ -29,6 +29,12 @@ struct EvaluatorExpansion {
   private var lookups: [Name: Lookup] = [:]
   /// The evaluators that are being expanded, outermost first.
   private var trail: [Name] = []
+  /// The evaluators that expanded without an error, so that a repeated one costs no time.
+  private var expanded: [Name: (rule: ConfigValue, bytes: Int, levels: Int)] = [:]
+  /// The number of `$ref`s that could not be expanded.
+  private var failures: Int = 0
+  /// The greatest depth that the current evaluator has reached.
+  private var deepest: Int = 0
 
   init(_ files: [FlagFile]) {
     self.files = files
@@ -42,9 +48,7 @@ struct EvaluatorExpansion {
 
   /// - Parameter file: the index of the file that holds the value.
   mutating func expand(_ value: ConfigValue, in file: Int, depth: Int = 0) throws -> ConfigValue {
-    bytesLeft -= 1 + (value.scalarText?.utf8.count ?? 0)
-    guard bytesLeft >= 0 else { throw Overflow.bytes }
-    guard depth <= FlagLimits.depth else { throw Overflow.depth }
+    try spend(bytes: 1 + (value.scalarText?.utf8.count ?? 0), depth: depth)
     let members: [ConfigValue.Member] = value.presentMembers
     guard members.count == 1, members[0].key == "$ref",
       case .string(let text) = members[0].value.content
@@ -56,10 +60,53 @@ struct EvaluatorExpansion {
     }
     bytesLeft -= text.utf8.count
     let use: Name = Name(text: ExactText(text), file: file)
-    guard let (rule, home) = evaluator(for: use, at: members[0].value.span) else { return value }
-    trail.append(Name(text: use.text, file: home))
+    guard let (rule, home) = evaluator(for: use, at: members[0].value.span) else {
+      failures += 1
+      return value
+    }
+    checkDistance(from: use, to: home, at: members[0].value.span)
+    return try expand(evaluator: Name(text: use.text, file: home), rule, depth: depth + 1)
+  }
+
+  private mutating func expand(evaluator name: Name, _ rule: ConfigValue, depth: Int) throws
+    -> ConfigValue
+  {
+    if let known = expanded[name] {
+      try spend(bytes: known.bytes, depth: depth + known.levels)
+      return known.rule
+    }
+    let before: (bytes: Int, failures: Int, deepest: Int) = (bytesLeft, failures, deepest)
+    deepest = depth
+    trail.append(name)
     defer { trail.removeLast() }
-    return try expand(rule, in: home, depth: depth + 1)
+    let result: ConfigValue = try expand(rule, in: name.file, depth: depth)
+    if failures == before.failures {
+      expanded[name] = (result, before.bytes - bytesLeft, deepest - depth)
+    }
+    deepest = max(deepest, before.deepest)
+    return result
+  }
+
+  private mutating func spend(bytes: Int, depth: Int) throws {
+    bytesLeft -= bytes
+    deepest = max(deepest, depth)
+    guard bytesLeft >= 0 else { throw Overflow.bytes }
+    guard depth <= FlagLimits.depth else { throw Overflow.depth }
+  }
+
+  /// Reports the first evaluator that is neither in the directory of its user nor below it.
+  private mutating func checkDistance(from use: Name, to home: Int, at span: SourceSpan) {
+    let directory: ArraySlice<String> = files[use.file].segments.dropLast()
+    guard !files[home].segments.starts(with: directory, by: { ExactText($0) == ExactText($1) }),
+      !problems.contains(where: { $0.kind == .distant })
+    else { return }
+    let key: String = files[home].segments.joined(separator: "/")
+    problems.append(
+      FlagProblem(
+        kind: .distant,
+        message:
+          "works only if the flag server's prefix includes '\(key)', which defines '\(use.text)'",
+        span: span, hint: "define the evaluator in this file or directory"))
   }
 
   /// Returns an evaluator and the index of its file; nil if it is unusable, which is reported.

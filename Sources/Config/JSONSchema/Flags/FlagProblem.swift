@@ -20,6 +20,8 @@ package struct FlagProblem: Sendable {
     case malformed
     /// A provider loads the file, but can't evaluate one flag as intended.
     case unevaluable
+    /// A flag uses an evaluator from outside its directory, which its server may not follow.
+    case distant
     /// The flags exceed a limit in `FlagLimits`.
     case limit
   }
