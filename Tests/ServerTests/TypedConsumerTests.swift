@@ -73,7 +73,7 @@ import Testing
       let revision: Int64 = try await commit(puts: ["/tls/key": "a", "/app/a": "b"], to: client)
       var rollout: Rollout = Rollout(of: revision)
       while rollout.ready.count < 2 { try await rollout.look(at: "/", client) }
-      #expect(rollout.readyInstances == 1)
+      #expect(rollout.readyInstances == 1 && rollout.progress == (done: 1, total: 1))
       var stale: ConsumerRecord = try #require(rollout.ready.first { $0.key == "/tls/key" })
       stale.accepted = ConsumerRecord.Position(revision: revision - 1, keys: 0, since: "")
       rollout.update(consumers: [stale])

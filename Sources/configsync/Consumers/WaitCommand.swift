@@ -135,8 +135,8 @@ struct WaitCommand: AsyncParsableCommand {
   private func show(_ rollout: Rollout) {
     guard consumers != nil else { return print("the store has revision \(rollout.revision)") }
     let others = rollout.rejecting + rollout.behind
-    let all = counted(rollout.ready.count + others.count, "consumer")
-    print("revision \(rollout.revision) is in use at \(rollout.ready.count) of \(all)")
+    let all = counted(rollout.progress.total, "consumer")
+    print("revision \(rollout.revision) is in use at \(rollout.progress.done) of \(all)")
     printConsumers(others, .plain)
   }
 }

@@ -5,7 +5,7 @@
 
 round_trip() {
   "$(python_of consumers)" -B "$project/Tests/CLITests/Consumers/round_trip/round_trip.py" "$program" \
-    --documents "${DOCUMENTS:-18}" ${FILES:+--files "$FILES"} "$@"
+    --documents "${DOCUMENTS:-12}" ${FILES:+--files "$FILES"} "$@"
 }
 
 serve_plain

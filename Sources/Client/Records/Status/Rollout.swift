@@ -52,8 +52,12 @@ package struct Rollout: Sendable, Encodable {
   package init(of revision: Int64) { self.revision = revision }
 
   /// The number of ready instances. A restarted one may have two records for a while.
-  package var readyInstances: Int {
-    Set(ready.map { [$0.firstPrefix ?? $0.prefix, $0.instance] }).count
+  package var readyInstances: Int { Rollout.instances(of: ready).count }
+
+  /// The number of instances that have the revision under all their prefixes, and the number of all instances.
+  package var progress: (done: Int, total: Int) {
+    let total: Int = Rollout.instances(of: ready + rejecting + behind).count
+    return (total - Rollout.instances(of: rejecting + behind).count, total)
   }
 
   /// Replaces the known consumers.
@@ -69,5 +73,9 @@ package struct Rollout: Sendable, Encodable {
   /// Returns true if a consumer has rejected the revision, or if all have it and enough are running.
   package func isDecided(minimumInstances: Int) -> Bool {
     !rejecting.isEmpty || (behind.isEmpty && readyInstances >= minimumInstances)
+  }
+
+  private static func instances(of records: [ConsumerRecord]) -> Set<[String]> {
+    Set(records.map { [$0.firstPrefix ?? $0.prefix, $0.instance] })
   }
 }

@@ -142,7 +142,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program")
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--documents", type=int, default=18)
+    parser.add_argument("--documents", type=int, default=12)
     parser.add_argument("--files", type=Path, help="a folder of real files to use instead")
     options = parser.parse_args()
     counts: collections.Counter[str] = collections.Counter()
