@@ -61,7 +61,8 @@ private func run(_ scenario: String) async throws {
 }
 
 @Suite(.serialized) struct TypeScenarioTests {
-  @Test func alone() async throws { try await run("Consumers/types") }
+  @Test(arguments: ["Consumers/types", "Console/types"])
+  func alone(_ name: String) async throws { try await run(name) }
 
   @Test(.enabled(if: pythonOfClient("etcd3") != nil)) func onEtcd() async throws {
     try await run("Consumers/types-etcd")
