@@ -13,8 +13,14 @@ struct ImportInput {
   /// - Parameter path: `-` for standard input.
   init(path: String) throws {
     name = path == "-" ? "standard input" : "'\(path)'"
-    handle =
-      path == "-" ? .standardInput : try FileHandle(forReadingFrom: URL(fileURLWithPath: path))
+    // FileHandle's own errors name neither the file nor the cause.
+    let descriptor: Int32 = path == "-" ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else {
+      let cause: String = String(cString: strerror(errno))
+      throw CocoaError(
+        .fileReadUnknown, userInfo: [NSFilePathErrorKey: path, NSLocalizedDescriptionKey: cause])
+    }
+    handle = FileHandle(fileDescriptor: descriptor, closeOnDealloc: path != "-")
   }
 
   /// Returns the first ASCII character that is not white space; nil if the first block has none.
