@@ -99,6 +99,7 @@ import Testing
         == Outcome(values: [
           "s/quick": "", "s/slow": "", "s/c": "#fff", "s/p": "a;b", "s/r": "\nx==1",
         ]))
+    #expect(read("a =\u{a0}1\n", as: "ini").codes == [.lineAmbiguous])
     #expect(read("!includedir /etc/mysql/conf.d/\n", as: "ini").codes == [.iniSyntax])
   }
 

@@ -167,10 +167,7 @@ struct EnvParser {
       bytes.removeLast()
       at -= 1
     }
-    let written: String = String(decoding: text.bytes[start..<at], as: UTF8.self)
-    if [written.unicodeScalars.first, written.unicodeScalars.last].contains(where: {
-      $0?.properties.isWhitespace == true
-    }) {
+    if text.hasSpecialSpace(around: start..<at) {
       warn(
         at: start, "the value begins or ends with a special space, which other programs drop",
         hint: "remove the space, or quote the value")

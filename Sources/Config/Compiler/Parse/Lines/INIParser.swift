@@ -110,6 +110,11 @@ struct INIParser {
     guard sign > line.lowerBound else { return report("the option has no name", at: line) }
     let name: Range<Int> = Line(range: line.lowerBound..<sign).trimmed(in: text)
     let rest: Range<Int> = Line(range: (sign + 1)..<line.upperBound).trimmed(in: text)
+    for part in [name, rest] where text.hasSpecialSpace(around: part) {
+      diagnostics.warn(
+        at: span(part), "the text begins or ends with a special space, which Python drops",
+        hint: "replace it with an ordinary space")
+    }
     guard let value = isLiteral ? literal(rest, indent: indent) : quoted(rest) else { return }
     add(name, value)
   }

@@ -40,6 +40,18 @@ struct LineDiagnostics {
   }
 }
 
+extension SourceText {
+  /// Returns true if the bytes begin or end with white space outside of ASCII, such as a no-break
+  /// space from a web page.
+  func hasSpecialSpace(around range: Range<Int>) -> Bool {
+    let scalars: String.UnicodeScalarView = String(decoding: bytes[range], as: UTF8.self)
+      .unicodeScalars
+    return [scalars.first, scalars.last].contains {
+      $0?.isASCII == false && $0?.properties.isWhitespace == true
+    }
+  }
+}
+
 /// A line of a text, without its line feed.
 struct Line {
   var range: Range<Int>
