@@ -16,11 +16,15 @@ import Testing
     #expect(valid.output == "valid: 1 file, 2 keys\n")
     #expect(try run("build", "--repo", git.path).output == "/a/x = 1\n/a/y = [2,3]\n")
     let json = try run("build", "--repo", git.path, "-o", "json").output
-    #expect(json == "{\"keys\":{\"/a/x\":\"1\",\"/a/y\":\"[2,3]\"}}\n")
+    #expect(
+      json == #"{"keys":{"/a/x":"1","/a/y":"[2,3]"},"types":{"/a/x":"number","/a/y":"list"}}"#
+        + "\n")
     try git.write(["a.yaml": "\"\u{e9}\": 1\n\"e\u{301}\": 2\n"])
     let alike = try run("build", "--repo", git.path, "-o", "json").output
-    #expect(
-      Array(alike.utf8) == Array("{\"keys\":{\"/a/e\u{301}\":\"2\",\"/a/\u{e9}\":\"1\"}}\n".utf8))
+    let expected: String =
+      "{\"keys\":{\"/a/e\u{301}\":\"2\",\"/a/\u{e9}\":\"1\"},"
+      + "\"types\":{\"/a/e\u{301}\":\"number\",\"/a/\u{e9}\":\"number\"}}\n"
+    #expect(Array(alike.utf8) == Array(expected.utf8))
   }
 
   @Test func everyFindingIsShownWithItsLine() throws {
