@@ -29,7 +29,8 @@ indirect enum Document: Sendable {
         return try value(tree, key: keys.prefix + name, isChosen: isChosen)
       }
       let below = { ConfigKeys.folder(name) + ValueTree.escaped($0) }
-      if !name.isEmpty || keys.isValue, !keys.maps.contains(ExactText(name)), let items = tree.items {
+      if !name.isEmpty || keys.isValue, !keys.maps.contains(ExactText(name)), let items = tree.items
+      {
         return .list(try items.enumerated().map { try convert($1, below(String($0))) })
       }
       return .map(
