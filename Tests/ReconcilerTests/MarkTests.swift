@@ -49,6 +49,14 @@ struct MarkTests {
     #expect(entry?.typeChange(of: Array("/a/n".utf8))?.text == "number → string")
   }
 
+  @Test func aListThatBecomesAMapChangesAKey() async throws {
+    let indexed: String = "files: [{match: a.yaml, lists: indexed}]\n"
+    for values in ["l: [a, b]\n", "l: {0: a, 1: b}\n", "l: [a, b]\n"] {
+      try await apply(values, settings: indexed)
+      #expect(try revision(of: "/a/l/0") == target.revision && revision(of: "/a/l/1") == 2)
+    }
+  }
+
   @Test func missingAndStaleMarksAreFixedWithoutWritingValues() async throws {
     try await apply("v: '1'\nw: '2'\nn: 3\n")
     target.remove(".type:/a/v")

@@ -23,6 +23,12 @@ struct RolloutTests {
     return record
   }
 
+  @Test func aRejectionCountsEvenIfItsRevisionPutNoKey() {
+    let goal: Rollout.Goal = Rollout.Goal(revision: 10, lastPut: 5, keys: 3)
+    #expect(goal.standing(of: consumer("a", accepted: 5, rejected: 10)) == .rejecting)
+    #expect(goal.standing(of: consumer("a", accepted: 5, rejected: 11)) == .ready)
+  }
+
   @Test func aConsumerThatIsLoadingNewKeysIsBehind() {
     let goal: Rollout.Goal = Rollout.Goal(changedAt: 10)
     #expect(goal.standing(of: consumer("a", accepted: 9)) == .behind)

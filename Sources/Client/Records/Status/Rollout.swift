@@ -26,6 +26,8 @@ package struct Rollout: Sendable, Encodable {
     package func standing(of consumer: ConsumerRecord) -> Standing {
       // A consumer that is still loading new keys may yet accept or reject them.
       if consumer.pending != nil, consumer.accepted?.revision ?? 0 < revision { return .behind }
+      // A revision that changes only type marks puts no key, so the accepted position would seem to have it.
+      if consumer.rejected?.revision == revision { return .rejecting }
       if isReached(by: consumer.accepted) { return .ready }
       return isReached(by: consumer.rejected) ? .rejecting : .behind
     }

@@ -10,9 +10,11 @@ struct MarkPlan: Sendable {
   var previous: KeySpace?
   /// The changes of type that the values don't show.
   var types: [ConfigPath: TypeChange] = [:]
+  /// One key of each folder that turns from a list into a map, or back. Writing it makes `wait` expect the revision.
+  var reshaped: Set<ConfigPath> = []
 
   /// Returns true if a key is to be written even if its bytes stay the same.
-  func retypes(_ path: ConfigPath) -> Bool { types[path]?.text != nil }
+  func retypes(_ path: ConfigPath) -> Bool { types[path]?.text != nil || reshaped.contains(path) }
 }
 
 /// Type marks never hold up a commit: if the store refuses them, the commit is applied without them.
@@ -30,6 +32,14 @@ extension SourceRun {
     guard let previous = plan.previous else { return plan }
     for case .key(let path) in edits.lazy.map(\.subject) {
       plan.types[path] = TypeChange(from: previous[path], to: keys[path])
+    }
+    for case .folder(let folder) in edits.lazy.map(\.subject)
+    where previous.mark(of: .folder(folder)) != keys.mark(of: .folder(folder))
+      && previous.hasOnlyIndexes(in: folder) && keys.hasOnlyIndexes(in: folder)
+    {
+      if let first = keys.items.first(from: folder.appending(escaped: "")) {
+        plan.reshaped.insert(first.key)
+      }
     }
     return plan
   }
@@ -173,9 +183,10 @@ extension Plan {
   /// Adds the keys without secrets whose type alone has changed, so that their watchers and their history
   /// show the change.
   mutating func add(_ marks: MarkPlan, from desired: KeySpace) {
-    guard !marks.types.isEmpty else { return }
+    guard !marks.types.isEmpty || !marks.reshaped.isEmpty else { return }
     let written: Set<ConfigPath> = Set(puts.map(\.path))
-    for path in marks.types.keys where marks.retypes(path) && !written.contains(path) {
+    for path in marks.reshaped.union(marks.types.keys)
+    where marks.retypes(path) && !written.contains(path) {
       guard let item = desired[path], item.secret == nil else { continue }
       puts.append(Put(path: path, value: item.value, isNew: false))
     }
