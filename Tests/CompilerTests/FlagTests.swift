@@ -77,6 +77,10 @@ struct FlagTests {
     for content in [broken, declared] {
       let tree: SourceTree = Self.tree(["p/f.json": content], settings: "encode: \(encoding)")
       #expect(compile(tree).diagnostics.map(\.code) == [.flagInvalid])
+      #expect(compile(tree).keySpace == nil)
+      #expect(
+        compileValues(tree).keySpace != nil,
+        "such a commit may be live, and is compared with its fix")
     }
     let unchecked: String = "files: [{match: p/*, encode: \(encoding), checkFlags: false}]"
     #expect(Self.messages(["p/f.json": broken], settings: unchecked) == [])

@@ -61,6 +61,7 @@ import Testing
   @Test(arguments: [
     ["  # none", ""], ["\t#", ""], [" #fff", "#fff"], ["# none", "# none"], ["a\t# b", "a"],
     [#"5\$"#, "5$"], [#""C:\bin""#, #"C:\bin"#], ["\u{a0}a", "\u{a0}a"],
+    [#""x\\$NO""#, "x$NO"], [#""x\\${NO}""#, "x${NO}"],
   ]) func envValuesThatProgramsDisagreeOnGetAWarning(_ row: [String]) {
     #expect(
       read("A=\(row[0])\n", as: "env") == Outcome(values: ["A": row[1]], codes: [.lineAmbiguous]))

@@ -80,7 +80,7 @@ public func compile(
 }
 
 /// Compiles a tree without the checks that depend on earlier commits: owners, deletions and
-/// policies.
+/// policies. An error in a feature flag is reported, but leaves the key space in the result.
 public func compileValues(
   _ tree: SourceTree, cache: CompileCache = CompileCache()
 ) -> Compilation {

@@ -60,13 +60,16 @@ struct TreeCompiler {
     let resolved = isComplete ? resolver.resolve() : merged
     checkDocuments(&schemas, &resolver, isComplete: isComplete)
     diagnostics += resolver.diagnostics + (schemas.shelf.knownIdentifiers?.unread ?? [])
-    diagnostics += FlagStage(settings).diagnostics(of: units.flatMap(\.unit.flagDocuments))
-    let isPlain = diagnostics.isEmpty
+    let flags: [Diagnostic] = FlagStage(settings).diagnostics(
+      of: units.flatMap(\.unit.flagDocuments))
+    let isPlain = diagnostics.isEmpty && flags.isEmpty
     let found =
       units.flatMap { $0.unit.remarks + $0.unit.checks.flatMap(\.diagnostics) }
       + schemas.diagnostics
     diagnostics += found.uniqueFindings()
     let isValid = !diagnostics.hasErrors
+    // Like a policy, a broken flag refuses a commit but leaves its keys known: an earlier release may have applied it.
+    diagnostics += flags
     let compilation = Compilation(
       settings: settings, keySpace: isValid ? KeySpace(items: resolved.items) : nil,
       diagnostics: diagnostics.sortedByPlace(), fileCount: fileCount,

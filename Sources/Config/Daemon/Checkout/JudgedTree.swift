@@ -111,7 +111,8 @@ package struct JudgedTree {
   private static func compileAlone(
     _ tree: SourceTree, _ cache: CompileCache
   ) throws -> Compilation {
-    let compilation = compileValues(tree, cache: cache)
+    var compilation = compileValues(tree, cache: cache)
+    if compilation.diagnostics.hasErrors { compilation.keySpace = nil }
     guard let keySpace = compilation.keySpace else { return compilation }
     // Whether an empty configuration deletes everything depends on the commit before, too.
     guard !compilation.settings.needsHistory, keySpace.count > 0 else {

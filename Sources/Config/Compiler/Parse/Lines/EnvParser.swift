@@ -186,6 +186,12 @@ struct EnvParser {
         let next = text.bytes[at + 1]
         if next == quote {
           bytes.append(quote)
+        } else if quote == UInt8(ascii: "\""), next == UInt8(ascii: "\\"), isUndefined(at: at + 2) {
+          warn(
+            at: at, "no such variable is defined, so this is read as a dollar without a backslash",
+            hint: "write '\\$' for a dollar, or put the value in single quotes")
+          bytes.append(EnvParser.literalDollar)
+          at += 1
         } else if quote == UInt8(ascii: "\""), let escaped = EnvParser.escapes[next] {
           bytes.append(escaped)
         } else {
@@ -215,6 +221,22 @@ struct EnvParser {
   }
 
   // MARK: - Variables
+
+  /// Returns true if a variable without a value or a default starts at an offset. Release 50f4c3f applied commits that
+  /// have one after an escaped backslash, so it can't be an error there.
+  private func isUndefined(at offset: Int) -> Bool {
+    var rest: ArraySlice<UInt8> = text.bytes[offset...]
+    guard rest.popFirst() == UInt8(ascii: "$") else { return false }
+    let hasBrace: Bool = rest.first == UInt8(ascii: "{")
+    if hasBrace { rest.removeFirst() }
+    let name: ArraySlice<UInt8> = rest.prefix {
+      $0.isLetter || $0.isDigit || $0 == UInt8(ascii: "_")
+    }
+    guard known[String(decoding: name, as: UTF8.self)] == nil else { return false }
+    guard hasBrace else { return name.first?.isDigit == false }
+    let operation: UInt8? = rest.dropFirst(name.count).drop { $0 == UInt8(ascii: ":") }.first
+    return operation != UInt8(ascii: "-") && operation != UInt8(ascii: "+")
+  }
 
   /// Returns the text with the values of `$NAME`, `${NAME}` and `${NAME:-default}` in their places.
   /// `$$` and `literalDollar` give a dollar.
