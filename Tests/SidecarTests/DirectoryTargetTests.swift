@@ -28,6 +28,7 @@ struct DirectoryTargetTests {
     try await install(["a/x": "1", "b": "2"])
     #expect(listing == ["a/x=1", "b=2"])
     #expect((out / "gone").status == nil)
+    await installer.unlock()
     try await fixture.install(fixture.job(fixture.directory), ["a/x": "1", "b": "2"])
     #expect(fixture.reloads == 2)
   }
@@ -117,5 +118,24 @@ struct DirectoryTargetTests {
     isDone.store(true, ordering: .relaxed)
     #expect(await faults == 0)
     #expect(reason == "")
+  }
+
+  @Test(arguments: ["true", "rm -r out", "mv out old; cp -a old out"])
+  func aSecondWriterIsRefused(after change: String) async throws {
+    try await install(["a": "1"])
+    try await fixture.shell(change)
+    if await installer.poll() { try await installer.restore() }
+    let job: RenderJob = fixture.job(fixture.directory)
+    #expect(await failure { try await fixture.install(job, ["b": "2"]) }.contains("is locked"))
+    #expect(listing == ["a=1"])
+    try await install(["a": "3"])
+  }
+
+  @Test func aRestrictedFileInPlaceOfALinkStaysRestricted() async throws {
+    try await install(["a": "1"])
+    try await fixture.shell("chmod 644 out/a; sed -i s/1/2/ out/a; chmod 600 out/a")
+    try await installer.restore()
+    #expect(listing == ["a=1"])
+    #expect(FileStatus(resolving: "\(out)/a")?.mode == 0o600)
   }
 }

@@ -73,3 +73,24 @@ struct FilePermissionsTests {
     #expect(file.status?.mode == 0o600)
   }
 }
+
+struct ModifiedPermissionsTests {
+  /// Each case has the mode, user and group from before a modification, after it, and after the repair by root.
+  private static let cases: [[[UInt32]]] = [
+    [[0o644, 0, 0], [0o600, 7, 0], [0o600, 7, 0]],
+    [[0o644, 0, 0], [0o660, 0, 7], [0o640, 0, 7]],
+    [[0o640, 5, 5], [0o660, 5, 5], [0o640, 5, 5]],
+    [[0o640, 5, 5], [0o700, 5, 5], [0o600, 5, 5]],
+    [[0o640, 5, 5], [0o640, 5, 7], [0o600, 5, 5]],
+    [[0o600, 5, 5], [0o600, 7, 7], [0o600, 0, 5]],
+    [[0o640, 5, 5], [0o666, 7, 7], [0o640, 5, 5]],
+  ]
+
+  @Test(arguments: cases)
+  func aRepairAddsNoReader(_ numbers: [[UInt32]]) {
+    let states: [FilePermissions] = numbers.map {
+      FilePermissions().overridden(by: FileAccess(mode: $0[0], user: $0[1], group: $0[2]))
+    }
+    #expect(states[0].limited(by: states[1], writer: 0) == states[2])
+  }
+}

@@ -144,4 +144,24 @@ struct OutputInstallerTests {
       #expect(await failure { try job.prepare() }.contains("the same path"))
     }
   }
+
+  @Test(arguments: [false, true])
+  func repairsStopUntilNewContentOrAStablePeriod(hasNewContent: Bool) async throws {
+    let job: RenderJob = fixture.job(fixture.file("a"))
+    try await fixture.install(job, ["a": "1"], with: installer)
+    for _ in 0..<RenderLimits.repairs + 2 {
+      try await fixture.shell("printf x >>out/a")
+      if await installer.poll() { try await fixture.install(job, ["a": "1"], with: installer) }
+    }
+    try await installer.restore()
+    #expect(fixture.reloads == 1 + RenderLimits.repairs)
+    #expect(fixture.text(out / "a") == "1xx")
+    if hasNewContent {
+      try await fixture.install(job, ["a": "2"], with: installer)
+    } else {
+      #expect(await !installer.poll(at: .now + RenderLimits.stablePeriod))
+    }
+    try await fixture.shell("rm out/a")
+    #expect(await installer.poll())
+  }
 }

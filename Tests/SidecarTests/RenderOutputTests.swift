@@ -88,4 +88,23 @@ struct RenderOutputTests {
     #expect(await failure { _ = try names("a%2Fb", "a%252Fb") }.contains("same file name"))
     #expect(await failure { _ = try names("a", "a/b") }.contains("file of another key"))
   }
+
+  @Test func anEmptyMapIsAnEmptyPrefixUnlessItIsAskedFor() throws {
+    let empty: [UInt8] = Array("{}".utf8)
+    var keys: ConfigKeys = ConfigKeys(key: "/p/api", empty)
+    for encoding: RenderOutput.Encoding in [.automatic, .format(.json), .directory] {
+      let output: RenderOutput = RenderOutput(
+        path: "x.json", prefixes: ["/p/api"], encoding: encoding)
+      #expect(throws: ConfigRejection(emptyPrefix: "/p/api/")) { try output.selection(from: keys) }
+    }
+    var outputs: [RenderOutput] = Array(
+      repeating: RenderOutput(path: "x.json", prefixes: ["/p/api"]), count: 3)
+    outputs[0].isValue = true
+    outputs[1].allowsEmpty = true
+    outputs[2].encoding = .raw
+    for output in outputs { #expect(try output.bytes(of: keys).starts(with: empty)) }
+    keys.own?.mark = .string
+    #expect(try text(keys, to: "x.json") == "{}")
+    #expect(try text(ConfigKeys(key: "/p/raw.json", empty), to: "x.json") == "{}")
+  }
 }

@@ -6,7 +6,7 @@ struct StaggerStateTests {
   private let start: ContinuousClock.Instant = .now
   private var state: StaggerState = StaggerState()
 
-  init() { state.acquire(slot: 1, pause: 9, sentAt: start) }
+  init() { state.acquire(slot: 1, pauses: [9], sentAt: start) }
 
   private mutating func request(after seconds: Int64) -> StaggerState.Request? {
     state.nextRequest(at: start + .seconds(seconds))
@@ -42,5 +42,16 @@ struct StaggerStateTests {
     state.complete(.grantPause(id: 9), sentAt: start)
     #expect(request(after: seconds) == nil)
     #expect(!state.isBusy)
+  }
+
+  @Test mutating func eachPauseIsGrantedBeforeTheSlotIsReleased() {
+    state.acquire(slot: 1, pauses: [8, 9], sentAt: start)
+    state.fail()
+    state.finish()
+    for id: Int64 in [8, 9] {
+      #expect(request(after: 1) == .grantPause(id: id))
+      state.complete(.grantPause(id: id), sentAt: start)
+    }
+    #expect(request(after: 1) == .releaseSlot(id: 1))
   }
 }

@@ -83,6 +83,7 @@ kill -HUP "${pids[render]}"
 eventually jq -e '.version == "1.10"' "$out/new.json"
 change app.yaml 's/3/4/'
 eventually holds "$out/app.conf" 'size=4'
+says 2 'is locked by another process' configsync render --once --prefix /app/ --out-dir "$out/files"
 rollout /
 ends render 0 TERM
 

@@ -60,3 +60,23 @@ eventually rejections 1
 
 same "$(fewest_serving)" 9
 for number in {0..9}; do ends "api-$number" 0 TERM; done
+
+# Instances that share only one of their prefixes are paused together, and a fix in the other prefix resumes them.
+echo 'mode: three' >app.yaml
+for number in 0 1 2; do echo "host: $number" >"host$number.yaml"; done
+publish
+for number in 0 1 2; do
+  background "host-$number" "$program" exec --prefix /app/ --prefix "/host$number/" --instance "host-$number" --quiet-period 0 \
+    --stagger 1 --fallback --ready-check "test -e $work/service.$number.ready" -- sh "$work/service" "$number"
+done
+rollout /app/ --at-least 3
+: >"$journal"
+change app.yaml 's/three/bad/'
+all_reject() { same "$(configsync status -o json | jq '[.consumers[] | select(.rejected and .prefix == "/app/")] | length')" 3; }
+eventually all_reject
+same "$(starts bad)" 1
+for number in 0 1 2; do echo 'mode: four' >>"host$number.yaml"; done
+publish
+three_are_up() { same "$(grep -c '^up .* four$' "$journal")" 3; }
+eventually three_are_up
+for number in 0 1 2; do ends "host-$number" 0 TERM; done

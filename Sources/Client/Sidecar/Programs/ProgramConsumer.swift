@@ -115,7 +115,10 @@ package actor ProgramConsumer {
     if plan == .reload { try await gate?.enter(for: keys) }
     do {
       try await file?.replace(by: variables.scriptBytes, of: keys)
-      guard plan != .keep else { return }
+      guard plan != .keep else {
+        await gate?.accept(keys, resumes: false)
+        return
+      }
       let result: TrialResult =
         plan == .recheck ? await supervisor.recheck() : await supervisor.apply(environment)
       try await conclude(state.note(result, of: variables), about: keys, plan: plan)
@@ -127,8 +130,8 @@ package actor ProgramConsumer {
       }
       throw error
     }
-    if origin == .cluster, plan != .reload, state.plan(for: variables, from: origin) == .keep {
-      await gate?.resume(keys)
+    if state.plan(for: variables, from: origin) == .keep {
+      await gate?.accept(keys, resumes: origin == .cluster && plan != .reload)
     }
     await gate?.leave()
   }

@@ -20,10 +20,29 @@ actor OutputInstaller {
   private var settled: Fingerprint?
   /// Number of consecutive reloads after which an output differed from what was written.
   private var modifyingReloads: Int = 0
+  /// Number of consecutive repairs of the installed content.
+  private var repairs: Int = 0
+  /// True if the last modification was left alone because there were too many repairs.
+  private var hasStoppedRepairs: Bool = false
+  /// The time at which `poll` last found a change on the disk.
+  private var changedAt: ContinuousClock.Instant = .now
+  private let locks: DirectoryLocks = DirectoryLocks()
   /// A counter that is odd while outputs are being installed.
   private var phase: Int = 0
 
   init(logger: Logger? = nil) { self.logger = logger }
+
+  /// Reserves the existing directories among the targets for this process.
+  ///
+  /// - Throws: `FileProblem` if another process has reserved one.
+  func lock(_ targets: [any OutputTarget]) async throws {
+    let paths: [FilePath] = targets.directoryPaths
+    guard !paths.isEmpty else { return }
+    try await onFileThread { [locks] in try locks.acquire(paths) }
+  }
+
+  /// Releases all directories.
+  func unlock() { locks.release(except: []) }
 
   /// Brings outputs to the service, unless it has them.
   ///
@@ -40,9 +59,11 @@ actor OutputInstaller {
     guard var set: OutputSet = installed, modifyingReloads < RenderLimits.modifyingReloads else {
       return
     }
+    guard !hasStoppedRepairs else { return }
     set.commands.check = nil
     try await exclusively { [set] in
       guard try await !onFileThread({ set.targets.allSatisfy(\.isCurrent) }) else { return }
+      guard allowsRepair() else { return }
       _ = try await replace(with: set, hasSecrets: true)
       try await reload(set)
     }
@@ -50,13 +71,17 @@ actor OutputInstaller {
 
   /// Examines the disk.
   ///
-  /// - Returns: true if an output has newly been removed or modified.
-  func poll() async -> Bool {
+  /// - Returns: true if an output has newly been removed or modified and is to be repaired, or has lost its lock.
+  func poll(at now: ContinuousClock.Instant = .now) async -> Bool {
     guard let set: OutputSet = installed, phase.isMultiple(of: 2) else { return false }
     let start: Int = phase
-    guard let seen: Fingerprint = try? await onFileThread({ set.fingerprint }),
-      seen != settled
-    else { return false }
+    guard let seen: Fingerprint = try? await onFileThread({ set.fingerprint }) else { return false }
+    guard seen != settled else {
+      if phase == start, now - changedAt >= RenderLimits.stablePeriod { repairs = 0 }
+      return false
+    }
+    changedAt = now
+    let isLocked: Bool = (try? await lock(set.targets)) != nil
     let permissions: KnownPermissions? = try? await observedPermissions(of: set)
     let modified: [String]? = try? await onFileThread {
       set.outputs.filter { !$0.isCurrent }.map(\.path)
@@ -64,11 +89,13 @@ actor OutputInstaller {
     guard phase == start, let modified else { return false }
     settled = seen
     known = permissions ?? known
+    guard isLocked else { return true }
+    guard !modified.isEmpty, allowsRepair() else { return false }
     for path in modified {
       logger?.warning(
         "an output was removed or modified; restoring it", metadata: ["path": "\(path)"])
     }
-    return !modified.isEmpty
+    return true
   }
 
   /// Removes the previous versions of directories.
@@ -79,6 +106,18 @@ actor OutputInstaller {
     guard !targets.isEmpty else { return true }
     let results: [Bool]? = try? await onFileThread { targets.map { $0.removeLeftovers() } }
     return results?.contains(false) != true
+  }
+
+  /// Ends the series of repairs and reloads that a service causes by rewriting an output after each reload.
+  private func allowsRepair() -> Bool {
+    let isAtLimit: Bool = repairs >= RenderLimits.repairs
+    if isAtLimit, !hasStoppedRepairs {
+      logger?.warning(
+        "an output was modified again after each repair; leaving it as it is",
+        metadata: ["repairs": "\(repairs)"])
+    }
+    hasStoppedRepairs = isAtLimit
+    return !isAtLimit
   }
 
   private func exclusively(_ body: () async throws -> Void) async throws {
@@ -93,6 +132,7 @@ actor OutputInstaller {
 
   /// - Returns: true if the service has to reload.
   private func replace(with set: OutputSet, hasSecrets: Bool) async throws -> Bool {
+    try await lock(set.targets)
     if let installed { known = try await observedPermissions(of: installed) }
     let isFirst: Bool = installed == nil
     let isStale: [Bool] = try await onFileThread { set.targets.map { !$0.isCurrent } }
@@ -105,6 +145,8 @@ actor OutputInstaller {
           isStale || set.commands.check != nil ? try target.stage(keeping: known) : nil
         }
       }
+      // Staging creates the directories that were missing.
+      try await lock(set.targets)
       try await check(set, at: staged.compactMap { $0?.path.description }, hasSecrets: hasSecrets)
       try await onFileThread {
         try set.commit(
@@ -114,7 +156,11 @@ actor OutputInstaller {
       }
       settled = nil
     }
+    let isNewContent: Bool = installed?.targets.map(\.files) != set.targets.map(\.files)
+    repairs = isNewContent ? 0 : repairs + (hasChanges ? 1 : 0)
+    hasStoppedRepairs = false
     installed = set
+    try await onFileThread { [locks] in locks.release(except: set.targets.directoryPaths) }
     owesReload = hasChanges || isPending || wantsReload
     known = try await observedPermissions(of: set)
     return owesReload

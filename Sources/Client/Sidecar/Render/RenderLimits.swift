@@ -16,4 +16,8 @@ package enum RenderLimits {
   package static let repairInterval: Duration = .seconds(2)
   /// Consecutive reloads that leave an output modified, after which the modification counts as intended.
   static let modifyingReloads: Int = 2
+  /// Consecutive repairs of the same content, after which outputs are left as they are.
+  static let repairs: Int = 5
+  /// Time without any change to the outputs, after which repairs no longer count as consecutive.
+  static let stablePeriod: Duration = .seconds(60)
 }

@@ -63,6 +63,12 @@ package struct RenderOutput: Sendable {
     }
   }
 
+  /// True if a key with the value `{}` is written. Otherwise it counts as a prefix whose keys were all removed.
+  private var acceptsEmptyMap: Bool {
+    if case .raw = encoding { return true }
+    return isValue || allowsEmpty
+  }
+
   private static var formatHint: String {
     "give --template, or --format " + FileFormat.allCases.map(\.rawValue).joined(separator: ", ")
   }
@@ -97,6 +103,9 @@ package struct RenderOutput: Sendable {
         followed.first { ExactText($0.prefix) == folder } ?? ConfigKeys(prefix: prefix)
       if ExactText(prefix).isFolder { layer.own = nil }
       guard allowsEmpty || layer.count > 0 else { throw ConfigRejection(emptyPrefix: prefix) }
+      guard acceptsEmptyMap || !layer.isEmptyMap else {
+        throw ConfigRejection(emptyPrefix: layer.prefix)
+      }
       return layer
     }
     var keys: ConfigKeys = layers[0]
@@ -143,6 +152,14 @@ package struct RenderOutput: Sendable {
 
 extension ConfigKeys {
   fileprivate var ownName: ExactText { ExactText(FilePath(ownKey).name) }
+
+  /// True if the only key is `own`, and is an empty map. A string or a raw file with the same bytes is not.
+  fileprivate var isEmptyMap: Bool {
+    guard entries.isEmpty, let own, own.type == .json, own.bytes == Array("{}".utf8) else {
+      return false
+    }
+    return !FilePath(ownKey).name.contains(".") || FileFormat(file: ownKey) == nil
+  }
 
   /// The last existing key, if all prefixes are single keys with the same last segment; nil otherwise.
   fileprivate var singleKey: ConfigKeys? {

@@ -93,6 +93,7 @@ package final class RenderService: Sendable {
     for await _ in requests {
       do {
         let next: RenderJob = try await onFileThread(load)
+        try await lockDirectories(of: next)
         settings.logger.info("reloaded the settings and templates; rendering again")
         let followed: [ExactText] = job.withLock { $0.prefixes.map { ExactText($0) } }
         guard next.prefixes.map({ ExactText($0) }) == followed else { return next }
@@ -112,8 +113,13 @@ package final class RenderService: Sendable {
     return Consumer(settings) { keys, _ in try await self.use(keys) }
   }
 
-  /// Runs `body`, and then waits until the previous versions of directories can be removed.
+  private func lockDirectories(of job: RenderJob) async throws {
+    try await installer.lock(job.outputs.map { $0.target(file: [], directory: [:]) })
+  }
+
+  /// Runs `body` with the directories locked, and then waits until the previous versions of directories can be removed.
   private func withCleanup(_ body: () async throws -> Void) async throws {
+    try await lockDirectories(of: job.withLock { $0 })
     var failure: (any Error)?
     do { try await body() } catch { failure = error }
     // A task of its own does not inherit the cancellation.
@@ -122,6 +128,7 @@ package final class RenderService: Sendable {
       try? await Task.sleep(for: RenderLimits.retention)
       await installer.removePreviousVersions()
     }.value
+    await installer.unlock()
     if let failure { throw failure }
   }
 }

@@ -11,9 +11,10 @@ actor RestartGate {
   private let logger: Logger
   private let wakes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
   private var state: StaggerState = StaggerState()
-  /// The id of the pause for the keys that were last asked about.
-  private var knownPause: (keys: ConfigKeys, id: Int64)?
-  /// Keys that the program is ready with although it has not waited for a slot.
+  private var pauses: PauseState = PauseState()
+  /// The ids of the pauses for the keys that were last asked about.
+  private var knownPauses: (keys: ConfigKeys, ids: [Int64])?
+  /// Keys that the program is ready with although they may be paused.
   private var provenKeys: ConfigKeys?
   /// True if the last attempt to enter has rejected the keys.
   private var hasRejected: Bool = false
@@ -45,11 +46,15 @@ actor RestartGate {
   /// Pauses the rollout of the keys that the slot was taken for.
   func pause() {
     state.fail()
+    pauses.fail()
     wakes.continuation.yield()
   }
 
-  /// Resumes a paused rollout of keys that have turned out to work.
-  func resume(_ keys: ConfigKeys) {
+  /// Notes the keys that the program is ready with.
+  ///
+  /// - Parameter resumes: true to resume a paused rollout of these keys. A successful fix always does.
+  func accept(_ keys: ConfigKeys, resumes: Bool) {
+    guard pauses.accept(keys) || resumes else { return }
     provenKeys = keys
     wakes.continuation.yield()
   }
@@ -76,8 +81,9 @@ actor RestartGate {
   }
 
   private func acquire(for keys: ConfigKeys) async throws {
-    let pause: Int64 = try await pauseID(for: keys)
-    try await checkPause(pause)
+    let ids: [Int64] = try await pauseIDs(for: keys)
+    let relevant: [Int64] = pauses.begin(with: keys, ids: ids)
+    try await checkPauses(relevant)
     // The record must stop showing a rejection before the restart begins.
     if exchange(&hasRejected, with: false) { throw ConsumerDecision.postpone(retryAfter: .zero) }
     let slots: [Int64] = (0..<settings.slots).map {
@@ -88,9 +94,9 @@ actor RestartGate {
       guard try await client.lease(slot) == nil else { continue }
       let sentAt: ContinuousClock.Instant = .now
       guard try await client.grantLease(id: slot, seconds: ExecLimits.slotSeconds) else { continue }
-      state.acquire(slot: slot, pause: pause, sentAt: sentAt)
+      state.acquire(slot: slot, pauses: relevant, sentAt: sentAt)
       // The previous holder may have failed since the first check.
-      return try await checkPause(pause)
+      return try await checkPauses(relevant)
     }
     notice("waiting for a restart slot", reason: "other instances are restarting")
     throw ConsumerDecision.postpone(
@@ -98,12 +104,15 @@ actor RestartGate {
   }
 
   /// Throws a rejection if the rollout is paused. The renewal keeps it paused while any instance waits.
-  private func checkPause(_ id: Int64) async throws {
-    guard try await client.renewLease(id) != nil else { return }
+  private func checkPauses(_ ids: [Int64]) async throws {
+    var existing: [Int64] = []
+    for id in ids where try await client.renewLease(id) != nil { existing.append(id) }
+    guard pauses.isStopped(by: existing) else { return }
     leave()
+    let commands: [String] = existing.map { "configsync lease revoke \(String($0, radix: 16))" }
     throw rejection(
       "the rollout is paused because the program failed on these keys at another instance; commit a fix, "
-        + "or resume it with 'configsync lease revoke \(String(id, radix: 16))'")
+        + "or resume it with '\(commands.joined(separator: "; "))'")
   }
 
   private func rejection(_ reason: String) -> ConsumerDecision {
@@ -111,20 +120,20 @@ actor RestartGate {
     return .reject(ConfigRejection(reason), retryAfter: ExecLimits.pausedPollPause)
   }
 
-  /// Returns an id that is the same at all instances with these keys, whichever revision they read them at.
-  /// It does not depend on the values, which may be secret.
-  private func pauseID(for keys: ConfigKeys) async throws -> Int64 {
-    if let knownPause, knownPause.keys == keys { return knownPause.id }
-    var name: [String] = ["exec", settings.group, "pause"]
+  /// Returns an id for each prefix. It is the same at all instances with that prefix's keys, whichever revision
+  /// they read them at. It does not depend on the values, which may be secret.
+  private func pauseIDs(for keys: ConfigKeys) async throws -> [Int64] {
+    if let knownPauses, knownPauses.keys == keys { return knownPauses.ids }
+    var ids: [Int64] = []
     for layer in keys.all {
       let revisions: [Int64] =
         try await client.items(in: .prefix(Array(layer.prefix.utf8)), at: keys.revision)
         .filter { layer.name(of: $0.key) != nil }.map(\.modRevision)
-      name += [layer.prefix, String(revisions.max() ?? 0), String(revisions.count)]
+      let version: [String] = [layer.prefix, String(revisions.max() ?? 0), String(revisions.count)]
+      ids.append(ConfigClient.leaseID(named: ["exec", settings.group, "pause"] + version))
     }
-    let id: Int64 = ConfigClient.leaseID(named: name)
-    knownPause = (keys, id)
-    return id
+    knownPauses = (keys, ids)
+    return ids
   }
 
   private func sendDueRequests() async {
@@ -141,10 +150,11 @@ actor RestartGate {
         state.complete(request, sentAt: sentAt, isFound: isFound)
       }
       guard let keys: ConfigKeys = provenKeys.take() else { return }
-      let pause: Int64 = try await pauseID(for: keys)
-      guard try await client.lease(pause) != nil else { return }
-      try await client.revokeLease(pause)
-      logger.notice("the program is ready with these keys, so their paused rollout is resumed")
+      for pause in try await pauseIDs(for: keys) {
+        guard try await client.lease(pause) != nil else { continue }
+        try await client.revokeLease(pause)
+        logger.notice("the program is ready with these keys, so their paused rollout is resumed")
+      }
     } catch {
       notice("a request for staggered restarts failed", reason: "\(error)")
     }

@@ -13,32 +13,32 @@ struct StaggerState {
 
   private struct Slot {
     var id: Int64
-    /// The id of the pause for the keys that the slot was taken for.
-    var pause: Int64
+    /// The ids of the pauses for the keys that the slot was taken for.
+    var pauses: [Int64]
     var renewedAt: Instant
     var isDone: Bool = false
   }
 
   private var slot: Slot?
-  private var owedPause: Int64?
+  private var owedPauses: [Int64] = []
 
   /// True if a previous restart is not completely reported yet.
-  var isBusy: Bool { slot != nil || owedPause != nil }
+  var isBusy: Bool { slot != nil || !owedPauses.isEmpty }
 
   /// Notes a slot whose grant was sent at `time`.
-  mutating func acquire(slot id: Int64, pause: Int64, sentAt time: Instant) {
-    slot = Slot(id: id, pause: pause, renewedAt: time)
+  mutating func acquire(slot id: Int64, pauses: [Int64], sentAt time: Instant) {
+    slot = Slot(id: id, pauses: pauses, renewedAt: time)
   }
 
   /// Notes that the program has failed on the keys that the slot was taken for.
-  mutating func fail() { owedPause = slot?.pause }
+  mutating func fail() { owedPauses = slot?.pauses ?? [] }
 
   /// Notes that the restart is over, including any fallback.
   mutating func finish() { slot?.isDone = true }
 
   /// Returns the next request that is due. A release is returned once: if it fails, the slot expires.
   mutating func nextRequest(at now: Instant) -> Request? {
-    if let owedPause { return .grantPause(id: owedPause) }
+    if let id: Int64 = owedPauses.first { return .grantPause(id: id) }
     guard let held: Slot = slot else { return nil }
     // After its expiry, the same lease id may belong to another instance.
     let mayHaveExpired: Bool = now >= held.renewedAt + .seconds(ExecLimits.slotSeconds)
@@ -55,7 +55,7 @@ struct StaggerState {
   /// - Parameter isFound: false if the lease to renew no longer exists.
   mutating func complete(_ request: Request, sentAt time: Instant, isFound: Bool = true) {
     switch request {
-    case .grantPause: owedPause = nil
+    case .grantPause(let id): owedPauses.removeAll { $0 == id }
     case .renewSlot: slot?.renewedAt = isFound ? time : time - .seconds(ExecLimits.slotSeconds)
     case .releaseSlot: break
     }

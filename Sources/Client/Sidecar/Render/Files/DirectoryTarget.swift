@@ -133,7 +133,8 @@ struct DirectoryTarget: OutputTarget {
     let bytes: [UInt8] = contents[name] ?? []
     let existing: FilePath = current / name
     let file: String = (version / name).description
-    let permissions: FilePermissions = try known.next(for: existing, access: access)
+    let permissions: FilePermissions = try known.next(
+      for: existing, link: path / name, access: access)
     // An unchanged file is shared between versions, which saves a sync and keeps its modification time.
     if existing.holds(bytes), try FilePermissions(of: existing) == permissions,
       link(existing.description, file) == 0

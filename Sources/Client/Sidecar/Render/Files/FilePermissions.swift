@@ -47,6 +47,25 @@ struct FilePermissions: Equatable, Sendable {
     mode & ~other.mode == 0 && self == other.overridden(by: FileAccess(mode: mode))
   }
 
+  /// Returns the permissions for a file that had these, and has `current` after a modification.
+  ///
+  /// The result lets nobody but the writer read the file who could not do so both before and now.
+  func limited(by current: FilePermissions, writer: UInt32 = geteuid()) -> FilePermissions {
+    if current.restricts(self) { return current }
+    if current.isPublic, !isPublic || current.acl == nil { return self }
+    let common: FileAccess = FileAccess(mode: mode & current.mode)
+    let theirs: FilePermissions = current.overridden(by: common)
+    if isPublic, writer == 0 || writer == current.user { return theirs }
+    var result: FilePermissions = overridden(by: common)
+    // The new owner may have planted the file, and the previous one may have been locked out.
+    if user != current.user { result.user = writer }
+    guard group != current.group || result.acl != theirs.acl else { return result }
+    return result.overridden(by: FileAccess(mode: result.mode & 0o700))
+  }
+
+  private var isPublic: Bool { mode & 0o044 == 0o044 }
+  private var acl: [UInt8]? { attributes?[FilePermissions.aclName] }
+
   /// Sets the permissions of a new, private file. No step grants more than the result does.
   func apply(to descriptor: Int32, of path: FilePath) throws(FileProblem) {
     let sorted: [(key: String, value: [UInt8])] = (attributes ?? [:]).sorted { $0.key < $1.key }
@@ -134,7 +153,7 @@ struct FilePermissions: Equatable, Sendable {
 
 /// The permissions that files had when their content was last seen to be right.
 ///
-/// A file that was removed or overwritten gets these back, and not those of whatever took its place.
+/// A file that was removed or overwritten gets these back, unless that would make it more readable than it is.
 struct KnownPermissions: Sendable {
   var byPath: [FilePath: FilePermissions] = [:]
   /// The permissions that directories were last seen with.
@@ -146,10 +165,17 @@ struct KnownPermissions: Sendable {
   }
 
   /// Returns the permissions for the next version of a file.
-  func next(for path: FilePath, access: FileAccess) throws(FileProblem) -> FilePermissions {
+  ///
+  /// - Parameter link: the link through which the file is read. An editor may have replaced it with a file.
+  func next(for path: FilePath, link: FilePath? = nil, access: FileAccess) throws(FileProblem)
+    -> FilePermissions
+  {
     let current: FilePermissions? = try FilePermissions(of: path)
     var chosen: FilePermissions = byPath[path] ?? current ?? FilePermissions()
-    if let current, current.restricts(chosen) { chosen = current }
+    if let current { chosen = chosen.limited(by: current) }
+    if let link, let visible: FilePermissions = try FilePermissions(of: link) {
+      chosen = chosen.limited(by: visible)
+    }
     return chosen.overridden(by: access)
   }
 }
