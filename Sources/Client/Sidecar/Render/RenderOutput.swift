@@ -131,8 +131,10 @@ package struct RenderOutput: Sendable {
   }
 
   private func bytes(of keys: ConfigKeys, in format: FileFormat) throws -> [UInt8] {
-    Array(
-      try format.text(of: keys.singleKey ?? keys.merged(), strings: strings, naming: naming).utf8)
+    var whole: ConfigKeys = keys.singleKey ?? keys.merged()
+    // Without a final slash the prefix names a value, which may be a list whether it is indexed or not.
+    whole.isValue = prefixes.count == 1 && !ExactText(prefixes[0]).isFolder
+    return Array(try format.text(of: whole, strings: strings, naming: naming).utf8)
   }
 
   private func rawBytes(of keys: ConfigKeys) throws -> [UInt8] {

@@ -2,7 +2,6 @@
 
 import json
 import random
-from typing import Any
 
 import yaml
 
@@ -42,14 +41,14 @@ class Generator:
         self.random = random.Random(seed)
         self.left_out: set[str] = set()
 
-    def document(self) -> dict[str, Any]:
-        """Returns a map. Most lack some kinds of values, so that every format can hold some."""
+    def document(self) -> object:
+        """Returns a map or a list. Most lack some kinds of values, so each format can hold some."""
         kinds = ("null", "huge", "characters", "keys")
         self.left_out = {kind for kind in kinds if self.random.random() < 0.5}
         document = {f"top{index}": self.value(depth=3) for index in range(4)}
         if self.random.random() < 0.1:
             document[LONG_KEY] = self.value(depth=0)
-        return document
+        return list(document.values()) if self.random.random() < 0.15 else document
 
     def value(self, depth: int) -> object:
         """Returns a scalar, a list or a map."""
@@ -88,7 +87,7 @@ QuotingDumper.add_representer(
 )
 
 
-def text_of(document: dict[str, Any], suffix: str) -> str:
+def text_of(document: object, suffix: str) -> str:
     """Returns a document as JSON or YAML."""
     if suffix == "json":
         return json.dumps(document)

@@ -14,7 +14,7 @@ def load(file: Path) -> object:
     """Returns the content of a file, without the `$schema` that configsync does not publish."""
     with file.open("rb") as stream:
         if file.suffix == ".properties":
-            return javaproperties.load(stream)
+            return javaproperties.loads(decoded(stream.read()))
         if file.suffix == ".json":
             document = json.load(stream)
         elif file.suffix == ".toml":
@@ -29,6 +29,14 @@ def load(file: Path) -> object:
     if isinstance(document, dict):
         document.pop("$schema", None)
     return document
+
+
+def decoded(content: bytes) -> str:
+    """Decodes properties as Java's PropertyResourceBundle does."""
+    try:
+        return content.decode()
+    except UnicodeDecodeError:
+        return content.decode("latin-1")
 
 
 def with_string_keys(value: object) -> object:
