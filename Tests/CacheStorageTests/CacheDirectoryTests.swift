@@ -212,7 +212,7 @@ struct CacheDirectoryTests {
     let always = [
       "schema.json": #"{"required": ["n"]}"#, "any.json": "{}",
       "configsync.yaml":
-        "apiVersion: configsync/v1\nlayers: {p: [base]}\nfiles: [{match: '*.json', ignore: true}]\n",
+        "apiVersion: configsync/v1\nnulls: drop\nlayers: {p: [base]}\nfiles: [{match: '*.json', ignore: true}]\n",
     ]
     func compiled(isReadable: Bool) throws -> Compilation {
       let tree = SourceTree(

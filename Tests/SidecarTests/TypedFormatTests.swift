@@ -48,7 +48,7 @@ struct TypedFormatTests {
     #expect(try EnvQuoting.dotenv(value, of: "/p/a") == text)
   }
 
-  @Test(arguments: ["canary\r", "${canary}", "it's $canary", "'canary\""])
+  @Test(arguments: ["canary\r", "${canary}", "it's $canary", "'canary\"", #"canary'\$"#])
   func dotenvRefusesWithoutQuotingTheValue(value: String) {
     let error = #expect(throws: ConfigRejection.self) { try EnvQuoting.dotenv(value, of: "/p/a") }
     #expect(error?.description.hasPrefix("/p/a: dotenv can't hold") == true)

@@ -67,6 +67,9 @@ struct TreeCompiler {
       units.flatMap { $0.unit.remarks + $0.unit.checks.flatMap(\.diagnostics) }
       + schemas.diagnostics
     diagnostics += found.uniqueFindings()
+    // A parser puts a null in the place of a value that it can't read.
+    let unparsed: Set<String> = Set(broken)
+    diagnostics.removeAll { $0.code == .nullDropped && !unparsed.isDisjoint(with: $0.files) }
     let isValid = !diagnostics.hasErrors
     // Like a policy, a broken flag refuses a commit but leaves its keys known: an earlier release may have applied it.
     diagnostics += flags

@@ -10,7 +10,7 @@ struct MarkPlan: Sendable {
   var previous: KeySpace?
   /// The changes of type that the values don't show.
   var types: [ConfigPath: TypeChange] = [:]
-  /// One key of each folder that turns from a list into a map, or back. Writing it makes `wait` expect the revision.
+  /// The first key of each folder that turns from a list into a map, or back. Writing it makes `wait` expect the revision.
   var reshaped: Set<ConfigPath> = []
 
   /// Returns true if a key is to be written even if its bytes stay the same.
