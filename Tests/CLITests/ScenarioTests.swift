@@ -38,12 +38,16 @@ private func run(_ scenario: String) async throws {
 @Suite(.serialized) struct ConsumerScenarioTests {
   @Test(arguments: ["exec", "render", "scripts", "cache", "outages", "examples", "lock", "labels"])
   func alone(_ name: String) async throws { try await run("Consumers/" + name) }
+}
 
+@Suite(.serialized) struct FormatScenarioTests {
   @Test(
     .enabled(if: pythonOfClient("consumers") != nil),
     arguments: ["formats", "round-trip", "flags", "python", "etcd"])
   func withPackagesOfPyPI(_ name: String) async throws { try await run("Consumers/" + name) }
+}
 
+@Suite(.serialized) struct SidecarScenarioTests {
   @Test func outputs() async throws { try await run("Consumers/outputs") }
 
   @Test(.needsNamespaces) func mounts() async throws { try await run("Consumers/mounts") }
