@@ -45,8 +45,6 @@ func systemLibrary(_ name: String, pkgConfig: String, apt: String) -> Target {
     name: name, path: "Sources/Shared/C/\(name)", pkgConfig: pkgConfig, providers: [.apt([apt])])
 }
 
-let asyncHTTPClient = Target.Dependency.product(
-  name: "AsyncHTTPClient", package: "async-http-client")
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
 let nioTLS = Target.Dependency.product(name: "NIOTLS", package: "swift-nio")
 let x509 = Target.Dependency.product(name: "X509", package: "swift-certificates")
@@ -145,11 +143,11 @@ targets += module(
 
 // Layer 3: edge.
 targets += module("EtcdBackup", in: .member, ["BinaryCoding", "EtcdProtos", "Store", protobuf])
-targets += module(
-  "KeyServices", in: .shared, ["HostSystem", asyncHTTPClient, crypto, nioCore, nioHTTP1, nioSSL])
+targets += module("OutboundHTTP", in: .shared, ["Identity", nioCore, nioHTTP1, nioPosix])
+targets += module("KeyServices", in: .shared, ["HostSystem", "Identity", "OutboundHTTP", crypto])
 targets += module("Encryption", in: .member, ["BinaryCoding", "KeyServices", "Store", crypto])
 targets += module(
-  "Identity", in: .shared, [logging, asn1, crypto, nioCore, nioSSL, nioTLS, x509],
+  "Identity", in: .shared, ["HostSystem", logging, asn1, crypto, nioCore, nioSSL, nioTLS, x509],
   testing: [nioPosix])
 targets += module(
   "GRPCServer", in: .shared,
@@ -159,7 +157,7 @@ targets += module(
   [
     "TextCoding", "CCrypt", "Cluster", "Encryption", "KeyServices", "Store", "EtcdProtos",
     "GRPCServer",
-    "EtcdBackup", "Identity", crypto, jwt, protobuf,
+    "EtcdBackup", "Identity", "OutboundHTTP", crypto, jwt, protobuf,
   ])
 targets += module(
   "Gateway", in: .member,
@@ -185,16 +183,14 @@ targets += module(
 targets += module(
   "GitSource", in: .config,
   [
-    "HostProcess", "HostSystem", "ConfigModel", "CLibGit2", asyncHTTPClient, crypto, nioCore,
-    nioHTTP1, nioSSL,
+    "HostProcess", "HostSystem", "ConfigModel", "CLibGit2", "OutboundHTTP", crypto,
   ])
 
 // Layer 4: assemble.
 targets += module(
   "BugReport", in: .console,
   [
-    "HostProcess", "HostSystem", "ConfigSyncClient", "Identity", asyncHTTPClient, nioCore, nioHTTP1,
-    nioSSL,
+    "HostProcess", "HostSystem", "ConfigSyncClient", "Identity", "OutboundHTTP",
   ])
 targets += module(
   "Sidecar", in: .client,
@@ -235,7 +231,8 @@ targets += module(
     "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
     "ConfigSyncClient", "Daemon",
     "GRPCServer",
-    "GitSource", "Identity", "KeyServices", "Reconciler", "Records", "StoreModel", crypto, logging,
+    "GitSource", "Identity", "KeyServices", "OutboundHTTP", "Reconciler", "Records", "StoreModel",
+    crypto, logging,
     nioHTTP1,
   ])
 targets += module(
@@ -263,7 +260,7 @@ targets += [
       "TextCoding", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
       "GitSource",
       "CProcess", "Encryption", "HostProcess", "HostSystem", "Identity", "JSONSchema", "Jsonnet",
-      "KeyServices",
+      "KeyServices", "OutboundHTTP",
       "Reconciler", "Sealing",
       "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "Records",
       "StoreModel",
@@ -357,7 +354,6 @@ let package = Package(
     .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.2"),
     .package(url: "https://github.com/grpc/grpc-swift-protobuf", from: "2.4.1"),
     .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1"),
-    .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
     .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     .package(url: "https://github.com/vapor/jwt-kit", from: "5.7.1"),
   ],

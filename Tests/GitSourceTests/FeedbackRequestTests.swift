@@ -148,7 +148,6 @@ struct FeedbackRequestTests {
     let sender = try RequestSender(authorities: forge.authorities, deadline: .patience)
     #expect(try await sender.send(request, to: nil) == .delivered)
     #expect(try forge.requests().map(\.body) == ["{}"])
-    for sender in [stranger, sender] { await sender.shutDown() }
     #expect(throws: GitError.self) { try RequestSender(authorities: folder.path + "/none") }
   }
 
@@ -186,6 +185,5 @@ struct FeedbackRequestTests {
       Issue.record("a token without the permission would be tried again for ever")
       return
     }
-    await sender.shutDown()
   }
 }

@@ -1,9 +1,7 @@
-import AsyncHTTPClient
 package import ConfigSyncClient
+import Foundation
 package import Identity
-import NIOCore
-import NIOHTTP1
-import NIOSSL
+import OutboundHTTP
 
 extension Report {
   /// Adds the list of members, and the state and metrics of each endpoint.
@@ -37,24 +35,17 @@ extension Report {
   }
 
   private static func metrics(at endpoint: String, _ settings: TLSSettings) async throws -> String {
-    var tls = TLSConfiguration.makeClientConfiguration()
-    if !settings.authorityFile.isEmpty { tls.trustRoots = .file(settings.authorityFile) }
-    if settings.skipsVerification { tls.certificateVerification = .none }
-    if !settings.certificateFile.isEmpty {
-      tls.certificateChain = try NIOSSLCertificate.fromPEMFile(settings.certificateFile)
-        .map { .certificate($0) }
-      tls.privateKey = .privateKey(try NIOSSLPrivateKey(file: settings.keyFile, format: .pem))
+    let scheme: String = endpoint.contains("://") ? "" : settings.isEmpty ? "http://" : "https://"
+    guard let url = URL(string: scheme + endpoint + "/metrics") else {
+      throw ReportError(description: "the endpoint is not a URL")
     }
-    let limit = TimeAmount.seconds(ReportLimits.answerSeconds)
-    var configuration = HTTPClient.Configuration(
-      tlsConfiguration: tls, redirectConfiguration: .disallow, timeout: .init(read: limit))
-    configuration.httpVersion = .http1Only
-    let scheme = endpoint.contains("://") ? "" : settings.isEmpty ? "http://" : "https://"
-    let request = HTTPClientRequest(url: scheme + endpoint + "/metrics")
-    return try await HTTPClient.withHTTPClient(configuration: configuration) { client in
-      let response = try await client.execute(request, timeout: limit)
-      guard response.status == .ok else { throw ReportError(description: "\(response.status)") }
-      return String(buffer: try await response.body.collect(upTo: ReportLimits.fileBytes))
-    }
+    // Connections to members never use a proxy.
+    let client = OutboundClient(
+      tls: settings,
+      environment: ProcessInfo.processInfo.environment.filter { $0.key == "SSL_CERT_FILE" },
+      timeout: .seconds(ReportLimits.answerSeconds), maxResponseBytes: ReportLimits.fileBytes)
+    let response: OutboundResponse = try await client.send(OutboundRequest(url: url))
+    guard response.status == 200 else { throw ReportError(description: "HTTP \(response.status)") }
+    return String(decoding: response.body, as: UTF8.self)
   }
 }

@@ -39,7 +39,14 @@ struct TLSMaterial: Sendable {
     let suites = try TLSMaterial.suites(settings.cipherSuites)
     var client = TLSConfiguration.makeClientConfiguration()
     client.certificateVerification = settings.skipsVerification ? .none : .fullVerification
-    (client.trustRoots, client.applicationProtocols) = (roots, ["h2"])
+    (client.trustRoots, client.applicationProtocols) = (
+      roots, settings.applicationProtocols ?? ["h2"]
+    )
+    if settings.authorityFile.isEmpty, !settings.systemRootsFile.isEmpty,
+      let extra = try? NIOSSLCertificate.fromPEMFile(settings.systemRootsFile)
+    {
+      client.additionalTrustRoots = [.certificates(extra)]
+    }
     client.apply(settings, suites)
     guard !settings.certificateFile.isEmpty else {
       (certificate, server) = (nil, nil)
@@ -59,7 +66,9 @@ struct TLSMaterial: Sendable {
     if settings.invitesCertificate { server.certificateVerification = .optionalVerification }
     // The first that both sides know is chosen. Clients of gRPC know HTTP/2 alone, while browsers and
     // curl know both, and the gateway answers HTTP/1.1.
-    (server.trustRoots, server.applicationProtocols) = (roots, ["http/1.1", "h2"])
+    (server.trustRoots, server.applicationProtocols) = (
+      roots, settings.applicationProtocols ?? ["http/1.1", "h2"]
+    )
     server.apply(settings, suites)
     client.certificateChain = chain.map { .certificate($0) }
     client.privateKey = .privateKey(key)

@@ -26,6 +26,12 @@ public struct TLSSettings: Hashable, Sendable {
   /// Accepts any certificate of a server. The connection is then open to whoever can redirect it.
   public var skipsVerification = false
 
+  /// The protocols that this side offers by ALPN, preferred first; nil for the default.
+  package var applicationProtocols: [String]?
+  /// A PEM file with CAs that are trusted beside the system's if `authorityFile` is empty: the value
+  /// of `SSL_CERT_FILE`. As in Go and OpenSSL, a missing file is ignored.
+  package var systemRootsFile: String = ""
+
   public init() {}
 
   /// True if the settings list who may connect.

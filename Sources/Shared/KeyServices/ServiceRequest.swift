@@ -1,8 +1,5 @@
-import AsyncHTTPClient
 package import Foundation
-import NIOCore
-import NIOHTTP1
-import NIOSSL
+import OutboundHTTP
 
 /// A request to a service that keeps keys or secrets. Redirections are not followed, since the request
 /// carries credentials.
@@ -49,32 +46,22 @@ package struct ServiceRequest: Sendable {
 
   func send(refusal: (_ status: UInt, _ body: Data) -> String) async throws(KeyServiceError) -> Data
   {
-    var configuration = HTTPClient.Configuration(redirectConfiguration: .disallow)
-    configuration.connectionPool.retryConnectionEstablishment = false
-    if let authoritiesFile {
-      guard let authorities = try? NIOSSLCertificate.fromPEMFile(authoritiesFile) else {
-        throw KeyServiceError("'\(authoritiesFile)' holds no certificate in PEM")
-      }
-      configuration.tlsConfiguration = .makeClientConfiguration()
-      configuration.tlsConfiguration?.trustRoots = .certificates(authorities)
-    }
-    let response: HTTPClient.Response
+    let client = OutboundClient(
+      caFile: authoritiesFile, timeout: KeyServiceLimits.deadline,
+      maxResponseBytes: KeyServiceLimits.bytes)
+    let request = OutboundRequest(
+      method: body == nil ? "GET" : "POST", url: url,
+      headers: headers.sorted(by: <).map { ($0, $1) }, body: body)
+    let response: OutboundResponse
     do {
-      response = try await HTTPClient.withHTTPClient(configuration: configuration) {
-        try await exchange(over: $0)
-      }
+      response = try await client.send(request)
     } catch {
-      // The error's own text may hold a header, and so the token.
-      let reason =
-        (error as? HTTPClientError)?.shortDescription
-        ?? (error is NIOSSLError || error is NIOSSLExtraError
-          ? "its certificate is not trusted" : "no connection")
       throw KeyServiceError(
-        "\(service) at \(authority) can't be reached: \(reason)", isTransient: true)
+        "\(service) at \(authority) can't be reached: \(error)",
+        isTransient: error.kind != .settings)
     }
-    let (status, body) = (
-      response.status.code, Data((response.body ?? ByteBuffer()).readableBytesView)
-    )
+    let status: UInt = UInt(response.status)
+    let body: Data = response.body
     guard status == 200 else {
       throw KeyServiceError(
         "\(service) at \(authority) answers \(status): \(refusal(status, body))",
@@ -82,18 +69,6 @@ package struct ServiceRequest: Sendable {
           || body.range(of: Data("Throttling".utf8)) != nil)
     }
     return body
-  }
-
-  private func exchange(over client: HTTPClient) async throws -> HTTPClient.Response {
-    let request = try HTTPClient.Request(
-      url: url, method: body == nil ? .GET : .POST,
-      headers: HTTPHeaders(headers.sorted(by: <).map { ($0, $1) }),
-      body: body.map { .bytes([UInt8]($0)) })
-    return try await client.execute(
-      request: request,
-      delegate: ResponseAccumulator(request: request, maxBodySize: KeyServiceLimits.bytes),
-      deadline: .now() + TimeAmount(KeyServiceLimits.deadline)
-    ).get()
   }
 
   /// Returns a text with `%` escapes for all but the unreserved characters of RFC 3986.

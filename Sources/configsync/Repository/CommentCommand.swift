@@ -40,9 +40,7 @@ struct CommentCommand: AsyncParsableCommand {
       let isReplaced = try await ForgeClient(address, token: token, by: sender)
         .comment(text, topic: topic, on: number)
       print("\(isReplaced ? "updated" : "added") the comment on \(address.repository) #\(number)")
-      await sender.shutDown()
     } catch {
-      await sender.shutDown()
       throw CommandFailure(.unknown, "can't comment: \(error)")
     }
   }

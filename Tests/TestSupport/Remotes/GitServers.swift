@@ -114,15 +114,15 @@ public enum GitServers {
       """
   }
 
-  struct Certificates {
-    var authorities: String
-    var server: String
-    var serverKey: String
-    var client: String
-    var clientKey: String
+  public struct Certificates {
+    public var authorities: String
+    public var server: String
+    public var serverKey: String
+    public var client: String
+    public var clientKey: String
   }
 
-  static func makeCertificates(_ scratch: String) throws -> Certificates {
+  public static func makeCertificates(_ scratch: String) throws -> Certificates {
     func path(_ name: String) -> String { scratch + "/" + name }
     let key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
     try openssl(

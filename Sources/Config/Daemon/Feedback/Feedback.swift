@@ -10,22 +10,20 @@ public import Reconciler
 /// other events that were still waiting are lost.
 public struct Feedback: Sendable {
   private let queues: [AnnouncementQueue]
-  private let senders: [RequestSender]
 
   /// - Throws: `GitError` if a file with authorities or with a secret can't be read.
   public init(_ destinations: [FeedbackDestination], logger: Logger) throws {
-    var (queues, senders): ([AnnouncementQueue], [RequestSender]) = ([], [])
+    var queues: [AnnouncementQueue] = []
     for destination in destinations {
       _ = try SecretFile.read(destination.secretFile)
       let sender = try RequestSender(authorities: destination.authoritiesFile)
-      senders.append(sender)
       queues.append(
         AnnouncementQueue(destination, logger: logger, now: ReconcilerClock.system.now) {
           request, address throws(CancellationError) in
           try await sender.send(request, to: address)
         })
     }
-    (self.queues, self.senders) = (queues, senders)
+    self.queues = queues
   }
 
   /// Numbers of waiting and of lost announcements, by the name of their destination.
@@ -42,7 +40,6 @@ public struct Feedback: Sendable {
     await withTaskGroup(of: Void.self) { group in
       for queue in queues { group.addTask { await queue.run(on: ContinuousClock()) } }
     }
-    for sender in senders { await sender.shutDown() }
   }
 
   /// Returns the announcer of a source's events.

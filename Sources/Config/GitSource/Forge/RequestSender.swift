@@ -1,10 +1,6 @@
-import AsyncHTTPClient
 import ConfigModel
 import Foundation
-import NIOCore
-import NIOHTTP1
-import NIOSSL
-import Synchronization
+import OutboundHTTP
 
 /// Sends requests to one service, each with a deadline. Redirections are followed only on the same
 /// host.
@@ -20,8 +16,6 @@ public final class RequestSender: Sendable {
 
   /// Longest duration of a request, from the connection to the end of the answer.
   public static let usualDeadline = Duration.seconds(15)
-  /// Connecting may take the deadline divided by this number.
-  private static let connectingShare = 3
   /// Largest number of redirections that are followed. A renamed repository causes one.
   private static let redirections = 3
   /// Pause in seconds if GitHub refuses a request without saying for how long. Its documentation
@@ -36,10 +30,10 @@ public final class RequestSender: Sendable {
   /// Longest pause that a service can impose. A longer one is shortened to it.
   private static let longestPause = Duration.seconds(3600)
 
-  private let configuration: HTTPClient.Configuration
-  private let deadline: Duration
-  /// The HTTP client; nil before the first request.
-  private let client = Mutex<HTTPClient?>(nil)
+  /// The client of `send`.
+  private let statusClient: OutboundClient
+  /// The client of `exchange`.
+  private let listClient: OutboundClient
 
   /// - Parameter authorities: path of a PEM file with the certificate authorities that may certify
   ///   the service, instead of the system's authorities.
@@ -47,40 +41,14 @@ public final class RequestSender: Sendable {
   public init(
     authorities: String? = nil, deadline: Duration = usualDeadline
   ) throws(GitError) {
-    self.deadline = deadline
-    var configuration = HTTPClient.Configuration()
-    configuration.redirectConfiguration = .disallow
-    configuration.timeout = .init(
-      connect: TimeAmount(deadline / RequestSender.connectingShare), read: TimeAmount(deadline))
-    configuration.httpVersion = .http1Only
-    var tls = TLSConfiguration.makeClientConfiguration()
-    tls.minimumTLSVersion = .tlsv12
-    if let authorities {
-      do {
-        tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authorities))
-      } catch {
-        throw .failed(operation: "read '\(authorities)'", reason: "it holds no certificate in PEM")
-      }
-    }
-    configuration.tlsConfiguration = tls
-    self.configuration = configuration
-  }
-
-  /// Closes the connections. Must be called after the last request.
-  public func shutDown() async {
-    let client = client.withLock { client in
-      defer { client = nil }
-      return client
-    }
-    try? await client?.shutdown()
-  }
-
-  private var connected: HTTPClient {
-    client.withLock { client in
-      if let client { return client }
-      let made = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
-      client = made
-      return made
+    statusClient = OutboundClient(
+      caFile: authorities, timeout: deadline, maxResponseBytes: RequestSender.answerBytes)
+    listClient = OutboundClient(
+      caFile: authorities, timeout: deadline, maxResponseBytes: RequestSender.listBytes)
+    do {
+      try statusClient.checkTLSFiles()
+    } catch {
+      throw .failed(operation: "load the CA file", reason: error.description)
     }
   }
 
@@ -90,72 +58,52 @@ public final class RequestSender: Sendable {
   public func send(
     _ request: OutgoingRequest, to address: StatusAddress?
   ) async throws(CancellationError) -> Outcome {
-    let outgoing = RequestSender.wire(request)
-    let (client, deadline) = (connected, deadline)
-    let outcome: Outcome?
     do {
-      // The client's own deadline covers only the time until the answer's head.
-      outcome = try await withThrowingTaskGroup(of: Outcome?.self) { group in
-        group.addTask {
-          let response = try await RequestSender.answer(
-            to: outgoing, from: client, within: TimeAmount(deadline))
-          return try await RequestSender.outcome(response, of: request, to: address)
-        }
-        group.addTask {
-          try await Task.sleep(for: deadline)
-          return nil
-        }
-        defer { group.cancelAll() }
-        return try await group.next() ?? nil
-      }
+      var outgoing: OutboundRequest = try RequestSender.wire(request)
+      outgoing.needsOnlyStatus = true
+      let response = try await RequestSender.answer(to: outgoing, from: statusClient)
+      return RequestSender.outcome(response, of: request, to: address)
     } catch {
       if Task.isCancelled { throw CancellationError() }
-      // The error's own text may hold a header, and so the token.
-      let reason = (error as? HTTPClientError)?.shortDescription ?? "the connection failed"
-      return .failed(reason, retryAfter: nil)
+      return .failed(error.description, retryAfter: nil)
     }
-    if Task.isCancelled { throw CancellationError() }
-    return outcome ?? .failed("no whole answer in time", retryAfter: nil)
   }
 
   /// Sends a request once, and returns the body of its answer.
   ///
   /// - Throws: `ForgeRefusal`, or `OutgoingError` if there is no answer.
   func exchange(_ method: String, _ request: OutgoingRequest) async throws -> [UInt8] {
-    var outgoing = RequestSender.wire(request)
-    outgoing.method = HTTPMethod(rawValue: method)
-    if request.body.isEmpty { outgoing.body = nil }
-    let (status, body): (Int, ByteBuffer)
+    let response: OutboundResponse
     do {
-      let response = try await RequestSender.answer(
-        to: outgoing, from: connected, within: TimeAmount(deadline))
-      status = Int(response.status.code)
-      body = try await response.body.collect(upTo: RequestSender.listBytes)
+      var outgoing: OutboundRequest = try RequestSender.wire(request)
+      outgoing.method = method
+      if request.body.isEmpty { outgoing.body = nil }
+      response = try await RequestSender.answer(to: outgoing, from: listClient)
     } catch {
-      throw OutgoingError((error as? HTTPClientError)?.shortDescription ?? "the connection failed")
+      throw OutgoingError(error.description)
     }
-    guard (200..<300).contains(status) else {
-      throw ForgeRefusal(
-        status: status, reason: RequestSender.shown(String(buffer: body), for: request))
+    guard (200..<300).contains(response.status) else {
+      let answer: String = String(decoding: response.body, as: UTF8.self)
+      throw ForgeRefusal(status: response.status, reason: RequestSender.shown(answer, for: request))
     }
-    return Array(buffer: body)
+    return Array(response.body)
   }
 
   /// Sends the request and follows redirections on the same host. Another host must not get the
   /// token, so a redirection there is returned as the answer.
   private static func answer(
-    to request: HTTPClientRequest, from client: HTTPClient, within deadline: TimeAmount
-  ) async throws -> HTTPClientResponse {
+    to request: OutboundRequest, from client: OutboundClient
+  ) async throws(OutboundFailure) -> OutboundResponse {
     var request = request
     for _ in 0..<redirections {
-      let response = try await client.execute(request, timeout: deadline)
-      guard [301, 302, 307, 308].contains(Int(response.status.code)),
-        let location = response.headers.first(name: "location"),
-        let next = sameHost(location, as: request.url)
+      let response: OutboundResponse = try await client.send(request)
+      guard [301, 302, 307, 308].contains(response.status),
+        let location = response.header("Location"),
+        let next = sameHost(location, as: request.url.absoluteString), let url = URL(string: next)
       else { return response }
-      request.url = next
+      request.url = url
     }
-    return try await client.execute(request, timeout: deadline)
+    return try await client.send(request)
   }
 
   /// Returns the absolute URL of a redirection; nil if it leads to another host, port or scheme. A
@@ -169,31 +117,25 @@ public final class RequestSender: Sendable {
     return next.absoluteString
   }
 
-  private static func wire(_ request: OutgoingRequest) -> HTTPClientRequest {
-    var outgoing = HTTPClientRequest(url: request.url)
-    outgoing.method = .POST
-    outgoing.headers.add(name: "Content-Type", value: "application/json")
-    outgoing.headers.add(name: "User-Agent", value: "configsync")
-    for header in request.headers { outgoing.headers.add(name: header.name, value: header.value) }
-    outgoing.body = .bytes(ByteBuffer(bytes: request.body))
-    return outgoing
+  private static func wire(_ request: OutgoingRequest) throws(OutboundFailure) -> OutboundRequest {
+    guard let url = URL(string: request.url) else {
+      throw OutboundFailure(.settings, "the URL is invalid")
+    }
+    return OutboundRequest(
+      method: "POST", url: url,
+      headers: [("Content-Type", "application/json")] + request.headers.map { ($0.name, $0.value) },
+      body: Data(request.body))
   }
 
   private static func outcome(
-    _ response: HTTPClientResponse, of request: OutgoingRequest, to address: StatusAddress?
-  ) async throws -> Outcome {
-    let status = Int(response.status.code)
+    _ response: OutboundResponse, of request: OutgoingRequest, to address: StatusAddress?
+  ) -> Outcome {
+    let status: Int = response.status
     if (200..<300).contains(status) { return .delivered }
-    let answer: String
-    do {
-      let body = try await response.body.collect(upTo: answerBytes)
-      answer = String(decoding: body.readableBytesView, as: UTF8.self)
-    } catch is NIOTooManyBytesError {
-      answer = ""
-    }
+    let answer: String = String(decoding: response.body, as: UTF8.self)
     if address?.isRepetition(status: status, answer) == true { return .delivered }
     let message = "\(status) \(shown(answer, for: request))"
-    func number(_ name: String) -> Int? { response.headers.first(name: name).flatMap(Int.init) }
+    func number(_ name: String) -> Int? { response.header(name).flatMap(Int.init) }
     var pause = number("Retry-After")
     // After too many requests, GitHub names the time at which its limit is reset. The pause lasts
     // until then, and at least a minute.

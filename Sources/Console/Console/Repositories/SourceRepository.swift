@@ -117,10 +117,8 @@ actor SourceRepository {
             "`\(facts.author.name.replacing("`", with: "'"))` has asked for this in the console of configsync.\n\n\(facts.body ?? "")"
         )
         attempts[attempts.count - 1].url = url
-        await sender.shutDown()
         return url
       } catch {
-        await sender.shutDown()
         throw ConsoleError(
           .unavailable, "The branch \(branch) is pushed, but has no pull request: \(error)")
       }
