@@ -251,11 +251,25 @@ public enum Configsync_V1_Configuration: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "Login" metadata.
+        public enum Login: Sendable {
+            /// Request type for "Login".
+            public typealias Input = Configsync_V1_LoginRequest
+            /// Response type for "Login".
+            public typealias Output = Configsync_V1_LoginResponse
+            /// Descriptor for "Login".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Configuration"),
+                method: "Login",
+                type: .unary
+            )
+        }
         /// Descriptors for all methods in the "configsync.v1.Configuration" service.
         public static let descriptors: [GRPCCore.MethodDescriptor] = [
             Publish.descriptor,
             Authors.descriptor,
-            Origin.descriptor
+            Origin.descriptor,
+            Login.descriptor
         ]
     }
 }
@@ -343,6 +357,29 @@ extension Configsync_V1_Configuration {
             deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_OriginResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_OriginResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "Login" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the OIDC issuers at which people sign in, and identifies the caller. It needs no credentials.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_LoginRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_LoginRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_LoginResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func login<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_LoginRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_LoginRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_LoginResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_LoginResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
     }
 
@@ -464,6 +501,40 @@ extension Configsync_V1_Configuration {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "Login" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the OIDC issuers at which people sign in, and identifies the caller. It needs no credentials.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_LoginRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_LoginRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_LoginResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func login<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_LoginRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_LoginRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_LoginResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_LoginResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Configsync_V1_Configuration.Method.Login.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -553,6 +624,35 @@ extension Configsync_V1_Configuration.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_OriginRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_OriginResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Login" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the OIDC issuers at which people sign in, and identifies the caller. It needs no credentials.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Configsync_V1_LoginRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func login<Result>(
+        request: GRPCCore.ClientRequest<Configsync_V1_LoginRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_LoginResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.login(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_LoginRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_LoginResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -656,6 +756,39 @@ extension Configsync_V1_Configuration.ClientProtocol {
             metadata: metadata
         )
         return try await self.origin(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Login" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the OIDC issuers at which people sign in, and identifies the caller. It needs no credentials.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func login<Result>(
+        _ message: Configsync_V1_LoginRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_LoginResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Configsync_V1_LoginRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.login(
             request: request,
             options: options,
             onResponse: handleResponse
