@@ -9,7 +9,7 @@ public struct AccessPolicy: Hashable, Sendable, Codable {
   }
 
   public struct Grant: Hashable, Sendable, Codable {
-    /// A key; with a slash at its end, all keys in the folder.
+    /// A key; with a slash at its end, all keys in the folder. `AccessNames.secretless` may precede it.
     public var prefix: ExactText
     public var access: Right
 
@@ -49,10 +49,15 @@ public struct AccessDifference: Hashable, Sendable, Codable {
 
   /// The change for people, such as `ada loses /production/payments/ (read)`.
   public var text: String {
-    switch (old, new) {
+    let keys: ExactText? = AccessNames.keys(ofSecretless: self.prefix)
+    let prefix: String = keys.map { "\($0) without secrets" } ?? self.prefix.description
+    let group: String? = AccessNames.group(ofUser: self.identity.description)
+    let identity: String = group.map { "group \($0)" } ?? self.identity.description
+    let isNewUser: Bool = self.isNewUser == true && group == nil
+    return switch (old, new) {
     case (let old?, let new?): "\(identity): \(prefix) \(old.rawValue) → \(new.rawValue)"
     case (nil, let new?):
-      "\(identity)\(isNewUser == true ? ", a new user," : "") gains \(prefix) (\(new.rawValue))"
+      "\(identity)\(isNewUser ? ", a new user," : "") gains \(prefix) (\(new.rawValue))"
     case (let old?, nil): "\(identity) loses \(prefix) (\(old.rawValue))"
     case (nil, nil): "\(identity): \(prefix) unchanged"
     }

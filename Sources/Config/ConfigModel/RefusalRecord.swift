@@ -53,6 +53,27 @@ public struct RefusalRecord: Hashable, Sendable, Codable {
     }
   }
 
+  /// Adds the lines that `withholdFileContents` has removed.
+  ///
+  /// - Parameter tree: the files of the refused commit.
+  package mutating func quote(from tree: SourceTree) {
+    let errors: [Diagnostic] = findings.compactMap { finding in
+      let start: SourcePosition = SourcePosition(line: finding.line, column: finding.column)
+      let end: SourcePosition =
+        finding.endColumn.map { SourcePosition(line: finding.line, column: $0) }
+        ?? SourcePosition(line: finding.line + 1, column: 1)
+      let span: SourceSpan = SourceSpan(file: finding.file, start: start, end: end)
+      return DiagnosticCode(rawValue: finding.code).map { Diagnostic($0, at: span, "") }
+    }
+    // An error that the record lacks may be about a secret in the same file.
+    guard errors.count == findingCount, errors.count == findings.count else { return }
+    for (index, error) in errors.enumerated() where findings[index].lines == nil {
+      findings[index].lines = tree.file(at: error.span.file).flatMap {
+        RefusalRecord.lines(at: error.span, of: $0, errors)
+      }
+    }
+  }
+
   private static func lines(at span: SourceSpan, of file: SourceTree.File, _ errors: [Diagnostic])
     -> [Line]?
   {

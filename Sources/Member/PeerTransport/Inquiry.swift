@@ -35,6 +35,16 @@ package func inquireReport(of peer: Peer, as identity: TLSIdentity?) async -> Pe
   }
 }
 
+/// Asks a member whether it supports groups and lockouts; nil without a response.
+package func inquireFeatures(of peer: Peer, as identity: TLSIdentity?) async -> Bool? {
+  guard let address = peer.urls.compactMap(PeerAddress.init(url:)).first else { return nil }
+  return switch try? await ask(.featureInquiry, at: address, as: identity) {
+  case .report: true
+  case .refused(PeerFrame.Hello.versionRefusal): false
+  default: nil
+  }
+}
+
 /// Sends a claim to the member at `address`. One of an earlier release is asked for its roster.
 func present(
   _ claim: DirectoryClaim, after hello: PeerFrame.Hello, at address: PeerAddress,

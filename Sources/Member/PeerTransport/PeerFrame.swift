@@ -14,6 +14,8 @@
 // A member with a new data directory sends a claim: an inquiry with a third magic, the fields of a
 // hello, and the body in ClaimCoding.swift. The response is a testimony. Releases without claims
 // refuse it as an inquiry of another version.
+//
+// An inquiry with a fourth magic asks for the report, too. Releases without groups and lockouts refuse it.
 
 import BinaryCoding
 import Cluster
@@ -70,12 +72,14 @@ enum PeerFrame: Hashable {
   case roster(Roster)
   case lease(LeaseMessage)
   case reportInquiry
+  case featureInquiry
   case report(PeerReport)
   case claim(Hello, DirectoryClaim)
   case testimony(Testimony)
 
   static let claimMagic: UInt64 = 0x314d_4941_4c43_5343  // "CSCLAIM1"
   static let reportMagic: UInt64 = 0x5452_4f50_4552_5343  // "CSREPORT"
+  static let featureMagic: UInt64 = 0x5350_554f_5247_5343  // "CSGROUPS"
 
   struct Hello: Hashable {
     /// Reason sent to a member with another version of the protocol.
@@ -147,6 +151,9 @@ enum PeerFrame: Hashable {
     case .reportInquiry:
       writer.write(UInt8(8))
       writer.write(PeerFrame.reportMagic)
+    case .featureInquiry:
+      writer.write(UInt8(8))
+      writer.write(PeerFrame.featureMagic)
     case .report(let report):
       writer.write(UInt8(12))
       writer.write(report)
@@ -184,6 +191,7 @@ enum PeerFrame: Hashable {
       switch try reader.read(UInt64.self) {
       case Hello.magic: self = .inquiry
       case PeerFrame.reportMagic: self = .reportInquiry
+      case PeerFrame.featureMagic: self = .featureInquiry
       case PeerFrame.claimMagic:
         let hello: Hello = try reader.readHello()
         self = .claim(hello, try reader.readClaim(after: hello))

@@ -104,7 +104,8 @@ final class PeerReceiver: ChannelInboundHandler {
     case (.expectsHello, .hello(let hello)): greet(hello, context: context)
     case (.expectsHello, .claim(let hello, let claim)):
       witness(claim, after: hello, context: context)
-    case (.expectsHello, .reportInquiry): reply(.report(delegate.selfReport()), context: context)
+    case (.expectsHello, .reportInquiry), (.expectsHello, .featureInquiry):
+      reply(.report(delegate.selfReport()), context: context)
     case (.expectsHello, .inquiry):
       let roster = PeerFrame.Roster(cluster: cluster, peers: delegate.roster())
       reply(.roster(roster), context: context)

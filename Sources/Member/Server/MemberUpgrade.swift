@@ -35,13 +35,17 @@ struct MemberUpgrade {
 
   private func askOthers() async {
     let known = member.versions.withLock { $0 }
+    let features: PeerFeatures = member.features.withLock { $0 }
     await withDiscardingTaskGroup { group in
       for peer in member.roster()
-      where peer.id != member.configuration.id && !known.isUpgraded(peer.id) {
-
+      where peer.id != member.configuration.id
+        && (!known.isUpgraded(peer.id) || features.needsInquiry(peer.id))
+      {
         group.addTask {
           guard let report = await inquireReport(of: peer, as: identity) else { return }
           member.versions.withLock { $0.note(report.format, of: peer.id) }
+          guard let isSupported = await inquireFeatures(of: peer, as: identity) else { return }
+          member.features.withLock { $0.note(isSupported: isSupported, by: peer.id) }
         }
       }
     }

@@ -96,3 +96,10 @@ public struct Outcome: Hashable, Sendable {
   /// The store's revision after the command.
   public var revision: Revision
 }
+
+extension Outcome {
+  /// Creates the outcome of a command that was refused before it was proposed.
+  package init(refusing request: RequestID, with error: StoreError, at revision: Revision) {
+    self.init(request: request, result: .failure(error), revision: revision)
+  }
+}

@@ -133,12 +133,32 @@ struct AccessReader {
     }
     var grants: [ExactText: AccessPolicy.Right] = [:]
     for item in items {
-      guard let grant = grant(item) else { continue }
-      grants[grant.prefix] = grants[grant.prefix]?.joined(with: grant.access) ?? grant.access
+      guard let whole = grant(item) else { continue }
+      for grant in readsSecrets(item) ? [whole] : AccessReader.withoutSecrets(whole) {
+        grants[grant.prefix] = grants[grant.prefix]?.joined(with: grant.access) ?? grant.access
+      }
     }
     policy.roles[role.key] = grants.sorted { $0.key < $1.key }
       .map { AccessPolicy.Grant(prefix: $0.key, access: $0.value) }
     count += items.count
+  }
+
+  private mutating func readsSecrets(_ grant: ConfigValue) -> Bool {
+    guard let secrets = grant["secrets"] else { return true }
+    guard case .boolean(let isAllowed) = secrets.content else {
+      invalid(secrets.span, "secrets must be true or false")
+      return false
+    }
+    return isAllowed
+  }
+
+  /// Returns the grants that stand for one with `secrets: false`. Records have no secrets.
+  private static func withoutSecrets(_ grant: AccessPolicy.Grant) -> [AccessPolicy.Grant] {
+    guard grant.access != .write, !ReservedKeys.contains(grant.prefix.bytes) else { return [grant] }
+    let masked: ExactText = ExactText(AccessNames.secretless + grant.prefix.description)
+    let read: AccessPolicy.Grant = AccessPolicy.Grant(prefix: masked, access: .read)
+    let write: AccessPolicy.Grant = AccessPolicy.Grant(prefix: grant.prefix, access: .write)
+    return grant.access == .read ? [read] : [read, write]
   }
 
   private mutating func grant(_ value: ConfigValue) -> AccessPolicy.Grant? {
@@ -146,8 +166,8 @@ struct AccessReader {
       invalid(value.span, "a grant is a map with 'prefix' and 'access'")
       return nil
     }
-    for member in members where !["prefix", "access"].contains(member.key) {
-      unknown(member, among: ["access", "prefix"])
+    for member in members where !["prefix", "access", "secrets"].contains(member.key) {
+      unknown(member, among: ["access", "prefix", "secrets"])
     }
     guard let prefix = value["prefix"], let access = value["access"] else {
       invalid(value.span, "a grant has 'prefix' and 'access'")
@@ -233,13 +253,13 @@ struct AccessReader {
     _ value: ConfigValue, into members: inout [String: Set<ExactText>]
   ) {
     guard case .map(let fields) = value.content else {
-      return invalid(value.span, "a binding is a map with 'role' and 'identities'")
+      return invalid(value.span, "a binding is a map with 'role', and 'identities' or 'groups'")
     }
-    for field in fields where !["role", "identities"].contains(field.key) {
-      unknown(field, among: ["identities", "role"])
+    for field in fields where !["role", "identities", "groups"].contains(field.key) {
+      unknown(field, among: ["groups", "identities", "role"])
     }
-    guard let role = value["role"], let identities = value["identities"] else {
-      return invalid(value.span, "a binding has 'role' and 'identities'")
+    guard let role = value["role"], value["identities"] != nil || value["groups"] != nil else {
+      return invalid(value.span, "a binding has 'role', and 'identities' or 'groups'")
     }
     guard case .string(let name) = role.content else {
       return invalid(role.span, "role is the name of a role, a text", hint: "write it in quotes")
@@ -251,6 +271,8 @@ struct AccessReader {
         role.span, "there is no role '\(name)' under 'roles'",
         hint: near.map { "did you mean '\($0)'?" })
     }
+    if let groups = value["groups"] { readGroups(groups, of: name, into: &members) }
+    guard let identities = value["identities"] else { return }
     guard case .sequence(let items) = identities.content, !items.isEmpty else {
       return invalid(
         identities.span, "the identities of '\(name)' are a list, with at least one",
@@ -258,6 +280,31 @@ struct AccessReader {
     }
     for item in items {
       if let identity = identity(item) { members[name, default: []].insert(ExactText(identity)) }
+    }
+    count += items.count
+  }
+
+  private mutating func readGroups(
+    _ groups: ConfigValue, of role: String, into members: inout [String: Set<ExactText>]
+  ) {
+    guard case .sequence(let items) = groups.content, !items.isEmpty else {
+      return invalid(
+        groups.span, "the groups of '\(role)' must be a list with at least one item",
+        hint: "for example '[\"oidc:payments\"]'")
+    }
+    for item in items {
+      guard case .string(let name) = item.content else {
+        invalid(item.span, "a group must be a string", hint: "put it in quotes")
+        continue
+      }
+      // Directory services allow spaces in the name of a group.
+      guard !name.isEmpty, name.utf8.count <= Self.nameBytes,
+        !name.utf8.contains(where: { $0 < 0x20 || $0 == 0x7f })
+      else {
+        invalid(item.span, "a group must have 1 to \(Self.nameBytes) bytes, on one line")
+        continue
+      }
+      members[role, default: []].insert(ExactText(AccessNames.group + name))
     }
     count += items.count
   }
@@ -274,6 +321,10 @@ struct AccessReader {
       }
     guard isName else {
       invalid(value.span, "an identity has up to \(Self.nameBytes) bytes and no spaces")
+      return nil
+    }
+    if let group = AccessNames.group(ofUser: text) {
+      invalid(value.span, "'\(text)' is a group", hint: "list '\(group)' under 'groups'")
       return nil
     }
     return text

@@ -217,7 +217,8 @@ struct OwnerStage {
     _ changes: [AccessDifference], _ owners: OwnerTable, _ author: Author
   ) {
     for change in changes {
-      let folder = ConfigPath(key: change.prefix.description).folder
+      let prefix: ExactText = AccessNames.keys(ofSecretless: change.prefix) ?? change.prefix
+      let folder = ConfigPath(key: prefix.description).folder
       var concerned = owners.owners(of: folder).map { [$0] } ?? []
       if change.prefix.isFolder {
         concerned += owners.entries.filter { $0.folder.isInside(folder) }.map(\.owners)
@@ -227,7 +228,7 @@ struct OwnerStage {
       }
       report(
         entry,
-        at: settings.accessPlaces.prefixes[change.prefix]
+        at: settings.accessPlaces.prefixes[prefix]
           ?? SourceSpan(file: Settings.accessFileName), key: entry.prefix.folder,
         "'\(change.text)' is decided by \(author.name), who does not own '\(entry.prefix)'")
     }

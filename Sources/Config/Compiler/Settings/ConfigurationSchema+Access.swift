@@ -26,7 +26,11 @@ extension ConfigurationSchema {
                   "description": "A key, or with a slash at its end all keys in a folder.",
                   "type": "string", "pattern": "^/"
                 },
-                "access": {"enum": ["read", "write", "readwrite"]}
+                "access": {"enum": ["read", "write", "readwrite"]},
+                "secrets": {
+                  "description": "If false, encrypted values are masked.",
+                  "type": "boolean", "default": true
+                }
               }
             }
           }
@@ -36,13 +40,18 @@ extension ConfigurationSchema {
           "type": "array",
           "items": {
             "type": "object",
-            "required": ["role", "identities"],
+            "required": ["role"],
+            "anyOf": [{"required": ["identities"]}, {"required": ["groups"]}],
             "additionalProperties": false,
             "properties": {
               "role": {"type": "string", "pattern": "^[A-Za-z0-9._/-]+$"},
               "identities": {
                 "description": "Names of users, addresses, or names in certificates.",
                 "type": "array", "minItems": 1, "items": {"type": "string", "pattern": "^\\S+$"}
+              },
+              "groups": {
+                "description": "Groups in OIDC tokens, with the issuer's groups prefix.",
+                "type": "array", "minItems": 1, "items": {"type": "string", "minLength": 1}
               }
             }
           }

@@ -18,6 +18,7 @@ extension ClusterMember {
   }
 
   package func greeted(by member: MemberID) {
+    features.withLock { $0.doubt(member) }
     admission.noteConnection(from: member, membership: status.membership)
   }
 

@@ -29,6 +29,12 @@ package struct PeerVersions: Sendable {
 }
 
 extension ClusterMember {
+  /// False while a member of release 50f4c3f may be running. It would stop at a command with groups.
+  package var supportsGroupsAndLockouts: Bool {
+    let membership: Membership = status.membership
+    return features.withLock { $0.areAvailable(in: membership, with: configuration.id) }
+  }
+
   /// Refuses a command at which a member of the former release would stop.
   func checkAllKnow(_ action: Command.Action) throws(ClusterError) {
     switch action {

@@ -202,7 +202,9 @@ struct Applying {
       guard case .transaction(let done) = result, done.hasSucceeded else { return result }
       for change in edit.changes { _ = try table.apply(change, &position) }
       // The caller could not correct a mistake if it had lost its own rights.
-      do { try table.read().rights(of: command.caller).checkRoot() } catch StoreError.auth {
+      do {
+        try table.read().replicatedRights(of: command.caller).checkRoot()
+      } catch StoreError.auth {
         throw StoreError.auth(.rootNeeded)
       }
       return result

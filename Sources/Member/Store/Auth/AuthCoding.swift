@@ -11,6 +11,11 @@ extension ByteWriter {
       write(UInt8(2))
       write(name.bytes)
       write(provenAt)
+    case .groupMember(let name, let groups, let provenAt):
+      write(3, name)
+      write(provenAt)
+      write(UInt32(groups.count))
+      for group in groups { write(group.bytes) }
     }
   }
 
@@ -67,6 +72,12 @@ extension ByteReader {
     case 0: return .cluster
     case 1: return .nobody
     case 2: return .user(try readName(), provenAt: try read(UInt64.self))
+    case 3:
+      let name: AuthName = try readName()
+      let provenAt: UInt64 = try read(UInt64.self)
+      var groups: [AuthName] = []
+      for _ in 0..<(try readCount(minimumSize: 1)) { groups.append(try readName()) }
+      return .groupMember(name, groups: groups, provenAt: provenAt)
     default: throw DecodingFailure("an unknown kind of caller")
     }
   }

@@ -20,6 +20,8 @@ package struct AuthState: Sendable {
   package internal(set) var roles: [AuthName: [Permission]] = [:]
   /// The keys that a combination of roles makes readable and writable.
   private var grants: [[AuthName]: Grants] = [:]
+  /// The users and groups that are locked out.
+  private(set) var lockedUsers: Set<AuthName> = []
 
   init(version: AuthVersion) { self.version = version }
 
@@ -28,8 +30,15 @@ package struct AuthState: Sendable {
   /// Returns the rights of a caller.
   ///
   /// - Throws: `AuthError.callerUnknown` if the caller has no token, `.tokenInvalid` if the token
-  ///   is no longer valid.
+  ///   is no longer valid, `.permissionDenied` if the user is locked out.
   package func rights(of caller: Caller) throws(StoreError) -> Rights {
+    if bars(caller) { throw .auth(.permissionDenied) }
+    return try replicatedRights(of: caller)
+  }
+
+  /// Returns the permissions with which a command is applied. They ignore a user's lockout, as release
+  /// 50f4c3f does: a member refuses a locked user before it proposes a command.
+  func replicatedRights(of caller: Caller) throws(StoreError) -> Rights {
     guard isEnabled else { return .everything }
     switch caller {
     case .cluster: return .everything
@@ -41,6 +50,15 @@ package struct AuthState: Sendable {
         throw .auth(.tokenInvalid)
       }
       return user.roles.contains(.root) ? .everything : .some(grants[user.roles] ?? Grants())
+    case .groupMember(let name, _, let provenAt):
+      guard provenAt <= version.revision,
+        provenAt >= max(users[name]?.since ?? 0, version.enabledAt ?? 0)
+      else {
+        throw .auth(.tokenInvalid)
+      }
+      let held: [AuthName] = roles(of: caller)
+      if held.isEmpty, users[name] == nil { throw .auth(.permissionDenied) }
+      return held.contains(.root) ? .everything : .some(grants[held] ?? combinedGrants(of: held))
     }
   }
 
@@ -56,15 +74,24 @@ package struct AuthState: Sendable {
   /// - Complexity: O(*p* log *p*) in the permissions of each such combination.
   mutating func collectGrants() {
     grants = [:]
+    lockedUsers = Set(roles.keys.compactMap(\.lockedUser))
+    for list in Set(users.values.map(\.roles)) { grants[list] = combinedGrants(of: list) }
+  }
+
+  private func combinedGrants(of list: [AuthName]) -> Grants {
     let protected = (roles[.protected] ?? []).filter(\.kind.writes).map(\.range)
-    for list in Set(users.values.map(\.roles)) {
-      let permissions = list.flatMap { roles[$0] ?? [] }
-      var granted = Grants()
-      granted.readable.insert(permissions.filter(\.kind.reads).map(\.range))
-      granted.writable.insert(
-        permissions.filter(\.kind.writes).flatMap { AuthState.parts(of: $0.range, protected) })
-      grants[list] = granted
+    let permissions = list.flatMap { roles[$0] ?? [] }
+    let readable: [KeyRange] = permissions.filter(\.kind.reads).map(\.range)
+    let secretless: [KeyRange] = permissions.compactMap(\.secretlessRange)
+    var granted = Grants()
+    granted.readable.insert(readable)
+    granted.writable.insert(
+      permissions.filter(\.kind.writes).flatMap { AuthState.parts(of: $0.range, protected) })
+    if !secretless.isEmpty {
+      granted.visible = KeyRangeSet()
+      granted.visible?.insert(readable + secretless)
     }
+    return granted
   }
 }
 
@@ -84,6 +111,8 @@ package struct AuthVersion: Hashable, Sendable {
 package struct Grants: Sendable {
   var readable = KeyRangeSet()
   var writable = KeyRangeSet()
+  /// The keys that may be read with or without their secrets; nil if these are the readable ones.
+  var visible: KeyRangeSet?
 }
 
 /// The rights of a caller.

@@ -32,9 +32,17 @@ public enum Caller: Hashable, Sendable {
   ///   if the user's password changes, if the user is deleted, or if permissions are disabled. It
   ///   is not valid for a later user with the same name.
   case user(AuthName, provenAt: UInt64)
+  /// A person or job that an issuer has put in groups. It has their roles, and those of the user with
+  /// its name, who need not exist. `AuthState.caller(named:groups:)` creates it.
+  case groupMember(AuthName, groups: [AuthName], provenAt: UInt64)
 
   /// The name of the user; nil for the cluster and for a client without a token.
-  package var user: AuthName? { if case .user(let name, _) = self { name } else { nil } }
+  package var user: AuthName? {
+    switch self {
+    case .user(let name, _), .groupMember(let name, _, _): name
+    case .cluster, .nobody: nil
+    }
+  }
 }
 
 /// The permission of a role to read or write the keys of a range.

@@ -9,7 +9,7 @@ extension Command {
   /// - Throws: `AuthError.callerUnknown`, `.tokenInvalid` or `.permissionDenied`.
   func check(_ state: AuthState, leases: LeaseBook) throws {
     guard state.isEnabled, caller != .cluster else { return }
-    var check = AuthorizationCheck(rights: try state.rights(of: caller), leases: leases)
+    var check = AuthorizationCheck(rights: try state.replicatedRights(of: caller), leases: leases)
     switch action {
     case .put(let put): try check.check(put)
     case .delete(let delete): try check.check(delete)

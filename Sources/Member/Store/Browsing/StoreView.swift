@@ -18,10 +18,15 @@ package struct StoreView: Sendable {
   private let rights: Rights
   package let caller: Caller
 
+  /// - Parameter encryptsSecrets: true if the cluster has a master key. Permissions to read without
+  ///   secrets then count, since a view decrypts nothing.
   /// - Throws: `StoreError.auth` if the caller is unknown, or its login has ended.
-  package init(of store: KeyValueStore, for caller: Caller) throws(StoreError) {
+  package init(
+    of store: KeyValueStore, for caller: Caller, encryptsSecrets: Bool = false
+  ) throws(StoreError) {
     (self.store, self.caller, state) = (store, caller, store.newestState)
-    rights = try state.ground.auth.rights(of: caller)
+    let own: Rights = try state.ground.auth.rights(of: caller)
+    rights = encryptsSecrets ? own.secretless ?? own : own
   }
 
   package var position: StorePosition { state.position }
@@ -46,7 +51,8 @@ package struct StoreView: Sendable {
 
   /// Returns the result of a query, at the view's position or a later one.
   package func range(_ query: RangeQuery) throws -> RangeResult {
-    try store.range(query, for: caller).result
+    try rights.checkRead(query.range)
+    return try store.range(query).result
   }
 
   /// Returns the number of keys in a range.
@@ -91,7 +97,8 @@ package struct StoreView: Sendable {
   }
 
   package func author(of key: Key, at revision: Revision) throws -> AuthName? {
-    try store.authors(of: [(key, revision)], for: caller)[0]
+    try rights.checkRead(.single(key))
+    return try store.authors(of: [(key, revision)], for: .cluster)[0]
   }
 
   /// Returns the first keys of a range whose name or value has the words. Of a value that is only in the

@@ -8,6 +8,8 @@ package final class WatchHub: Sendable {
     var streams: [WatchStream] = []
     var nextStream: UInt64 = 0
     var allowsStreams = true
+    /// The version of the permissions at the last search for locked users.
+    var authVersion: AuthVersion = .initial
   }
 
   private let store: KeyValueStore
@@ -31,11 +33,13 @@ package final class WatchHub: Sendable {
   }
 
   /// Opens a stream, which the caller must close.
-  package func openStream() -> WatchStream {
+  ///
+  /// - Parameter caller: the client whose lockout closes the stream.
+  package func openStream(for caller: Caller = .cluster) -> WatchStream {
     let (stream, isAllowed) = state.withLock { state in
       state.nextStream += 1
       let stream = WatchStream(
-        id: state.nextStream, hub: self, store: store, published: state.current)
+        id: state.nextStream, caller: caller, hub: self, store: store, published: state.current)
       state.streams.append(stream)
       return (stream, state.allowsStreams)
     }
@@ -59,6 +63,7 @@ package final class WatchHub: Sendable {
 
   /// Sends the events of applied commands to all streams, in the order of revisions.
   package func publish(_ applied: [AppliedCommand]) {
+    closeLockedStreams()
     let batches = applied.compactMap {
       $0.events.isEmpty ? nil : EventBatch(revision: $0.outcome.revision, events: $0.events)
     }
@@ -73,8 +78,19 @@ package final class WatchHub: Sendable {
     for stream in streams { stream.publish(run) }
   }
 
+  /// Closes the streams of locked users, if the permissions have changed.
+  private func closeLockedStreams() {
+    let auth: AuthState = store.auth
+    let streams: [WatchStream] = state.withLock { state in
+      defer { state.authVersion = auth.version }
+      return state.authVersion == auth.version ? [] : state.streams
+    }
+    for stream in streams where auth.bars(stream.caller) { stream.close() }
+  }
+
   /// Makes all watches read on from the store, because a snapshot has replaced it.
   package func resynchronize() {
+    closeLockedStreams()
     let current = store.current.revision
     let streams = state.withLock { state in
       state.current = current
@@ -96,12 +112,14 @@ package final class WatchStream: Sendable {
   }
 
   fileprivate let id: UInt64
+  fileprivate let caller: Caller
   private let hub: WatchHub
   private let store: KeyValueStore
   private let state: Mutex<State>
 
-  init(id: UInt64, hub: WatchHub, store: KeyValueStore, published: Revision) {
+  init(id: UInt64, caller: Caller, hub: WatchHub, store: KeyValueStore, published: Revision) {
     self.id = id
+    self.caller = caller
     self.hub = hub
     self.store = store
     self.state = Mutex(State(table: WatchTable(published: published)))

@@ -1,0 +1,23 @@
+extension RefusalRecord {
+  /// The codes whose messages are about names, limits, settings and people, and quote no value of a file. A
+  /// code that is not listed counts as quoting.
+  private static let unquotingCodes: [String] = [
+    "commit.", "config.", "file.symlink", "file.submodule", "history.", "limit.", "owner.",
+    "prune.", "schema.missing-key", "schema.type", "schema.unknown-key", "secret.unopened",
+    "signature.",
+  ]
+
+  /// Removes everything that the findings quote from files. Their places and codes stay.
+  ///
+  /// A client that may read the record need not have permission to read the keys of those files.
+  package mutating func withholdFileContents() {
+    for index in findings.indices {
+      let code: String = findings[index].code
+      findings[index].lines = nil
+      if RefusalRecord.unquotingCodes.contains(where: { code.hasPrefix($0) }) { continue }
+      findings[index].hint = nil
+      findings[index].message =
+        "\(code) error; for details, run 'configsync validate --rev \(facts.commit.short)'"
+    }
+  }
+}
