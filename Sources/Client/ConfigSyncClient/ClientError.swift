@@ -17,6 +17,8 @@ public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
   public var description: String
   /// Oldest revision that can still be read, if the request asked for an older one.
   public var compactRevision: Int64?
+  /// The member's explanation of a refusal. `description` includes it.
+  package var detail: String?
 
   init(
     _ kind: Kind, _ description: String, cause: FailureCause = .other, compactRevision: Int64? = nil

@@ -1,3 +1,4 @@
+import Foundation
 import GRPCCore
 import StoreModel
 
@@ -58,6 +59,11 @@ extension RPCError {
     }
   }
 
+  /// The cause of a refusal, which a member sends beside etcd's fixed message.
+  fileprivate var detail: String? {
+    metadata[stringValues: "configsync-detail"].first { _ in true }?.removingPercentEncoding
+  }
+
   /// True if a member has sent this error, rather than the transport.
   fileprivate var isFromServer: Bool { message.hasPrefix("etcdserver:") }
 
@@ -95,7 +101,8 @@ extension ClientError {
   /// Classifies a status that a server has sent, or a deadline that has passed.
   init(_ error: RPCError, endpoint: String) {
     let cause: FailureCause = error.failureCause
-    let message: String = "\(endpoint): \(error.message)"
+    let message: String = [endpoint, error.detail, error.message].compactMap { $0 }
+      .joined(separator: ": ")
     switch error.code {
     case _ where error.isRejectedByMember: self.init(.unreachable, message, cause: cause)
     case .unimplemented where error.message.contains("configsync.v1.Secrets"):
@@ -110,6 +117,7 @@ extension ClientError {
       self.init(.unknownOutcome, "\(reason): the cluster may have no quorum", cause: cause)
     default: self.init(.refused, message, cause: cause)
     }
+    detail = error.detail
   }
 
   static func noResponse(from endpoint: String) -> ClientError {

@@ -65,7 +65,8 @@ extension GRPCStatus {
   /// The error as a JSON object.
   var json: [UInt8] {
     let text = JSONText.quoted(message)
-    return Array("{\"error\":\(text),\"code\":\(code.rawValue),\"message\":\(text)}".utf8)
+    let cause: String = detail.map { ",\"detail\":\(JSONText.quoted($0))" } ?? ""
+    return Array("{\"error\":\(text),\"code\":\(code.rawValue),\"message\":\(text)\(cause)}".utf8)
   }
 }
 

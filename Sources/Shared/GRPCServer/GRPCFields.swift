@@ -24,5 +24,6 @@ enum GRPCFields {
 
   private static func fields(of status: GRPCStatus) -> [(String, String)] {
     [("grpc-status", String(status.code.rawValue)), ("grpc-message", status.encodedMessage)]
+      + (status.encodedDetail.map { [("configsync-detail", $0)] } ?? [])
   }
 }

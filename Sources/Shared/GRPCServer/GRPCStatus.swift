@@ -9,6 +9,12 @@ package struct GRPCStatus: Error, Hashable, Sendable {
 
   package var code: Code
   package var message: String
+  /// The cause of a failure whose message must stay as it is, because etcd's clients compare it. It
+  /// is sent in the trailer `configsync-detail`, and does not count for equality.
+  package var detail: String?
+
+  /// Characters of `detail` that are sent, since clients limit trailers to 8 KiB.
+  private static let maxDetailLength: Int = 600
 
   package init(_ code: Code, _ message: String = "") {
     self.code = code
@@ -17,9 +23,26 @@ package struct GRPCStatus: Error, Hashable, Sendable {
 
   package static let ok = GRPCStatus(.ok)
 
+  package static func == (left: GRPCStatus, right: GRPCStatus) -> Bool {
+    left.code == right.code && left.message == right.message
+  }
+
+  package func hash(into hasher: inout Hasher) {
+    hasher.combine(code)
+    hasher.combine(message)
+  }
+
   /// The message as the header `grpc-message` carries it: printable ASCII, all else
   /// percent-encoded.
-  var encodedMessage: String {
+  var encodedMessage: String { GRPCStatus.encoded(message) }
+
+  var encodedDetail: String? {
+    guard let scalars = detail?.unicodeScalars else { return nil }
+    let rest: String = scalars.count > GRPCStatus.maxDetailLength ? "..." : ""
+    return GRPCStatus.encoded(String(scalars.prefix(GRPCStatus.maxDetailLength)) + rest)
+  }
+
+  private static func encoded(_ message: String) -> String {
     let digits = Array("0123456789ABCDEF".utf8)
     var encoded: [UInt8] = []
     for byte in message.utf8 {
