@@ -33,16 +33,11 @@ package struct ProgramGuard {
     let orphans: Orphans = Orphans()
     var options: ChildProcess.Options = ChildProcess.Options()
     options.descriptors = Inheritance.descriptors.filter { $0 != socket }
+    // The trap comes first: until `setpgid`, a Ctrl-C that is meant for the program reaches the guard, too.
+    let trap: SignalTrap = try SignalTrap(SignalTrap.forwarded + [SIGCHLD])
     let child: ChildProcess = try ChildProcess(Array(arguments.dropFirst()), options: options)
     // Outside the program's process group, the guard is not suspended or killed along with it.
     setpgid(0, 0)
-    let trap: SignalTrap
-    do {
-      trap = try SignalTrap(SignalTrap.forwarded + [SIGCHLD])
-    } catch {
-      child.send(SIGKILL)
-      throw error
-    }
     trap.unblockOnThisThread()
     var state = ProgramGuard(
       child: child, orphans: orphans, trap: trap, socket: socket, deadline: deadline)

@@ -64,11 +64,19 @@ says 1 '' is_gone
 touch finish
 eventually is_gone
 
-# Ctrl-C at a terminal reaches the program once.
-rm worker.pid finish
+# Ctrl-C at a terminal reaches the program once, even if the guard has not left its process group yet.
+clang -shared -fPIC -x c -o stall.so - <<'END'
+#include <sys/syscall.h>
+#include <unistd.h>
+int setpgid(pid_t process, pid_t group) {
+  while (access("signals", F_OK) != 0) usleep(10000);
+  return syscall(SYS_setpgid, process, group);
+}
+END
+rm -f worker.pid finish signals
 mkfifo keyboard
 exec 6<>keyboard
-background terminal sh -c 'exec script -qec "exec $0 lock job --ttl 1h -- ./worker" /dev/null <keyboard' "$program"
+background terminal sh -c 'exec script -qec "LD_PRELOAD=$PWD/stall.so exec $0 lock job --ttl 1h -- ./worker" /dev/null <keyboard' "$program"
 eventually test -s worker.pid
 printf '\003' >&6
 eventually grep -q INT signals
