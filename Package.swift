@@ -119,6 +119,7 @@ targets += module("Records", in: .client, ["ConfigModel", "StoreModel"])
 targets += module("Sealing", in: .config, ["TextCoding", "ConfigModel", crypto])
 targets += module("MetricsText", in: .shared)
 targets += module("HostSystem", in: .shared)
+targets += module("HostNetwork", in: .shared, [nioCore, nioPosix])
 targets += module("HostProcess", in: .shared, ["CProcess", "HostSystem"])
 targets += module("JSONSchema", in: .config, ["ConfigModel"], testing: ["Compiler"])
 targets += module("Jsonnet", in: .config, ["HostProcess", "HostSystem", "CJsonnet"])
@@ -151,7 +152,7 @@ targets += module(
   testing: [nioPosix])
 targets += module(
   "GRPCServer", in: .shared,
-  ["CNGHTTP2", "CZlib", "Identity", nioCore, nioHTTP1, nioPosix, nioWebSocket])
+  ["CNGHTTP2", "CZlib", "HostNetwork", "Identity", nioCore, nioHTTP1, nioPosix, nioWebSocket])
 targets += module(
   "EtcdAPI", in: .member,
   [
@@ -165,7 +166,7 @@ targets += module(
 targets += module(
   "PeerTransport", in: .member,
   [
-    "HostSystem", "BinaryCoding", "Cluster", "Identity", "Raft", "RaftLog", logging, nioCore,
+    "HostNetwork", "HostSystem", "BinaryCoding", "Cluster", "Identity", "Raft", "RaftLog", logging, nioCore,
     nioPosix,
   ],
   testing: [nioEmbedded])

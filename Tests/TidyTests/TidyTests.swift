@@ -17,12 +17,12 @@ import Testing
     "Store": ["BinaryCoding", "Dispatch", "Foundation", "GRDB", "GRDBSQLite"],
     "Cluster": ["Dispatch", "Glibc", "HeapModule", "Logging", "Raft", "RaftLog", "Store"],
     "PeerTransport": [
-      "HostSystem", "BinaryCoding", "Cluster", "Dispatch", "Foundation", "Identity", "Logging",
+      "HostNetwork", "HostSystem", "BinaryCoding", "Cluster", "Dispatch", "Foundation", "Identity", "Logging",
       "NIOCore",
       "NIOPosix", "Raft", "RaftLog",
     ],
     "GRPCServer": [
-      "CNGHTTP2", "CZlib", "Glibc", "Identity", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOWebSocket",
+      "CNGHTTP2", "CZlib", "Glibc", "HostNetwork", "Identity", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOWebSocket",
     ],
     "Gateway": [
       "EtcdAPI", "EtcdProtos", "Foundation", "GRPCServer", "MetricsText", "NIOHTTP1",
@@ -46,6 +46,7 @@ import Testing
     "Sealing": ["TextCoding", "ConfigModel", "Crypto", "Foundation"],
     "MetricsText": ["Foundation"],
     "HostSystem": ["CoreFoundation", "Foundation"],
+    "HostNetwork": ["Glibc", "NIOCore", "NIOPosix"],
     "HostProcess": ["CProcess", "Foundation", "HostSystem"],
     "JSONSchema": ["ConfigModel", "Foundation"],
     "Jsonnet": ["HostProcess", "HostSystem", "CJsonnet", "Glibc"],

@@ -1,5 +1,6 @@
 package import Cluster
 import Dispatch
+import HostNetwork
 package import Identity
 package import Logging
 import NIOCore
@@ -18,7 +19,7 @@ package final class TCPTransport: Transport {
     label: "configsync.snapshot.send", attributes: .concurrent)
   private let identity: TLSIdentity?
   private let logger: Logger
-  private let listeners: [any Channel]
+  private let listeners: ListeningSockets
 
   /// Listens on all `addresses`, so that a start on a taken port fails before anything else runs.
   ///
@@ -67,26 +68,24 @@ package final class TCPTransport: Transport {
           }
         }
     }
-    var bound: [any Channel] = []
     do {
-      for address in addresses {
-        bound.append(
-          try await bootstrap(isSecure: address.isSecure)
-            .bind(host: address.host, port: address.port).get())
-      }
+      listeners = try await ListeningSockets(
+        binding: addresses.map { address in
+          ListenRequest(host: address.host, port: address.port) {
+            bootstrap(isSecure: address.isSecure)
+          }
+        })
     } catch {
-      for channel in bound { channel.close(promise: nil) }
       try await group.shutdownGracefully()
       throw error
     }
-    listeners = bound
     register.update(configuration.contacts, removed: [])
   }
 
   /// Statistics of each member to which this one connects.
   package var figures: [MemberID: PeerFigures] { traffic.all }
 
-  package var port: Int? { listeners.first?.localAddress?.port }
+  package var port: Int? { listeners.ports.first }
 
   package func send(_ messages: [Message]) {
     for (peer, batch) in Dictionary(grouping: messages, by: \.to) {
@@ -149,7 +148,7 @@ package final class TCPTransport: Transport {
 
   package func shutDown() async throws {
     register.close()
-    for listener in listeners { try await listener.close().get() }
+    for listener in listeners.channels { try await listener.close().get() }
     try await group.shutdownGracefully()
   }
 }

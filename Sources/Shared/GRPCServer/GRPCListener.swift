@@ -1,3 +1,4 @@
+import HostNetwork
 package import Identity
 import NIOCore
 import NIOPosix
@@ -22,6 +23,8 @@ package final class GRPCListener: Sendable {
   private let connections: Connections
   private let executors: EventLoopExecutors
   private let drainSeconds: Int64
+  /// The bound port of each address, in order.
+  package let ports: [Int]
 
   /// Binds all `addresses`, and a Unix socket at each path of `sockets`.
   ///
@@ -62,11 +65,14 @@ package final class GRPCListener: Sendable {
     }
     var bound: [any Channel] = []
     do {
-      for address in addresses {
-        bound.append(
-          try await bootstrap(isSecure: address.isSecure)
-            .bind(host: address.host, port: address.port).get())
-      }
+      let listening = try await ListeningSockets(
+        binding: addresses.map { address in
+          ListenRequest(host: address.host, port: address.port) {
+            bootstrap(isSecure: address.isSecure)
+          }
+        })
+      bound = listening.channels
+      ports = listening.ports
       for path in sockets {
         // A socket file that an earlier process left behind would make this bind fail.
         bound.append(
@@ -82,8 +88,6 @@ package final class GRPCListener: Sendable {
     }
     channels = bound
   }
-
-  package var ports: [Int] { channels.compactMap { $0.localAddress?.port } }
 
   /// Stops accepting connections and calls, ends streaming calls, and waits up to
   /// `GRPCLimits.drainSeconds` for unary calls. Then closes the connections that are left.
