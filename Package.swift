@@ -166,7 +166,8 @@ targets += module(
 targets += module(
   "PeerTransport", in: .member,
   [
-    "HostNetwork", "HostSystem", "BinaryCoding", "Cluster", "Identity", "Raft", "RaftLog", logging, nioCore,
+    "HostNetwork", "HostSystem", "BinaryCoding", "Cluster", "Identity", "Raft", "RaftLog", logging,
+    nioCore,
     nioPosix,
   ],
   testing: [nioEmbedded])

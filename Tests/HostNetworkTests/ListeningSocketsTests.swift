@@ -48,7 +48,9 @@ struct ListeningSocketsTests {
       let port: Int = try #require(taken.localAddress?.port)
       await #expect(throws: IOError.self) {
         try await ListeningSockets(
-          binding: [ListenRequest(host: "0.0.0.0", port: port) { ServerBootstrap(group: Self.group) }])
+          binding: [
+            ListenRequest(host: "0.0.0.0", port: port) { ServerBootstrap(group: Self.group) }
+          ])
       }
       try await taken.close().get()
     }

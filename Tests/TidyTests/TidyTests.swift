@@ -17,12 +17,14 @@ import Testing
     "Store": ["BinaryCoding", "Dispatch", "Foundation", "GRDB", "GRDBSQLite"],
     "Cluster": ["Dispatch", "Glibc", "HeapModule", "Logging", "Raft", "RaftLog", "Store"],
     "PeerTransport": [
-      "HostNetwork", "HostSystem", "BinaryCoding", "Cluster", "Dispatch", "Foundation", "Identity", "Logging",
+      "HostNetwork", "HostSystem", "BinaryCoding", "Cluster", "Dispatch", "Foundation", "Identity",
+      "Logging",
       "NIOCore",
       "NIOPosix", "Raft", "RaftLog",
     ],
     "GRPCServer": [
-      "CNGHTTP2", "CZlib", "Glibc", "HostNetwork", "Identity", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOWebSocket",
+      "CNGHTTP2", "CZlib", "Glibc", "HostNetwork", "Identity", "NIOCore", "NIOHTTP1", "NIOPosix",
+      "NIOWebSocket",
     ],
     "Gateway": [
       "EtcdAPI", "EtcdProtos", "Foundation", "GRPCServer", "MetricsText", "NIOHTTP1",

@@ -257,7 +257,8 @@ package struct ConfigSyncServer: Sendable {
       return try await GRPCListener(
         services: services, http: http, webSocket: webSocket,
         addresses: addresses.map { ListenAddress($0.host, $0.port, isSecure: $0.isSecure) },
-        sockets: sockets, identity: identity, threads: threads, limits: limits)
+        sockets: sockets, identity: identity, threads: threads, limits: limits,
+        servesHTTPOverHTTP2: true)
     }
   }
 

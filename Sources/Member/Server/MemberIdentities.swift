@@ -14,6 +14,8 @@ struct MemberIdentities: Sendable {
     let clientAddresses = try options.clientAddresses + options.metricsAddresses
     let peerAddresses = try options.peerAddresses
     var (clientTLS, peerTLS) = (options.clientTLS, options.peerTLS)
+    // A reverse proxy offers both versions, and gRPC needs HTTP/2.
+    clientTLS.applicationProtocols = ["h2", "http/1.1"]
     let folder = options.dataDirectory + "/auto-tls"
     if options.makesClientCertificate, clientTLS.certificateFile.isEmpty {
       try AutoCertificate.add(

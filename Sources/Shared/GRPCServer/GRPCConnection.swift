@@ -14,8 +14,12 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   private let services: GRPCServices
   let limits: GRPCLimits
   private let executor: EventLoopExecutor?
-  private let peer: PeerCertificate?
-  private var client: ClientConnection?
+  /// The handler of requests that are not gRPC calls; nil if they are refused.
+  let http: HTTPHandler?
+  let peer: PeerCertificate?
+  /// The header fields of the newest request, in case it is not a gRPC call.
+  var headerBlock: HeaderBlock = HeaderBlock()
+  private(set) var client: ClientConnection?
   var session: HTTP2Session?
   var context: ChannelHandlerContext?
   var streams: [Int32: GRPCStream] = [:]
@@ -26,7 +30,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   /// Streams of unary calls that began in the current read.
   private var begun: [Int32] = []
   /// Request bytes that the calls of this connection hold.
-  private var share: RequestShare
+  private(set) var share: RequestShare
   var pings: PingPolicy
   private var keepAlive: RepeatedTask?
   var heardAt = NIODeadline.now()
@@ -36,8 +40,9 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   ///   they run on the shared thread pool.
   init(
     services: GRPCServices, limits: GRPCLimits, budget: RequestBudget,
-    executor: EventLoopExecutor? = nil, peer: PeerCertificate? = nil
+    executor: EventLoopExecutor? = nil, peer: PeerCertificate? = nil, http: HTTPHandler? = nil
   ) {
+    self.http = http
     self.peer = peer
     share = RequestShare(of: budget, limits: limits)
     self.services = services
@@ -133,7 +138,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   }
 
   /// Schedules one flush for all answers of this turn of the event loop.
-  private func scheduleFlush() {
+  func scheduleFlush() {
     guard !isFlushScheduled, let context else { return }
     isFlushScheduled = true
     let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
@@ -149,6 +154,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     // If an earlier frame of the same read has closed the connection, later frames begin no call.
     guard context != nil else { return }
     streams[stream] = streams[stream] ?? GRPCStream(id: stream)
+    headerBlock.removeAll()
   }
 
   func received(
@@ -157,16 +163,14 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     guard let call = streams[stream] else { return }
     if !call.take(name, value, limit: limits.headerBytes, &lastPath) {
       session?.reset(stream: stream, error: NGHTTP2_ENHANCE_YOUR_CALM)
+    } else if http != nil, !call.isGRPC {
+      headerBlock.append(name: name, value: value)
     }
   }
 
   func receivedHeaders(stream: Int32) {
     guard let call = streams[stream], call.method == nil, call.status == nil else { return }
-    guard call.isGRPC else {
-      call.status = .ok
-      session?.respond(stream: stream, headers: GRPCFields.unsupportedMedia, withData: false)
-      return
-    }
+    guard call.isGRPC, call.plain == nil else { return beginPlainRequest(call) }
     switch services.method(at: call.path) {
     case .failure(let status): finish(call, status)
     case .success(let method):
@@ -183,6 +187,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   func received(data: UnsafeBufferPointer<UInt8>, stream: Int32) {
     guard let call = streams[stream], call.status == nil else { return }
     count(data.count, of: call)
+    guard call.plain == nil else { return receivePlainBody(data, of: call) }
     call.reader.append(data)
     if let refusal = share.refusal(ofBytes: call.requestBytes) { return finish(call, refusal) }
     do {
@@ -225,6 +230,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     guard let call = streams[stream], call.status == nil else { return }
     call.requests?.finish()
     call.endPatience()
+    guard call.plain == nil else { return startPlainRequest(call) }
     let cut = GRPCStatus(.internalError, "the request ends before its message does")
     guard call.reader.isEmpty else { return finish(call, cut) }
     guard case .unary(let body, let place) = call.method else { return }
@@ -256,7 +262,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     let count = call.take(into: target, capacity: capacity)
     if call.outputBytes < limits.streamBufferBytes { call.resumeWriters() }
     if call.outputBytes == 0, let status = call.status {
-      return .last(count, trailers: GRPCFields.trailers(status))
+      return call.plain == nil ? .last(count, trailers: GRPCFields.trailers(status)) : .end(count)
     }
     if count == 0 {
       call.isDeferred = true
@@ -360,7 +366,9 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     dropRequest(of: call)
     call.status = status
     call.end(status)
-    if call.hasSentHeaders {
+    if call.plain != nil {
+      endPlainResponse(call, status: status)
+    } else if call.hasSentHeaders {
       wake(call)
     } else {
       call.hasSentHeaders = true
@@ -370,7 +378,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     }
   }
 
-  private func wake(_ call: GRPCStream) {
+  func wake(_ call: GRPCStream) {
     if call.isDeferred {
       call.isDeferred = false
       session?.resume(stream: call.id)

@@ -9,8 +9,6 @@ enum GRPCFields {
 
   /// The headers before the first message.
   static let head = HTTP2Fields(common)
-  /// The complete response to a request that is not a gRPC call.
-  static let unsupportedMedia = HTTP2Fields([(":status", "415")])
 
   /// Returns the complete response of a call that ends without a message.
   static func head(endingWith status: GRPCStatus) -> HTTP2Fields {

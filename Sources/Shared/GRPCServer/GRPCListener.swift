@@ -28,12 +28,14 @@ package final class GRPCListener: Sendable {
 
   /// Binds all `addresses`, and a Unix socket at each path of `sockets`.
   ///
-  /// - Parameter identity: the server's certificate, for addresses with TLS.
+  /// - Parameters:
+  ///   - identity: the server's certificate, for addresses with TLS.
+  ///   - servesHTTPOverHTTP2: true if `http` also gets the HTTP/2 requests that are not gRPC calls.
   /// - Throws: the operating system's error if one of them can't be bound; then none is.
   package init(
     services: GRPCServices, http: HTTPHandler? = nil, webSocket: WebSocketService? = nil,
     addresses: [ListenAddress], sockets: [String] = [], identity: TLSIdentity? = nil,
-    threads: Int, limits: GRPCLimits = GRPCLimits()
+    threads: Int, limits: GRPCLimits = GRPCLimits(), servesHTTPOverHTTP2: Bool = false
   ) async throws {
     let group = MultiThreadedEventLoopGroup(numberOfThreads: threads)
     self.group = group
@@ -59,7 +61,7 @@ package final class GRPCListener: Sendable {
               ProtocolChoice(
                 services: services, http: http, webSocket: webSocket, limits: limits,
                 budget: budget,
-                executor: executors[channel.eventLoop]))
+                executor: executors[channel.eventLoop], servesHTTPOverHTTP2: servesHTTPOverHTTP2))
           }
         }
     }

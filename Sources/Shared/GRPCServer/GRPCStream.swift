@@ -8,6 +8,8 @@ final class GRPCStream {
   var isFromGo = false
   /// True if the content type is that of gRPC.
   var isGRPC = false
+  /// The request, if it is plain HTTP instead of a gRPC call.
+  var plain: PlainRequest?
   var headerBytes = 0
   var reader = GRPCMessageReader()
   /// The message of a unary call, from its arrival until the method starts.

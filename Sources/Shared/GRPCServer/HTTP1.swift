@@ -1,7 +1,7 @@
 package import Identity
 package import NIOHTTP1
 
-/// A complete HTTP/1.1 request.
+/// A complete HTTP request.
 package struct HTTPRequest: Sendable {
   package var method: HTTPMethod
   /// The path without the query.
@@ -41,7 +41,7 @@ extension HTTPRequest {
   }
 }
 
-/// The sender of one HTTP/1.1 response, whole or in pieces.
+/// The sender of one HTTP response, whole or in pieces.
 package struct HTTPResponseWriter: Sendable {
   enum Part: Sendable {
     case head(HTTPResponseStatus, HTTPHeaders)
@@ -75,5 +75,5 @@ package struct HTTPResponseWriter: Sendable {
   package func end() async throws { try await send(.end) }
 }
 
-/// The function that answers HTTP/1.1 requests on the port of the gRPC services.
+/// The function that answers plain HTTP requests on the port of the gRPC services.
 package typealias HTTPHandler = @Sendable (HTTPRequest, HTTPResponseWriter) async -> Void

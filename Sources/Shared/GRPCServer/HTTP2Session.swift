@@ -23,6 +23,8 @@ enum HTTP2Provided {
   case bytes(Int)
   /// The last bytes; the trailers follow.
   case last(Int, trailers: HTTP2Fields)
+  /// The last bytes of a response without trailers.
+  case end(Int)
   case wait
 }
 
@@ -182,6 +184,9 @@ final class HTTP2Session {
     switch delegate.provide(stream: stream, into: target, capacity: capacity) {
     case .bytes(let count): return count
     case .wait: return Int(NGHTTP2_ERR_DEFERRED.rawValue)
+    case .end(let count):
+      flags.pointee |= NGHTTP2_DATA_FLAG_EOF.rawValue
+      return count
     case .last(let count, let trailers):
       flags.pointee |= NGHTTP2_DATA_FLAG_EOF.rawValue | NGHTTP2_DATA_FLAG_NO_END_STREAM.rawValue
       nghttp2_submit_trailer(

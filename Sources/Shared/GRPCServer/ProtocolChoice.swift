@@ -9,6 +9,7 @@ final class ProtocolChoice: ChannelInboundHandler, RemovableChannelHandler {
 
   private let services: GRPCServices
   private let http: HTTPHandler?
+  private let servesHTTPOverHTTP2: Bool
   private let webSocket: WebSocketService?
   private let limits: GRPCLimits
   private let budget: RequestBudget
@@ -20,8 +21,9 @@ final class ProtocolChoice: ChannelInboundHandler, RemovableChannelHandler {
 
   init(
     services: GRPCServices, http: HTTPHandler?, webSocket: WebSocketService?, limits: GRPCLimits,
-    budget: RequestBudget, executor: EventLoopExecutor?
+    budget: RequestBudget, executor: EventLoopExecutor?, servesHTTPOverHTTP2: Bool = false
   ) {
+    self.servesHTTPOverHTTP2 = servesHTTPOverHTTP2
     self.webSocket = webSocket
     self.budget = budget
     self.services = services
@@ -49,7 +51,8 @@ final class ProtocolChoice: ChannelInboundHandler, RemovableChannelHandler {
       if isHTTP2 {
         try context.pipeline.syncOperations.addHandler(
           GRPCConnection(
-            services: services, limits: limits, budget: budget, executor: executor, peer: peer))
+            services: services, limits: limits, budget: budget, executor: executor, peer: peer,
+            http: servesHTTPOverHTTP2 ? http : nil))
       } else if let http {
         try HTTP1Connection.add(
           to: context, answering: http, webSocket, limits: limits, budget: budget, peer: peer)

@@ -56,7 +56,9 @@ package struct ListeningSockets: Sendable {
       let first: any Channel = try await Self.open(request, host: request.host, port: request.port)
       let port: Int = first.localAddress?.port ?? request.port
       do {
-        if let otherHost { channels.append(try await Self.open(request, host: otherHost, port: port)) }
+        if let otherHost {
+          channels.append(try await Self.open(request, host: otherHost, port: port))
+        }
       } catch let error as IOError where [EAFNOSUPPORT, EADDRNOTAVAIL].contains(error.errnoCode) {
         // The machine doesn't have this address family.
       } catch {

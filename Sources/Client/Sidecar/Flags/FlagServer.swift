@@ -30,6 +30,8 @@ package struct FlagServer: Sendable {
   package func run(on address: String, tls: TLSSettings, listening: (Int) -> Void)
     async throws
   {
+    var tls: TLSSettings = tls
+    tls.applicationProtocols = ["h2"]
     let identity = tls.isEmpty ? nil : try TLSIdentity(tls)
     var (services, limits) = (GRPCServices(), GRPCLimits())
     limits.messageBytes = SidecarLimits.flagRequestBytes
