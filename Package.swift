@@ -145,6 +145,7 @@ targets += module(
 // Layer 3: edge.
 targets += module("EtcdBackup", in: .member, ["BinaryCoding", "EtcdProtos", "Store", protobuf])
 targets += module("OutboundHTTP", in: .shared, ["Identity", nioCore, nioHTTP1, nioPosix])
+targets += module("OpenID", in: .shared, ["OutboundHTTP"])
 targets += module("KeyServices", in: .shared, ["HostSystem", "Identity", "OutboundHTTP", crypto])
 targets += module("Encryption", in: .member, ["BinaryCoding", "KeyServices", "Store", crypto])
 targets += module(
@@ -156,7 +157,8 @@ targets += module(
 targets += module(
   "EtcdAPI", in: .member,
   [
-    "TextCoding", "CCrypt", "Cluster", "Encryption", "KeyServices", "Store", "EtcdProtos",
+    "OpenID", "HostSystem", "MetricsText", logging, "TextCoding", "CCrypt", "Cluster", "Encryption",
+    "KeyServices", "Store", "EtcdProtos",
     "GRPCServer",
     "EtcdBackup", "Identity", "OutboundHTTP", crypto, jwt, protobuf,
   ])
@@ -211,11 +213,12 @@ targets += module(
     "KeyServices", "Reconciler", "Sealing", "Records", "StoreModel", lifecycle, logging, nioHTTP1,
   ])
 targets += module(
-  "ServerSettings", in: .member, ["Compiler", "ConfigModel", "Encryption", "KeyServices"])
+  "ServerSettings", in: .member, ["OpenID", "Compiler", "ConfigModel", "Encryption", "KeyServices"])
 targets += module(
   "Server", in: .member,
   [
-    "HostSystem", "Cluster", "EtcdAPI", "GRPCServer", "Gateway", "Identity", "MetricsText",
+    "OpenID", "HostSystem", "Cluster", "EtcdAPI", "GRPCServer", "Gateway", "Identity",
+    "MetricsText",
     "PeerTransport",
     "Raft",
     "RaftLog", "Encryption", "EtcdBackup",
@@ -230,7 +233,7 @@ targets += module(
 targets += module(
   "Console", in: .console,
   [
-    "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
+    "OpenID", "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
     "ConfigSyncClient", "Daemon",
     "GRPCServer",
     "GitSource", "Identity", "KeyServices", "OutboundHTTP", "Reconciler", "Records", "StoreModel",
@@ -259,7 +262,8 @@ targets += [
   .executableTarget(
     name: "configsync",
     dependencies: [
-      "TextCoding", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon",
+      "OpenID", "TextCoding", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient",
+      "Daemon",
       "GitSource",
       "CProcess", "Encryption", "HostProcess", "HostSystem", "Identity", "JSONSchema", "Jsonnet",
       "KeyServices", "OutboundHTTP",
