@@ -119,6 +119,11 @@ private func run(_ scenario: String) async throws {
   func alone(_ name: String) async throws { try await run("Members/" + name) }
 }
 
+struct NetworkScenarioTests {
+  @Test(.needsNamespaces, .enabled(if: isInstalled("traefik")))
+  func behindAReverseProxy() async throws { try await run("Install/reverse-proxy") }
+}
+
 struct ImportScenarioTests {
   @Test func fromFilesAndAMember() async throws { try await run("Import/files") }
 
