@@ -21,12 +21,7 @@ package enum SecretPath {
     if isSafeToShow(path) { return "'\(path)'" }
     let directory: String = split(path).existing
     let place: String = directory.count > 1 ? " in '\(directory)'" : ""
-    let source: String? =
-      setting
-      ?? origin(
-        of: path, arguments: CommandLine.arguments,
-        environment: ProcessInfo.processInfo.environment)
-    let named: String = source.map { " named by \($0)" } ?? ""
+    let named: String = (setting ?? origin(of: path)).map { " named by \($0)" } ?? ""
     return "the file\(place)\(named) (name not shown: it may be a secret instead of a path)"
   }
 
@@ -35,13 +30,41 @@ package enum SecretPath {
     let (directory, missing): (String, String) = split(path)
     if missing.isEmpty { return true }
     if looksLikeSecret(missing) { return false }
-    let names: [Substring] = missing.split(separator: "/")
+    // An absolute path whose first directory is missing was not resolved against another.
+    if hasPathShape(directory == "/" ? path : missing) { return true }
+    return !missing.contains("/") && hasSimilarEntry(to: missing[...], in: directory)
+  }
+
+  /// Returns true if the string itself shows that it is a path. It reads no file.
+  package static func hasPathShape(_ text: String) -> Bool {
+    if looksLikeSecret(text) { return false }
+    let names: [Substring] = text.split(separator: "/")
     guard let last: Substring = names.last else { return true }
     if hasFileExtension(last) { return true }
-    let areDirectoriesPlain: Bool = names.dropLast().allSatisfy(isLowercaseName)
-    if areDirectoriesPlain, isConventionalName(last) { return true }
-    if directory == "/", names.count > 1, areDirectoriesPlain, isLowercaseName(last) { return true }
-    return names.count == 1 && hasSimilarEntry(to: last, in: directory)
+    guard names.dropLast().allSatisfy(isLowercaseName) else { return false }
+    return isConventionalName(last)
+      || text.hasPrefix("/") && names.count > 1 && isLowercaseName(last)
+  }
+
+  /// Checks that a new file or directory would not be named after a key or token.
+  package static func checkCreatable(_ path: String, setting: String? = nil) throws(FileProblem) {
+    guard isKeyOrToken(path), isKeyOrToken(split(path).missing) else { return }
+    throw refusalToCreate(setting: setting ?? origin(of: path))
+  }
+
+  /// Checks the path of a new key file. Unlike `checkCreatable`, it also refuses a random name.
+  package static func checkCreatableKeyFile(_ path: String) throws(FileProblem) {
+    guard isRecognizedSecret(path) else { return }
+    throw refusalToCreate(setting: origin(of: path))
+  }
+
+  /// Returns true if the string has the marker of a known kind of key or token.
+  package static func isKeyOrToken(_ text: String) -> Bool {
+    keyMarkers.contains { text.contains($0) }
+      || words(of: text).contains { word in
+        word.count >= SecretPathLimits.tokenCharacters
+          && tokenPrefixes.contains(where: word.hasPrefix)
+      }
   }
 
   /// Returns true if the part of the path that doesn't exist has the shape of a key or token. Such a
@@ -53,14 +76,18 @@ package enum SecretPath {
   /// Returns true if the string has the shape of a key or token. It reads no file.
   package static func looksLikeSecret(_ text: String) -> Bool {
     if text.unicodeScalars.contains(where: { $0 == "\n" || $0 == "\r" }) { return true }
-    if keyMarkers.contains(where: { text.contains($0) }) { return true }
+    if isKeyOrToken(text) { return true }
     if hasFileExtension(text[...]) { return false }
-    let words: [Substring] = text.split(whereSeparator: { "/ =:,\"'".contains($0) })
-    if words.contains(where: isTokenShaped) { return true }
+    if words(of: text).contains(where: isLongHex) { return true }
     let runs: [ArraySlice<UInt8>] = Array(text.utf8).split { byte in
       CharacterClass(byte) == nil && !"+/=".utf8.contains(byte)
     }
     return runs.contains(where: isRandomBase64)
+  }
+
+  /// Returns true if the word has the form of a long flag.
+  package static func isFlag(_ word: Substring) -> Bool {
+    word.hasPrefix("--") && word.dropFirst(2).first?.isLetter == true && isLowercaseName(word)
   }
 
   /// Returns the flag or environment variable whose value is `path`; nil if there is none.
@@ -74,8 +101,20 @@ package enum SecretPath {
       if isFlag(flag) { return String(flag) }
       if isFlag(previous[...]) { return previous }
     }
-    let names: [String] = environment.filter { $0.value == path }.keys.sorted()
+    let names: [String] = environment.filter { $0.value == path || $0.value.contains("=" + path) }
+      .keys.sorted()
     return names.first { name in variablePrefixes.contains(where: { name.hasPrefix($0) }) }
+  }
+
+  private static func origin(of path: String) -> String? {
+    origin(
+      of: path, arguments: CommandLine.arguments, environment: ProcessInfo.processInfo.environment)
+  }
+
+  private static func refusalToCreate(setting: String?) -> FileProblem {
+    FileProblem(
+      "\(setting ?? "the path") looks like a key or token (not shown), but must be the path of a "
+        + "file or directory to write. Nothing was created")
   }
 
   /// Splits a path after its longest prefix that exists.
@@ -88,10 +127,6 @@ package enum SecretPath {
       end = path.index(after: slash)
     }
     return (String(path[..<end]), String(path[end...]))
-  }
-
-  private static func isFlag(_ word: Substring) -> Bool {
-    word.hasPrefix("--") && word.dropFirst(2).first?.isLetter == true && isLowercaseName(word)
   }
 
   private static func hasFileExtension(_ name: Substring) -> Bool {
@@ -125,10 +160,12 @@ package enum SecretPath {
     }
   }
 
-  private static func isTokenShaped(_ word: Substring) -> Bool {
-    guard word.count >= SecretPathLimits.tokenCharacters else { return false }
-    if tokenPrefixes.contains(where: { word.hasPrefix($0) }) { return true }
-    return word.count >= SecretPathLimits.hexCharacters && word.allSatisfy(\.isHexDigit)
+  private static func words(of text: String) -> [Substring] {
+    text.split { "/ =:,\"'".contains($0) }
+  }
+
+  private static func isLongHex(_ word: Substring) -> Bool {
+    word.count >= SecretPathLimits.hexCharacters && word.allSatisfy(\.isHexDigit)
   }
 
   /// Random base64 changes between uppercase, lowercase and digits at about six of ten characters,
@@ -159,7 +196,7 @@ package enum SecretPath {
   ]
   private static let tokenPrefixes: [String] = [
     "hvs.", "hvb.", "hvr.", "ghp_", "gho_", "ghs_", "ghu_", "ghr_", "github_pat_", "glpat-",
-    "gldt-", "xoxb-", "xoxp-", "whsec_", "eyJ", "AKIA", "ASIA",
+    "gldt-", "xoxb-", "xoxp-", "whsec_", "eyJ",
   ]
   private static let variablePrefixes: [String] = [
     "CONFIGSYNC_", "ETCD_", "ETCDCTL_", "SOPS_", "VAULT_", "AWS_", "SSL_",

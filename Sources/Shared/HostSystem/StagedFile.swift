@@ -41,6 +41,7 @@ package final class StagedFile: Sendable {
 
   /// Writes the content. If `file` is a symbolic link, the content is for the file that it points to.
   package init(_ bytes: [UInt8], for file: String, _ access: FileAccess) throws(FileProblem) {
+    try SecretPath.checkCreatable(file)
     target = URL(fileURLWithPath: file).resolvingSymlinksInPath()
     path = StagedFile.hiddenPath(beside: target)
     ifExists = .replace
@@ -89,6 +90,7 @@ package final class StagedFile: Sendable {
   package init(
     _ bytes: [UInt8], creating file: String, mode: UInt32 = 0o600, stagingPath: String? = nil
   ) throws(FileProblem) {
+    try SecretPath.checkCreatable(file)
     var existing: stat = stat()
     guard lstat(file, &existing) != 0 else {
       throw FileProblem("can't create '\(file)': \(String(cString: strerror(EEXIST)))")

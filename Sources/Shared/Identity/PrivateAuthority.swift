@@ -35,25 +35,33 @@ public struct PrivateAuthority: Sendable {
     public var key: String
   }
 
-  private static let day: TimeInterval = 86_400
+  static let day: TimeInterval = 86_400
   /// Time by which a certificate is valid earlier, for machines whose clocks are behind.
-  private static let skew: TimeInterval = 300
+  static let skew: TimeInterval = 300
 
   public let certificate: Certificate
-  private let key: Certificate.PrivateKey
+  let key: Certificate.PrivateKey
 
   /// - Throws: `TLSSettingsError` if the two do not belong together or are no authority's.
   public init(certificate: String, key: String) throws {
     do {
-      let own = try Certificate.PrivateKey(pemEncoded: key)
+      // `openssl ecparam -genkey` writes the curve's parameters before the key.
+      let blocks: [PEMDocument] = try PEMDocument.parseMultiple(pemString: key)
+      guard
+        let block: PEMDocument = blocks.first(where: { $0.discriminator.hasSuffix("PRIVATE KEY") })
+      else { throw TLSSettingsError("it holds no key") }
+      let own = try Certificate.PrivateKey(pemDocument: block)
       // The file may also hold a former authority, which is still trusted.
       let all = try PEMDocument.parseMultiple(pemString: certificate)
-        .map { try Certificate(pemDocument: $0) }
+        .filter { $0.discriminator == "CERTIFICATE" }.map { try Certificate(pemDocument: $0) }
       guard let first = all.first else { throw TLSSettingsError("it holds no certificate") }
       self.certificate = all.first { $0.publicKey == own.publicKey } ?? first
       self.key = own
     } catch {
-      throw TLSSettingsError("it is no certificate with its key in PEM")
+      throw TLSSettingsError(
+        key.contains("ENCRYPTED")
+          ? "the key is encrypted: decrypt it with 'openssl pkey'"
+          : "it is no certificate with its key in PEM")
     }
     guard try PeerCertificate(self.certificate).isAuthority,
       self.key.publicKey == self.certificate.publicKey

@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import HostSystem
 import Identity
+import KeyServices
 
 struct CertCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -15,7 +16,7 @@ struct CertCommand: ParsableCommand {
         configsync cert issue a --member --hosts a.example.com,10.0.0.1
         configsync cert issue alice
       """,
-    subcommands: [Authority.self, Issue.self, Renew.self])
+    subcommands: [Authority.self, Issue.self, Renew.self, Revoke.self, CRL.self])
 
   struct FolderOption: ParsableArguments {
     @Option(help: "The folder of the files.")
@@ -23,13 +24,17 @@ struct CertCommand: ParsableCommand {
 
     func path(_ name: String) -> String { dir == "." ? name : dir + "/" + name }
 
-    /// Reads the authority that `cert ca` has made.
-    func authority() throws -> PrivateAuthority {
-      let (certificate, key) = (try text("ca.pem"), try text("ca.key"))
+    /// Reads the authority that `cert ca` has made, or the one in the given files.
+    func authority(certificateFile: String? = nil, keyFile: String? = nil) throws
+      -> PrivateAuthority
+    {
+      let certificate: String =
+        try certificateFile.map { try PrivateFile.read($0) } ?? text("ca.pem")
+      let key: String = try keyFile.map { try PrivateFile.read($0) } ?? text("ca.key")
       do {
         return try PrivateAuthority(certificate: certificate, key: key)
       } catch {
-        throw CommandFailure(.unknown, "'\(path("ca.pem"))': \(error)")
+        throw CommandFailure(.unknown, "'\(certificateFile ?? path("ca.pem"))': \(error)")
       }
     }
 
@@ -39,15 +44,19 @@ struct CertCommand: ParsableCommand {
       } catch {
         throw CommandFailure(
           .unknown,
-          "'\(path(name))' can't be read: 'configsync cert \(name.hasPrefix("ca.") ? "ca" : "issue")' makes it"
+          "\(SecretPath.display(path(name))) can't be read: 'configsync cert \(name.hasPrefix("ca.") ? "ca" : "issue")' makes it"
         )
       }
     }
 
     /// Checks that no file of a certificate is there yet, so that a key always fits its certificate.
     func checkIsNew(_ name: String) throws {
-      try FileManager.default.createDirectory(
-        atPath: dir, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+      try SecretPath.checkCreatable(name, setting: "the name")
+      if FileStatus(resolving: dir) == nil {
+        try FileManager.default.createDirectory(
+          atPath: dir, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+        try GitIgnore.begin(in: dir)
+      }
       for end in [".pem", ".key"] where FileManager.default.fileExists(atPath: path(name + end)) {
         throw CommandFailure(
           .unknown,
@@ -60,6 +69,25 @@ struct CertCommand: ParsableCommand {
     func create(_ name: String, _ text: String, isSecret: Bool) throws {
       try StagedFile(Array(text.utf8), creating: path(name), mode: isSecret ? 0o600 : 0o644)
         .commit()
+      if isSecret { PrivateData.ignore(file: path(name)) }
+    }
+
+    /// Checks that a certificate is not in the directory's CRL. Renewing it would make its key valid again.
+    func checkIsNotRevoked(_ name: String, certificate: String, by authority: PrivateAuthority)
+      throws
+    {
+      guard let list: Data = FileManager.default.contents(atPath: path(CertCommand.crlName)) else {
+        return
+      }
+      let isRevoked: Bool = try naming {
+        try authority.hasRevoked(
+          authority.serial(ofCertificate: Array(certificate.utf8)), in: Array(list))
+      }
+      guard isRevoked else { return }
+      throw CommandFailure(
+        .no,
+        "'\(path(name + ".pem"))' is revoked, so its key must not be used again: delete it and its key, "
+          + "then run 'configsync cert issue'")
     }
   }
 
@@ -78,6 +106,7 @@ struct CertCommand: ParsableCommand {
     func validate() throws { try checkDays(days) }
 
     func run() throws {
+      try SecretPath.checkCreatable(name, setting: "the name")
       try folder.checkIsNew("ca")
       let made = try naming { try PrivateAuthority.create(name, days: days, now: Date()) }
       try folder.create("ca.key", made.key, isSecret: true)
@@ -152,6 +181,7 @@ struct CertCommand: ParsableCommand {
       for name in names {
         let former = try folder.text(name + ".pem")
         let renewed = try naming { try authority.renew(former, days: days, now: Date()) }
+        try folder.checkIsNotRevoked(name, certificate: former, by: authority)
         let owner: FileAccess = FileAccess(user: geteuid(), group: getegid())
         try StagedFile(Array(renewed.utf8), for: folder.path(name + ".pem"), owner).commit()
       }
@@ -162,7 +192,7 @@ struct CertCommand: ParsableCommand {
   }
 }
 
-private func checkDays(_ days: Int) throws {
+func checkDays(_ days: Int) throws {
   guard (1...36_500).contains(days) else { throw ValidationError("--days is from 1 to 36500") }
 }
 

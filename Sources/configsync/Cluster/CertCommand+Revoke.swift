@@ -1,0 +1,153 @@
+import ArgumentParser
+import Foundation
+import HostSystem
+import Identity
+
+extension CertCommand {
+  /// The name of the CRL in the directory of the CA.
+  static let crlName: String = "ca.crl"
+
+  struct Revoke: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+      abstract: "Revoke certificates by adding them to the CA's revocation list (CRL).",
+      discussion: """
+        The CRL is replaced atomically and keeps its earlier entries. Copy it to the members, which \
+        read it from --client-crl-file and --peer-crl-file and reload it within seconds.
+
+        Examples:
+          configsync cert revoke alice
+          configsync cert revoke --serial 5F3A09 --ca-cert root.crt --ca-key root.key
+        """)
+    @Argument(help: "Certificate files, or the names of certificates in --dir.")
+    var certificates: [String] = []
+    @Option(help: "The serial number of a certificate, in hexadecimal. Repeatable.")
+    var serial: [String] = []
+    @OptionGroup var list: CRLOptions
+    @OptionGroup var form: OutputOptions
+
+    func validate() throws {
+      guard !certificates.isEmpty || !serial.isEmpty else {
+        throw ValidationError("name a certificate or --serial; 'cert crl' writes an empty CRL")
+      }
+      guard serial.allSatisfy({ CertificateSerial(hex: $0) != nil }) else {
+        throw ValidationError("--serial is up to 40 hexadecimal digits")
+      }
+    }
+
+    func run() throws {
+      let authority: PrivateAuthority = try list.authority()
+      let serials: [CertificateSerial] =
+        try certificates.map { try serial(of: $0, issuedBy: authority) }
+        + serial.compactMap(CertificateSerial.init(hex:))
+      let result: CRLOptions.Result = try list.update(adding: serials, by: authority)
+      try form.show(result) {
+        for serial in result.revoked { print("revoked serial \(serial)") }
+        for serial in result.alreadyRevoked { print("serial \(serial) is already revoked") }
+        print(result.revoked.isEmpty ? "\(result.crl) is unchanged" : result.summary)
+      }
+    }
+
+    private func serial(of name: String, issuedBy authority: PrivateAuthority) throws
+      -> CertificateSerial
+    {
+      let candidates: [String] = [name, list.folder.path(name), list.folder.path(name + ".pem")]
+      guard
+        let file: String = candidates.first(where: { FileStatus(resolving: $0)?.kind == .file }),
+        let bytes: Data = FileManager.default.contents(atPath: file)
+      else {
+        throw CommandFailure(
+          .unknown,
+          "can't read the certificate in \(SecretPath.display(name, setting: "the argument")). "
+            + "Without its file, use --serial")
+      }
+      do {
+        return try authority.serial(ofCertificate: Array(bytes))
+      } catch {
+        throw CommandFailure(.no, "can't revoke '\(file)': \(error). Nothing was changed")
+      }
+    }
+  }
+
+  struct CRL: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+      commandName: "crl",
+      abstract: "Write an empty revocation list (CRL), or renew the existing one.",
+      discussion: """
+        Start the members with this file, so that a later 'cert revoke' needs no restart.
+
+        Example:
+          configsync cert crl
+        """)
+    @OptionGroup var list: CRLOptions
+    @OptionGroup var form: OutputOptions
+
+    func run() throws {
+      let result: CRLOptions.Result = try list.update(adding: [], by: list.authority())
+      try form.show(result) { print(result.summary) }
+    }
+  }
+
+  /// Flags that name a CA and its CRL.
+  struct CRLOptions: ParsableArguments {
+    struct Result: Encodable {
+      var crl: String
+      var number: UInt64
+      var entries: Int
+      var revoked: [String]
+      var alreadyRevoked: [String]
+
+      var summary: String {
+        "wrote \(crl): CRL number \(number), \(counted(entries, "revoked certificate"))"
+      }
+    }
+
+    @OptionGroup var folder: FolderOption
+    @Option(help: "A PEM file with the CA's certificate. Default: ca.pem in --dir.")
+    var caCert: String?
+    @Option(help: "A PEM file with the CA's private key. Default: ca.key in --dir.")
+    var caKey: String?
+    @Option(help: "The CRL file to create or update. Default: ca.crl in --dir.")
+    var crl: String?
+    @Option(help: "The number of days until the CRL expires. Default: until the CA expires.")
+    var days: Int?
+
+    func validate() throws { try days.map(checkDays) }
+
+    func authority() throws -> PrivateAuthority {
+      try folder.authority(certificateFile: caCert, keyFile: caKey)
+    }
+
+    func update(adding serials: [CertificateSerial], by authority: PrivateAuthority) throws
+      -> Result
+    {
+      let file: String = crl ?? folder.path(CertCommand.crlName)
+      let shown: String = SecretPath.display(file)
+      // The lock keeps two commands from overwriting each other's entries.
+      let directory: URL = URL(fileURLWithPath: file).resolvingSymlinksInPath()
+        .deletingLastPathComponent()
+      let lock: Int32 = open(directory.path, O_RDONLY | O_CLOEXEC)
+      defer { if lock >= 0 { close(lock) } }
+      guard lock >= 0, flock(lock, LOCK_EX) == 0 else {
+        throw CommandFailure(
+          .unknown, "can't lock the directory of \(shown): \(String(cString: strerror(errno)))")
+      }
+      let exists: Bool = FileStatus(resolving: file) != nil
+      guard let bytes: Data = exists ? FileManager.default.contents(atPath: file) : Data() else {
+        throw CommandFailure(.unknown, "can't read \(shown)")
+      }
+      let update: PrivateAuthority.Revocation
+      do {
+        update = try authority.revoke(serials, in: Array(bytes), days: days, now: Date())
+      } catch {
+        throw CommandFailure(.unknown, "can't update \(shown): \(error). Nothing was changed")
+      }
+      if let content: [UInt8] = update.file {
+        try StagedFile(content, for: file, FileAccess(mode: exists ? nil : 0o644)).commit()
+      }
+      return Result(
+        crl: file, number: update.number, entries: update.entryCount,
+        revoked: update.added.map(\.description),
+        alreadyRevoked: serials.filter { !update.added.contains($0) }.map(\.description))
+    }
+  }
+}
