@@ -101,9 +101,11 @@ public final class ConfigClient: Sendable {
     (request.minModRevision, request.maxModRevision) = (change, change)
     let message = request
     let policy: RequestPolicy = consistency == .serializable ? .localRead : .read
-    let response: Etcdserverpb_RangeResponse = try await send(policy: policy) { [self] connection in
-      let client = Etcdserverpb_KV.Client(wrapping: connection.client)
-      return try await client.range(message, metadata: secrets.metadata, options: options)
+    let response: Etcdserverpb_RangeResponse = try await namingDenial(to: "read", [range]) {
+      try await send(policy: policy) { [self] connection in
+        let client = Etcdserverpb_KV.Client(wrapping: connection.client)
+        return try await client.range(message, metadata: secrets.metadata, options: options)
+      }
     }
     return ClientRangeResult(
       items: response.kvs.map(ClientItem.init), count: response.count,
@@ -122,9 +124,11 @@ public final class ConfigClient: Sendable {
     request.value = Data(value)
     request.lease = lease
     let message = request
-    let response: Etcdserverpb_PutResponse = try await once { [self] connection in
-      let client = Etcdserverpb_KV.Client(wrapping: connection.client)
-      return try await client.put(message, options: options)
+    let response: Etcdserverpb_PutResponse = try await namingDenial(to: "write", [.key(key)]) {
+      try await once { [self] connection in
+        let client = Etcdserverpb_KV.Client(wrapping: connection.client)
+        return try await client.put(message, options: options)
+      }
     }
     return response.header.revision
   }
@@ -138,9 +142,11 @@ public final class ConfigClient: Sendable {
     request.key = Data(key)
     request.rangeEnd = Data(end)
     let message = request
-    let response: Etcdserverpb_DeleteRangeResponse = try await once { [self] connection in
-      let client = Etcdserverpb_KV.Client(wrapping: connection.client)
-      return try await client.deleteRange(message, options: options)
+    let response: Etcdserverpb_DeleteRangeResponse = try await namingDenial(to: "delete", [range]) {
+      try await once { [self] connection in
+        let client = Etcdserverpb_KV.Client(wrapping: connection.client)
+        return try await client.deleteRange(message, options: options)
+      }
     }
     return response.deleted
   }
@@ -150,9 +156,13 @@ public final class ConfigClient: Sendable {
   /// - Returns: the revision; nil if a fence did not hold.
   public func commit(_ transaction: ClientTransaction) async throws -> Int64? {
     let request = Etcdserverpb_TxnRequest(transaction)
-    let response: Etcdserverpb_TxnResponse = try await once { [self] connection in
-      let client = Etcdserverpb_KV.Client(wrapping: connection.client)
-      return try await client.txn(request, options: options)
+    let response: Etcdserverpb_TxnResponse = try await namingDenial(
+      to: "write", (transaction.puts.map(\.key) + transaction.deletes).map(ClientRange.key)
+    ) {
+      try await once { [self] connection in
+        let client = Etcdserverpb_KV.Client(wrapping: connection.client)
+        return try await client.txn(request, options: options)
+      }
     }
     return response.succeeded ? response.header.revision : nil
   }
@@ -209,7 +219,9 @@ public final class ConfigClient: Sendable {
         let hasWorked: Bool = wasOpened.exchange(false, ordering: .relaxed)
         // A token may expire while a watch is open. If a new one is refused too, the credentials are bad.
         let isRenewable: Bool = hasWorked && login.discardToken(after: failure)
-        if failure.kind == .refused, !isRenewable { throw failure }
+        if failure.kind == .refused, !isRenewable {
+          throw failure.naming(user: login.user, verb: "watch", ranges: [range])
+        }
         // If TLS has never worked, a certificate or the CA is wrong, and retrying would hide that.
         if hasWorked { pool.hasServed = true }
         if failure.cause == .tlsFailed, !pool.hasServed { throw failure }

@@ -3,6 +3,7 @@ import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import GRPCProtobuf
+import HostSystem
 import StoreModel
 import Synchronization
 
@@ -46,6 +47,9 @@ final class Login: Sendable {
     self.timeout = timeout
   }
 
+  /// The user's name if the client logs in with a password.
+  var user: String? { credentials.flatMap { $0.user.isEmpty ? nil : $0.user } }
+
   var token: String? {
     state.withLock { if case .token(let token) = $0 { token } else { nil } }
   }
@@ -65,7 +69,7 @@ final class Login: Sendable {
     }
     if let file = credentials.tokenFile {
       guard let text = try? String(contentsOfFile: file, encoding: .utf8) else {
-        throw ClientError(.refused, "the token in '\(file)' can't be read")
+        throw ClientError(.refused, "the token in \(SecretPath.display(file)) can't be read")
       }
       let token = text.trimmingCharacters(in: .whitespacesAndNewlines)
       return state.withLock { $0 = .token(token) }

@@ -65,6 +65,8 @@ struct WatchCall: Sendable {
     // A member without a leader never gets new changes, so it must refuse a watch for them. Past
     // changes can be read from any member.
     var metadata = secrets.metadata
+    // A watch is refused in a response, which has no trailer for the cause.
+    metadata.addString("true", forKey: "configsync-detail")
     if last == .max { metadata.addString("true", forKey: "hasleader") }
     return try await client.watch(metadata: metadata, options: options) { writer in
       try await writer.write(request)
@@ -136,18 +138,21 @@ struct WatchCall: Sendable {
   }
 
   private static func refusal(_ message: Etcdserverpb_WatchResponse) -> ClientError {
-    message.compactRevision > 0
-      ? ClientError(
+    if message.compactRevision > 0 {
+      return ClientError(
         .refused, "the history before revision \(message.compactRevision) has been compacted",
         cause: .compacted, compactRevision: message.compactRevision)
-      : ClientError(
-        .refused, "the watch was cancelled: \(reason(message))",
-        cause: FailureCause(message: reason(message)))
-  }
-
-  /// Returns the reason without its prefix: etcd sends a status as Go prints it.
-  private static func reason(_ message: Etcdserverpb_WatchResponse) -> String {
-    message.cancelReason.components(separatedBy: " desc = ").last ?? message.cancelReason
+    }
+    // etcd sends a status as Go prints it. A member adds the cause on a second line.
+    let lines: [Substring] = message.cancelReason.split(separator: "\n", maxSplits: 1)
+    let reason: String = lines.first?.components(separatedBy: " desc = ").last ?? ""
+    let detail: String? = lines.dropFirst().first.map(String.init)
+    var error: ClientError = ClientError(
+      .refused,
+      ["the watch was cancelled", detail, reason].compactMap { $0 }.joined(separator: ": "),
+      cause: FailureCause(message: reason))
+    error.detail = detail
+    return error
   }
 
   private static func batches(_ events: [Mvccpb_Event]) -> [ClientBatch] {

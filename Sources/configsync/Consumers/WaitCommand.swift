@@ -106,7 +106,9 @@ struct WaitCommand: AsyncParsableCommand {
       return false
     } catch let error as ClientError where error.cause == .permissionDenied {
       throw CommandFailure(
-        .unknown, "this user must be able to read \(ReservedKeys.prefix) and the consumers' keys")
+        .unknown,
+        printableLine(error.detail.map { $0 + ": " } ?? "")
+          + "this user must be able to read \(ReservedKeys.prefix) and the consumers' keys")
     }
   }
 

@@ -141,7 +141,15 @@ struct ClusterOptions: ParsableArguments {
     } catch {
       let own = tls.certificateFile.isEmpty ? nil : try? TLSIdentity(tls).own
       let user = credentials?.tokenFile == nil ? credentials?.user : nil
-      throw CommandFailure(error, user: user, certified: own?.user(byCommonName: false))
+      var failure = CommandFailure(error, user: user, certified: own?.user(byCommonName: false))
+      // Older members don't explain why a certificate names no user.
+      if let error = error as? ClientError, error.cause == .unauthenticated, error.detail == nil,
+        credentials == nil, let own, own.user(byCommonName: false) == nil
+      {
+        failure.description +=
+          ". A certificate without one URI names a user only if the members run with --client-cert-user cn"
+      }
+      throw failure
     }
   }
 }
@@ -156,6 +164,8 @@ extension CommandFailure {
     case ReconcileError.target(let failure):
       self.init(failure, message: "\(error)", user: user, certified: certified)
     case let error as ReconcileError: self.init(error.isRefusal ? .no : .unknown, "\(error)")
+    case let error as ClientError where error.detail != nil && error.cause == .unauthenticated:
+      self.init(.no, printableLine(error.detail ?? ""))
     case let error as ClientError:
       self.init(StoreFailure(error), message: "\(error)", user: user, certified: certified)
     case let failure as StoreFailure:
@@ -182,11 +192,18 @@ extension CommandFailure {
         "\(message). Start a cluster with 'configsync dev', or name yours by --endpoints or "
         + "CONFIGSYNC_ENDPOINTS. With TLS its URL begins with https://"
     }
+    if cause == .unauthenticated, message.contains(" certificate ") {
+      return printableLine(message)
+    }
     if user == nil, let certified, cause == .unauthenticated {
       return "the cluster has no user '\(printableLine(certified))', whom the certificate names"
     }
     if user == nil, cause == .unauthenticated {
       return "the cluster has permissions switched on: say who you are by --user"
+    }
+    if cause == .permissionDenied, message.contains(/: (user '.*'|this user) .*: etcdserver:/) {
+      let advice: String = ". 'configsync auth role grant' gives it to a role"
+      return printableLine(message) + (message.contains(" has no permission to ") ? advice : "")
     }
     if cause == .permissionDenied {
       return

@@ -37,7 +37,10 @@ struct SyncCommand: AsyncParsableCommand {
         let revision: Int64 = try await client.put(key, ReservedKeys.encode(request))
         return try await self.result(of: revision, at: key, client)
       } catch let error as ClientError where error.cause == .permissionDenied {
-        throw CommandFailure(.no, "permission denied: \(SyncRecord.permissionHint(for: name))")
+        throw CommandFailure(
+          .no,
+          "permission denied: \(printableLine(error.detail.map { $0 + "; " } ?? ""))\(SyncRecord.permissionHint(for: name))"
+        )
       }
     }
     try form.show(result) { print(result.summary) }

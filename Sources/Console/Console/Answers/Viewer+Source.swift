@@ -32,7 +32,9 @@ extension Viewer {
     let name: String = try source(named: query.required("source")).name
     let request: SyncRecord = SyncRecord(requestedAt: Date().formatted(.iso8601), by: reader.user)
     guard try await reader.requestSync(of: name, request) else {
-      throw ConsoleError(.forbidden, "Permission denied: \(SyncRecord.permissionHint(for: name)).")
+      let user: String = reader.user.map { " for user '\($0)'" } ?? ""
+      throw ConsoleError(
+        .forbidden, "Permission denied\(user): \(SyncRecord.permissionHint(for: name)).")
     }
     return SyncRow(requestedAt: request.requestedAt, by: request.by)
   }
