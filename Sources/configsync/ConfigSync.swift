@@ -127,7 +127,8 @@ struct ConfigSync: AsyncParsableCommand {
         // The library adds a word to the name of each group.
         print(text.replacing(" SUBCOMMANDS:", with: ":") + HelpVariables.text(for: text))
       } else {
-        printError(text + UsageAdvice.text(for: text, arguments))
+        printError(
+          SecretArguments(arguments).usageError(text) + UsageAdvice.text(for: text, arguments))
       }
       Foundation.exit(isRequest ? 0 : CommandFailure.Kind.unknown.rawValue)
     }
@@ -137,6 +138,9 @@ struct ConfigSync: AsyncParsableCommand {
     var command: any ParsableCommand = try parseAsRoot(arguments)
     // `help` must work even if a `CONFIGSYNC_…` variable is invalid.
     if type(of: command).configuration.commandName != "help" { try EnvironmentProblems.check() }
+    try SecretArguments(arguments).checkWrittenPaths {
+      EnvironmentNames.wasRead($0) ? environment($0) : nil
+    }
     try RepeatedFlags.warn(about: arguments, of: type(of: command))
     if var asynchronous = command as? any AsyncParsableCommand {
       try await asynchronous.run()

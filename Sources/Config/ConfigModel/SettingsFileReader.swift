@@ -5,6 +5,27 @@ package protocol SettingsFileReader {
   var diagnostics: [Diagnostic] { get set }
 }
 
+extension ConfigValue.Member {
+  /// The longest key that a message quotes, and the most digits in it.
+  private static let quotedKeyLimits: (characters: Int, digits: Int) = (64, 2)
+
+  /// The quoted key of a setting, or a placeholder if it is no name. YAML reads `token:SECRET` without
+  /// a space, and a line of a pasted key, as a key.
+  package var keyForMessages: String {
+    let name: Substring = key.prefix {
+      $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0))
+    }
+    let limits: (characters: Int, digits: Int) = ConfigValue.Member.quotedKeyLimits
+    let capitals: Int = name.count(where: \.isUppercase)
+    let isRandom: Bool = name.contains(where: \.isLowercase) && capitals * 3 > name.count
+    guard name.count <= limits.characters, name.count(where: \.isNumber) <= limits.digits,
+      !isRandom,
+      name.endIndex == key.endIndex || ":= ".contains(key[name.endIndex])
+    else { return "(not shown: it may be a secret)" }
+    return name.endIndex == key.endIndex ? "'\(name)'" : "'\(key[...name.endIndex])…'"
+  }
+}
+
 extension SettingsFileReader {
   package mutating func invalid(_ span: SourceSpan, _ message: String, hint: String? = nil) {
     diagnostics.append(Diagnostic(.configInvalid, at: span, message, hint: hint))
@@ -14,7 +35,7 @@ extension SettingsFileReader {
     let near = Spelling.nearest(to: member.key, among: known)
     diagnostics.append(
       Diagnostic(
-        .configUnknownKey, at: member.keySpan, "unknown key '\(member.key)'",
+        .configUnknownKey, at: member.keySpan, "unknown key \(member.keyForMessages)",
         hint: near.map { "did you mean '\($0)'?" } ?? "known: \(known.joined(separator: ", "))"))
   }
 
@@ -43,7 +64,10 @@ extension SettingsFileReader {
   {
     var fields: [String: String] = [:]
     for member in members(map.value, map.key) {
-      if !(required + optional).contains(member.key) { unknown(member, among: required + optional) }
+      guard (required + optional).contains(member.key) else {
+        unknown(member, among: required + optional)
+        continue
+      }
       fields[member.key] = text(member.value, member.key)
     }
     for key in required where map.value[key] == nil {

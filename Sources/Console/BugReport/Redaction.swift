@@ -1,4 +1,5 @@
 import Foundation
+import HostSystem
 
 /// The rules that keep secrets out of a report. Settings come first: a password or token in them is
 /// also hidden wherever else it occurs.
@@ -7,6 +8,10 @@ package struct Redaction: Sendable {
   /// Parts of the names whose values are hidden, unless the name says that it is a file.
   private static let words = [
     "pass", "secret", "token", "key", "credential", "user", "auth", "cookie",
+  ]
+  /// Endings of the names of settings whose value should be a path, but may be the file's content.
+  private static let fileEndings: [String] = [
+    "file", "cert", "config", "signers", "known_hosts", "ssh", "openpgp",
   ]
   /// The length from which a hidden value is searched for. A shorter one would match everywhere.
   private static let shortestSecret = 6
@@ -21,9 +26,13 @@ package struct Redaction: Sendable {
   package mutating func setting(_ name: String, _ separator: String, _ value: String) -> String {
     let (lowered, value) = (name.lowercased(), value.trimmingCharacters(in: .whitespaces))
     let isVariable = lowered.hasSuffix("value")
+    let bare = value.trimmingCharacters(in: ["\"", "'"])
+    let namesFile: Bool =
+      Redaction.fileEndings.contains(where: lowered.hasSuffix) && !lowered.hasSuffix("profile")
     let isSecret =
       Redaction.words.contains(where: lowered.contains) && !lowered.hasSuffix("file")
-      || isVariable && hasHiddenLast
+      || isVariable && hasHiddenLast || SecretPath.isKeyOrToken(bare)
+      || namesFile && !SecretPath.isSafeToShow(bare)
     // A value may hold further settings: flags, or YAML on one line.
     let holdsSecret =
       !lowered.hasSuffix("file")
@@ -33,7 +42,6 @@ package struct Redaction: Sendable {
     secrets.formUnion(
       value.matches(of: /--(?:password[ =]|user[ =][^\s:]*:)([^\s"']+)/).map { String($0.1) })
     if isSecret {
-      let bare = value.trimmingCharacters(in: ["\"", "'"])
       secrets.insert(lowered.contains("user") ? String(bare.drop { $0 != ":" }.dropFirst()) : bare)
     }
     return name + separator + Redaction.mark

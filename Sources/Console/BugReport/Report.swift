@@ -96,15 +96,19 @@ package struct Report: Sendable {
   }
 
   private static func named(_ paths: [String], _ kind: String) -> [(String, String)] {
-    paths.enumerated().map {
-      ("\(kind)-\($0 + 1)-\(URL(fileURLWithPath: $1).lastPathComponent)", $1)
+    paths.enumerated().map { index, path in
+      let name: String =
+        SecretPath.isSafeToShow(path) ? "-" + URL(fileURLWithPath: path).lastPathComponent : ""
+      return ("\(kind)-\(index + 1)\(name)", path)
     }
   }
 
   /// Returns the whole lines at the end of a file.
   private static func end(of path: String) throws -> String {
     guard let file = FileHandle(forReadingAtPath: path), let size = try? file.seekToEnd() else {
-      throw ReportError(description: "\(path) can't be read: \(String(cString: strerror(errno)))")
+      throw ReportError(
+        description:
+          "\(SecretPath.display(path)) can't be read: \(String(cString: strerror(errno)))")
     }
     let start = size - min(size, UInt64(ReportLimits.fileBytes))
     try file.seek(toOffset: start)

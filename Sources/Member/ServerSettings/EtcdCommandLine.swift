@@ -1,5 +1,6 @@
 import Compiler
 import Foundation
+import HostSystem
 
 /// Command line of `configsync server`, translated from flags and variables written for etcd.
 ///
@@ -66,7 +67,8 @@ package struct EtcdCommandLine {
     do {
       return Array(try Data(contentsOf: URL(fileURLWithPath: path)))
     } catch {
-      throw ServerSettingsError("--config-file: '\(TerminalText.line(path))' can't be read")
+      throw ServerSettingsError(
+        "--config-file: \(TerminalText.line(SecretPath.display(path))) can't be read")
     }
   }
 

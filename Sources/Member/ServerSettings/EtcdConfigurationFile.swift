@@ -54,7 +54,7 @@ enum EtcdConfigurationFile {
       // etcd ignores an unknown setting. Here it is an error, so that a typing mistake is noticed.
       throw ServerSettingsError(
         "\(TerminalText.line(path)):\(member.keySpan.start.line): etcd has no setting "
-          + "'\(TerminalText.line(member.key))'")
+          + member.keyForMessages)
     }
     guard let text = try text(of: member.value, name) else { return }
     arguments.append("--\(name)=\(text)")

@@ -5,11 +5,6 @@ import HostSystem
 package enum PrivateFile {
   /// Returns the text of a file, without a byte order mark.
   package static func read(_ path: String) throws(KeyServiceError) -> String {
-    // A user may give a key in the place of its file's name, and errors show the name.
-    guard !path.contains("SECRET-KEY-1") else {
-      throw KeyServiceError(
-        "a private key was given in the place of a file's name: write it into a file")
-    }
     guard let file = fopen(path, "re") else { throw failure("read", path) }
     defer { fclose(file) }
     var bytes: [UInt8] = []
@@ -37,6 +32,12 @@ package enum PrivateFile {
   /// Creates a file that only its owner can read, and syncs it. An existing file is an error.
   package static func create(_ path: String, _ bytes: [UInt8]) throws(KeyServiceError) {
     do {
+      try SecretPath.checkCreatableKeyFile(path)
+      guard
+        FileStatus(resolving: URL(fileURLWithPath: path).deletingLastPathComponent().path) != nil
+      else {
+        throw FileProblem("can't create \(SecretPath.display(path)): its directory is missing")
+      }
       try StagedFile(bytes, creating: path).commit()
     } catch {
       throw KeyServiceError("\(error)")
@@ -44,6 +45,7 @@ package enum PrivateFile {
   }
 
   private static func failure(_ verb: String, _ path: String) -> KeyServiceError {
-    KeyServiceError("can't \(verb) '\(path)': \(String(cString: strerror(errno)))")
+    let reason: String = String(cString: strerror(errno))
+    return KeyServiceError("can't \(verb) \(SecretPath.display(path)): \(reason)")
   }
 }

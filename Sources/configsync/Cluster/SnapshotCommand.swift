@@ -97,6 +97,7 @@ struct SnapshotCommand: AsyncParsableCommand {
         try target.close()
         let facts = try SnapshotFile(partial).inspect()
         try staged.commit()
+        PrivateData.ignore(file: path)
         var answer: SnapshotAnswer = SnapshotAnswer(path, facts)
         if case .possiblyStale(let endpoint, let reason) = freshness {
           answer.mayBeStale = true
@@ -183,9 +184,12 @@ struct SnapshotCommand: AsyncParsableCommand {
       options.initialAdvertisePeerURLs = initialAdvertisePeerUrls.commaSeparated
       options.initialCluster = initialCluster
       options.initialClusterToken = initialClusterToken
+      let ignoreData: () -> Void = PrivateData.ignoring(
+        directory: options.dataDirectory, entries: PrivateData.memberEntries)
       let facts = try checking {
         try hash.snapshot(at: file).restore(options, skipping: bumpRevision)
       }
+      ignoreData()
       hash.warn(about: facts)
       if facts.keepsClusterID {
         printError(

@@ -84,8 +84,10 @@ struct LastKeysOptions: ParsableArguments {
     }
   }
 
-  var cache: ConsumerSettings.Cache? {
-    cacheFile.map {
+  /// Returns the settings of the cache file, and keeps that file out of Git.
+  func preparedCache() -> ConsumerSettings.Cache? {
+    cacheFile.map(PrivateData.ignore(file:))
+    return cacheFile.map {
       .init(file: $0, secrets: cacheKeyFile.map { .encrypted(keyFile: $0) } ?? .required)
     }
   }

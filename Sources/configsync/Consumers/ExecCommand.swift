@@ -67,7 +67,7 @@ struct ExecCommand: AsyncParsableCommand {
 
   func run() async throws {
     var settings = try keys.settings(cluster, logging.makeLogger("exec"))
-    (settings.cache, settings.quietPeriod) = (last.cache, quietPeriod.duration)
+    (settings.cache, settings.quietPeriod) = (last.preparedCache(), quietPeriod.duration)
     if envFile != nil { settings.retryPause = SidecarLimits.retryPause }
     // A program that can't be run has exit codes of its own.
     let result: Result<Int32, ProgramError> = try await settings.explaining {
@@ -95,6 +95,7 @@ struct ExecCommand: AsyncParsableCommand {
       stopTimeout: stopTimeout.duration, readiness: readiness)
     settings.naming = names.naming
     settings.envFile = envFile
+    envFile.map(PrivateData.ignore(file:))
     settings.followsChanges = !once
     settings.fallsBack = rollout.fallback
     settings.stagger = rollout.stagger.map { slots in

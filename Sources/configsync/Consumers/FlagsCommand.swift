@@ -32,7 +32,9 @@ struct FlagsCommand: AsyncParsableCommand {
 
   func run() async throws {
     var (settings, tls) = (try keys.settings(cluster, logging.makeLogger("flags")), TLSSettings())
-    (settings.cache, tls.certificateFile, tls.keyFile) = (last.cache, listenCertFile, listenKeyFile)
+    (settings.cache, tls.certificateFile, tls.keyFile) = (
+      last.preparedCache(), listenCertFile, listenKeyFile
+    )
     let make = { @Sendable [keys, logger = settings.logger] (found: ConfigKeys) in
       try keys.checkPresence(of: found)
       let set: FlagSet = try FlagSet(found.merged())

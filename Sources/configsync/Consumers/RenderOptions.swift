@@ -133,7 +133,7 @@ struct RenderOptions: ParsableArguments {
   private static func read(config path: String) throws -> RenderJob {
     guard let data: Data = FileManager.default.contents(atPath: path) else {
       throw CommandFailure(
-        .unknown, "there is no file '\(printableLine(path))', or it can't be read")
+        .unknown, "\(printableLine(SecretPath.display(path))) is missing, or can't be read")
     }
     let parsed = readYAML(Array(data), named: path)
     let read = parsed.value.map { RenderFileReader.read($0, at: path) }

@@ -1,12 +1,13 @@
 import Compiler
 import Daemon
 import Foundation
+import HostSystem
 
 /// A reader of the daemon's file that prints each error with its place.
 enum DaemonSettings {
   static func read(_ path: String) throws -> DaemonFile {
     guard let data = FileManager.default.contents(atPath: path) else {
-      throw CommandFailure(.unknown, "there is no file '\(path)', or it can't be read")
+      throw CommandFailure(.unknown, "\(SecretPath.display(path)) is missing, or can't be read")
     }
     let (file, diagnostics) = DaemonFileReader.read([UInt8](data), named: path)
     if !diagnostics.isEmpty {

@@ -62,6 +62,8 @@ struct DevCommand: AsyncParsableCommand {
     let endpoints = settings.flatMap(\.advertiseClientURLs)
     let daemon: ReconcilerDaemon = try daemon(of: source, logger: logger)
     let logging: LoggingOptions = logging
+    let ignoreData: () -> Void = PrivateData.ignoring(
+      directory: dataDir, entries: PrivateData.devEntries)
     do {
       try FileManager.default.createDirectory(
         atPath: dataDir, withIntermediateDirectories: true)
@@ -71,6 +73,7 @@ struct DevCommand: AsyncParsableCommand {
     if !FileManager.default.fileExists(atPath: masterKeyFile) {
       try MasterKey.create(file: masterKeyFile)
     }
+    ignoreData()
     let (readiness, signal) = AsyncStream.makeStream(of: Void.self)
     try await runService(logger, console: consoleSettings(source.repository.path)) { console in
       try await withThrowingTaskGroup(of: Void.self) { group in

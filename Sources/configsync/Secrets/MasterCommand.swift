@@ -23,6 +23,7 @@ struct MasterCommand: ParsableCommand {
 
     func run() throws {
       try MasterKey.create(file: out)
+      PrivateData.ignore(file: out)
       print("wrote the master key \(try MasterKey.local(file: out).name()) to \(out)")
     }
   }

@@ -3,6 +3,7 @@ import Compiler
 import ConfigModel
 import Daemon
 import Foundation
+import HostSystem
 import KeyServices
 import Sealing
 
@@ -70,15 +71,19 @@ struct SecretKeygenCommand: ParsableCommand {
     }
     let files = [(role: "reconciler", path: out)] + (recoveryOut.map { [("recovery", $0)] } ?? [])
     for (_, path) in files {
+      try SecretPath.checkCreatableKeyFile(path)
       guard folder.inside(URL(fileURLWithPath: path)) == nil else {
         throw CommandFailure(
-          .no, "'\(path)' is in the repository, where the private key would get committed")
+          .no,
+          "\(SecretPath.display(path)) is in the repository, where the private key would get committed"
+        )
       }
       guard
         FileManager.default.isWritableFile(
           atPath: URL(fileURLWithPath: path).deletingLastPathComponent().path)
       else {
-        throw CommandFailure(.unknown, "the folder of '\(path)' is missing, or can't be written")
+        throw CommandFailure(
+          .unknown, "the folder of \(SecretPath.display(path)) is missing, or can't be written")
       }
       guard !FileManager.default.fileExists(atPath: path) else {
         throw CommandFailure(.no, "'\(path)' exists already, and a key is never overwritten")
@@ -91,6 +96,7 @@ struct SecretKeygenCommand: ParsableCommand {
       let head =
         "# \(name) of repository '\(folder.settings.name)'\n# public key: \(key.publicKey)\n"
       try PrivateFile.create(path, Array(head.utf8) + key.text.exposed + "\n".utf8)
+      PrivateData.ignore(file: path)
       lines.append("\(key.publicKey)  # \(name)")
       print("wrote the \(name) to \(path)")
     }

@@ -2,6 +2,7 @@ import ArgumentParser
 import Compiler
 import ConfigModel
 import Daemon
+import HostSystem
 import Sealing
 
 struct SecretStatusCommand: AsyncParsableCommand {
@@ -74,7 +75,11 @@ struct SecretStatusCommand: AsyncParsableCommand {
   ) async throws -> Row {
     var row = Row(file: span.file, line: span.start.line, kind: secret.written)
     switch secret {
-    case .external: return row
+    case .external:
+      if SecretPath.isKeyOrToken(row.kind) {
+        row.kind = "(not shown: it looks like a key or token)"
+      }
+      return row
     case .sops: row.kind = "sops"
     case .sealed(let value):
       row.kind = "sealed"

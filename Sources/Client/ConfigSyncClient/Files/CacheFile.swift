@@ -133,7 +133,8 @@ struct CacheFile: Sendable {
   private func key() throws -> SymmetricKey? {
     guard case .encrypted(let file) = settings.secrets else { return nil }
     guard let bytes = FileManager.default.contents(atPath: file) else {
-      throw FileProblem(failedTo: "read", file)
+      let reason: String = String(cString: strerror(errno))
+      throw FileProblem("can't read \(SecretPath.display(file)): \(reason)")
     }
     guard bytes.count >= CacheFile.keyBytes else {
       throw FileProblem("the key file '\(file)' has fewer than \(CacheFile.keyBytes) bytes")

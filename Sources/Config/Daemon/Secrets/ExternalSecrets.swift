@@ -1,5 +1,6 @@
 import ConfigModel
 import Foundation
+import HostSystem
 import KeyServices
 import Reconciler
 
@@ -58,7 +59,13 @@ struct ExternalSecrets {
       facts[.type] as? FileAttributeType == .typeRegular,
       let changed = facts[.modificationDate] as? Date
     else {
-      throw SecretFailure(.inaccessible, "there is no file '\(path)' in the folder '\(folder)'")
+      // `SecretPath.display` would reveal whether a file outside of the folder exists.
+      let isEntry: Bool = !path.contains("/") && FileStatus(path: "\(folder)/\(path)") != nil
+      let name: String =
+        isEntry || SecretPath.hasPathShape(path)
+        ? "'\(path)'" : "of that name (not shown: it may be a secret)"
+      let place: String = SecretPath.isSafeToShow(folder) ? "'\(folder)'" : "of --secret-folder"
+      throw SecretFailure(.inaccessible, "there is no file \(name) in the folder \(place)")
     }
     let value = Plaintext(entered: try PrivateFile.read(file))
     // A program that rewrites the file empties it first.

@@ -1,4 +1,5 @@
 import Foundation
+import HostSystem
 
 /// The configuration file for runs of Git on a mirror. It replaces the system's and the user's.
 struct GitClientFile {
@@ -119,7 +120,8 @@ struct GitClientFile {
   private static func readable(_ path: String) throws(GitError) -> String {
     guard FileManager.default.isReadableFile(atPath: path) else {
       throw .failed(
-        operation: "read '\(path)'", reason: "there is no such file, or it can't be read")
+        operation: "read \(SecretPath.display(path))",
+        reason: "there is no such file, or it can't be read")
     }
     return URL(fileURLWithPath: path).standardizedFileURL.path
   }

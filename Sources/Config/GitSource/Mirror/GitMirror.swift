@@ -2,6 +2,7 @@ import CLibGit2
 public import ConfigModel
 import Crypto
 import Foundation
+import HostSystem
 
 /// A bare copy of a remote repository. Only one process at a time may write to it.
 ///
@@ -98,15 +99,22 @@ public actor GitMirror {
       case .commit: nil
       }
     let path = folder + "/" + GitMirror.fileName(for: "\(remote.url)\n\(revision)")
+    try GitMirror.makeDirectory(path)
+    self.folder = path
+    lock = try FolderLock(path + "/configsync.lock")
+    repository = try GitRepository.bare(at: path + "/repository.git")
+  }
+
+  /// Creates the directory of a mirror or clone, which a work tree around it ignores.
+  static func makeDirectory(_ path: String) throws(GitError) {
     do {
       try FileManager.default.createDirectory(
         atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
     } catch {
       throw .failed(operation: "make '\(path)'", reason: error.localizedDescription)
     }
-    self.folder = path
-    lock = try FolderLock(path + "/configsync.lock")
-    repository = try GitRepository.bare(at: path + "/repository.git")
+    // If the directory can't be written, the fetch reports that.
+    try? GitIgnore.ignoreAll(in: path)
   }
 
   /// Returns a file name that identifies a string without revealing it.
@@ -131,12 +139,7 @@ public actor GitMirror {
       !lock.isAt(folder + "/configsync.lock")
         || !files.fileExists(atPath: repository.path + "/HEAD")
     else { return }
-    do {
-      try files.createDirectory(
-        atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-    } catch {
-      throw .failed(operation: "make '\(folder)'", reason: error.localizedDescription)
-    }
+    try GitMirror.makeDirectory(folder)
     if !lock.isAt(folder + "/configsync.lock") {
       lock = try FolderLock(folder + "/configsync.lock")
     }

@@ -1,4 +1,5 @@
 import Foundation
+import HostSystem
 
 /// A file that holds one secret: a password, a token, or the key with which webhooks are signed.
 public enum SecretFile {
@@ -13,7 +14,9 @@ public enum SecretFile {
     guard let data = FileManager.default.contents(atPath: path), data.count <= maximumBytes,
       let text = String(validating: data, as: UTF8.self)
     else {
-      throw .failed(operation: "read '\(path)'", reason: "there is no such file, or it is no text")
+      throw .failed(
+        operation: "read \(SecretPath.display(path))",
+        reason: "there is no such file, or it is no text")
     }
     let secret = text.trimmingCharacters(in: .newlines)
     guard !secret.isEmpty,

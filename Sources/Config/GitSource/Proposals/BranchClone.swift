@@ -23,8 +23,7 @@ package final class BranchClone: Sendable {
     guard let remote, let credentials else {
       url = try remote?.url ?? GitRepository(location).path
       mirror = nil
-      try FileManager.default.createDirectory(
-        atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+      try GitMirror.makeDirectory(folder)
       repository = try GitRepository.bare(at: folder + "/repository.git")
       return
     }

@@ -1,5 +1,6 @@
 import ConfigModel
 import Foundation
+import HostSystem
 
 /// A signature as `gpg --detach-sign --armor` makes it.
 struct OpenPGPSignature {
@@ -17,7 +18,8 @@ struct OpenPGPSignature {
       let keyring = OpenPGPArmor.decoded([UInt8](bytes))
     else {
       throw GitError.failed(
-        operation: "read the trusted keys", reason: "'\(keys)' is no file of OpenPGP keys")
+        operation: "read the trusted keys",
+        reason: "\(SecretPath.display(keys)) is no file of OpenPGP keys")
     }
     let folder = try ScratchFolder()
     let file = try folder.write(signed.signature, as: "signature")

@@ -1,5 +1,6 @@
 import ConfigModel
 import Foundation
+import HostSystem
 
 /// A signature as `ssh-keygen -Y sign -n git` makes it.
 struct SSHSignature {
@@ -17,7 +18,8 @@ struct SSHSignature {
 
   func verdict() async throws -> SignatureVerdict {
     guard FileManager.default.isReadableFile(atPath: allowed) else {
-      throw GitError.failed(operation: "read the trusted keys", reason: "no file '\(allowed)'")
+      throw GitError.failed(
+        operation: "read the trusted keys", reason: "can't read \(SecretPath.display(allowed))")
     }
     let folder = try ScratchFolder()
     let file = try folder.write(signed.signature, as: "signature")
