@@ -114,6 +114,11 @@ private func run(_ scenario: String) async throws {
   @Test func costOfAccessChanges() async throws { try await run("Health/access") }
 }
 
+@Suite(.serialized) struct AccessScenarioTests {
+  @Test(arguments: ["lockout", "secrets"])
+  func alone(_ name: String) async throws { try await run("Access/" + name) }
+}
+
 @Suite(.serialized) struct MemberScenarioTests {
   @Test(arguments: ["lost-disk", "second-bootstrap"])
   func alone(_ name: String) async throws { try await run("Members/" + name) }

@@ -238,5 +238,7 @@ struct OwnerTests {
       """
     #expect(denied(from: base, to: changed(["access.yaml": access]), by: author) == findings)
     #expect(denied(from: changed(["access.yaml": access]), to: base, by: author) == findings)
+    let masked: String = access.replacing("access: read", with: "access: read, secrets: false")
+    #expect(denied(from: base, to: changed(["access.yaml": masked]), by: author) == findings)
   }
 }

@@ -114,6 +114,8 @@ extension Logger {
       error("refused a commit", metadata: facts)
     case .superseded: notice("a commit is passed over", metadata: facts)
     case .corrected:
+      logRestoredAccess(event.restoredAccess, facts)
+      guard event.restoredAccess.isEmpty || event.keys.count > 1 else { break }
       facts["keys"] = ReconcileLog.list(event.keys)
       facts["count"] = "\(event.keys.count)"
       notice("put back keys that somebody else had changed", metadata: facts)
@@ -135,6 +137,15 @@ extension Logger {
     // `ReconcileLog` has already logged each failure.
     case .failing: break
     }
+  }
+
+  private func logRestoredAccess(_ changes: [String], _ facts: Logger.Metadata) {
+    let message: Logger.Message = "restored users and roles to match access.yaml"
+    for change in changes.prefix(AccessDifference.recorded) {
+      warning(message, metadata: facts.merging(["change": "\(oneLine(change))"]) { $1 })
+    }
+    let rest: Int = changes.count - AccessDifference.recorded
+    if rest > 0 { warning(message, metadata: facts.merging(["change": "\(rest) more"]) { $1 }) }
   }
 }
 

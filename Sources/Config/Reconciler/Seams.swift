@@ -50,6 +50,8 @@ public protocol ConfigTarget: Sendable {
   /// Returns at least the permissions of `roles` and the roles of `users`, for those that exist. The default
   /// reads all users and roles.
   func access(ofRoles roles: [String], users: [ExactText]) async throws -> StoredAccess
+  /// Returns true unless every client is known to have access to every key. The default is false.
+  func restrictsAccess() async -> Bool
   /// Returns the revision at which the store began after a restore; nil if it knows of none.
   func restoredRevision() async throws -> Int64?
   /// Reports the revision and the keys of each change under a prefix, until the watch fails or is
@@ -66,6 +68,8 @@ extension ConfigTarget {
   public func access(ofRoles roles: [String], users: [ExactText]) async throws -> StoredAccess {
     try await access(unlessAt: nil) ?? StoredAccess()
   }
+
+  public func restrictsAccess() async -> Bool { false }
 
   public func restoredRevision() async throws -> Int64? { nil }
 }

@@ -57,7 +57,8 @@ package struct MemberStore: ConsoleStore {
   package func recordReader() throws -> any StoreReader { try reader(for: .cluster) }
 
   private func reader(for caller: Caller) throws -> any StoreReader {
-    guard let view = try? StoreView(of: member.store, for: caller) else {
+    let encrypts: Bool = running.logins.encryptsSecrets
+    guard let view = try? StoreView(of: member.store, for: caller, encryptsSecrets: encrypts) else {
       throw ConsoleError.signIn
     }
     guard !member.status.isFenced else {

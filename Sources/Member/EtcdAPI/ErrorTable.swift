@@ -82,7 +82,7 @@ extension GRPCStatus {
     case .notUpgraded:
       self.init(
         .failedPrecondition,
-        "configsync: secrets and access.yaml need the new version on every member: finish the upgrade"
+        "configsync: secrets, access.yaml and groups need the new version on every member: finish the upgrade"
       )
     case .tooLarge: self.init(.invalidArgument, "etcdserver: request is too large")
     case .stopped: self = .serverStopped

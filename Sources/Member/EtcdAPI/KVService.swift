@@ -25,7 +25,7 @@ struct KVService: Sendable {
       try base.checkVoter()
       try await base.member.readBarrier()
     }
-    let session = try await session.resolved()
+    let session = try await session.reading(.range(call.query))
     let stored =
       if let answer = try await session.smallAnswer(call.query) { encode(answer) } else {
         try await offEventLoop { encode(try await session.answer(call.query)) }
@@ -90,7 +90,7 @@ struct KVService: Sendable {
     try base.checkVoter()
     if transaction.isReadOnly {
       try await base.member.readBarrier()
-      let session = try await session.resolved()
+      let session = try await session.reading(.transaction(transaction))
       let read = try await offEventLoop { () -> [UInt8]? in
         guard let (result, state) = try await session.evaluate(transaction) else { return nil }
         return try encode(result, revision: state.revision.rawValue)

@@ -12,11 +12,16 @@ final class Session: Sendable {
   private let call: GRPCCall
   /// The caller, if it was determined for the whole call.
   private let known: Caller?
+  /// The caller's own permissions, if the session reads beyond them with secrets masked; otherwise nil.
+  let unmasked: Rights?
 
-  init(of call: GRPCCall, base: ServiceBase) { (self.call, self.base, known) = (call, base, nil) }
+  init(of call: GRPCCall, base: ServiceBase) {
+    (self.call, self.base, known, unmasked) = (call, base, nil, nil)
+  }
 
-  init(_ session: Session, knowing caller: Caller) {
+  init(_ session: Session, knowing caller: Caller, masking unmasked: Rights? = nil) {
     (call, base, known) = (session.call, session.base, caller)
+    self.unmasked = unmasked ?? session.unmasked
   }
 
   var member: ClusterMember { base.member }
@@ -45,11 +50,25 @@ final class Session: Sendable {
     return Session(self, knowing: caller)
   }
 
-  /// Returns a session that has determined its caller, for a call that needs it more than once.
+  /// Returns a session for a read-only operation, which has determined its caller. If the caller may only read
+  /// the keys without secrets, the session reads as the cluster and masks them, so it must serve nothing else.
+  func reading(_ operation: @autoclosure () -> Store.Operation) async throws(StoreError) -> Session
+  {
+    let caller: Caller = try await caller()
+    // The store reports the error of a caller without permissions.
+    guard caller.user != nil, let rights = try? member.store.auth.rights(of: caller),
+      rights.allowsOnlyMasked(operation()), base.encryptsSecrets
+    else { return Session(self, knowing: caller) }
+    return Session(self, knowing: .cluster, masking: rights)
+  }
+
+  /// Returns a session that reads a range for the caller, with or without its secrets.
   ///
-  /// - Throws: `AuthError.tokenInvalid`.
-  func resolved() async throws(StoreError) -> Session {
-    Session(self, knowing: try await caller())
+  /// - Throws: `AuthError` if the caller may not read it.
+  func reader(of range: KeyRange) async throws(StoreError) -> Session {
+    let reader: Session = try await reading(.range(RangeQuery(range)))
+    try await reader.rights().checkRead(range)
+    return reader
   }
 
   /// Returns the user of the call's token, or else of the client's certificate. Without both, or while
@@ -92,6 +111,7 @@ final class Session: Sendable {
   func propose(_ action: Command.Action, encrypting secretKeys: Set<Key> = []) async throws
     -> Outcome
   {
+    precondition(unmasked == nil, "a masking session only reads")
     let caller = try await caller()
     if member.store.isAuthEnabled { _ = try member.store.auth.rights(of: caller) }
     // A task allocates memory for each function that it enters, so a store without secrets enters few.
@@ -153,7 +173,7 @@ final class Session: Sendable {
   ) async throws {
     try await rights().checkRead(request.range)
     var version = member.store.auth.version
-    let stream = member.hub.openStream()
+    let stream = member.hub.openStream(for: try await caller())
     defer { stream.close() }
     _ = stream.add(request, id: nil)
     while let deliveries = try await stream.next() {
@@ -168,6 +188,7 @@ final class Session: Sendable {
         { return }
       }
     }
+    try await checkNotLockedOut()
     throw member.status.isFenced ? .fenced : GRPCStatus(.cancelled, "context canceled")
   }
 
@@ -192,7 +213,9 @@ final class Session: Sendable {
   }
 
   func authors(of versions: [(key: Key, revision: Revision)]) async throws -> [AuthName?] {
-    try await member.store.authors(of: versions, for: caller())
+    let reads: [Store.Operation] = versions.map { .range(RangeQuery(.single($0.key))) }
+    let reader: Session = try await reading(.transaction(Transaction(success: reads)))
+    return try await member.store.authors(of: versions, for: reader.caller())
   }
 
   func evaluate(

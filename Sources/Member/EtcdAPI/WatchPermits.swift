@@ -6,9 +6,9 @@ import Store
 /// are checked again, so that a caller who has lost them sees no later event.
 struct WatchPermits {
   private let session: Session
-  /// The watch that was last allowed under each id, and the version of the permissions then. There
-  /// are no more entries than watches.
-  private var allowed: [WatchID: (number: UInt64, version: AuthVersion)] = [:]
+  /// The watch that was last allowed under each id, the version of the permissions then, and the session
+  /// that reveals its values. There are no more entries than watches.
+  private var allowed: [WatchID: (number: UInt64, version: AuthVersion, reader: Session)] = [:]
   private var reasons: [WatchID: String] = [:]
   /// The watches that have missed an event which could not be decrypted, until their cancellation is sent.
   private var broken: Set<WatchID> = []
@@ -19,12 +19,12 @@ struct WatchPermits {
   /// cancels its watch, which then hears of no later revision.
   mutating func released(_ delivery: WatchDelivery, of stream: WatchStream) async -> WatchDelivery?
   {
-    guard await allow(delivery, of: stream) else { return nil }
+    guard let reader = await reader(for: delivery, of: stream) else { return nil }
     switch delivery {
     case .events(let id, let history, let origin):
       guard !broken.contains(id) else { return nil }
       do {
-        return .events(id, try await session.reveal(history), origin)
+        return .events(id, try await reader.reveal(history), origin)
       } catch {
         broken.insert(id)
         reasons[id] = GRPCStatus(error).goText
@@ -40,28 +40,32 @@ struct WatchPermits {
     }
   }
 
-  /// Returns true if a delivery may be sent. If the caller may no longer read the range of its
-  /// watch, cancels the watch.
-  private mutating func allow(_ delivery: WatchDelivery, of stream: WatchStream) async -> Bool {
+  /// Returns the session that reveals a delivery. If the caller may no longer read the range of its
+  /// watch, cancels the watch and returns nil.
+  private mutating func reader(for delivery: WatchDelivery, of stream: WatchStream) async
+    -> Session?
+  {
     switch delivery {
-    case .created, .refused, .progress, .upToDate, .cancelled: return true
+    case .created, .refused, .progress, .upToDate, .cancelled: return session
     case .compacted(let id, _):
       allowed[id] = nil
-      return true
+      return session
     case .events(let id, _, let origin):
       let version = session.member.store.auth.version
-      if !version.isEnabled { return true }
-      if let last = allowed[id], last == (origin.number, version) { return true }
+      if !version.isEnabled { return session }
+      if let last = allowed[id], last.number == origin.number, last.version == version {
+        return last.reader
+      }
       do {
         // This is the range of the watch that the events are for. A newer watch may have its id.
-        try await session.rights().checkRead(origin.request.range)
-        allowed[id] = (origin.number, version)
-        return true
+        let reader: Session = try await session.reader(of: origin.request.range)
+        allowed[id] = (origin.number, version, reader)
+        return reader
       } catch {
         allowed[id] = nil
         reasons[id] = GRPCStatus(error).goText
         stream.cancel(id, number: origin.number)
-        return false
+        return nil
       }
     }
   }

@@ -24,7 +24,7 @@ struct WatchService: Sendable {
   ) async throws {
     try base.checkVoter()
     let session = await session.pinned()
-    let stream = base.member.hub.openStream()
+    let stream = base.member.hub.openStream(for: (try? await session.caller()) ?? .nobody)
     let user = await session.limited()
     defer {
       stream.close()
@@ -33,6 +33,7 @@ struct WatchService: Sendable {
     try await withThrowingTaskGroup(of: Bool.self) { group in
       group.addTask {
         try await deliver(from: stream, to: writer, WatchPermits(session: session))
+        try await session.checkNotLockedOut()
         return true
       }
       group.addTask {
@@ -112,7 +113,7 @@ struct WatchService: Sendable {
       return stream.refuse("mvcc: watcher range is empty")
     }
     do {
-      try await session.rights().checkRead(range)
+      _ = try await session.reader(of: range)
     } catch {
       let name = await session.audit.user(of: session)
       session.audit.note(name, error, about: auditNames(of: request))

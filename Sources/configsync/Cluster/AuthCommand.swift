@@ -35,14 +35,20 @@ struct AuthCommand: AsyncParsableCommand {
     private struct Shown: Encodable {
       var isEnabled: Bool
       var revision: UInt64
+      /// The users that are locked out; nil if there are none.
+      var locked: [String]?
     }
 
     func run() async throws {
-      let (isEnabled, revision) = try await cluster.withClient { try await $0.authStatus() }
-      if form.output == .json {
-        return try printJSON(Shown(isEnabled: isEnabled, revision: revision))
+      let shown: Shown = try await cluster.withClient { client in
+        let (isEnabled, revision) = try await client.authStatus()
+        let locked: [String] = try await client.lockedUsers()
+        return Shown(
+          isEnabled: isEnabled, revision: revision, locked: locked.isEmpty ? nil : locked)
       }
-      print("permissions are \(isEnabled ? "on" : "off")")
+      if form.output == .json { return try printJSON(shown) }
+      print("permissions are \(shown.isEnabled ? "on" : "off")")
+      for user in shown.locked ?? [] { print("locked out: \(printableLine(user))") }
     }
   }
 

@@ -27,6 +27,8 @@ extension AuthCommand {
     var admin: [String]
     @Option(help: "The user of 'configsync run' or 'apply'.") var reconciler: [String] = []
     @Option(help: "The user of a person on call.") var `operator`: [String] = []
+    @Option(help: "An operator who sees secrets as '(sealed)'. The cluster needs a master key.")
+    var operatorWithoutSecrets: [String] = []
     @Option(help: "USER=PREFIX: the user of a service, and the keys that it reads.")
     var reader: [String] = []
     @Option(help: "USER=PREFIX: a reader with the Swift library, 'exec', 'render' or 'flags'.")
@@ -36,6 +38,11 @@ extension AuthCommand {
 
     func validate() throws {
       guard !admin.isEmpty else { throw ValidationError("--admin names who may do everything") }
+      for user in operatorWithoutSecrets where (admin + reconciler + `operator`).contains(user) {
+        throw ValidationError(
+          "'\(user)' is also given a role that reads secrets, so --operator-without-secrets has no effect"
+        )
+      }
       guard prefix.hasSuffix("/") else { throw ValidationError("--prefix ends with '/'") }
       for text in reader + consumer where !text.contains("=/") || !text.hasSuffix("/") {
         throw ValidationError(
@@ -47,6 +54,11 @@ extension AuthCommand {
     func run() async throws {
       let roles: SourceRoles = roles()
       let holders = try await cluster.withClient { try await roles.apply(with: $0) }
+      for (user, role) in roles.rolesWithSecrets(among: holders) {
+        printError(
+          "configsync: warning: '\(printableLine(user))' also has the role '\(printableLine(role))', and "
+            + "can read the secrets that it covers: 'configsync auth user take-role' removes it")
+      }
       try form.show(holders) {
         let rows = roles.grants().map {
           [$0.role, holders[$0.role]?.joined(separator: ", ") ?? "-"]
@@ -61,6 +73,7 @@ extension AuthCommand {
       roles.admin = admin
       roles.reconciler = reconciler
       roles.operator = `operator`
+      roles.operatorWithoutSecrets = operatorWithoutSecrets
       roles.reader = reader
       roles.consumer = consumer
       return roles

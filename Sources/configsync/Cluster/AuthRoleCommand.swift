@@ -1,5 +1,7 @@
 import ArgumentParser
+import ConfigModel
 import ConfigSyncClient
+import StoreModel
 
 struct AuthRoleCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -98,8 +100,7 @@ struct AuthRoleCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let name = name
-      try await cluster.withClient { try await $0.deleteRole(name) }
+      try await cluster.changeAccess(.deleteRole(name))
       try form.show(["role": name]) { print("deleted role \(printableLine(name))") }
     }
   }
@@ -119,10 +120,8 @@ struct AuthRoleCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let (name, kind, range) = (name, kind.kind, AuthRoleCommand.range(key, prefix))
-      try await cluster.withClient {
-        try await $0.grant(ClientPermission(kind, range), to: name)
-      }
+      let (kind, range) = (kind.kind, AuthRoleCommand.range(key, prefix))
+      try await cluster.changeAccess(.grant(range, AccessPolicy.Right(kind), to: name))
       let verb = kind == .readWrite ? "read and write" : kind.rawValue
       try form.show(["role": name, "kind": kind.rawValue, "key": key]) {
         print(
@@ -145,16 +144,16 @@ struct AuthRoleCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let (name, range) = (name, AuthRoleCommand.range(key, prefix))
-      try await cluster.withClient { try await $0.revoke(range, from: name) }
+      try await cluster.changeAccess(.revoke(AuthRoleCommand.range(key, prefix), from: name))
       try form.show(["role": name, "key": key]) {
         print("\(printableLine(name)) has no permission on \(printableLine(key)) any more")
       }
     }
   }
 
-  private static func range(_ key: String, _ isPrefix: Bool) -> ClientRange {
-    isPrefix ? .prefix(Array(key.utf8)) : .key(Array(key.utf8))
+  private static func range(_ key: String, _ isPrefix: Bool) -> KeySpan {
+    let range: ClientRange = isPrefix ? .prefix(Array(key.utf8)) : .key(Array(key.utf8))
+    return KeySpan(ClientPermission(.read, range))
   }
 }
 

@@ -1,11 +1,14 @@
 import ArgumentParser
+import ConfigModel
 import ConfigSyncClient
+import StoreModel
 
 struct AuthUserCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "user", abstract: "Show and change users.",
     subcommands: [
       List.self, Show.self, Add.self, Delete.self, Password.self, GiveRole.self, TakeRole.self,
+      Lock.self, Unlock.self,
     ])
 
   struct List: AsyncParsableCommand {
@@ -19,9 +22,16 @@ struct AuthUserCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let users = try await cluster.withClient { try await $0.users() }
-      if form.output == .json { return try printJSON(["users": users]) }
-      for user in users { print(printableLine(user)) }
+      let (users, locked) = try await cluster.withClient {
+        (try await $0.users(), try await $0.lockedUsers())
+      }
+      if form.output == .json {
+        return try printJSON(
+          locked.isEmpty ? ["users": users] : ["users": users, "locked": locked])
+      }
+      for user in users + locked.filter({ !users.contains($0) }) {
+        print(printableLine(user) + (locked.contains(user) ? "  (locked out)" : ""))
+      }
     }
   }
 
@@ -80,8 +90,7 @@ struct AuthUserCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let name = name
-      try await cluster.withClient { try await $0.deleteUser(name) }
+      try await cluster.deleteUser(name)
       try form.show(["user": name]) { print("deleted user \(printableLine(name))") }
     }
   }
@@ -119,8 +128,7 @@ struct AuthUserCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let (name, role) = (name, role)
-      try await cluster.withClient { try await $0.giveRole(role, to: name) }
+      try await cluster.changeAccess(.giveRole(role, to: ExactText(name)))
       try form.show(["user": name, "role": role]) {
         print("\(printableLine(name)) has the role \(printableLine(role))")
       }
@@ -140,8 +148,7 @@ struct AuthUserCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let (name, role) = (name, role)
-      try await cluster.withClient { try await $0.takeRole(role, from: name) }
+      try await cluster.changeAccess(.takeRole(role, from: ExactText(name)))
       try form.show(["user": name, "role": role]) {
         print("\(printableLine(name)) no longer has the role \(printableLine(role))")
       }

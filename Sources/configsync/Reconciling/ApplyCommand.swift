@@ -99,7 +99,11 @@ struct ApplyCommand: AsyncParsableCommand {
       }
     }
     for key in report.drift.refreshed { print("refreshed  \(printableLine(key.text))") }
-    for change in report.drift.access { print("  \(printableLine(change.text))") }
+    // A role without members changes nobody's permissions.
+    let changes: [String] = report.drift.access.map(\.text)
+    for change in changes.isEmpty ? report.drift.restoredAccess : changes {
+      print("  \(printableLine(change))")
+    }
   }
 
   /// Checks that the store has the newest commit.

@@ -14,6 +14,7 @@ package struct SourceRoles: Sendable {
   package var admin: [String] = []
   package var reconciler: [String] = []
   package var `operator`: [String] = []
+  package var operatorWithoutSecrets: [String] = []
   /// Entries of the form USER=PREFIX.
   package var reader: [String] = []
   /// Entries of the form USER=PREFIX.
@@ -68,6 +69,15 @@ package struct SourceRoles: Sendable {
     }
   }
 
+  private var secretlessRole: String { "operator-without-secrets-\(source)" }
+
+  /// Returns the other roles of the operators without secrets, sorted by role.
+  package func rolesWithSecrets(among holders: [String: [String]]) -> [(user: String, role: String)]
+  {
+    holders.sorted { $0.key < $1.key }.filter { !$0.key.hasPrefix("operator-without-secrets-") }
+      .flatMap { role, users in users.filter(operatorWithoutSecrets.contains).map { ($0, role) } }
+  }
+
   package func grants() -> [Grant] {
     func readable(_ prefix: String) -> [ClientPermission] {
       [all(.read, prefix), all(.read, TypeMark.key(for: prefix))]
@@ -78,6 +88,11 @@ package struct SourceRoles: Sendable {
     func one(_ key: String) -> ClientPermission {
       ClientPermission(.readWrite, .key(Array(key.utf8)))
     }
+    let controls: [ClientPermission] = [
+      one(ReservedKeys.suspension(of: source)),
+      all(.readWrite, ReservedKeys.rejections(of: source)),
+      one(ReservedKeys.ring(of: source)),
+    ]
     var grants = [
       Grant(role: "root", permissions: [], users: ["root"] + admin),
       // Wider permissions no longer open the program's own records.
@@ -91,13 +106,15 @@ package struct SourceRoles: Sendable {
           all(.readWrite, prefix), all(.readWrite, ReservedKeys.source(source)),
           all(.read, ReservedKeys.sources), all(.readWrite, TypeMark.key(for: prefix)),
         ] + (prefix == "/" ? [] : [one(String(prefix.dropLast()))]), users: reconciler),
-      Grant(
-        role: "operator-\(source)",
-        permissions: readable("/") + [
-          one(ReservedKeys.suspension(of: source)),
-          all(.readWrite, ReservedKeys.rejections(of: source)), one(ReservedKeys.ring(of: source)),
-        ], users: `operator`),
+      Grant(role: "operator-\(source)", permissions: readable("/") + controls, users: `operator`),
     ]
+    if !operatorWithoutSecrets.isEmpty {
+      let reads: [ClientPermission] = [
+        AccessNames.secretless + "/", TypeMark.key(for: "/"), ReservedKeys.prefix,
+      ].map { all(.read, $0) }
+      grants.append(
+        Grant(role: secretlessRole, permissions: reads + controls, users: operatorWithoutSecrets))
+    }
     for (prefix, users) in byPrefix(reader) {
       grants.append(
         Grant(role: "reader-\(prefix)", permissions: readable(prefix), users: users))

@@ -42,8 +42,19 @@ extension EtcdConfigTarget {
   public func access(ofRoles roles: [String], users: [ExactText]) async throws -> StoredAccess {
     try await asRoot {
       let current: UInt64 = try await client.authStatus().revision
-      return try await readAccess(ofRoles: roles, users: users.map(\.description), at: current)
+      var found: StoredAccess = try await readAccess(
+        ofRoles: roles, users: users.map(\.description), at: current)
+      // In etcd a locked user has no roles, or is missing.
+      if !Set(users).isSubset(of: found.members.values.joined()) {
+        for user in try await client.lockedUsers() { found.roles[AccessNames.lock + user] = [:] }
+      }
+      return found
     }
+  }
+
+  public func restrictsAccess() async -> Bool {
+    // If authentication is enabled, only root may ask.
+    (try? await client.authStatus().isEnabled) ?? true
   }
 
   private func asRoot<Value>(_ body: () async throws -> Value) async throws -> Value {

@@ -5,9 +5,12 @@ import ConfigModel
 ///
 /// A role in access.yaml has exactly the grants and members of the file. Other roles stay as they are.
 /// A user who is missing is created without a password, and no user is ever deleted. The role `root`
-/// can't stand in the file, so no commit can lock out an administrator or the reconciler.
+/// can't stand in the file, so no commit can lock out an administrator or the reconciler. A user who is
+/// locked out gets no role: in etcd, that is all that keeps the user out.
 struct AccessPlan {
   private(set) var changes: [AccessChange] = []
+  /// True if a locked user lacks a role. The store then does not match the policy, even after the changes.
+  private(set) var withholdsRoles: Bool = false
   private let policy: AccessPolicy?
   private let applied: AppliedAccess
   private let before: StoredAccess
@@ -48,6 +51,10 @@ struct AccessPlan {
       note(.grant(range, right, to: role))
     }
     for user in Set(wanted.members[role] ?? []).subtracting(before.members[role] ?? []).sorted() {
+      guard before.roles[AccessNames.lock + user.description] == nil else {
+        withholdsRoles = true
+        continue
+      }
       if !after.users.contains(user) { note(.addUser(user)) }
       note(.giveRole(role, to: user))
     }
@@ -83,7 +90,8 @@ struct AccessPlan {
 
   /// Returns the writes that record the new policy.
   func update(of source: String) throws -> AppliedAccess.Update {
-    try applied.update(to: policy, of: source, at: after.revision)
+    // No revision of the permissions is 0.
+    try applied.update(to: policy, of: source, at: withholdsRoles ? 0 : after.revision)
   }
 
   /// Returns the finding that refuses the policy, because it takes something from a role that the

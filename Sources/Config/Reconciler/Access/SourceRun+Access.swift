@@ -84,7 +84,7 @@ extension SourceRun {
     }
     let plan = AccessPlan(from: stored, after: actual.appliedAccess, to: policy)
     guard isUnfinished || !plan.changes.isEmpty else {
-      actual.appliedAccess.matchedRevision = stored.revision
+      if !plan.withholdsRoles { actual.appliedAccess.matchedRevision = stored.revision }
       actual.soundAccess = stored.revision
       return
     }
@@ -102,6 +102,7 @@ extension SourceRun {
     // a later one in force.
     report.revisions.append(try await putBack(drift, Correction(access: plan), of: head))
     report.corrected += drift
+    report.restoredAccess = plan.changes.map(\.text)
     actual.appliedAccess = try await reader.appliedAccess(after: plan)
   }
 }

@@ -117,8 +117,11 @@ extension SourceRun {
     }
     // An operator may reject a commit because its files can't be read.
     let tree = try? await source.tree(of: facts.commit)
-    let value = try ReservedKeys.encode(
-      RefusalRecord(facts: facts, diagnostics: findings, in: tree, refusedAt: now))
+    var record = RefusalRecord(facts: facts, diagnostics: findings, in: tree, refusedAt: now)
+    // The record outlasts a later `auth enable`, which roles in Git foreshadow.
+    let hasRoles: Bool = actual.access != nil || tree?.file(at: Settings.accessFileName) != nil
+    if await target.restrictsAccess() || hasRoles { record.withholdFileContents() }
+    let value = try ReservedKeys.encode(record)
     // The fence lets only one reconciler write the record.
     let transaction = StoreTransaction(
       fences: [.init(key: key, modRevision: former)], puts: [(key, value)], deletes: [])

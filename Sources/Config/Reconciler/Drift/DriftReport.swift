@@ -38,6 +38,8 @@ public struct DriftReport: Hashable, Sendable {
   public var contested: [DriftedKey] = []
   /// Changes of what users may do, by which users and roles agree with access.yaml again, or would.
   public var access: [AccessDifference] = []
+  /// The changes of users and roles that the reconciler has made to that end, for people.
+  public var restoredAccess: [String] = []
 
   public init() {}
 

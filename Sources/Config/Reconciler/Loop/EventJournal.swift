@@ -89,6 +89,7 @@ public final class EventJournal: Sendable {
       let keys = report.drift.corrected.map(\.path)
       let what = keys.count == 1 ? "a key" : "\(keys.count) keys"
       var event = SourceEvent(.corrected, "put back \(what) that somebody else had changed")
+      event.restoredAccess = report.drift.restoredAccess
       (event.revision, event.keys) = (revision, keys)
       tell(event)
     }

@@ -43,6 +43,8 @@ public struct SourceEvent: Sendable {
   public var findings: [Diagnostic] = []
   /// Keys that another client had changed, in order.
   public var keys: [ConfigPath] = []
+  /// The changes by which users and roles were restored, for people.
+  public var restoredAccess: [String] = []
 
   init(_ kind: Kind, _ message: String, commit: CommitID? = nil) {
     self.kind = kind

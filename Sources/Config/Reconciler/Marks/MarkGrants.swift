@@ -8,9 +8,13 @@ extension [KeySpan: AccessPolicy.Right] {
         return nil
       }
       return KeySpan(
-        key: TypeMark.key(for: range.start),
-        rangeEnd: range.wireEnd.isEmpty ? [] : TypeMark.key(for: range.wireEnd))
+        key: Self.mark(for: range.start),
+        rangeEnd: range.wireEnd.isEmpty ? [] : Self.mark(for: range.wireEnd))
     }
+  }
+
+  private static func mark(for bound: [UInt8]) -> [UInt8] {
+    TypeMark.key(for: Array(bound.trimmingPrefix(AccessNames.secretless.utf8)))
   }
 }
 

@@ -70,8 +70,9 @@ extension Viewer {
     }
     var row = CommitRow(entry)
     row.link(to: repositories[entry.source]?.pages)
-    if let refusal = entry.refusal {
+    if var refusal = entry.refusal {
       guard readsAll(of: entry.source) else { return row }
+      if let repository = repositories[entry.source] { refusal = await repository.quote(refusal) }
       (row.findings, row.findingCount) = (
         try refusal.shown(bytes: findingBytes), refusal.findingCount
       )

@@ -56,6 +56,20 @@ actor SourceRepository {
     }
   }
 
+  /// Returns a refusal with the lines that its record withholds, if the clone has the commit and is idle.
+  ///
+  /// It neither fetches nor waits, so that a slow remote does not delay the list of commits.
+  func quote(_ refusal: RefusalRecord) -> RefusalRecord {
+    guard queue == nil, let clone, refusal.findings.allSatisfy({ $0.lines == nil }) else {
+      return refusal
+    }
+    defer { clone.repository.closeFiles() }
+    var quoted: RefusalRecord = refusal
+    // A finding is still true without its lines.
+    if let tree = try? clone.repository.tree(of: refusal.facts.commit) { quoted.quote(from: tree) }
+    return quoted
+  }
+
   /// Returns the keys of a commit, with their secrets redacted; nil if it no longer compiles.
   func keys(of commit: CommitID) async throws -> KeySpace? {
     try await inTurn { clone in

@@ -34,7 +34,7 @@ struct AuthService: Sendable {
   }
 
   /// Returns the current permissions of the cluster, and the rights of the caller.
-  private func state(_ session: Session) async throws -> (AuthState, Rights) {
+  func state(_ session: Session) async throws -> (AuthState, Rights) {
     try base.checkVoter()
     try await base.member.readBarrier()
     let state = base.member.store.auth
@@ -51,7 +51,9 @@ struct AuthService: Sendable {
     // this caller by the certificate that it has shown.
     let state = base.member.store.auth
     if base.tokens.needsPassword, let root = state.users[.root], root.passwordHash == nil,
-      session.certified.flatMap({ state.users[AuthName($0)] })?.roles.contains(.root) != true
+      session.certified.map({ AuthName($0) }).flatMap({ state.isLocked($0) ? nil : state.users[$0] }
+      )?
+      .roles.contains(.root) != true
     {
       throw GRPCStatus(
         .failedPrecondition, "etcdserver: root user has no password, and could not log in")
@@ -92,7 +94,9 @@ struct AuthService: Sendable {
     let isProven = try await base.passwords.matches(
       request.password, state.users[name]?.passwordHash,
       decoy: state.users[.root]?.passwordHash)
-    guard isProven else { throw StoreError.auth(.authenticationFailed) }
+    guard isProven, !state.isLocked(name), !name.isGroup else {
+      throw StoreError.auth(.authenticationFailed)
+    }
     let token = try await base.tokens.issue(to: name, provenAt: state.version.revision)
     return .with {
       $0.header = header
@@ -122,11 +126,13 @@ struct AuthService: Sendable {
   ) async throws -> Etcdserverpb_AuthUserGetResponse {
     let (state, rights) = try await state(session)
     let name = AuthName(request.name)
-    if case .user(name, _) = try await session.caller() {} else { try rights.checkRoot() }
-    guard let user = state.users[name] else { throw StoreError.auth(.userNotFound) }
+    let caller: Caller = try await session.caller()
+    if caller.user != name { try rights.checkRoot() }
+    let held: [AuthName]? = caller.user == name ? state.roles(of: caller) : state.users[name]?.roles
+    guard let held else { throw StoreError.auth(.userNotFound) }
     return .with {
       $0.header = header
-      $0.roles = user.roles.map(\.description)
+      $0.roles = held.map(\.description)
     }
   }
 
@@ -176,7 +182,11 @@ struct AuthService: Sendable {
   private func addRole(
     _ request: Etcdserverpb_AuthRoleAddRequest, _ session: Session
   ) async throws -> Etcdserverpb_AuthRoleAddResponse {
-    try await change(.addRole(AuthName(request.name)), session)
+    if let user = AuthName(request.name).lockedUser {
+      try await lock(user, session)
+    } else {
+      try await change(.addRole(AuthName(request.name)), session)
+    }
     return .with { $0.header = header }
   }
 
@@ -185,10 +195,7 @@ struct AuthService: Sendable {
   ) async throws -> Etcdserverpb_AuthRoleGetResponse {
     let (state, rights) = try await state(session)
     let name = AuthName(request.role)
-    var isOwn = false
-    if case .user(let user, _) = try await session.caller() {
-      isOwn = state.users[user]?.roles.contains(name) ?? false
-    }
+    let isOwn: Bool = state.roles(of: try await session.caller()).contains(name)
     if !isOwn { try rights.checkRoot() }
     guard let permissions = state.roles[name] else { throw StoreError.auth(.roleNotFound) }
     return .with {

@@ -10,6 +10,9 @@ package struct MemberLogins: Sendable {
   let base: ServiceBase
   let services: GRPCServices
 
+  /// True if the cluster has a master key.
+  package var encryptsSecrets: Bool { base.encryptsSecrets }
+
   /// Returns the caller whom the token or certificate of a call proves.
   package func caller(of call: GRPCCall) async throws(StoreError) -> Caller {
     try await base.session(call).caller()

@@ -78,12 +78,16 @@ extension Session {
 
   /// Returns an item as the caller is to see it. The store has checked the caller's rights before.
   func reveal(_ item: KeyValue) async throws -> KeyValue {
-    guard secrets == .hidden, item.isEncrypted else {
+    guard item.isEncrypted, secrets == .hidden || masks(item.key) else {
       return try await encryption.keeper.decrypt(item)
     }
     var hidden = item
     hidden.value = Array("(sealed)".utf8)
     return hidden
+  }
+
+  private func masks(_ key: Key) -> Bool {
+    unmasked.map { (try? $0.checkRead(.single(key))) == nil } ?? false
   }
 
   func reveal(_ history: EventHistory) async throws -> EventHistory {
@@ -106,6 +110,14 @@ extension Session {
       }
     }
     return (response, state.revision)
+  }
+}
+
+extension ServiceBase {
+  /// False without a master key. Any value may then be a secret, so permissions to read without secrets
+  /// don't count.
+  var encryptsSecrets: Bool {
+    member.store.keyring != nil || !encryption.keeper.settings.masterKeys.isEmpty
   }
 }
 

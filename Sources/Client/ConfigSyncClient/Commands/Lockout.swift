@@ -1,0 +1,83 @@
+import ConfigModel
+import StoreModel
+
+/// The result of locking a user out.
+package struct Lockout: Sendable, Encodable {
+  package var user: String
+  /// True if every member refuses the user. Otherwise the store is etcd or has members of an earlier
+  /// release, and the user has lost its roles instead.
+  package var isEnforced: Bool
+  /// False if the store had no user of this name.
+  package var existed: Bool
+  /// The roles that were taken because the store can't enforce the lockout.
+  package var takenRoles: [String]
+}
+
+/// The reason why a user was not locked out.
+package enum LockoutRefusal: Error, CustomStringConvertible {
+  case authenticationDisabled
+  case administratorNeeded
+
+  package var description: String {
+    switch self {
+    case .authenticationDisabled:
+      "authentication is disabled, so a lockout would have no effect: run 'configsync auth enable' first"
+    case .administratorNeeded:
+      "you can't lock out yourself or the user 'root': an administrator must remain"
+    }
+  }
+}
+
+extension ConfigClient {
+  /// Locks a user out until `unlock`. No reconciler reverts that.
+  ///
+  /// - Parameter caller: the name of this client's user. A member checks that itself; etcd does not.
+  /// - Throws: `LockoutRefusal`, `ClientError`.
+  package func lockOut(_ user: String, by caller: String) async throws -> Lockout {
+    guard user != "root" else { throw LockoutRefusal.administratorNeeded }
+    guard try await authStatus().isEnabled else { throw LockoutRefusal.authenticationDisabled }
+    let role: String = AccessNames.lock + user
+    let existed: Bool = try await rolesIfExists(of: user) != nil
+    do {
+      try await addRole(role)
+    } catch let error as ClientError where error.kind == .refused {
+      // Only etcd refuses a role that exists.
+      guard try await roles().contains(role) else { throw error }
+    }
+    let held: [String] = try await rolesIfExists(of: user) ?? []
+    if held.contains(role) {
+      return Lockout(user: user, isEnforced: true, existed: existed, takenRoles: [])
+    }
+    guard user != caller else {
+      try await deleteRole(role)
+      throw LockoutRefusal.administratorNeeded
+    }
+    for role in held { try await takeRole(role, from: user) }
+    return Lockout(user: user, isEnforced: false, existed: existed, takenRoles: held)
+  }
+
+  /// Lifts a lockout.
+  ///
+  /// - Returns: false if the user was not locked out.
+  package func unlock(_ user: String) async throws -> Bool {
+    do {
+      try await deleteRole(AccessNames.lock + user)
+      return true
+    } catch let error as ClientError where error.cause == .unknownUserOrRole {
+      return false
+    }
+  }
+
+  /// Returns the users that are locked out, ascending.
+  package func lockedUsers() async throws -> [String] {
+    try await roles().compactMap(AccessNames.lockedUser)
+  }
+
+  private func rolesIfExists(of user: String) async throws -> [String]? {
+    do {
+      return try await roles(of: user)
+    } catch let error as ClientError where error.cause == .unknownUserOrRole {
+      return nil
+    }
+  }
+}
