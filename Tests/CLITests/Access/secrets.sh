@@ -31,8 +31,9 @@ export CONFIGSYNC_USER=root:pw
 configsync put /manual 1
 says 1 'permission denied' as olga get /manual
 stop server
+printf 'apiVersion: configsync/v1\nsources: [{name: acme, url: "%s", interval: 1s}]\n' "$PWD" >"$work/sources.yaml"
 serve_plain --bcrypt-cost 4 --encryption-config "$work/encryption.yaml" --listen-console "$CONSOLE" \
-  --console-repo "$work/repository"
+  --console-sources "$work/sources.yaml"
 apply
 same "$(as otto get /app/password)" canary-one
 
