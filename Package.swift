@@ -56,6 +56,7 @@ let deque = Target.Dependency.product(name: "DequeModule", package: "swift-colle
 let heap = Target.Dependency.product(name: "HeapModule", package: "swift-collections")
 let ordered = Target.Dependency.product(name: "OrderedCollections", package: "swift-collections")
 let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto")
+let cryptoExtras = Target.Dependency.product(name: "CryptoExtras", package: "swift-crypto")
 let sqlite = Target.Dependency.product(name: "GRDBSQLite", package: "GRDB.swift")
 let grdb = Target.Dependency.product(name: "GRDB", package: "GRDB.swift")
 let jwt = Target.Dependency.product(name: "JWTKit", package: "jwt-kit")
@@ -149,7 +150,8 @@ targets += module("OpenID", in: .shared, ["OutboundHTTP"])
 targets += module("KeyServices", in: .shared, ["HostSystem", "Identity", "OutboundHTTP", crypto])
 targets += module("Encryption", in: .member, ["BinaryCoding", "KeyServices", "Store", crypto])
 targets += module(
-  "Identity", in: .shared, ["HostSystem", logging, asn1, crypto, nioCore, nioSSL, nioTLS, x509],
+  "Identity", in: .shared,
+  ["HostSystem", logging, asn1, crypto, cryptoExtras, nioCore, nioSSL, nioTLS, x509],
   testing: [nioPosix])
 targets += module(
   "GRPCServer", in: .shared,

@@ -38,7 +38,7 @@ import Testing
     ],
     "Identity": [
       "HostSystem", "Logging", "Crypto", "Foundation", "NIOCore", "NIOSSL", "NIOTLS", "SwiftASN1",
-      "X509",
+      "X509", "CryptoExtras",
     ],
     "OutboundHTTP": ["Foundation", "Identity", "NIOCore", "NIOHTTP1", "NIOPosix"],
     "KeyServices": ["HostSystem", "Crypto", "Foundation", "Identity", "OutboundHTTP"],

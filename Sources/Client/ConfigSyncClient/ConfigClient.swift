@@ -5,7 +5,6 @@ import GRPCNIOTransportHTTP2
 import GRPCProtobuf
 import HostSystem
 public import Identity
-import Logging
 import StoreModel
 import Synchronization
 
@@ -35,7 +34,7 @@ public func withConfigClient<Result: Sendable>(
   return try await withThrowingTaskGroup(of: Void.self) { group in
     if let identity {
       // New certificates and authorities count for the next connection.
-      group.addTask { await identity.keepReloading(logger: Logger(label: "configsync")) }
+      group.addTask { await identity.keepReloadingForClient() }
     }
     defer { group.cancelAll() }
     return try await body(ConfigClient(pool: pool, login: login, timeout: timeout))

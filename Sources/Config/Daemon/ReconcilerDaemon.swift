@@ -85,7 +85,9 @@ public struct ReconcilerDaemon: Sendable {
     await withTaskGroup(of: Void.self) { group in
       group.addTask { await cancelWhenGracefulShutdown { await feedback.run() } }
       group.addTask {
-        await cancelWhenGracefulShutdown { await identity?.keepReloading(logger: logger) }
+        await cancelWhenGracefulShutdown {
+          await identity?.keepReloading(logger: logger, for: .listeners)
+        }
       }
       group.addTask { await cancelWhenGracefulShutdown { await process.warnOfExpiry(logger) } }
       for source in followed {

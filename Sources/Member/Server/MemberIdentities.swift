@@ -35,7 +35,15 @@ struct MemberIdentities: Sendable {
     }
     clients = try MemberIdentities.identity(clientTLS, for: clientAddresses, "--")
     peers = try MemberIdentities.identity(peerTLS, for: peerAddresses, "--peer-")
-    for (name, identity) in all { try MemberIdentities.check(identity, name, options.name) }
+    for (name, identity) in all {
+      try MemberIdentities.check(identity, name, options.name)
+      identity.logRefusals(to: MemberIdentities.logger(logger, for: name))
+    }
+    if !clientTLS.ignoredCipherSuites.isEmpty {
+      logger.warning(
+        "ignoring insecure cipher suites",
+        metadata: ["suites": "\(clientTLS.ignoredCipherSuites.joined(separator: ","))"])
+    }
     try MemberIdentities.warnOfClearText(options, logger: logger)
   }
 
@@ -100,9 +108,14 @@ struct MemberIdentities: Sendable {
     }
   }
 
-  private static func keepFresh(_ identity: TLSIdentity, for name: String, logger: Logger) async {
+  private static func logger(_ logger: Logger, for name: String) -> Logger {
     var logger: Logger = logger
     logger[metadataKey: "for"] = "\(name)"
+    return logger
+  }
+
+  private static func keepFresh(_ identity: TLSIdentity, for name: String, logger: Logger) async {
+    let logger: Logger = MemberIdentities.logger(logger, for: name)
     var warning: ExpiryWarning = ExpiryWarning()
     await identity.keepReloading(logger: logger) {
       warning.check(expiry: identity.expiry, logger: logger)
@@ -112,15 +125,22 @@ struct MemberIdentities: Sendable {
   /// A description of each certificate that has expired or expires soon.
   var expiring: [String] {
     all.compactMap { name, identity in
-      guard let expiry = identity.expiry, ExpiryWarning.isDue(for: expiry) else { return nil }
-      let verb: String = expiry < Date() ? "expired" : "expires"
-      return "the certificate for \(name) \(verb) on \(expiry.formatted(.iso8601))"
+      func report(_ whose: String, _ expiry: Date?) -> String? {
+        guard let expiry, ExpiryWarning.isDue(for: expiry) else { return nil }
+        let verb: String = expiry < Date() ? "expired" : "expires"
+        return "the certificate for \(whose) \(verb) on \(expiry.formatted(.iso8601))"
+      }
+      return report(name, identity.expiry)
+        ?? identity.expiringAuthority().flatMap {
+          report("the \(name)' CA '\($0.name)'", $0.expiry)
+        }
     }
   }
 
   /// The metrics of the certificates; empty without TLS.
   var metricsText: String {
-    guard !all.isEmpty else { return "" }
+    let console: Bool? = TLSIdentity.hasRefusedFiles(for: .console)
+    guard !all.isEmpty || console != nil else { return "" }
     let ends = MetricFamily(
       "configsync_tls_certificate_end_seconds", .gauge,
       "Unix time at which this member's certificate expires.",
@@ -129,12 +149,16 @@ struct MemberIdentities: Sendable {
           .init(labels: [("for", name)], value: "\(Int64(end.timeIntervalSince1970))")
         }
       })
-    let outdated = MetricFamily(
-      "configsync_tls_files_refused", .gauge,
-      "1 if the newest TLS files can't be used, and former ones are in use.",
-      all.map { name, identity in
-        .init(labels: [("for", name)], value: identity.isOutdated ? "1" : "0")
+    let authorityEnds: MetricFamily = MetricFamily(
+      "configsync_tls_ca_end_seconds", .gauge,
+      "Unix time at which the next CA certificate expires.",
+      all.compactMap { name, identity in
+        identity.expiringAuthority().map { authority in
+          .init(labels: [("for", name)], value: "\(Int64(authority.expiry.timeIntervalSince1970))")
+        }
       })
-    return ends.text + outdated.text
+    let refused: MetricFamily = .refusedTLSFiles(
+      all.map { ($0.name, $0.identity.isOutdated) } + [("console", console)])
+    return ends.text + authorityEnds.text + refused.text
   }
 }

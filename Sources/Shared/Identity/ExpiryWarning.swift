@@ -15,13 +15,18 @@ package struct ExpiryWarning: Sendable {
   package static func isDue(for expiry: Date, now: Date = Date()) -> Bool { expiry < now + period }
 
   /// Logs the warning if it is due and was not logged within the last day.
-  package mutating func check(expiry: Date?, logger: Logger, now: Date = Date()) {
+  ///
+  /// - Parameter authority: the subject of the certificate if it is a CA's; nil for the own one.
+  package mutating func check(
+    expiry: Date?, authority: String? = nil, logger: Logger, now: Date = Date()
+  ) {
     guard let expiry, ExpiryWarning.isDue(for: expiry, now: now),
       now.timeIntervalSince(warned) > ExpiryWarning.pause
     else { return }
     warned = now
-    logger.warning(
-      expiry < now ? "a certificate has expired" : "a certificate expires soon",
-      metadata: ["end": "\(expiry.formatted(.iso8601))"])
+    let kind: String = authority == nil ? "a certificate" : "a CA certificate"
+    var metadata: Logger.Metadata = ["end": "\(expiry.formatted(.iso8601))"]
+    metadata["subject"] = authority.map { "\($0)" }
+    logger.warning("\(kind) \(expiry < now ? "has expired" : "expires soon")", metadata: metadata)
   }
 }

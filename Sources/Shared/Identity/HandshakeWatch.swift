@@ -1,16 +1,14 @@
 import NIOCore
 import NIOSSL
 import NIOTLS
-import SwiftASN1
-import X509
 
 /// The event that follows a handshake, before any data: the other side's certificate, if it has shown one.
 public struct SecuredConnection: Sendable {
   public var peer: PeerCertificate?
 }
 
-/// A handler behind the one for TLS. It checks the other side's certificate once the handshake is
-/// complete, and closes a connection whose handshake takes too long.
+/// A handler behind the one for TLS. It verifies the other side's certificate, reports why a handshake
+/// fails, and closes a connection whose handshake takes too long.
 final class HandshakeWatch: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
 
@@ -18,25 +16,29 @@ final class HandshakeWatch: ChannelInboundHandler, RemovableChannelHandler {
   private static let atOnce = TimeAmount.seconds(1)
 
   private let check: CertificateCheck
-  /// Nil for a connection to a server, which this side has chosen.
-  private let limits: HandshakeLimits?
-  private let open: OpenConnections?
+  private let identity: TLSIdentity
   private let secured: EventLoopPromise<Void>?
   private let lost: @Sendable (TLSFailure) -> Void
   private var patience: Scheduled<Void>?
   private var address: SocketAddress?
+  private var verified: OpenConnections.Verified?
+  /// The first reason why the handshake fails.
+  private var failure: TLSFailure?
   private var isOpen = true
   private var isAccepted = false
   private var hasRead = false
   private var acceptedAt = NIODeadline.now()
 
   init(
-    check: CertificateCheck, limits: HandshakeLimits?, open: OpenConnections? = nil,
-    secured: EventLoopPromise<Void>? = nil,
+    check: CertificateCheck, identity: TLSIdentity, secured: EventLoopPromise<Void>? = nil,
     lost: @escaping @Sendable (TLSFailure) -> Void = { _ in }
   ) {
-    self.open = open
-    (self.check, self.limits, self.secured, self.lost) = (check, limits, secured, lost)
+    (self.check, self.identity, self.secured, self.lost) = (check, identity, secured, lost)
+  }
+
+  /// Verifies the certificates of a full handshake, in place of BoringSSL.
+  func verify(_ shown: [NIOSSLCertificate], result: EventLoopPromise<NIOSSLVerificationResult>) {
+    result.succeed(accept(shown, completing: { $0 }) ? .certificateVerified : .failed)
   }
 
   func handlerAdded(context: ChannelHandlerContext) {
@@ -55,19 +57,19 @@ final class HandshakeWatch: ChannelInboundHandler, RemovableChannelHandler {
       return context.fireUserInboundEventTriggered(event)
     }
     defer { end() }
-    do {
-      let shown = try context.pipeline.syncOperations.nioSSL_peerCertificate()
-      let certificate = try shown.map { try Certificate(derEncoded: $0.toDERBytes()) }
-      let peer = try certificate.map(check.accept)
-      if let certificate { open?.add(context.channel, showing: certificate) }
-      (isAccepted, acceptedAt) = (true, .now())
-      secured?.succeed()
-      context.fireUserInboundEventTriggered(event)
-      context.fireUserInboundEventTriggered(SecuredConnection(peer: peer))
-    } catch {
-      secured?.fail(error)
-      context.close(promise: nil)
+    guard !check.isEnabled || verified != nil || acceptUnverified(context) else {
+      end()
+      return context.close(promise: nil)
     }
+    if let verified {
+      identity.open.add(context.channel, verified: verified)
+      if check.role == .client { check.material.engine.remember(verified.chain) }
+    }
+    (isAccepted, acceptedAt) = (true, .now())
+    secured?.succeed()
+    context.fireUserInboundEventTriggered(event)
+    context.fireUserInboundEventTriggered(
+      SecuredConnection(peer: verified.map { PeerCertificate($0.chain[0]) }))
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -79,19 +81,68 @@ final class HandshakeWatch: ChannelInboundHandler, RemovableChannelHandler {
   func channelInactive(context: ChannelHandlerContext) {
     end()
     // The alert that says why may be lost with the connection.
-    if isAccepted, !hasRead, .now() - acceptedAt < HandshakeWatch.atOnce { lost(.closedAtOnce) }
+    if isAccepted, check.role == .server, !hasRead, .now() - acceptedAt < HandshakeWatch.atOnce {
+      lost(.closedAtOnce(in: check))
+    }
     context.fireChannelInactive()
   }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
     if isOpen {
-      let shown = try? context.pipeline.syncOperations.nioSSL_peerCertificate()
-      let certificate = shown.flatMap { try? Certificate(derEncoded: $0.toDERBytes()) }
-      secured?.fail(TLSFailure(error, showing: certificate))
-    } else if let refusal = TLSFailure(refusal: error) {
+      if let known: TLSFailure = TLSFailure(error, in: check) {
+        fail(.failed, because: known.description, certificate: verified?.chain.first)
+      }
+      secured?.fail(failure ?? .closed)
+    } else if TLSFailure.isRefusal(error), let refusal: TLSFailure = TLSFailure(error, in: check) {
       lost(refusal)
     }
     context.fireErrorCaught(error)
+  }
+
+  /// Decides on a handshake that did not call `verify`: it had no certificate, or resumed a session.
+  private func acceptUnverified(_ context: ChannelHandlerContext) -> Bool {
+    let shown: NIOSSLCertificate?
+    do { shown = try context.pipeline.syncOperations.nioSSL_peerCertificate() } catch {
+      return false
+    }
+    guard let shown else {
+      let settings: TLSSettings = check.settings
+      return check.role == .client && (!settings.requiresCertificate || settings.invitesCertificate)
+    }
+    let engine: TLSEngine = check.material.engine
+    if accept([shown], completing: { engine.chain(resuming: $0[0]) }) { return true }
+    // The client may have a valid certificate by now, which only a full handshake shows.
+    identity.endSessions(of: engine)
+    return false
+  }
+
+  private func accept(
+    _ shown: [NIOSSLCertificate], completing: ([ParsedCertificate]) -> [ParsedCertificate]
+  ) -> Bool {
+    var presented: [ParsedCertificate] = []
+    do {
+      for certificate in shown.prefix(ChainLimits.presented) {
+        presented.append(try ParsedCertificate(certificate.toDERBytes()))
+      }
+      verified = try check.accept(completing(presented))
+      return true
+    } catch {
+      let reason: String =
+        (error as? CertificateRefusal)?.description
+        ?? "the \(check.role) presented a malformed certificate"
+      fail(.refused, because: reason, certificate: presented.first)
+      return false
+    }
+  }
+
+  /// Notes the first reason for the failure. A server logs it, and a client's caller gets it.
+  private func fail(
+    _ event: RefusalLog.Event, because reason: String, certificate: ParsedCertificate?
+  ) {
+    guard failure == nil else { return }
+    failure = TLSFailure(reason)
+    guard check.role == .client else { return }
+    identity.log.record(event, reason: reason, from: address, certificate: certificate)
   }
 
   /// Ends the limits of the handshake, once.
@@ -99,8 +150,8 @@ final class HandshakeWatch: ChannelInboundHandler, RemovableChannelHandler {
     guard isOpen else { return }
     isOpen = false
     patience?.cancel()
-    limits?.end(from: address)
+    if check.role == .client { identity.handshakes.end(from: address) }
     // Nothing happens if the result is known already.
-    if !isAccepted { secured?.fail(TLSFailure("the other side has closed the connection")) }
+    if !isAccepted { secured?.fail(failure ?? .closed) }
   }
 }

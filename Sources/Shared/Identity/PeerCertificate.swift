@@ -9,27 +9,23 @@ public struct PeerCertificate: Hashable, Sendable {
   public var hosts: [String] = []
   public var addresses: [String] = []
   public var expiry: Date
-  /// True if the certificate may sign others. Such a one identifies nobody.
+  /// True if the certificate may sign others. Such a certificate can't identify a client.
   public var isAuthority: Bool
 
   public init(_ certificate: Certificate) throws {
-    expiry = certificate.notValidAfter
-    if case .isCertificateAuthority = try certificate.extensions.basicConstraints {
-      isAuthority = true
-    } else {
-      isAuthority = false
-    }
-    commonName =
-      certificate.subject.lazy.flatMap { $0 }
-      .first { $0.type == .RDNAttributeType.commonName }.flatMap { String($0.value) }
-    for name in try certificate.extensions.subjectAlternativeNames ?? .init() {
-      switch name {
-      case .uniformResourceIdentifier(let uri): uris.append(uri)
-      case .dnsName(let host): hosts.append(host)
-      case .ipAddress(let bytes): addresses.append(PeerCertificate.text(of: Array(bytes.bytes)))
-      default: break
-      }
-    }
+    var serializer: DER.Serializer = DER.Serializer()
+    try serializer.serialize(certificate)
+    self.init(try ParsedCertificate(serializer.serializedBytes))
+  }
+
+  init(_ certificate: ParsedCertificate) {
+    let names: AlternativeNames = certificate.extensions.names
+    commonName = certificate.subject.commonName
+    uris = names.uris
+    hosts = names.hosts
+    addresses = names.addresses.map(PeerCertificate.text)
+    expiry = certificate.notAfter
+    isAuthority = certificate.extensions.isAuthority == true
   }
 
   /// Returns the name of the user that the certificate stands for; nil if it names none, or several.
@@ -46,19 +42,39 @@ public struct PeerCertificate: Hashable, Sendable {
     return all.isEmpty ? commonName.map { ["CN=\($0)"] } ?? [] : all
   }
 
-  /// Returns true if the certificate is for this host name or address.
-  public func isFor(host: String) -> Bool {
-    let host = host.lowercased()
-    if addresses.contains(host) { return true }
-    return hosts.contains { name in
-      let name = name.lowercased()
-      guard name.hasPrefix("*.") else { return name == host }
-      // A wildcard stands for one label.
-      return host.split(separator: ".", maxSplits: 1).dropFirst().first == name.dropFirst(2)
+  /// Returns true if the certificate is for this host name or address. An address may also be in a DNS
+  /// SAN, as in etcd's check of a peer.
+  public func isFor(host: String) -> Bool { isServer(host) || hosts.contains(host) }
+
+  /// Returns true if the certificate is valid for a server at this name or address (RFC 9525).
+  func isServer(_ host: String) -> Bool {
+    if let address: [UInt8] = PeerCertificate.address(host) {
+      return addresses.contains(PeerCertificate.text(of: address))
     }
+    let name: String = PeerCertificate.withoutTrailingDot(host).lowercased()
+    // A wildcard stands for one label.
+    let wildcard: String? = name.dropFirst().firstIndex(of: ".").map { "*" + name[$0...] }
+    return hosts.contains { [name, host.lowercased(), wildcard].contains($0.lowercased()) }
   }
 
-  private static func text(of address: [UInt8]) -> String {
+  static func withoutTrailingDot(_ host: String) -> String {
+    host.hasSuffix(".") ? String(host.dropLast()) : host
+  }
+
+  /// Returns the bytes of an IP address, which may have brackets or a zone; nil for a host name.
+  static func address(_ host: String) -> [UInt8]? {
+    let isBracketed: Bool = host.hasPrefix("[") && host.hasSuffix("]")
+    let bare: Substring = isBracketed ? host.dropFirst().dropLast() : host[...]
+    let isIPv6: Bool = bare.contains(":")
+    let text: String = String(isIPv6 ? bare.prefix { $0 != "%" } : bare)
+    var bytes: [UInt8] = [UInt8](repeating: 0, count: isIPv6 ? 16 : 4)
+    return inet_pton(isIPv6 ? AF_INET6 : AF_INET, text, &bytes) == 1 ? bytes : nil
+  }
+
+  /// Returns the canonical form of an address; that of IPv4 for one that is mapped into IPv6.
+  static func text(of bytes: [UInt8]) -> String {
+    let isMapped: Bool = bytes.starts(with: [UInt8](repeating: 0, count: 10) + [0xff, 0xff])
+    let address: [UInt8] = isMapped ? bytes.suffix(4) : bytes
     let family = address.count == 4 ? AF_INET : AF_INET6
     guard address.count == 4 || address.count == 16 else { return "" }
     var text = [CChar](repeating: 0, count: Int(INET6_ADDRSTRLEN))

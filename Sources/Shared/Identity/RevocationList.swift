@@ -1,78 +1,56 @@
 import SwiftASN1
-import X509
 
-/// The certificates that authorities have revoked (RFC 5280, section 5).
+/// The certificates that CAs have revoked (RFC 5280, section 5), by issuer and serial number.
 ///
-/// The file is as trusted as the server's key beside it, so the lists' signatures are not checked.
+/// The file is as trusted as the server's key beside it, so signatures and dates are not checked.
 struct RevocationList: Sendable {
-  private struct Revoked: Hashable {
-    var issuer: DistinguishedName
-    var serial: ArraySlice<UInt8>
-  }
-
-  private var revoked: Set<Revoked> = []
+  private var serials: [X509Name: Set<[UInt8]>] = [:]
 
   init() {}
 
-  /// Reads one or more lists in PEM, or one in DER.
+  /// Reads one or more CRLs in PEM or DER.
   ///
-  /// - Throws: `TLSSettingsError` if there is no list, or a damaged one.
+  /// - Throws: `TLSSettingsError` if there is no CRL, or a corrupt one.
   init(_ bytes: [UInt8]) throws {
+    let file: PEMFile = PEMFile(bytes)
+    let lists: [[UInt8]] = file.blocks.filter { $0.label == "X509 CRL" }.map(\.der)
+    guard !bytes.isEmpty, file.blocks.isEmpty || !lists.isEmpty else {
+      throw TLSSettingsError("it contains no CRL")
+    }
     do {
-      if let text = String(validating: bytes, as: UTF8.self), text.contains("-----BEGIN") {
-        let lists = try PEMDocument.parseMultiple(pemString: text)
-          .filter { $0.discriminator == "X509 CRL" }
-        guard !lists.isEmpty else { throw TLSSettingsError("it holds no 'X509 CRL'") }
-        for list in lists { try add(list.derBytes) }
-      } else {
-        try add(bytes)
+      guard file.corruptCount == 0 else { throw MalformedDER() }
+      for list in lists.isEmpty ? [bytes] : lists {
+        var rest: ArraySlice<UInt8> = list[...]
+        repeat {
+          let node: ASN1Node = try .first(in: rest)
+          try add(node)
+          rest = rest.dropFirst(node.encodedBytes.count)
+        } while !rest.isEmpty
       }
-    } catch let error as TLSSettingsError {
-      throw error
     } catch {
-      throw TLSSettingsError("it is no list of revoked certificates")
+      throw TLSSettingsError("it is corrupt, or not a CRL in PEM or DER")
     }
   }
 
-  func contains(_ certificate: Certificate) -> Bool {
-    !revoked.isEmpty
-      && revoked.contains(
-        Revoked(
-          issuer: certificate.issuer,
-          serial: RevocationList.digits(certificate.serialNumber.bytes)))
+  var isEmpty: Bool { serials.isEmpty }
+
+  func contains(_ certificate: ParsedCertificate) -> Bool {
+    serials[certificate.issuer]?.contains(certificate.serial) == true
   }
 
-  private mutating func add(_ der: [UInt8]) throws {
-    let list = try RevocationList.children(of: DER.parse(der))
-    guard let body = list.first else { throw TLSSettingsError("it is cut off") }
+  private mutating func add(_ list: ASN1Node) throws {
     // version, signature, issuer, thisUpdate, nextUpdate, revokedCertificates, extensions; the
-    // first, the fifth and the last two may be missing.
-    var fields = try RevocationList.children(of: body)[...]
-    if fields.first?.identifier == .integer { fields = fields.dropFirst() }
-    guard let name = fields.dropFirst().first else { throw TLSSettingsError("it is cut off") }
-    let issuer = try DistinguishedName(derEncoded: name)
-    fields = fields.dropFirst(3)
-    if let time = fields.first?.identifier, time == .utcTime || time == .generalizedTime {
-      fields = fields.dropFirst()
+    // first and the last three may be missing.
+    var fields: [ASN1Node] = try list.children(atLeast: 1)[0].children(atLeast: 3)
+    if fields[0].identifier == .integer { fields.removeFirst() }
+    guard fields.count >= 3 else { throw MalformedDER() }
+    let issuer: X509Name = try X509Name(fields[1])
+    _ = try fields[2].date()
+    let entries: [ASN1Node] =
+      try fields.dropFirst(3).first { $0.identifier == .sequence }?.children() ?? []
+    let numbers: [[UInt8]] = try entries.map { entry in
+      Array(try entry.children(atLeast: 1)[0].bytes(.integer).drop { $0 == 0 })
     }
-    guard let entries = fields.first, entries.identifier == .sequence else { return }
-    for entry in try RevocationList.children(of: entries) {
-      guard let number = try RevocationList.children(of: entry).first,
-        case .primitive(let serial) = number.content
-      else { throw TLSSettingsError("it is damaged") }
-      revoked.insert(Revoked(issuer: issuer, serial: RevocationList.digits(serial)))
-    }
-  }
-
-  private static func children(of node: ASN1Node) throws -> [ASN1Node] {
-    guard case .constructed(let nodes) = node.content else {
-      throw TLSSettingsError("it is damaged")
-    }
-    return Array(nodes)
-  }
-
-  /// Returns a number without the zeros that only keep it positive.
-  private static func digits(_ number: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-    ArraySlice(Array(number.drop { $0 == 0 }))
+    if !numbers.isEmpty { serials[issuer, default: []].formUnion(numbers) }
   }
 }

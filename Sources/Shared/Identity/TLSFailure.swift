@@ -1,6 +1,4 @@
 import Foundation
-import NIOSSL
-import X509
 
 /// A reason, for people, why a connection could not be secured.
 public struct TLSFailure: Error, Hashable, CustomStringConvertible {
@@ -9,67 +7,78 @@ public struct TLSFailure: Error, Hashable, CustomStringConvertible {
   /// The failure of a listener or connection with TLS for which nobody has named a certificate.
   public static let noCertificate = TLSFailure("there are no files for TLS")
 
-  static let closedAtOnce = TLSFailure(
-    "the other side has closed the connection at once: it does not trust this side's certificate, or asks "
-      + "for one")
+  static let closed = TLSFailure("the other side closed the connection: it may not speak TLS")
 
   init(_ description: String) { self.description = description }
 
-  /// - Returns: nil unless the other side has refused this one.
-  init?(refusal error: any Error) {
-    let text = "\(error)"
-    guard let alert = TLSFailure.alerts.first(where: { text.contains($0.name) }) else { return nil }
-    description = alert.meaning
-  }
-
-  /// - Parameter certificate: the one that the other side has shown.
-  init(_ error: any Error, showing certificate: Certificate?) {
-    let names = certificate.flatMap { try? PeerCertificate($0) }?.names.joined(separator: ", ")
-    let text = "\(error)"
-    if error as? NIOSSLExtraError == .failedToValidateHostname {
-      description = "the certificate is for \(names ?? "another host")"
-    } else if text.contains("CERTIFICATE_VERIFY_FAILED") {
-      description = TLSFailure.fault(of: certificate)
-    } else if let alert = TLSFailure.alerts.first(where: { text.contains($0.name) }) {
-      description = alert.meaning
+  /// Translates an error that BoringSSL reported; nil for any other, such as a closed connection.
+  init?(_ error: any Error, in check: CertificateCheck) {
+    guard let code: String = TLSFailure.code(of: error) else { return nil }
+    if let meaning: String = TLSFailure.meanings.first(where: { code.hasSuffix($0.key) })?.value {
+      description = meaning
+    } else if code.hasSuffix("KEY_USAGE_BIT_INCORRECT") {
+      description = "the \(check.role)'s certificate lacks the key usage digitalSignature"
+    } else if let alert = TLSFailure.certificateAlerts.first(where: { code.hasSuffix($0.key) }) {
+      description = "the \(check.role) refused " + TLSFailure.own(in: check, alert: alert.value)
     } else {
-      description = "TLS failed: \(text)"
+      description = "TLS error: " + code.lowercased().replacingOccurrences(of: "_", with: " ")
     }
   }
 
-  /// Returns why a certificate is not trusted.
-  private static func fault(of certificate: Certificate?) -> String {
-    guard let certificate else {
-      return "the certificate is signed by an unknown CA, or has expired"
-    }
-    let now = Date()
-    if certificate.notValidAfter < now {
-      return
-        "the other side's certificate expired on \(certificate.notValidAfter.formatted(.iso8601))"
-    }
-    if certificate.notValidBefore > now {
-      return
-        "the certificate begins on \(certificate.notValidBefore.formatted(.iso8601)): check the clocks"
-    }
-    return "the certificate is of an authority that is not trusted here: '\(certificate.issuer)'"
+  /// Returns the failure of a client whose server closed the connection right after the handshake.
+  static func closedAtOnce(in check: CertificateCheck) -> TLSFailure {
+    TLSFailure(
+      "the server closed the connection right after the TLS handshake: it probably "
+        + (check.material.own == nil
+          ? "asks for a certificate" : "refused " + own(in: check, alert: nil)))
   }
 
-  /// The alerts by which the other side refuses, by BoringSSL's names.
-  private static let alerts: [(name: String, meaning: String)] = [
-    ("CERTIFICATE_REQUIRED", "the other side asks for a certificate"),
-    ("PEER_DID_NOT_RETURN_A_CERTIFICATE", "the other side has shown no certificate"),
-    ("ALERT_UNKNOWN_CA", "the other side does not trust the authority of this certificate"),
-    ("ALERT_CERTIFICATE_EXPIRED", "the other side says that this certificate has expired"),
-    ("ALERT_BAD_CERTIFICATE", "the other side refuses this certificate"),
-    ("ALERT_CERTIFICATE_UNKNOWN", "the other side refuses this certificate"),
-    (
-      "ALERT_HANDSHAKE_FAILURE",
-      "the two sides have no cipher suite in common, or one needs a certificate"
-    ),
-    ("ALERT_PROTOCOL_VERSION", "the two sides have no version of TLS in common"),
-    ("UNSUPPORTED_PROTOCOL", "the two sides have no version of TLS in common"),
-    ("WRONG_VERSION_NUMBER", "the other side does not speak TLS"),
-    ("EOF during handshake", "the other side has closed the connection: it may not speak TLS"),
-    ("HTTP_REQUEST", "the other side does not speak TLS"),
+  /// Returns true if the error is an alert with which the other side refuses this one.
+  static func isRefusal(_ error: any Error) -> Bool { code(of: error)?.contains("ALERT") == true }
+
+  /// Returns BoringSSL's name of the first error. NIOSSL exposes it only in a description, which also
+  /// has paths of the build machine.
+  private static func code(of error: any Error) -> String? {
+    let text: String = "\(error)"
+    guard let marker: Range<String.Index> = text.range(of: "OPENSSL_internal:") else { return nil }
+    return String(text[marker.upperBound...].prefix { $0.isUppercase || $0.isNumber || $0 == "_" })
+  }
+
+  /// Describes this side's refused certificate. An alert says little, so its faults are sought here.
+  private static func own(in check: CertificateCheck, alert: String?) -> String {
+    let role: CertificateRole = check.role == .server ? .client : .server
+    guard let chain: [ParsedCertificate] = check.material.own?.chain else {
+      return "the connection: it asks for a certificate"
+    }
+    let (subject, now) = ("this \(role)'s certificate", Date())
+    if let fault: String = chain[0].faultAsLeaf(for: role, at: now) ?? chain[0].signature.fault {
+      return "\(subject), which \(fault)"
+    }
+    return "\(subject), issued by '\(chain[0].issuer)': "
+      + (alert ?? "the \(check.role)'s log has the cause, such as an unknown CA or a revocation")
+  }
+
+  private static let certificateAlerts: KeyValuePairs<String, String?> = [
+    "ALERT_UNKNOWN_CA": "it does not trust that CA",
+    "ALERT_CERTIFICATE_EXPIRED": "a certificate of the chain has expired there",
+    "ALERT_CERTIFICATE_REVOKED": "it is revoked",
+    "ALERT_BAD_CERTIFICATE": nil,
+    "ALERT_CERTIFICATE_UNKNOWN": nil,
+    "ALERT_UNSUPPORTED_CERTIFICATE": nil,
+    "ALERT_ILLEGAL_PARAMETER": nil,
+  ]
+
+  private static let meanings: KeyValuePairs<String, String> = [
+    "CERTIFICATE_REQUIRED": "the server asks for a certificate",
+    "PEER_DID_NOT_RETURN_A_CERTIFICATE": "the client presented no certificate",
+    "CERTIFICATE_VERIFY_FAILED": "the other side's certificate is malformed",
+    "ALERT_HANDSHAKE_FAILURE":
+      "the two sides have no cipher suite or key type in common, or the server asks for a certificate",
+    "NO_SHARED_CIPHER": "the two sides have no cipher suite in common",
+    "NO_COMMON_SIGNATURE_ALGORITHMS": "the other side does not support this certificate's key type",
+    "ALERT_PROTOCOL_VERSION": "the two sides have no TLS version in common",
+    "UNSUPPORTED_PROTOCOL": "the two sides have no TLS version in common",
+    "WRONG_VERSION_NUMBER": "the other side does not speak TLS",
+    "HTTP_REQUEST": "the other side does not speak TLS",
   ]
 }

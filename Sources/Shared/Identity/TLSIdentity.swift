@@ -2,7 +2,6 @@ public import Foundation
 public import NIOCore
 import NIOSSL
 import Synchronization
-import X509
 
 /// The identity of one side in TLS: its certificate and key, and whom it trusts. The files are read again
 /// when they change, and new connections use the new ones.
@@ -20,8 +19,9 @@ public final class TLSIdentity: Sendable {
   public let settings: TLSSettings
   private let material: Mutex<TLSMaterial>
   private let problem = Mutex<TLSSettingsError?>(nil)
-  private let handshakes = HandshakeLimits()
-  private let open = OpenConnections()
+  let handshakes = HandshakeLimits()
+  let open = OpenConnections()
+  let log: RefusalLog = RefusalLog()
 
   /// - Throws: `TLSSettingsError` if a file can't be used.
   public init(_ settings: TLSSettings) throws {
@@ -29,39 +29,44 @@ public final class TLSIdentity: Sendable {
     material = Mutex(try TLSMaterial(settings))
   }
 
-  /// Reads the files again if they have changed, and closes connections if the other side's certificate
-  /// has ended or was revoked by `now`.
+  /// Reads the files again if they have changed. Then closes each connection whose other side has no
+  /// valid chain at `now`, because a certificate expired, was revoked or lost its CA.
   public func look(at now: Date = Date()) -> Look {
-    defer { open.closeInvalid(by: material.withLock { $0.revoked }, at: now) }
-    do {
-      let files = try TLSMaterial.read(settings)
-      if files == material.withLock({ $0.files }) {
-        problem.withLock { $0 = nil }
-        return .unchanged
-      }
-      let fresh = try TLSMaterial(settings)
-      material.withLock { $0 = fresh }
-      problem.withLock { $0 = nil }
-      return .reloaded
-    } catch {
-      let known = error as? TLSSettingsError ?? TLSSettingsError("\(error)")
-      let isNews = problem.withLock { last in
-        defer { last = known }
-        return last != known
-      }
-      return isNews ? .refused(known) : .unchanged
+    // Handshakes continue with the previous material while the files are read.
+    var fresh: TLSMaterial = material.withLock { $0 }
+    let (hasChanged, found): (Bool, TLSSettingsError?) = fresh.reload()
+    if hasChanged { material.withLock { [fresh] in $0 = fresh } }
+    open.closeInvalid(with: fresh, at: now, log: log)
+    let previous: TLSSettingsError? = problem.withLock { last in
+      defer { last = found }
+      return last
     }
+    if let found, found != previous { return .refused(found) }
+    return hasChanged ? .reloaded : .unchanged
   }
 
-  /// True if the files in force are older than those on the disk, which can't be used.
-  public var isOutdated: Bool { problem.withLock { $0 != nil } }
+  /// True if a file on the disk can't be used, or only in part.
+  public var isOutdated: Bool { problem.withLock { $0 != nil } || flaw != nil }
+
+  /// The corrupt blocks that were skipped in the CA file in use; nil if there were none.
+  var flaw: TLSSettingsError? { material.withLock { $0 }.flaw }
 
   /// The end of the own certificate; nil if there is none.
-  public var expiry: Date? { material.withLock { $0.certificate?.notValidAfter } }
+  public var expiry: Date? { material.withLock { $0.own?.chain[0].notAfter } }
 
   /// The names in the own certificate; nil if there is none.
   public var own: PeerCertificate? {
-    material.withLock { $0.certificate }.flatMap { try? PeerCertificate($0) }
+    material.withLock { $0.own?.chain[0] }.map(PeerCertificate.init)
+  }
+
+  /// Returns the next CA to expire among those in the CA file and the own chain; nil if there is none.
+  package func expiringAuthority(at now: Date = Date()) -> (name: String, expiry: Date)? {
+    material.withLock { $0 }.expiringAuthority(at: now).map { ("\($0.subject)", $0.notAfter) }
+  }
+
+  /// Invalidates all session tickets, unless `engine` has been replaced already.
+  func endSessions(of engine: TLSEngine) {
+    material.withLock { if $0.engine === engine { $0.endSessions() } }
   }
 
   /// Adds the handlers that secure a connection which was accepted, before all others.
@@ -73,16 +78,16 @@ public final class TLSIdentity: Sendable {
     unless refusal: @escaping @Sendable (PeerCertificate) -> String? = { _ in nil }
   ) throws {
     let material = material.withLock { $0 }
-    guard let server = material.server else {
+    guard let server = material.engine.server else {
       throw TLSSettingsError("a listener with TLS needs a certificate")
     }
     guard handshakes.begin(from: channel.remoteAddress) else { throw HandshakeLimits.Reached() }
-    let watch = HandshakeWatch(
-      check: CertificateCheck(settings, material.revoked, refusal), limits: handshakes,
-      open: settings.skipsVerification ? nil : open)
+    let check = CertificateCheck(
+      settings: settings, material: material, host: nil, refusal: refusal)
+    let watch = HandshakeWatch(check: check, identity: self)
+    let handler = NIOSSLServerHandler(context: server, customVerificationCallback: watch.verify)
     do {
-      try channel.pipeline.syncOperations.addHandlers(
-        [NIOSSLServerHandler(context: server), watch], position: .first)
+      try channel.pipeline.syncOperations.addHandlers([handler, watch], position: .first)
     } catch {
       handshakes.end(from: channel.remoteAddress)
       throw error
@@ -102,71 +107,23 @@ public final class TLSIdentity: Sendable {
     lost: @escaping @Sendable (TLSFailure) -> Void = { _ in }
   ) throws -> EventLoopFuture<Void> {
     let material = material.withLock { $0 }
-    // An address is no name for the TLS extension. It is compared with the certificate all the same.
-    let isAddress = (try? SocketAddress(ipAddress: host, port: 0)) != nil
-    let handler = try NIOSSLClientHandler(
-      context: material.client, serverHostname: isAddress ? nil : host)
-    let isChecked = !settings.skipsVerification
-    let check = CertificateCheck(settings, material.revoked) { peer in
-      // TLS accepts a certificate for the server's address, too, whatever name was asked for.
-      isChecked && !peer.isFor(host: host)
-        ? CertificateRefusal.otherHost(peer).description : refusal(peer)
-    }
+    logFlawIfUnwatched()
+    let check = CertificateCheck(
+      settings: settings, material: material, host: host, refusal: refusal)
     let secured = channel.eventLoop.makePromise(of: Void.self)
-    let watch = HandshakeWatch(
-      check: check, limits: nil, open: isChecked ? open : nil, secured: secured, lost: lost)
+    let watch = HandshakeWatch(check: check, identity: self, secured: secured, lost: lost)
+    // SNI takes neither an address nor a trailing dot.
+    let name: String? =
+      PeerCertificate.address(host) == nil ? PeerCertificate.withoutTrailingDot(host) : nil
     do {
+      let handler = try NIOSSLClientHandler(
+        context: material.engine.client, serverHostname: name,
+        customVerificationCallback: check.isEnabled ? watch.verify : nil, configuration: .init())
       try channel.pipeline.syncOperations.addHandlers([handler, watch], position: .first)
     } catch {
       secured.fail(error)
       throw error
     }
     return secured.futureResult
-  }
-}
-
-/// The rules for the other side's certificate that TLS itself does not check.
-struct CertificateCheck: Sendable {
-  private let settings: TLSSettings
-  private let revoked: RevocationList
-  private let refusal: @Sendable (PeerCertificate) -> String?
-
-  init(
-    _ settings: TLSSettings, _ revoked: RevocationList,
-    _ refusal: @escaping @Sendable (PeerCertificate) -> String?
-  ) {
-    (self.settings, self.revoked, self.refusal) = (settings, revoked, refusal)
-  }
-
-  /// Returns the names in a certificate whose chain is verified.
-  ///
-  /// - Throws: `CertificateRefusal`.
-  func accept(_ certificate: Certificate) throws -> PeerCertificate {
-    let peer = try PeerCertificate(certificate)
-    if settings.skipsVerification { return peer }
-    if revoked.contains(certificate) { throw CertificateRefusal("the certificate is revoked") }
-    if peer.isAuthority {
-      throw CertificateRefusal("the certificate is an authority's, and identifies nobody")
-    }
-    let (names, hosts) = (settings.allowedCommonNames, settings.allowedHosts)
-    if !names.isEmpty, !names.contains(peer.commonName ?? "") {
-      throw CertificateRefusal("the CN '\(peer.commonName ?? "")' is not allowed")
-    }
-    if !hosts.isEmpty, !hosts.contains(where: peer.isFor) {
-      throw CertificateRefusal(
-        "the certificate is for \(peer.names.joined(separator: ", ")), which is not allowed")
-    }
-    if let reason = refusal(peer) { throw CertificateRefusal(reason) }
-    return peer
-  }
-}
-
-/// A reason why a connection is refused although its certificate is of a trusted authority.
-public struct CertificateRefusal: Error, Hashable, CustomStringConvertible {
-  public var description: String
-  init(_ description: String) { self.description = description }
-
-  static func otherHost(_ peer: PeerCertificate) -> CertificateRefusal {
-    CertificateRefusal("the server's certificate is for \(peer.names.joined(separator: ", "))")
   }
 }

@@ -1,155 +1,124 @@
 import Foundation
-import NIOSSL
-import SwiftASN1
-import X509
+import HostSystem
 
 /// The content of the files that `TLSSettings` name, checked and ready for connections.
+///
+/// The certificate with its key, the CA file and the CRL file are loaded independently, so that a
+/// corrupt one never delays a revocation in another.
 struct TLSMaterial: Sendable {
-  /// The bytes of each file, by path, to notice changes.
-  let files: [String: [UInt8]]
-  /// The own certificate; nil if none is named.
-  let certificate: Certificate?
-  let revoked: RevocationList
-  /// Accepts connections; nil without an own certificate.
-  let server: NIOSSLContext?
-  let client: NIOSSLContext
+  private let settings: TLSSettings
+  /// The content of each part's files as they were loaded, to notice changes.
+  private var loaded: [Part: [[UInt8]]] = [:]
+  private var authorities: CertificatePool?
+  private var corruptAuthorities: Int = 0
+  private var revoked: RevocationList = RevocationList()
+  private(set) var own: OwnCertificate?
+  private(set) var engine: TLSEngine
+  /// A number that changes whenever the CAs or the CRLs do.
+  private(set) var trustVersion: Int = 0
+
+  private enum Part: CaseIterable { case own, authorities, revocations }
 
   /// Reads the files.
   ///
   /// - Throws: `TLSSettingsError` that names the file.
   init(_ settings: TLSSettings) throws {
-    files = try TLSMaterial.read(settings)
-    let files = files
-    func content(_ path: String) -> [UInt8] { files[path] ?? [] }
     guard settings.certificateFile.isEmpty == settings.keyFile.isEmpty else {
       throw TLSSettingsError(
         "a certificate needs its key, and a key its certificate: name both files")
     }
-    let roots: NIOSSLTrustRoots =
-      settings.authorityFile.isEmpty
-      ? .default
-      : .certificates(
-        try TLSMaterial.chain(content(settings.authorityFile), settings.authorityFile))
-    revoked =
-      settings.revocationFile.isEmpty
-      ? RevocationList()
-      : try TLSMaterial.naming(settings.revocationFile) {
-        try RevocationList(content(settings.revocationFile))
-      }
-    let suites = try TLSMaterial.suites(settings.cipherSuites)
-    var client = TLSConfiguration.makeClientConfiguration()
-    client.certificateVerification = settings.skipsVerification ? .none : .fullVerification
-    (client.trustRoots, client.applicationProtocols) = (
-      roots, settings.applicationProtocols ?? ["h2"]
-    )
-    if settings.authorityFile.isEmpty, !settings.systemRootsFile.isEmpty,
-      let extra = try? NIOSSLCertificate.fromPEMFile(settings.systemRootsFile)
-    {
-      client.additionalTrustRoots = [.certificates(extra)]
-    }
-    client.apply(settings, suites)
-    guard !settings.certificateFile.isEmpty else {
-      (certificate, server) = (nil, nil)
-      self.client = try TLSMaterial.context(client, settings)
-      return
-    }
-    let chain = try TLSMaterial.chain(content(settings.certificateFile), settings.certificateFile)
-    certificate = try TLSMaterial.naming(settings.certificateFile) {
-      try Certificate(derEncoded: try chain[0].toDERBytes())
-    }
-    let key = try TLSMaterial.naming(settings.keyFile) {
-      try NIOSSLPrivateKey(bytes: content(settings.keyFile), format: .pem)
-    }
-    var server = TLSConfiguration.makeServerConfiguration(
-      certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
-    server.certificateVerification = settings.requiresCertificate ? .noHostnameVerification : .none
-    if settings.invitesCertificate { server.certificateVerification = .optionalVerification }
-    // The first that both sides know is chosen. Clients of gRPC know HTTP/2 alone, while browsers and
-    // curl know both, and the gateway answers HTTP/1.1.
-    (server.trustRoots, server.applicationProtocols) = (
-      roots, settings.applicationProtocols ?? ["http/1.1", "h2"]
-    )
-    server.apply(settings, suites)
-    client.certificateChain = chain.map { .certificate($0) }
-    client.privateKey = .privateKey(key)
-    self.server = try TLSMaterial.context(server, settings)
-    self.client = try TLSMaterial.context(client, settings)
+    self.settings = settings
+    engine = try TLSEngine(settings, own: nil)
+    for part in Part.allCases { _ = try load(part) }
   }
 
-  /// Returns the bytes of all files that the settings name.
-  static func read(_ settings: TLSSettings) throws -> [String: [UInt8]] {
-    let paths = [
-      settings.certificateFile, settings.keyFile, settings.authorityFile, settings.revocationFile,
-    ]
-    var files: [String: [UInt8]] = [:]
-    for path in paths where !path.isEmpty {
+  /// The corrupt blocks that were skipped in the CA file in use; nil if there were none.
+  var flaw: TLSSettingsError? {
+    corruptAuthorities == 0
+      ? nil : TLSFiles.corruption(of: settings.authorityFile, count: corruptAuthorities)
+  }
+
+  /// Loads each file that has changed, and keeps the previous content of an invalid one.
+  mutating func reload() -> (hasChanged: Bool, problem: TLSSettingsError?) {
+    var hasChanged: Bool = false
+    var problems: [String] = []
+    for part in Part.allCases {
+      do { if try load(part) { hasChanged = true } } catch { problems.append("\(error)") }
+    }
+    if hasChanged { endSessions() }
+    return (hasChanged, problems.isEmpty ? nil : TLSSettingsError(problems.joined(separator: "; ")))
+  }
+
+  /// Makes the next handshake of every client a full one.
+  mutating func endSessions() {
+    // The same arguments have worked before, and a resumed session is verified in any case.
+    engine = (try? TLSEngine(settings, own: own)) ?? engine
+  }
+
+  /// Returns a valid chain for the certificates that the other side presented.
+  func verify(_ presented: [ParsedCertificate], as role: CertificateRole, at now: Date)
+    throws(CertificateRefusal) -> [ParsedCertificate]
+  {
+    try ChainVerifier.chain(
+      for: presented, as: role,
+      anchors: authorities ?? SystemRoots.pool(adding: settings.systemRootsFile), revoked: revoked,
+      at: now)
+  }
+
+  /// Returns the next CA to expire among those in the CA file and in the own chain.
+  ///
+  /// A CA that has a renewal of the same name is ignored. So is one that has expired, unless the own
+  /// chain needs it or no other is left.
+  func expiringAuthority(at now: Date) -> ParsedCertificate? {
+    let chain: [ParsedCertificate] = own?.chain ?? []
+    let pool: CertificatePool = CertificatePool((authorities?.all ?? []) + chain.dropFirst())
+    let latest: [ParsedCertificate] = pool.all.filter { authority in
+      authority.der != chain.first?.der
+        && !pool.named(authority.subject).contains { $0.notAfter > authority.notAfter }
+    }
+    let relevant: [ParsedCertificate] = latest.filter {
+      $0.notAfter >= now || $0.subject == chain.first?.issuer
+    }
+    return (relevant.isEmpty ? latest : relevant).min { $0.notAfter < $1.notAfter }
+  }
+
+  /// Loads a part, and returns false if its files are unchanged. On an error nothing changes.
+  private mutating func load(_ part: Part) throws -> Bool {
+    let paths: [String] =
+      switch part {
+      case .own: [settings.certificateFile, settings.keyFile]
+      case .authorities: [settings.authorityFile]
+      case .revocations: [settings.revocationFile]
+      }
+    guard !paths[0].isEmpty else { return false }
+    let files: [[UInt8]] = try paths.map(TLSFiles.read)
+    guard files != loaded[part] else { return false }
+    switch part {
+    case .own:
+      let fresh: OwnCertificate = try OwnCertificate(certificate: files[0], key: files[1], settings)
+      engine = try TLSEngine(settings, own: fresh)
+      own = fresh
+    case .authorities: try loadAuthorities(files[0])
+    case .revocations:
       do {
-        let bytes = Array(try Data(contentsOf: URL(fileURLWithPath: path)))
-        // Editors of Windows put a byte order mark before the text.
-        files[path] = bytes.starts(with: [0xef, 0xbb, 0xbf]) ? Array(bytes.dropFirst(3)) : bytes
+        revoked = try RevocationList(files[0])
       } catch {
-        throw TLSSettingsError("'\(path)' can't be read")
+        throw TLSSettingsError("\(SecretPath.display(paths[0])): \(error)")
       }
     }
-    return files
+    if part != .own { trustVersion += 1 }
+    loaded[part] = files
+    return true
   }
 
-  private static func chain(_ bytes: [UInt8], _ path: String) throws -> [NIOSSLCertificate] {
-    let found = try naming(path) { try NIOSSLCertificate.fromPEMBytes(bytes) }
-    guard !found.isEmpty else { throw TLSSettingsError("'\(path)' holds no certificate in PEM") }
-    return found
-  }
-
-  private static func naming<Value>(_ path: String, _ body: () throws -> Value) throws -> Value {
-    do {
-      return try body()
-    } catch let error as TLSSettingsError {
-      throw TLSSettingsError("'\(path)': \(error)")
-    } catch {
-      throw TLSSettingsError("'\(path)' is damaged, or of another form than PEM")
+  private mutating func loadAuthorities(_ bytes: [UInt8]) throws {
+    let found = try TLSFiles.certificates(in: bytes, path: settings.authorityFile)
+    // etcd starts with the valid part of a bundle. Later, a newly corrupt block more likely means an
+    // interrupted write, which must not disconnect the clients of the lost CAs.
+    guard authorities == nil || found.corruptCount <= corruptAuthorities else {
+      throw TLSFiles.corruption(of: settings.authorityFile, count: found.corruptCount)
     }
-  }
-
-  private static func context(
-    _ configuration: TLSConfiguration, _ settings: TLSSettings
-  ) throws -> NIOSSLContext {
-    do {
-      return try NIOSSLContext(configuration: configuration)
-    } catch {
-      throw TLSSettingsError(
-        settings.certificateFile.isEmpty
-          ? "the settings of TLS can't be used: \(error)"
-          : "the key in '\(settings.keyFile)' does not belong to the certificate in "
-            + "'\(settings.certificateFile)'")
-    }
-  }
-
-  /// Returns the suites by Go's names. Suites of TLS 1.3 can't be chosen, as in Go.
-  private static func suites(_ names: [String]) throws -> [NIOTLSCipher] {
-    try names.map { name in
-      guard let suite = known[name] else {
-        throw TLSSettingsError(
-          "there is no cipher suite '\(name)'. These can be chosen: "
-            + known.keys.sorted().joined(separator: ", "))
-      }
-      return suite
-    }
-  }
-
-  private static let known: [String: NIOTLSCipher] = [
-    "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256": .TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
-    "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384": .TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
-    "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256":
-      .TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,
-    "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256": .TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
-    "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384": .TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
-    "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256": .TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
-  ]
-}
-
-extension TLSConfiguration {
-  fileprivate mutating func apply(_ settings: TLSSettings, _ suites: [NIOTLSCipher]) {
-    minimumTLSVersion = settings.minimumVersion == .tls12 ? .tlsv12 : .tlsv13
-    if !suites.isEmpty { cipherSuiteValues = suites }
+    authorities = CertificatePool(found.valid)
+    corruptAuthorities = found.corruptCount
   }
 }

@@ -30,7 +30,7 @@ public struct TLSSettings: Hashable, Sendable {
   package var applicationProtocols: [String]?
   /// A PEM file with CAs that are trusted beside the system's if `authorityFile` is empty: the value
   /// of `SSL_CERT_FILE`. As in Go and OpenSSL, a missing file is ignored.
-  package var systemRootsFile: String = ""
+  package var systemRootsFile: String = SystemRoots.environmentFile
 
   public init() {}
 
@@ -42,6 +42,11 @@ public struct TLSSettings: Hashable, Sendable {
     var settings = self
     settings.skipsVerification = true
     return settings
+  }
+
+  /// The names in `cipherSuites` that are accepted but never negotiated, because they are insecure.
+  package var ignoredCipherSuites: [String] {
+    cipherSuites.filter(CipherSuites.unavailable.contains)
   }
 
   /// True if no file is named.

@@ -1,5 +1,6 @@
 import ConfigModel
 import HostSystem
+import Identity
 import MetricsText
 public import Reconciler
 import Records
@@ -125,7 +126,14 @@ public struct ReconcilerMetrics: Sendable {
 
   /// Metrics of the sources and of the process.
   public var wholeText: String {
-    (MetricFamily.process + [problems]).map(\.text).joined() + text
+    (MetricFamily.process + [problems] + tlsFiles).map(\.text).joined() + text
+  }
+
+  /// The state of the process's TLS files; empty without TLS. A member exports this metric itself.
+  private var tlsFiles: [MetricFamily] {
+    let family: MetricFamily = .refusedTLSFiles(
+      TLSIdentity.Purpose.allCases.map { ($0.rawValue, TLSIdentity.hasRefusedFiles(for: $0)) })
+    return family.samples.isEmpty ? [] : [family]
   }
 
   /// The problems that this process knows of. A member exports this metric itself, from the store.

@@ -55,7 +55,7 @@ package final class ConsoleServer: Sendable {
     await withTaskExecutorPreference(ConsoleServer.threads) { @concurrent [self] in
       let shown = Routes(store, settings, health: await store.health(), logger: logger)
       routes.withLock { $0 = shown }
-      async let renewing: Void? = identity?.keepReloading(logger: logger)
+      async let renewing: Void? = identity?.keepReloading(logger: logger, for: .console)
       await shown.run()
       routes.withLock { $0 = nil }
       await renewing
