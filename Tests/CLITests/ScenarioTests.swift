@@ -120,7 +120,7 @@ private func run(_ scenario: String) async throws {
 }
 
 @Suite(.serialized) struct MemberScenarioTests {
-  @Test(arguments: ["lost-disk", "second-bootstrap"])
+  @Test(arguments: ["lost-disk", "second-bootstrap", "issuers"])
   func alone(_ name: String) async throws { try await run("Members/" + name) }
 }
 

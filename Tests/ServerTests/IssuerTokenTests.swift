@@ -1,11 +1,10 @@
 import ConfigSyncClient
 import Crypto
 import Foundation
-import Synchronization
+import OpenID
 import TestSupport
 import Testing
 
-@testable import EtcdAPI
 @testable import Server
 
 /// Tests of users whom an OpenID Connect issuer names.
@@ -57,9 +56,12 @@ struct IssuerTokenTests {
 
   @Test func aTokenOfTheIssuerNamesItsUser() async throws {
     var fixture = try ClusterFixture(count: 1)
-    fixture.members[0].oidcIssuerURL = Self.issuer
-    fixture.members[0].oidcClientID = "configsync"
-    fixture.members[0].oidcKeyFile = try writeKeys(key, "k1")
+    var setting: IssuerSetting = IssuerSetting()
+    setting.url = Self.issuer
+    setting.clientID = "configsync"
+    setting.keyFile = try writeKeys(key, "k1")
+    setting.keyRefresh = .zero
+    fixture.members[0].issuers = [setting]
     let refused: [(String, ClientCredentials)] = [
       ("for somebody else", try token(["aud": "other"])),
       ("without an audience", try token(["aud": []])),
@@ -101,23 +103,40 @@ struct IssuerTokenTests {
     }
   }
 
-  @Test func newKeysCountAndDamagedOnesDoNot() async throws {
-    let problems = Mutex<[String]>([])
-    let keys = try await IssuerKeys(writeKeys(key, "k1")) { problem in
-      problems.withLock { $0.append(problem) }
+  @Test func theMembersOwnTokensAreRefusedWithTheirCause() async throws {
+    var fixture = try ClusterFixture(count: 1)
+    let secret: String = folder.path + "/secret"
+    try Data("secret".utf8).write(to: URL(fileURLWithPath: secret))
+    fixture.members[0].authToken = "jwt,sign-method=HS256,priv-key=\(secret)"
+    func own(_ claims: [String: Any]) throws -> ClientCredentials {
+      let usual: [String: Any] = ["username": "root", "revision": 1]
+      return try token(usual.merging(claims) { $1 }, header: #"{"alg":"HS256"}"#, signature: shared)
     }
-    let first = await keys.current()
-    _ = try writeKeys(P256.Signing.PrivateKey(), "k2")
-    #expect(await keys.current(at: Date() + 1) === first, "it is not time to look yet")
-    let second = await keys.current(at: Date() + 20)
-    #expect(second !== first)
-    try Data("half a".utf8).write(to: URL(fileURLWithPath: folder.path + "/jwks.json"))
-    #expect(await keys.current(at: Date() + 60) === second)
-    #expect(await keys.current(at: Date() + 80) === second)
-    #expect(problems.withLock { $0.count } == 1, "a corrupt file is reported once")
-    try FileManager.default.removeItem(atPath: folder.path + "/jwks.json")
-    #expect(await keys.current(at: Date() + 100) === second)
-    #expect(problems.withLock { $0.last }?.contains("can't be read") == true)
+    let refused: [(String, ClientCredentials)] = [
+      ("expired at 2001", try own(["exp": 1_000_000_000])),
+      ("the user 'eve' does not exist", try own(["username": "eve"])),
+      ("before authentication was enabled", try own([:])),
+      ("newer than this member's permissions", try own(["revision": 99])),
+      ("does not match the key of --auth-token", try token(["iss": NSNull()])),
+      ("issuer '\(Self.issuer)' is not trusted", try token()),
+    ]
+    try await fixture.run { cluster in
+      let endpoints = cluster.fixture.endpoints
+      try await withConfigClient(endpoints: endpoints, timeout: .patience) { client in
+        try await client.addUser("root", password: "secret")
+        try await client.giveRole("root", to: "root")
+        try await client.setAuth(enabled: true)
+      }
+      for (cause, credentials) in refused {
+        let error = await #expect(throws: ClientError.self) {
+          try await withConfigClient(
+            endpoints: endpoints, credentials: credentials, timeout: .patience
+          ) { try await $0.range(.key([1])).items.count }
+        }
+        #expect(error?.detail?.contains(cause) == true, "\(cause): \(error?.description ?? "")")
+        #expect(error?.description.hasSuffix(": etcdserver: invalid auth token") == true)
+      }
+    }
   }
 
   /// The signature that a token has if the issuer's secret is known.

@@ -2,6 +2,7 @@ package import Cluster
 package import Encryption
 import EtcdProtos
 package import GRPCServer
+package import Logging
 import Store
 import SwiftProtobuf
 
@@ -22,8 +23,10 @@ package struct ServiceOptions: Sendable {
   /// The log of administrative and refused requests; nil for none.
   package var audit: AuditLog?
   package var userLimits = UserLimits()
-  /// The issuer whose tokens count besides; nil for none.
-  package var issuer: IssuerSetting?
+  /// The OpenID Connect issuers whose tokens are accepted, too.
+  package var issuers: TrustedIssuers = TrustedIssuers()
+  /// The logger for refused requests.
+  package var logger: Logger = Logger(label: "configsync.api")
   /// The keeper of the member's keyring; nil for one without a master key.
   package var keeper: KeyringKeeper?
   /// Describes each of the member's certificates that expires soon.
@@ -40,14 +43,12 @@ package func etcdServices(
   for member: ClusterMember, options: ServiceOptions = ServiceOptions()
 ) async throws -> (services: GRPCServices, logins: MemberLogins) {
   var services = GRPCServices()
-  var tokens: any TokenScheme =
+  let own: any TokenScheme =
     switch options.tokens {
     case .simple: SimpleTokens(member: member)
     case .jwt(let setting): try await JWTTokens(setting)
     }
-  if let issuer = options.issuer {
-    tokens = try await IssuerTokens(issuer, or: tokens, of: member)
-  }
+  let tokens = IssuerTokens(issuers: options.issuers, others: own, member: member)
   let keeper =
     try options.keeper ?? KeyringKeeper(readSettings: { .init() }, stored: { member.store.keyring })
   let base = ServiceBase(member: member, options: options, tokens: tokens, keeper: keeper)
@@ -71,16 +72,18 @@ package func etcdServices(
 final class ServiceBase: Sendable {
   let member: ClusterMember
   let options: ServiceOptions
-  let tokens: any TokenScheme
+  let tokens: IssuerTokens
+  let refusals: TokenRefusalLog
   let encryption: MemberEncryption
   /// The shares of users; nil without limits.
   let shares: UserShares?
   let passwords: Passwords
 
   init(
-    member: ClusterMember, options: ServiceOptions, tokens: any TokenScheme, keeper: KeyringKeeper
+    member: ClusterMember, options: ServiceOptions, tokens: IssuerTokens, keeper: KeyringKeeper
   ) {
     (self.member, self.options, self.tokens) = (member, options, tokens)
+    refusals = TokenRefusalLog(logger: options.logger)
     encryption = MemberEncryption(member, keeper)
     shares = options.userLimits.isUnlimited ? nil : UserShares(options.userLimits)
     passwords = Passwords(cost: options.bcryptCost)
@@ -193,7 +196,7 @@ final class ServiceBase: Sendable {
             throw error
           }
         } catch {
-          return .failure(GRPCStatus(error, ifUnknown: logInternalError))
+          return .failure(await status(of: error, in: session))
         }
       }, runs: place)
   }
@@ -224,6 +227,11 @@ final class ServiceBase: Sendable {
       at: ContinuousClock.now.secondsSinceStart)
   }
 
+  /// Returns the status of a failed call, with the cause of a refusal.
+  private func status(of error: any Error, in session: Session) async -> GRPCStatus {
+    await session.explainingToken(GRPCStatus(error, ifUnknown: logInternalError))
+  }
+
   private func logInternalError(_ error: any Error) {
     member.logError("a request failed with an internal error", cause: "\(error)")
   }
@@ -250,7 +258,7 @@ final class ServiceBase: Sendable {
         if GRPCStatus(error).isRefusal {
           session.audit.note(await session.audit.user(of: session), error, about: [:])
         }
-        return GRPCStatus(error, ifUnknown: logInternalError)
+        return await status(of: error, in: session)
       }
     }
   }

@@ -28,6 +28,7 @@ final class Session: Sendable {
   var encryption: MemberEncryption { base.encryption }
   /// The shares of users; nil without limits.
   var shares: UserShares? { base.shares }
+  var refusals: TokenRefusalLog { base.refusals }
   var answer: UndeliveredAnswer { call.answer }
   var isStreamFromGo: Bool { call.isStreamFromGo }
   /// The user that the client's certificate names.
@@ -76,16 +77,21 @@ final class Session: Sendable {
   ///
   /// - Throws: `AuthError.tokenInvalid`.
   func caller() async throws(StoreError) -> Caller {
+    // Most calls end here, without the allocation of another function's frame.
     if let known { return known }
     guard member.store.isAuthEnabled else { return .nobody }
+    do { return try await provenCaller() } catch { throw .auth(.tokenInvalid) }
+  }
+
+  /// Returns the user of the token or certificate, or throws the cause of the token's refusal.
+  func provenCaller() async throws(TokenRefusal) -> Caller {
     guard let token, !token.isEmpty else {
       let auth = member.store.auth
       // A certificate proves its user at every call, so the proof is as new as the permissions.
       guard let certified, auth.users[AuthName(certified)] != nil else { return .nobody }
       return .user(AuthName(certified), provenAt: auth.version.revision)
     }
-    guard let caller = await base.tokens.caller(with: token) else { throw .auth(.tokenInvalid) }
-    return caller
+    return try await base.tokens.caller(with: token)
   }
 
   /// Returns the name by which the caller is limited: its user, else its address.

@@ -117,6 +117,7 @@ struct WatchService: Sendable {
     } catch {
       let name = await session.audit.user(of: session)
       session.audit.note(name, error, about: auditNames(of: request))
+      await session.explainingToken(GRPCStatus(error))
       return stream.refuse(GRPCStatus(error).goText)
     }
     var filters: Set<WatchRequest.Filter> = []

@@ -60,6 +60,9 @@ package struct ConfigSyncServer: Sendable {
     serviceOptions.expiringCertificates = { identities.expiring }
     serviceOptions.audit = try openAuditLog()
     defer { serviceOptions.audit?.flush() }
+    let issuers = try await TrustedIssuers(
+      options.issuers, directory: configuration.dataDirectory, logger: logger)
+    (serviceOptions.issuers, serviceOptions.logger) = (issuers, logger)
     let (services, logins) = try await etcdServices(for: member, options: serviceOptions)
     if try member.isRemoved() { throw RemovedError(directory: configuration.dataDirectory) }
     let transport = try await listening(on: ConfigSyncServer.text(of: peerAddresses)) {
@@ -83,7 +86,7 @@ package struct ConfigSyncServer: Sendable {
     let pause = configuration.electionTimeout
     let sideTasks = [
       announce(member), Task { await identities.keepFresh(logger: logger) },
-      Task { await keeper.run() },
+      Task { await keeper.run() }, Task { await issuers.run() },
       Task { await beside(running) },
       Task {
         await MemberUpgrade(member: member, identity: identities.peers, logger: logger).run()
@@ -105,7 +108,8 @@ package struct ConfigSyncServer: Sendable {
   ) -> HTTPGateway {
     HTTPGateway(services: services, probe: MemberProbe(running.member)) { [moreMetrics] in
       await PeerMetrics.text(running.transport.figures, own: running.member.configuration.id)
-        + identities.metricsText + running.keeper.metricsText + moreMetrics(running)
+        + identities.metricsText + running.keeper.metricsText + running.logins.metricsText
+        + moreMetrics(running)
     }
   }
 

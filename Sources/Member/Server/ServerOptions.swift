@@ -3,6 +3,7 @@ import Crypto
 package import Encryption
 import EtcdAPI
 package import Identity
+package import OpenID
 import PeerTransport
 import Raft
 import Store
@@ -69,12 +70,8 @@ package struct ServerOptions: Sendable {
 
   /// The file of the audit log; empty for `audit.jsonl` in the data directory, `none` for no log.
   package var auditLog = ""
-  /// The OpenID Connect issuer whose tokens count; `oidcIssuerURL` is empty for none.
-  package var oidcIssuerURL = ""
-  package var oidcClientID = ""
-  package var oidcUsernameClaim = "sub"
-  package var oidcUsernamePrefix = "oidc:"
-  package var oidcKeyFile = ""
+  /// The OpenID Connect issuers whose tokens are accepted.
+  package var issuers: [IssuerSetting] = []
   /// Limits of each user at this member; 0 for none.
   package var maxUserConnections = 0
   package var maxUserWatches = 0
@@ -154,7 +151,6 @@ extension ServerOptions {
         throw OptionsError("the limits of a user are numbers, and 0 stands for none")
       }
       options.userLimits = limits
-      options.issuer = issuer
       options.bcryptCost = bcryptCost
       do {
         options.tokens = try TokenSetting(parsing: authToken)
@@ -177,16 +173,6 @@ extension ServerOptions {
       options.transactionOperations = maxTxnOps
       return options
     }
-  }
-
-  private var issuer: IssuerSetting? {
-    guard !oidcIssuerURL.isEmpty || !oidcClientID.isEmpty || !oidcKeyFile.isEmpty else {
-      return nil
-    }
-    var issuer = IssuerSetting()
-    (issuer.url, issuer.clientID, issuer.keyFile) = (oidcIssuerURL, oidcClientID, oidcKeyFile)
-    (issuer.usernameClaim, issuer.usernamePrefix) = (oidcUsernameClaim, oidcUsernamePrefix)
-    return issuer
   }
 
   /// Upper bound of duration options, in hours: ten years.

@@ -19,10 +19,7 @@ package struct EncryptionFileReader: SettingsFileReader {
     if let value, case let settings = reader.settings(value), !reader.diagnostics.hasErrors {
       return settings
     }
-    let errors = reader.diagnostics.sortedByPlace().map { found in
-      "\(path):\(found.span.start.line): \(found.message)\(found.hint.map { " (\($0))" } ?? "")"
-    }
-    throw ServerSettingsError(errors.joined(separator: "; "))
+    throw ServerSettingsError(reader.diagnostics, in: path)
   }
 
   private mutating func settings(_ value: ConfigValue) -> EncryptionSettings {

@@ -123,7 +123,7 @@ struct ServerCommand: AsyncParsableCommand {
   var electionTimeout = environment("ELECTION_TIMEOUT", ShortTimeSpan(milliseconds: 1000))
 
   @OptionGroup(title: "Limits of each user, at this member") var limits: UserLimitOptions
-  @OptionGroup(title: "Tokens of an issuer (OpenID Connect)") var issuer: IssuerOptions
+  @OptionGroup(title: "Single sign-on (OpenID Connect)") var issuer: IssuerOptions
   @OptionGroup(title: "TLS") var tls: ServerTLSOptions
   @OptionGroup(title: "Reconciling") var source: MemberSourceOptions
   @OptionGroup(title: "Console") var console: ConsoleOptions
@@ -167,10 +167,7 @@ struct ServerCommand: AsyncParsableCommand {
       // A wrong file ends the command before the data directory is touched.
       _ = try options.encryption()
     }
-    (options.oidcIssuerURL, options.oidcClientID) = (issuer.oidcIssuerUrl, issuer.oidcClientId)
-    options.oidcUsernameClaim = issuer.oidcUsernameClaim
-    options.oidcUsernamePrefix = issuer.oidcUsernamePrefix
-    options.oidcKeyFile = issuer.oidcJwksFile
+    options.issuers = try issuer.settings()
     options.maxUserConnections = limits.maxUserConnections
     options.maxUserWatches = limits.maxUserWatches
     options.maxUserLeases = limits.maxUserLeases

@@ -87,7 +87,8 @@ struct JWTTokens: TokenScheme {
     var exp: ExpirationClaim?
 
     func verify(using algorithm: some JWTAlgorithm) throws {
-      try exp?.verifyNotExpired()
+      guard let end: Date = exp?.value, end <= Date() else { return }
+      throw TokenRefusal.expired(at: end.timeIntervalSince1970)
     }
   }
 
@@ -173,10 +174,18 @@ struct JWTTokens: TokenScheme {
         username: user.description, revision: revision, exp: ExpirationClaim(value: end)))
   }
 
-  func caller(with token: String) async -> Caller? {
-    // Checking a signature takes up to a millisecond.
-    let verified = await offEventLoop { try? await keys.verify(token, as: Claims.self) }
-    guard let claims = verified else { return nil }
-    return .user(AuthName(claims.username), provenAt: claims.revision)
+  func caller(with token: String) async throws(TokenRefusal) -> Caller {
+    do {
+      // Checking a signature takes up to a millisecond.
+      let claims: Claims = try await offEventLoop { try await keys.verify(token, as: Claims.self) }
+      return .user(AuthName(claims.username), provenAt: claims.revision)
+    } catch let refusal as TokenRefusal {
+      throw refusal
+    } catch let error as JWTError where error.errorType == .signatureVerificationFailed {
+      throw TokenRefusal(.signature, "the token's signature does not match the key of --auth-token")
+    } catch {
+      // The library's error may quote the token.
+      throw TokenRefusal(.malformed, "the token is not a JWT with 'username' and 'revision'")
+    }
   }
 }

@@ -15,8 +15,8 @@ protocol TokenScheme: Sendable {
   /// - Throws: `ClusterError`, `StoreError`; `GRPCStatus` if this cluster issues no tokens.
   func issue(to user: AuthName, provenAt revision: UInt64) async throws -> String
 
-  /// Returns the user of a token; nil if the token is unknown or has expired.
-  func caller(with token: String) async -> Caller?
+  /// Returns the user of a token.
+  func caller(with token: String) async throws(TokenRefusal) -> Caller
 }
 
 /// Random tokens, which every member knows for as long as they are in use.
@@ -36,8 +36,13 @@ struct SimpleTokens: TokenScheme {
     return token
   }
 
-  func caller(with token: String) async -> Caller? {
-    member.caller(with: SimpleTokens.digest(of: token))
+  func caller(with token: String) async throws(TokenRefusal) -> Caller {
+    if let caller = member.caller(with: SimpleTokens.digest(of: token)) { return caller }
+    if token.contains(".") {
+      throw TokenRefusal(.malformed, "the token is neither from a login nor a JWT of an issuer")
+    }
+    throw TokenRefusal(
+      .unknownToken, "the token is unknown, has expired, or predates a restart of the member")
   }
 
   private static func digest(of token: String) -> TokenDigest {
