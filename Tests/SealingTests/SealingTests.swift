@@ -130,6 +130,40 @@ import TextCoding
     }
   }
 
+  /// The file comes from sops 3.13.1.
+  @Test func aPostQuantumIdentityOpensASOPSFile() throws {
+    let json: String = try fixture("sops-post-quantum.json")
+    func field(_ name: String) throws -> String {
+      let start = try #require(json.firstRange(of: "\"\(name)\": \"")).upperBound
+      return String(json[start...].prefix { $0 != "\"" }).replacing("\\n", with: "\n")
+    }
+    var file: SOPSFile = try SOPSFile(
+      checksum: .init(text: field("mac"), associatedText: field("lastmodified")))
+    file.keys = [.age(recipient: "", file: try field("enc"))]
+    file.leaves = [.init(text: try field("password"), associatedText: "password:")]
+    let own: PrivateSealingKey = try #require(PrivateSealingKey(fixture("age-post-quantum.txt")))
+    #expect(try own.publicKey == PublicSealingKey(field("recipient")))
+    #expect(try file.dataKey(with: [key(), key(.xWing)]) == nil)
+    let dataKey: Plaintext = try #require(file.dataKey(with: [try key(), own]))
+    #expect(try file.open(dataKey: dataKey) == [Plaintext("correct horse".utf8)])
+  }
+
+  @Test func otherKindsOfIdentitiesAreSkipped() throws {
+    let keys: [PrivateSealingKey] = [try key(), try key(.xWing)]
+    let words: [String] = keys.map { String(decoding: $0.text.exposed, as: UTF8.self) }
+    let others: String = [
+      "# serial 1", "AGE-PLUGIN-YUBIKEY-1QQQQ", "-----BEGIN OPENSSH PRIVATE KEY-----", "b3BlbnNzaA",
+      "-----END OPENSSH PRIVATE KEY-----",
+      Bech32.encode([1, 2, 3], prefix: "age-secret-key-future-").uppercased(), "",
+    ].joined(separator: "\r\n")
+    #expect(try KeyFile.privateKeys(in: others + words.joined(separator: " "), named: "k") == keys)
+    #expect(try KeyFile.supportedKeys(in: others, named: "k") == [])
+    let none = #expect(throws: SecretFailure.self) {
+      try KeyFile.privateKeys(in: others, named: "k")
+    }
+    #expect(none?.description.contains("SSH keys") == true)
+  }
+
   @Test func noDescriptionShowsASecret() throws {
     var text = "\(known) \([known]) \(String(reflecting: known)) \(try key())"
     dump(known, to: &text)

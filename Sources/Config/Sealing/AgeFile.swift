@@ -3,15 +3,19 @@ import Crypto
 import Foundation
 import TextCoding
 
-/// An armored file of age (c2sp.org/age) with recipients for X25519 and a payload of one chunk, as SOPS
-/// stores its data key.
+/// An armored file of age (c2sp.org/age) with X25519 or post-quantum recipients and a payload of one
+/// chunk, as SOPS stores its data key.
 struct AgeFile {
   private static let version = "age-encryption.org/v1"
   private static let nonceBytes = 16
   /// Limit of the armored text. A data key needs a few hundred bytes for each recipient.
   private static let armoredBytes = 16 << 10
 
-  private var stanzas: [(share: [UInt8], wrappedKey: [UInt8])] = []
+  private static let hybridType: String = "mlkem768x25519"
+
+  private typealias Stanza = (algorithm: SealingAlgorithm, share: [UInt8], wrappedKey: [UInt8])
+
+  private var stanzas: [Stanza] = []
   /// The bytes that `code` authenticates.
   private let header: [UInt8]
   private let code: [UInt8]
@@ -34,20 +38,23 @@ struct AgeFile {
     )
     let lines = String(decoding: header, as: UTF8.self).components(separatedBy: "\n")
     guard lines.first == AgeFile.version else { return nil }
-    for (line, body) in zip(lines, lines.dropFirst()) where line.hasPrefix("-> X25519 ") {
+    for (line, body) in zip(lines, lines.dropFirst()) {
+      let algorithm: SealingAlgorithm = line.hasPrefix("-> X25519 ") ? .x25519 : .xWing
+      let start: String = "-> \(algorithm == .x25519 ? "X25519" : AgeFile.hybridType) "
+      guard line.hasPrefix(start) else { continue }
       // A longer body could be valid under many keys, and so tell an attacker which one is in use.
-      guard let share = Base64.unpadded.decode(line.trimmingPrefix("-> X25519 ")),
-        share.count == 32,
+      guard let share = Base64.unpadded.decode(line.trimmingPrefix(start)),
+        share.count == algorithm.encapsulatedBytes,
         let wrappedKey = Base64.unpadded.decode(body), wrappedKey.count == 32
       else { return nil }
-      stanzas.append((share, wrappedKey))
+      stanzas.append((algorithm, share, wrappedKey))
     }
   }
 
   /// Returns the content; nil if the file is not for this key, or was changed.
   func open(with key: PrivateSealingKey) -> Plaintext? {
-    guard key.publicKey.algorithm == .x25519,
-      let fileKey = stanzas.lazy.compactMap({ try? AgeFile.unwrap($0, with: key) }).first
+    let own: [Stanza] = stanzas.filter { $0.algorithm == key.publicKey.algorithm }
+    guard let fileKey = own.lazy.compactMap({ try? AgeFile.unwrap($0, with: key) }).first
     else { return nil }
     func derived(_ purpose: String, salt: [UInt8]) -> SymmetricKey {
       HKDF<SHA256>.deriveKey(
@@ -64,8 +71,17 @@ struct AgeFile {
   }
 
   private static func unwrap(
-    _ stanza: (share: [UInt8], wrappedKey: [UInt8]), with key: PrivateSealingKey
+    _ stanza: Stanza, with key: PrivateSealingKey
   ) throws -> SymmetricKey {
+    if stanza.algorithm == .xWing {
+      var recipient: HPKE.Recipient = try HPKE.Recipient(
+        privateKey: XWingMLKEM768X25519.PrivateKey(
+          seedRepresentation: key.seed.exposed, publicKey: nil),
+        ciphersuite: HPKE.Ciphersuite(
+          kem: .XWingMLKEM768X25519, kdf: .HKDF_SHA256, aead: .chaChaPoly),
+        info: Data("age-encryption.org/\(hybridType)".utf8), encapsulatedKey: Data(stanza.share))
+      return SymmetricKey(data: try recipient.open(Data(stanza.wrappedKey)))
+    }
     let shared = try Curve25519.KeyAgreement.PrivateKey(rawRepresentation: key.seed.exposed)
       .sharedSecretFromKeyAgreement(with: .init(rawRepresentation: stanza.share))
     guard shared.withUnsafeBytes({ $0.reduce(0, |) }) != 0 else {

@@ -27,24 +27,49 @@ package enum KeyFile {
     return keys
   }
 
-  /// Returns the private keys. Identities of age's plugins are skipped, since they need other programs.
+  /// Returns the private keys of a file that must have one.
   ///
+  /// - Parameter name: the file as messages name it, with its quotes.
   /// - Throws: `SecretFailure` if there is no key, or a line that is no private key. It never quotes a line.
   package static func privateKeys(in text: String, named name: String) throws(SecretFailure)
     -> [PrivateSealingKey]
   {
+    let keys: [PrivateSealingKey] = try supportedKeys(in: text, named: name)
+    guard keys.isEmpty else { return keys }
+    let others: String =
+      lines(of: text).isEmpty
+      ? "" : ": SSH keys, plugin identities and passphrase-protected files are not supported"
+    throw SecretFailure(.inaccessible, "\(name) has no private key\(others)")
+  }
+
+  /// Returns the private keys, if any. Identities of other kinds are skipped: those of age's plugins, which need
+  /// other programs, and PEM blocks such as SSH keys. White space may separate keys on one line.
+  ///
+  /// - Throws: `SecretFailure` for a line that is no identity. It never quotes a line.
+  package static func supportedKeys(in text: String, named name: String) throws(SecretFailure)
+    -> [PrivateSealingKey]
+  {
     var keys: [PrivateSealingKey] = []
-    for (number, line) in lines(of: text) where !line.hasPrefix("AGE-PLUGIN-") {
-      guard let key = PrivateSealingKey(line) else {
-        let problem =
-          PublicSealingKey(line) == nil
-          ? "is no private key (CONFIGSYNC-SECRET-KEY-1… or AGE-SECRET-KEY-1…), or is mistyped"
-          : "is a public key, which opens nothing"
-        throw SecretFailure(.inaccessible, "line \(number) of '\(name)' \(problem)")
+    var isInBlock: Bool = false
+    for (number, line) in lines(of: text) {
+      if isInBlock || line.hasPrefix("-----BEGIN ") {
+        isInBlock = !line.contains("-----END ")
+        continue
       }
-      keys.append(key)
+      for word in line.split(whereSeparator: \.isWhitespace).map(String.init) {
+        if let key = PrivateSealingKey(word) {
+          keys.append(key)
+        } else if !word.hasPrefix("AGE-PLUGIN-"),
+          Bech32.decode(word)?.prefix.hasPrefix("age-secret-key-") != true
+        {
+          let problem: String =
+            PublicSealingKey(word) == nil && !word.hasPrefix("ssh-")
+            ? "is no private key (CONFIGSYNC-SECRET-KEY-1… or AGE-SECRET-KEY-1…), or is mistyped"
+            : "is a public key, which opens nothing"
+          throw SecretFailure(.inaccessible, "line \(number) of \(name) \(problem)")
+        }
+      }
     }
-    guard !keys.isEmpty else { throw SecretFailure(.inaccessible, "'\(name)' has no private key") }
     return keys
   }
 

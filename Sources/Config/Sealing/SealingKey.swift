@@ -10,8 +10,12 @@ package enum SealingAlgorithm: Sendable, CaseIterable {
 
   /// The beginning of the texts of keys.
   fileprivate var prefix: String { self == .x25519 ? "configsync" : "configsync-pq" }
+  /// The prefixes of age's recipients and identities.
+  fileprivate var agePrefixes: (recipient: String, identity: String) {
+    self == .x25519 ? ("age", "age-secret-key-") : ("age1pq", "age-secret-key-pq-")
+  }
   fileprivate var publicKeyBytes: Int { self == .x25519 ? 32 : 1216 }
-  fileprivate var encapsulatedBytes: Int { self == .x25519 ? 32 : 1120 }
+  var encapsulatedBytes: Int { self == .x25519 ? 32 : 1120 }
 
   fileprivate var suite: HPKE.Ciphersuite {
     HPKE.Ciphersuite(
@@ -54,8 +58,9 @@ package struct PublicSealingKey: Hashable, Sendable, CustomStringConvertible {
 extension PublicSealingKey {
   package init?(_ text: String) {
     guard let (prefix, bytes) = Bech32.decode(text),
-      let algorithm = prefix == "age"
-        ? .x25519 : SealingAlgorithm.allCases.first(where: { $0.prefix == prefix }),
+      let algorithm = SealingAlgorithm.allCases.first(where: {
+        $0.prefix == prefix || $0.agePrefixes.recipient == prefix
+      }),
       bytes.count == algorithm.publicKeyBytes
     else { return nil }
     self.init(algorithm: algorithm, bytes: bytes)
@@ -89,8 +94,9 @@ package struct PrivateSealingKey: Hashable, Sendable {
 
   package init?(_ text: String) {
     guard let (prefix, seed) = Bech32.decode(text), seed.count == 32,
-      let algorithm = prefix == "age" + Self.suffix
-        ? .x25519 : SealingAlgorithm.allCases.first(where: { $0.prefix + Self.suffix == prefix })
+      let algorithm = SealingAlgorithm.allCases.first(where: {
+        $0.prefix + Self.suffix == prefix || $0.agePrefixes.identity == prefix
+      })
     else { return nil }
     try? self.init(algorithm, seed: seed)
   }

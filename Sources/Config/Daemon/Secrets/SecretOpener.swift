@@ -56,7 +56,7 @@ package struct SecretOpener {
     var recipients: [String] = []
     for key in file.keys {
       switch key {
-      case .age(let recipient, _): recipients.append(recipient)
+      case .age(let recipient, _): recipients.append(SecretOpener.abbreviated(recipient))
       case .awsKMS(let arn, let ciphertext, let pairs):
         do {
           let service = try AWSKMS(key: arn, environment: settings.environment)
@@ -71,7 +71,12 @@ package struct SecretOpener {
       ?? SecretFailure(
         .inaccessible,
         "the file opens with the identity of \(recipients.joined(separator: " or ")), unless it is damaged: give that by "
-          + "--secret-key or SOPS_AGE_KEY_FILE")
+          + "--secret-key, SOPS_AGE_KEY_FILE or SOPS_AGE_KEY")
+  }
+
+  /// Returns a recipient for a message. A post-quantum one has almost 2,000 characters.
+  private static func abbreviated(_ recipient: String) -> String {
+    recipient.count > 80 ? recipient.prefix(40) + "…" : recipient
   }
 
   private mutating func decrypt(_ bytes: [UInt8], _ pairs: [String: String], by service: AWSKMS)

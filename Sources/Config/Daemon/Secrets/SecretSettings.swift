@@ -1,6 +1,7 @@
 package import Compiler
 package import ConfigSyncClient
 import Foundation
+import HostSystem
 package import KeyServices
 package import Reconciler
 package import Sealing
@@ -19,20 +20,29 @@ public struct SecretSettings: Sendable {
   package var repository: String?
   package var refresh = SecretAccess.none.refresh
   package var allowsUnencrypted = false
-  /// The variables that name `SOPS_AGE_KEY_FILE` and the credentials for AWS.
+  /// The environment variables with age keys and AWS credentials.
   var environment = ProcessInfo.processInfo.environment
 
   public init() {}
 
-  /// Returns `givenKeys`, and the keys of `keyFiles` and of `SOPS_AGE_KEY_FILE`.
+  /// Returns `givenKeys`, and the keys of `keyFiles`, `SOPS_AGE_KEY_FILE` and `SOPS_AGE_KEY`.
+  ///
+  /// The two environment variables are shared with sops, so they may hold only identities of other kinds.
   package func privateKeys() throws -> [PrivateSealingKey] {
-    try givenKeys
-      + SecretSettings.keys(
-        in: keyFiles + [environment["SOPS_AGE_KEY_FILE"] ?? ""].filter { !$0.isEmpty })
+    var keys: [PrivateSealingKey] = try givenKeys + SecretSettings.keys(in: keyFiles)
+    if let file = environment["SOPS_AGE_KEY_FILE"], !file.isEmpty {
+      keys += try KeyFile.supportedKeys(in: PrivateFile.read(file), named: SecretPath.display(file))
+    }
+    if let text = environment["SOPS_AGE_KEY"] {
+      keys += try KeyFile.supportedKeys(in: text, named: "SOPS_AGE_KEY")
+    }
+    return keys
   }
 
   package static func keys(in files: [String]) throws -> [PrivateSealingKey] {
-    try files.flatMap { try KeyFile.privateKeys(in: PrivateFile.read($0), named: $0) }
+    try files.flatMap {
+      try KeyFile.privateKeys(in: PrivateFile.read($0), named: SecretPath.display($0))
+    }
   }
 
   /// - Parameter client: the cluster that may hold further private keys.
