@@ -70,17 +70,20 @@ public func compile(
   if looksBack {
     compilation.diagnostics += CommitSize.findings(keySpace, after: last, history, cache)
   }
-  let findings = [history.renaming(tree, to: settings), history.losingSettings(tree, after: last)]
-    .compactMap(\.self)
+  let findings: [Diagnostic] =
+    [history.renaming(tree, to: settings), history.losingSettings(tree, after: last)]
+    .compactMap(\.self) + history.declassifications(in: keySpace, of: tree, after: last, cache)
   if !findings.isEmpty {
     compilation.diagnostics = (compilation.diagnostics + findings).sortedByPlace()
   }
+  compilation.diagnostics = compilation.diagnostics.withoutQuotedSecrets
   if compilation.diagnostics.hasErrors { compilation.keySpace = nil }
   return compilation
 }
 
 /// Compiles a tree without the checks that depend on earlier commits: owners, deletions and
-/// policies. An error in a feature flag is reported, but leaves the key space in the result.
+/// policies. An error in a feature flag, ciphertext in a value and plaintext in a SOPS file are
+/// reported, but leave the key space in the result.
 public func compileValues(
   _ tree: SourceTree, cache: CompileCache = CompileCache()
 ) -> Compilation {

@@ -49,7 +49,7 @@ struct TreeCompiler {
     // A file with errors may define a key that a reference names, so such keys are not reported as
     // missing. An error at configsync.yaml concerns the whole tree: then any key may be missing,
     // and references are not resolved.
-    let broken = diagnostics.filter { $0.severity == .error }.flatMap(\.files)
+    let broken = diagnostics.filter(\.hidesKeys).flatMap(\.files)
     let isComplete = !broken.contains(Settings.fileName)
     let gaps = Set(broken).sorted().flatMap(compiler.keys)
     let merged = merger.merge()
@@ -62,20 +62,21 @@ struct TreeCompiler {
     diagnostics += resolver.diagnostics + (schemas.shelf.knownIdentifiers?.unread ?? [])
     let flags: [Diagnostic] = FlagStage(settings).diagnostics(
       of: units.flatMap(\.unit.flagDocuments))
+    let unparsed: Set<String> = Set(broken)
+    diagnostics += settings.ciphertextErrors(in: resolved.items, besides: unparsed)
     let isPlain = diagnostics.isEmpty && flags.isEmpty
     let found =
       units.flatMap { $0.unit.remarks + $0.unit.checks.flatMap(\.diagnostics) }
       + schemas.diagnostics
     diagnostics += found.uniqueFindings()
     // A parser puts a null in the place of a value that it can't read.
-    let unparsed: Set<String> = Set(broken)
     diagnostics.removeAll { $0.code == .nullDropped && !unparsed.isDisjoint(with: $0.files) }
-    let isValid = !diagnostics.hasErrors
+    let isValid = !diagnostics.contains(where: \.hidesKeys)
     // Like a policy, a broken flag refuses a commit but leaves its keys known: an earlier release may have applied it.
     diagnostics += flags
     let compilation = Compilation(
       settings: settings, keySpace: isValid ? KeySpace(items: resolved.items) : nil,
-      diagnostics: diagnostics.sortedByPlace(), fileCount: fileCount,
+      diagnostics: diagnostics.withoutQuotedSecrets.sortedByPlace(), fileCount: fileCount,
       deferredChecks: units.flatMap { $0.unit.checks.flatMap(\.deferred) })
     if isValid, isPlain {
       state = CompiledState(
@@ -221,6 +222,12 @@ struct TreeCompiler {
 }
 
 extension Diagnostic {
+  /// True for an error that leaves the key space unknown. The others only refuse a commit, since an earlier
+  /// release may have applied it.
+  fileprivate var hidesKeys: Bool {
+    severity == .error && code != .secretPlaintext && code != .secretCiphertext
+  }
+
   /// The files that the finding refers to.
   fileprivate var files: [String] { [span.file] + related.map(\.span.file) }
 }

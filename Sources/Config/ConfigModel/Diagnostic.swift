@@ -77,6 +77,10 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
   case secretMoved = "secret.moved"
   case secretUnopened = "secret.unopened"
   case secretUnchecked = "secret.unchecked"
+  case secretDeclassified = "secret.declassified"
+  case secretPlaintext = "secret.plaintext"
+  case secretCiphertext = "secret.ciphertext"
+  case secretWholeFile = "secret.whole-file"
   case pathInvalid = "path.invalid"
   case referenceUnknown = "reference.unknown"
   case referenceCycle = "reference.cycle"
@@ -131,6 +135,11 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
   case configMisnamed = "config.misnamed"
   case configUnused = "config.unused"
   case configInvalid = "config.invalid"
+}
+
+extension DiagnosticCode {
+  /// True if the diagnostic points at a secret in plaintext, so that no line of its file may be shown.
+  public var isExposedSecret: Bool { self == .secretDeclassified || self == .secretPlaintext }
 }
 
 extension Sequence<Diagnostic> {

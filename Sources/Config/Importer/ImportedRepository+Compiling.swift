@@ -38,6 +38,7 @@ extension ImportedRepository {
       case .lineAmbiguous, .textEncoding, .textNUL, .limitDepth, .limitKeys, .limitKeyBytes,
         .limitValueBytes, .limitFileBytes:
         [diagnostic.message, diagnostic.hint].compactMap(\.self).joined(separator: "; ")
+      case .secretCiphertext: diagnostic.message
       default: FindingGuide.all[diagnostic.code.rawValue]?.meaning ?? ""
       }
     let place: String = "\(diagnostic.span.file):\(diagnostic.span.start.line)"

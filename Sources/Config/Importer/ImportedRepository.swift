@@ -37,6 +37,8 @@ package struct ImportedRepository: Sendable {
   var lineCount: Int = 0
   /// True if a copied file needs more than the default limit for a value.
   var hasLargeValues: Bool = false
+  /// The formats for the setting `allowCiphertext`.
+  package var allowedCiphertext: [String] = []
 
   /// Returns true if the name of a key suggests a secret, or if its value is a private key or a URL with a password.
   package static func mayBeSecret(_ key: ConfigPath, _ value: [UInt8]) -> Bool {
@@ -64,6 +66,9 @@ package struct ImportedRepository: Sendable {
     ]
     if hasLargeValues || expected?.values.contains(where: { $0.count > 1 << 20 }) == true {
       settings.append("limits: {maxValueBytes: 8MiB}")
+    }
+    if !allowedCiphertext.isEmpty {
+      settings.append("allowCiphertext: [\(allowedCiphertext.joined(separator: ", "))]")
     }
     let rules: [String] =
       rules

@@ -45,7 +45,15 @@ struct DiffCommand: AsyncParsableCommand {
         try await compile(to.isEmpty ? nil : to, of: repository, cache)
       )
     }
+    // References may have copied such a value to any key.
+    guard exposedFiles(new.diagnostics).isEmpty else {
+      printError(HumanRenderer(color.style(of: STDERR_FILENO)) { _ in nil }.render(new.diagnostics))
+      throw CommandFailure(
+        .no, "\(to.isEmpty ? "the working tree" : to) is invalid; nothing is compared")
+    }
     var diff = KeySpaceDiff(from: old.keySpace, to: new.keySpace)
+    let declassified: [Diagnostic] = try redact(
+      &diff, isAllowed: isPlaintextAllowed(at: to, in: repository), old: old.diagnostics)
     var access = AccessRights(new.access).differences(from: AccessRights(old.access))
     if !prefix.isEmpty {
       diff.changes.removeAll { !$0.key.text.utf8.starts(with: prefix.utf8) }
@@ -56,12 +64,50 @@ struct DiffCommand: AsyncParsableCommand {
     case .json: try printJSON(DiffReport(diff, access))
     case .markdown: table(diff, access).printMarkdown()
     }
+    if !declassified.isEmpty {
+      printError(HumanRenderer(color.style(of: STDERR_FILENO)) { _ in nil }.render(declassified))
+      throw CommandFailure(.no, "")
+    }
     if !diff.changes.isEmpty || !access.isEmpty { throw CommandFailure(.no, "") }
+  }
+
+  private func isPlaintextAllowed(at revision: String, in repository: GitRepository) throws -> Bool
+  {
+    guard !revision.isEmpty else { return false }
+    return Declassification.isAllowed(
+      by: try repository.facts(of: repository.resolve(revision)).trailers)
+  }
+
+  /// Hides the plaintext of values that are secret on the other side, or that SOPS should have encrypted.
+  ///
+  /// - Returns: the errors for secrets that are plaintext on the new side.
+  private func redact(
+    _ diff: inout KeySpaceDiff, isAllowed: Bool, old: [Diagnostic]
+  ) -> [Diagnostic] {
+    let hidden: [UInt8] = Array("(plaintext, hidden)".utf8)
+    let forward: Declassification? = isAllowed ? nil : Declassification(in: diff)
+    let declassified: Set<ConfigPath> = Set(forward?.changes.map(\.key) ?? [])
+    let sealed: Set<ConfigPath> = Set(Declassification(in: diff.reversed).changes.map(\.key))
+    let oldFiles: Set<String> = exposedFiles(old)
+    for (index, change) in diff.changes.enumerated() {
+      if declassified.contains(change.key) {
+        diff.changes[index].new?.value = hidden
+      }
+      if sealed.contains(change.key) || oldFiles.contains(change.old?.origin.file ?? "") {
+        diff.changes[index].old?.value = hidden
+      }
+    }
+    return forward?.errors ?? []
+  }
+
+  private func exposedFiles(_ diagnostics: [Diagnostic]) -> Set<String> {
+    Set(
+      diagnostics.filter { $0.code == .secretPlaintext && $0.severity == .error }.map(\.span.file))
   }
 
   private func compile(
     _ revision: String?, of repository: GitRepository, _ cache: CompileCache
-  ) async throws -> (keySpace: KeySpace, access: AccessPolicy?) {
+  ) async throws -> (keySpace: KeySpace, access: AccessPolicy?, diagnostics: [Diagnostic]) {
     // `compileValues` skips policies: a change that a policy forbids must be shown too.
     let tree = try await repository.tree(at: revision)
     let compilation = compileValues(tree, cache: cache)
@@ -69,7 +115,7 @@ struct DiffCommand: AsyncParsableCommand {
       printError(render(compilation, of: tree, color.style(of: STDERR_FILENO)))
       throw CommandFailure(.no, "\(revision ?? "the working tree") is invalid; nothing is compared")
     }
-    return (keySpace, compilation.settings.access)
+    return (keySpace, compilation.settings.access, compilation.diagnostics)
   }
 
   private func table(_ diff: KeySpaceDiff, _ access: [AccessDifference]) -> ChangeTable {

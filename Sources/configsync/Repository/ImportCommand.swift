@@ -47,6 +47,9 @@ struct ImportCommand: AsyncParsableCommand {
   @Option(help: "The source's name in the store.")
   var source = "default"
 
+  @Option(help: "A ciphertext format that services decrypt themselves, such as spring. Repeatable.")
+  var allowCiphertext: [String] = []
+
   @Argument(help: "The folder of the repository. It must be empty or missing.")
   var directory: String
 
@@ -72,6 +75,10 @@ struct ImportCommand: AsyncParsableCommand {
     guard !prefix.isEmpty, !directory.isEmpty else {
       throw ValidationError("neither --prefix nor the folder may be empty")
     }
+    let formats: [String] = CiphertextFormat.allCases.map(\.rawValue)
+    guard allowCiphertext.allSatisfy(formats.contains) else {
+      throw ValidationError("--allow-ciphertext is one of \(formats.joined(separator: ", "))")
+    }
     guard !from.isEmpty else { throw ValidationError("--from is empty") }
     guard include.isEmpty || origin == .directory else {
       throw ValidationError("--include needs a directory as --from")
@@ -92,6 +99,7 @@ struct ImportCommand: AsyncParsableCommand {
   func run() async throws {
     do {
       var imported = try await read()
+      imported.allowedCiphertext = allowCiphertext
       var answer: Answer = Answer(keys: 0, leftOut: imported.omissions, skipped: imported.skipped)
       guard imported.tree(name: source).hasFiles(below: "config/") else {
         try form.show(answer) { listExclusions(of: answer) }
@@ -106,6 +114,9 @@ struct ImportCommand: AsyncParsableCommand {
         if errors.contains(where: { $0.code == .envSyntax }) {
           printError(
             "hint: in a value, $ begins a variable. Write $$ for a dollar, or use single quotes")
+        }
+        if errors.contains(where: { $0.code == .secretCiphertext }) {
+          printError("hint: if the service decrypts these values, add --allow-ciphertext FORMAT")
         }
         throw CommandFailure(.no, "the repository would be invalid; nothing is written")
       }

@@ -46,6 +46,9 @@ struct RollbackCommand: AsyncParsableCommand {
   @Flag(help: "Let the commit delete more keys than 'prune' allows.")
   var allowPrune = false
 
+  @Flag(help: "Let the commit turn secrets into plaintext.")
+  var allowPlaintext: Bool = false
+
   @Flag(help: "Write the commit without validating it. The reconciler still validates it.")
   var force = false
 
@@ -154,6 +157,9 @@ struct RollbackCommand: AsyncParsableCommand {
       return nil
     }
     if allowPrune { undoing.message += RollbackCommand.pruneTrailer }
+    if allowPlaintext {
+      undoing.message += (allowPrune ? "" : "\n") + "\(Declassification.trailer): true\n"
+    }
     let written: CommitID = try await repository.write(undoing)
     if !force { try await check(written, of: target, in: repository) }
     return written
@@ -188,6 +194,7 @@ struct RollbackCommand: AsyncParsableCommand {
   private func advice(_ remedy: RollbackRefusal.Remedy, target: CommitID) -> String {
     switch remedy {
     case .allowPrune: "To delete these keys, add --allow-prune"
+    case .allowPlaintext: "To publish the value in plaintext again, add --allow-plaintext"
     case .exemptRollbacks:
       "This rule limits the change, not its result. To exempt rollbacks from such rules, commit "
         + "'rollbacks: exempt' to configsync.yaml, then run "

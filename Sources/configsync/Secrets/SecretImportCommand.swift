@@ -38,7 +38,9 @@ struct SecretImportCommand: AsyncParsableCommand {
               sealing: value, as: type, for: file.binding(.value, at: leaf.path), to: recipients)
           ))
       }
-      let (converted, comments) = try file.convertedFromSOPS(sealed)
+      var schema: Plaintext?
+      if let leaf = file.encryptedSchema { schema = try await opener.open(leaf, of: file) }
+      let (converted, comments) = try file.convertedFromSOPS(sealed, schema: schema)
       try folder.write(converted.bytes, to: file.path)
       let dropped = comments == 0 ? "" : ", \(counted(comments, "encrypted comment")) dropped"
       print("wrote \(file.path): \(counted(sealed.count, "value")) sealed\(dropped)")

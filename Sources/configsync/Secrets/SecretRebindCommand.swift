@@ -25,17 +25,18 @@ struct SecretRebindCommand: AsyncParsableCommand {
     let recipients = try folder.publicKeys()
     var opener = SecretOpener(try keys.settings())
     for name in files {
-      var file = try folder.read(name)
+      let file: EditableFile = try folder.read(name)
+      var rebound: [(leaf: EditableFile.Leaf, value: SealedValue)] = []
       var moves: [String] = []
       for leaf in file.secrets.filter(file.hasMoved) {
         guard let former = leaf.sealed else { continue }
         let binding = file.binding(former.binding.scope, at: leaf.path)
         let value = try await opener.open(leaf, of: file)
-        file = try file.setting(
-          leaf.path, to: SealedValue(sealing: value, as: former.type, for: binding, to: recipients))
+        rebound.append(
+          (leaf, try SealedValue(sealing: value, as: former.type, for: binding, to: recipients)))
         moves.append(printableLine("\(former.binding) → \(binding)"))
       }
-      if !moves.isEmpty { try folder.write(file.bytes, to: file.path) }
+      if !moves.isEmpty { try folder.write(file.replacing(rebound).bytes, to: file.path) }
       print(moves.isEmpty ? "no value has moved to \(file.path)" : moves.joined(separator: "\n"))
     }
   }

@@ -193,7 +193,7 @@ struct Flattener {
     switch document.encoding {
     case .leaf: publishLeaves(value, document.path, place: start(of: value))
     case .document: publishDocument(value)
-    case .raw: break
+    case .raw: publish(value, as: .text, document.path, place)
     }
   }
 

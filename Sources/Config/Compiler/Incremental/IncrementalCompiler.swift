@@ -45,6 +45,7 @@ struct IncrementalCompiler {
       try resolve(changed: keys)
       try checkSchemas()
       try checkFlags()
+      try checkCiphertext()
       try checkLimits()
     } catch {
       return nil
@@ -287,6 +288,17 @@ struct IncrementalCompiler {
       documents += unit.flagDocuments.filter { namespaces.contains(stage.namespace(of: $0)) }
     }
     try require(stage.diagnostics(of: documents).isEmpty)
+  }
+
+  // MARK: - Ciphertext
+
+  private func checkCiphertext() throws {
+    var isClean: Bool = true
+    next.keys.items.differences(from: state.keys.items) { key, old, new in
+      guard isClean, let new, new.value != old?.value else { return }
+      isClean = state.settings.ciphertextError(in: new.value, of: key, at: new.origin) == nil
+    }
+    try require(isClean)
   }
 
   // MARK: - Limits

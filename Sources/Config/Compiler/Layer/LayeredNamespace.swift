@@ -55,7 +55,7 @@ struct LayeredNamespace {
   /// Adds the files of the next higher layer, which must be sorted by path.
   mutating func add(_ files: [(file: PublishedFile, parsed: ParsedFile)], of directory: String) {
     layer += 1
-    for (file, parsed) in files { add(file, parsed, of: directory) }
+    for (file, parsed) in files { add(file.adjusted(to: parsed), parsed, of: directory) }
   }
 
   private mutating func add(_ file: PublishedFile, _ parsed: ParsedFile, of directory: String) {

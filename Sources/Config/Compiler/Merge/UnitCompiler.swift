@@ -98,6 +98,7 @@ struct UnitCompiler {
     let key = key(of: file)
     return cache.file(key, bytes: file.file.byteCount) {
       let parsed = read(file)
+      let file: PublishedFile = file.adjusted(to: parsed)
       var compiled = CompiledFile()
       let path = Flattener.path(of: file.name, encoding: file.encoding, under: settings.prefix)
       let schemas = (file.schema ?? parsed.schema).map { [$0] } ?? []

@@ -51,14 +51,14 @@ enum FileParser {
   /// with its likely cause.
   static func parse(
     _ bytes: [UInt8], of file: String, _ format: Format, lines: LineReading = LineReading(),
-    _ diagnostics: inout [Diagnostic]
+    mergeKeys: YAMLComposer.MergeKeys = .applied, _ diagnostics: inout [Diagnostic]
   ) -> (value: ConfigValue, text: SourceText)? {
     let bytes = format.normalized(bytes)
     guard let text = SourceText.decode(bytes, file: file, &diagnostics) else { return nil }
     var found: [Diagnostic] = []
     let value: ConfigValue? =
       switch format {
-      case .yaml: YAMLComposer.parse(text, &found)
+      case .yaml: YAMLComposer.parse(text, mergeKeys: mergeKeys, &found)
       case .json: JSONParser.parse(text, &found)
       case .jsonc: JSONParser.parse(text, as: .withComments, &found)
       case .properties: PropertiesParser.parse(text, lines, &found)
@@ -75,11 +75,12 @@ extension FileParser {
   /// Returns the documents of a YAML file without those that are null. If the file is malformed,
   /// reports why and returns nil.
   static func documents(
-    of bytes: [UInt8], in file: String, _ diagnostics: inout [Diagnostic]
+    of bytes: [UInt8], in file: String, mergeKeys: YAMLComposer.MergeKeys = .applied,
+    _ diagnostics: inout [Diagnostic]
   ) -> (values: [ConfigValue], text: SourceText)? {
     guard let text = SourceText.decode(bytes, file: file, &diagnostics) else { return nil }
     var found: [Diagnostic] = []
-    let values = YAMLComposer.parseAll(text, &found)
+    let values = YAMLComposer.parseAll(text, mergeKeys: mergeKeys, &found)
     diagnostics += found.map { SyntaxCause.explained($0, in: text, .yaml) }
     return values.map { values in (values.filter { !$0.isNull }, text) }
   }

@@ -24,6 +24,9 @@ struct ParsedFile: Sendable {
   /// The value for schemas to check if the file is empty, or has nothing but a `$schema`.
   var unwritten: ConfigValue?
   var hasSecrets = false
+  var isSOPS: Bool = false
+  /// True if SOPS has encrypted the file as one value, which is then published like a raw file.
+  var isEncryptedAsWhole: Bool = false
 }
 
 typealias ReferencePlaces = [SourceSpan: [SourceSpan]]
@@ -35,9 +38,12 @@ struct FileReader {
   private let jsonnet: JsonnetStage
   private var result = ParsedFile()
 
+  /// Bytes that SOPS may add to a raw file for its metadata.
+  private static let envelopeBytes: Int = 64 << 10
+
   private var file: SourceTree.File { published.file }
 
-  /// - Parameter settings: a raw file larger than their `maximumValueBytes` is not read at all.
+  /// - Parameter settings: a raw file far larger than their `maximumValueBytes` is not read at all.
   static func read(
     _ file: PublishedFile, _ settings: Settings, _ jsonnet: JsonnetStage
   ) -> ParsedFile {
@@ -67,21 +73,65 @@ struct FileReader {
   }
 
   private mutating func readRaw() {
-    guard file.byteCount <= settings.maximumValueBytes else {
-      return report(
-        .limitValueBytes, SourceSpan(file: file.path),
-        key: Flattener.path(of: published.name, encoding: .raw, under: settings.prefix),
-        "the value has \(file.byteCount) bytes, more than \(settings.maximumValueBytes)",
-        hint: Flattener.tooLargeHint)
+    // SOPS encodes a file in Base64, and adds its metadata.
+    guard file.byteCount <= settings.maximumValueBytes / 3 * 4 + FileReader.envelopeBytes else {
+      return reportTooLarge()
     }
     guard let bytes = FileParser.load(file, &result.diagnostics), !isStandIn(bytes) else { return }
-    if let finding = StandIn.ofSOPS(in: bytes, file: file.path) {
-      result.diagnostics.append(finding)
+    let encrypted: Diagnostic? = StandIn.ofSOPS(in: bytes, file: file.path)
+    if let encrypted, readEnvelope(bytes, failure: encrypted) { return }
+    if bytes.count > settings.maximumValueBytes {
+      reportTooLarge()
+    } else if let encrypted {
+      result.diagnostics.append(encrypted)
     } else if SecretReader.hasCiphertext(bytes) {
       result.diagnostics.append(SecretReader.unmarked(at: SourceSpan(file: file.path)))
     } else {
       result.content = .raw(bytes)
     }
+  }
+
+  private mutating func reportTooLarge() {
+    report(
+      .limitValueBytes, SourceSpan(file: file.path),
+      key: Flattener.path(of: published.name, encoding: .raw, under: settings.prefix),
+      "the value has \(file.byteCount) bytes, more than \(settings.maximumValueBytes)",
+      hint: Flattener.tooLargeHint)
+  }
+
+  /// Reads a file that SOPS has encrypted as a whole. Returns false if it is another file.
+  private mutating func readEnvelope(_ bytes: [UInt8], failure: Diagnostic) -> Bool {
+    guard let envelope = SOPSEnvelope(bytes, file: file.path) else { return false }
+    result.isSOPS = true
+    result.isEncryptedAsWhole = true
+    result.hasSecrets = true
+    do {
+      result.content = try envelope.content(&result.diagnostics)
+    } catch {
+      result.diagnostics.append(
+        Diagnostic(failure.code, at: failure.span, error.message, hint: error.hint))
+    }
+    return true
+  }
+
+  /// Reads a structured file that SOPS has encrypted as a whole, and warns that it gives a single key.
+  ///
+  /// - Returns: false if the file is still to be parsed. To JSON and YAML, the envelope is a map with `data`.
+  private mutating func readEnvelope(
+    _ bytes: [UInt8], of format: FileParser.Format, failure: Diagnostic
+  ) -> Bool {
+    let isMap: Bool = [.json, .jsonc, .yaml].contains(format)
+    let isWhole: Bool =
+      isMap
+      ? FileParser.format(of: file.path) == nil && SOPSEnvelope(bytes, file: file.path) != nil
+      : readEnvelope(bytes, failure: failure)
+    guard isWhole else { return false }
+    report(
+      .secretWholeFile, SourceSpan(file: file.path),
+      "SOPS has encrypted the file as a whole, so it is published as one key instead of its keys",
+      hint: "set 'encode: raw' in its rule under 'files', or convert it to YAML before encrypting",
+      severity: .warning)
+    return !isMap
   }
 
   private mutating func readOne() {
@@ -182,20 +232,41 @@ struct FileReader {
     let encrypted = StandIn.ofSOPS(in: bytes, file: file.path)
     var lines: LineReading = published.reading.lines
     // The checksum of SOPS covers the values as they are written.
-    if encrypted != nil { lines.dialect = .python }
+    if let encrypted {
+      if readEnvelope(bytes, of: format, failure: encrypted) { return nil }
+      lines.dialect = .python
+      lines.hasTripleQuotes = true
+    }
+    let mergeKeys: YAMLComposer.MergeKeys = encrypted == nil ? .applied : .kept
     let parsed: (values: [ConfigValue], text: SourceText)? =
       if published.reading.documents != .one {
-        FileParser.documents(of: bytes, in: file.path, &result.diagnostics)
+        FileParser.documents(of: bytes, in: file.path, mergeKeys: mergeKeys, &result.diagnostics)
       } else if encrypted != nil, format == .env {
         SourceText.decode(bytes, file: file.path, &result.diagnostics)
           .map { ([SOPSReader.variables(in: $0, &result.diagnostics)], $0) }
       } else {
-        FileParser.parse(bytes, of: file.path, format, lines: lines, &result.diagnostics)
-          .map { ([$0], $1) }
+        FileParser.parse(
+          bytes, of: file.path, format, lines: lines, mergeKeys: mergeKeys, &result.diagnostics
+        )
+        .map { ([$0], $1) }
       }
+    if encrypted != nil, result.diagnostics.hasErrors {
+      result.diagnostics = result.diagnostics.map(SOPSReader.withoutQuotes)
+    }
+    // YAML reads such a file as one string, which the check of final values reports.
+    if format != .yaml || parsed == nil,
+      let found = StandIn.ofOtherTool(in: bytes, file: file.path)
+    {
+      result.diagnostics.append(found)
+    }
     guard var finding = encrypted, let parsed else { return parsed }
     do {
-      if let values = try SOPSReader.read(parsed.values, format) { return (values, parsed.text) }
+      if let values = try SOPSReader.read(
+        parsed.values, in: parsed.text, format, as: .values, &result.diagnostics)
+      {
+        result.isSOPS = true
+        return (values, parsed.text)
+      }
     } catch {
       (finding.message, finding.hint) = (error.message, error.hint)
     }
@@ -260,11 +331,16 @@ struct FileReader {
     else { return value }
     if case .string(let target) = schema.value.content {
       result.schema = NamedSchema(target, from: file.path, at: schema.value.span)
-    } else {
+    } else if !result.isSOPS || !schema.value.hasSecret {
       report(
         .schemaUnknown, schema.value.span, "'$schema' is a text that names a schema",
         hint: schema.value.hasSecret
           ? "it is encrypted: remove it, and name the schema under 'files'" : nil)
+    } else if published.schema == nil {
+      report(
+        .schemaUnchecked, schema.keySpan,
+        "SOPS has encrypted '$schema', so no schema checks the file",
+        hint: "name the schema in the file's rule under 'files'", severity: .warning)
     }
     result.schemaMember = schema
     let rest = members.filter { $0.key != "$schema" }

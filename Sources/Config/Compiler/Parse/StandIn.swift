@@ -17,18 +17,30 @@ enum StandIn {
     return nil
   }
 
+  /// Returns an error if another tool has encrypted a structured file as a whole.
+  static func ofOtherTool(in bytes: [UInt8], file: String) -> Diagnostic? {
+    guard !bytes.isEmpty, let format = CiphertextMarker.format(in: bytes, at: 0) else { return nil }
+    return Diagnostic(
+      .secretCiphertext, at: SourceSpan(file: file),
+      "the whole file is \(format.rawValue) ciphertext",
+      hint: "decrypt it and seal its secrets. If the service decrypts it, set 'encode: raw' for it "
+        + "and 'allowCiphertext: [\(format.rawValue)]' in \(Settings.fileName)")
+  }
+
   /// Returns the finding for a file with values of SOPS that is not read as one of SOPS; nil for other files.
   static func ofSOPS(in bytes: [UInt8], file: String) -> Diagnostic? {
     guard SourceText.contains(sealed, in: bytes),
       marks.contains(where: { SourceText.contains($0, in: bytes) }),
-      let offset = bytes.firstRange(of: sealed)?.lowerBound
+      let offset = bytes.indices.first(where: {
+        bytes[$0] == sealed[0] && CiphertextMarker.format(in: bytes, at: $0) == .sops
+      })
     else { return nil }
     let text = SourceText(file: file, bytes: bytes)
     return Diagnostic(
       .fileEncrypted, at: text.span(offset, offset + sealed.count),
-      "the file has values of SOPS, and is no whole YAML, JSON, .env or .ini file of SOPS",
+      "the file has SOPS ciphertext, but is not read as a complete SOPS file",
       hint:
-        "its ciphertext would be the live value: name its 'syntax' under 'files', or leave it out"
+        "restore its SOPS metadata, set its 'syntax' under 'files', or ignore it"
     )
   }
 }

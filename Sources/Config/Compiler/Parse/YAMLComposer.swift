@@ -10,13 +10,18 @@ struct YAMLComposer {
     /// sequence.
     var text: String?
     var isPlainUntagged = false
+    var hasMergeTag: Bool = false
     /// True for `.inf` and `.nan`, which can be keys but not values.
     var isNotFinite = false
     /// True for an alias without an anchor, which was reported already.
     var isUnknown = false
   }
 
+  /// The treatment of `<<`. SOPS authenticates it as an ordinary key, so its files are merged later.
+  enum MergeKeys { case applied, kept }
+
   private let text: SourceText
+  private let mergeKeys: MergeKeys
   private let reader: YAMLEventReader
   private var anchors: [String: Node] = [:]
   private var diagnostics: [Diagnostic] = []
@@ -25,8 +30,10 @@ struct YAMLComposer {
 
   /// Returns the value of a file as far as it can be read. If it is malformed, reports why and
   /// returns nil. An empty file gives null.
-  static func parse(_ text: SourceText, _ diagnostics: inout [Diagnostic]) -> ConfigValue? {
-    var composer = YAMLComposer(text: text)
+  static func parse(
+    _ text: SourceText, mergeKeys: MergeKeys = .applied, _ diagnostics: inout [Diagnostic]
+  ) -> ConfigValue? {
+    var composer = YAMLComposer(text: text, mergeKeys: mergeKeys)
     defer { diagnostics += composer.diagnostics }
     do {
       return try composer.document()
@@ -38,8 +45,10 @@ struct YAMLComposer {
 
   /// Returns the values of all documents of a file. If it is malformed, reports why and returns
   /// nil.
-  static func parseAll(_ text: SourceText, _ diagnostics: inout [Diagnostic]) -> [ConfigValue]? {
-    var composer = YAMLComposer(text: text)
+  static func parseAll(
+    _ text: SourceText, mergeKeys: MergeKeys = .applied, _ diagnostics: inout [Diagnostic]
+  ) -> [ConfigValue]? {
+    var composer = YAMLComposer(text: text, mergeKeys: mergeKeys)
     defer { diagnostics += composer.diagnostics }
     do {
       var values: [ConfigValue] = []
@@ -60,7 +69,8 @@ struct YAMLComposer {
     }
   }
 
-  private init(text: SourceText) {
+  private init(text: SourceText, mergeKeys: MergeKeys) {
+    self.mergeKeys = mergeKeys
     self.text = text
     self.reader = YAMLEventReader(text)
   }
@@ -210,7 +220,7 @@ struct YAMLComposer {
       let valueEvent = try reader.next()
       let value = try valueNode(valueEvent, depth: depth + 1)
       size = try grown(size + key.size - 1, by: value, valueEvent)
-      if key.isPlainUntagged, key.text == "<<" {
+      if key.isPlainUntagged || key.hasMergeTag, key.text == "<<", mergeKeys == .applied {
         if let first = mergePlace {
           var finding = Diagnostic.duplicateKey("<<", at: keySpan, first: first)
           finding.hint = "one '<<' merges several maps: '<<: [*first, *second]'"
@@ -290,11 +300,11 @@ struct YAMLComposer {
   /// can't be trusted: libyaml's texts end at the first NUL, so that `!!str%00x` would look like
   /// `!!str`.
   private func isEscaped(_ tag: String, _ event: YAMLEvent) -> Bool {
-    hasEscapedHandles || text.slice(tagSpan(event)).utf8.contains(UInt8(ascii: "%"))
+    hasEscapedHandles || text.slice(text.tagSpan(event)).utf8.contains(UInt8(ascii: "%"))
   }
 
   private mutating func reportTag(_ tag: String, _ event: YAMLEvent) {
-    let place = tagSpan(event)
+    let place = text.tagSpan(event)
     let written =
       isEscaped(tag, event)
       ? text.slice(place)
@@ -307,24 +317,6 @@ struct YAMLComposer {
         .yamlTag, place, "the tag '\(written)' does not fit here",
         hint: "only !sealed, !from and the tags of the YAML core schema are known")
     }
-  }
-
-  /// Returns the place of an event's tag. The event itself begins at its anchor or its tag,
-  /// whichever comes first.
-  private func tagSpan(_ event: YAMLEvent) -> SourceSpan {
-    var start = text.offset(event.start)
-    let end = text.bytes.count
-    func skip(while condition: (UInt8) -> Bool) {
-      while start < end, condition(text.bytes[start]) { start += 1 }
-    }
-    if start < end, text.bytes[start] == UInt8(ascii: "&") {
-      skip { $0 > 0x20 }
-      skip { $0 <= 0x20 }
-    }
-    let first = start
-    let isVerbatim = text.bytes[start...].starts(with: "!<".utf8)
-    skip { $0 > 0x20 && (isVerbatim || $0 != UInt8(ascii: ",")) }
-    return text.span(first, start)
   }
 
   private mutating func scalar(
@@ -356,7 +348,8 @@ struct YAMLComposer {
     } else {
       type = isPlain ? "" : "str"
     }
-    if type == "str" { return node }
+    node.hasMergeTag = type == "merge" && value == "<<"
+    if type == "str" || node.hasMergeTag { return node }
     switch (CoreSchema.resolve(value), type) {
     case (.null, ""), (.null, "null"): node.value.content = .null
     case (.boolean(let flag), ""), (.boolean(let flag), "bool"):

@@ -28,7 +28,7 @@ public struct CommitHistory {
   let authors: [String]?
   /// Returns the tree of the commit that is the given number of commits back; nil if there is none.
   /// `tree(1)` is the commit before the compiled one.
-  private let tree: (Int) throws -> SourceTree?
+  let tree: (Int) throws -> SourceTree?
   /// Returns the metadata of the same commit as `tree`; nil if it is unknown.
   private var facts: (Int) throws -> CommitFacts? = { _ in nil }
   /// The commits that were refused after `tree(1)`, newest first.
@@ -42,6 +42,10 @@ public struct CommitHistory {
   let isFirst: Bool
   /// True if the commit is a rollback that is exempt from rules about the size or direction of a change.
   public var isExemptRollback: Bool = false
+  /// True if the commit may turn secrets into plaintext.
+  public var allowsPlaintext: Bool = false
+  /// True if a working tree without changes is warned of secrets that the latest commit has declassified.
+  public var warnsOfLatestCommit: Bool = false
 
   /// - Parameter tree: throws if a commit exists but can't be read.
   public init(
@@ -78,6 +82,7 @@ public struct CommitHistory {
       afterPublished: isPublished, tree)
     self.carried = carried
     self.facts = facts
+    allowsPlaintext = Declassification.isAllowed(by: commit.trailers)
   }
 
   /// The history of a tree without an author or earlier commits.

@@ -18,9 +18,11 @@ enum PruneStage {
   /// Number of deleted keys that a finding shows.
   private static let examples = 5
 
-  /// Returns whether the trailers of a message allow any number of deletions. If there are several
-  /// of this name, the last one counts.
-  static func isAllowed(by trailers: [CommitFacts.Trailer]) -> Bool {
+  /// Returns whether the trailers of a message allow any number of deletions.
+  static func isAllowed(by trailers: [CommitFacts.Trailer]) -> Bool { isSet(trailer, in: trailers) }
+
+  /// Returns whether a trailer is `true`. If there are several of this name, the last one counts.
+  static func isSet(_ trailer: String, in trailers: [CommitFacts.Trailer]) -> Bool {
     trailers.last { isSame($0.key, trailer) }.map { isSame($0.value, "true") } ?? false
   }
 

@@ -62,8 +62,10 @@ extension FindingGuide {
     Correct the keyword.
     schema.unchecked
     A note: a file names its schema by a URL that no schema of the repository has as its `$id`. \
-    The file is not checked by it.
-    Keep a copy of the schema in the repository; nothing is ever fetched.
+    It is a warning if SOPS has encrypted `$schema`. The file is not validated against that \
+    schema.
+    Keep a copy of the schema in the repository; nothing is ever fetched. For a SOPS file, name \
+    it under `files`.
     flag.invalid
     A feature flag is malformed or can't be evaluated: an evaluator, variant or operator is \
     unknown, or a rule has two operators after layers are merged. An evaluator from outside the \

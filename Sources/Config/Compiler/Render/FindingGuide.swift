@@ -8,7 +8,8 @@ public struct FindingGuide: Sendable {
 
   /// All guides, by code.
   public static let all: [String: FindingGuide] = {
-    let lines = (text + "\n" + validationText).split(separator: "\n").map(String.init)
+    let lines = [text, secretsText, validationText].joined(separator: "\n").split(separator: "\n")
+      .map(String.init)
     return Dictionary(
       uniqueKeysWithValues: stride(from: 0, to: lines.count - 2, by: 3).map { line in
         (lines[line], FindingGuide(meaning: lines[line + 1], cure: lines[line + 2]))
@@ -22,8 +23,8 @@ public struct FindingGuide: Sendable {
     Correct the line that is named. For a quote that is never closed, that is where it opens.
     yaml.tag
     A YAML value has a tag that is unknown, or that does not fit the value.
-    Remove the tag. Only `!`, `!!str`, `!!int`, `!!float`, `!!bool`, `!!null`, `!!seq` and \
-    `!!map` are known, each on a value of its kind.
+    Remove the tag. Only `!`, `!!str`, `!!int`, `!!float`, `!!bool`, `!!null`, `!!seq`, `!!map` \
+    and `!!merge` are known, each on a value of its kind.
     yaml.documents
     A YAML file holds more than one document; an empty second one counts.
     Put each document into a file of its own, and remove a `---` at the end.
@@ -143,10 +144,11 @@ public struct FindingGuide: Sendable {
     Take the file out of the filter (`limits.yaml -filter`) and commit it anew, or leave it out \
     with `ignore: true` under `files`.
     file.encrypted
-    SOPS has encrypted values of the file, and it can't be read: its fields are damaged, it has \
-    no recipient of age or AWS KMS, or it is published raw.
-    Restore the file; or add a recipient of age and run `sops updatekeys`; or leave the file out \
-    with `ignore: true` under `files`.
+    A file has SOPS ciphertext, but can't be decrypted: its metadata is missing or corrupt, it \
+    has no native age or AWS KMS recipient, or it is published raw although SOPS has encrypted \
+    its values one by one.
+    Restore the file; or add a recipient from `age-keygen` and run `sops updatekeys`; or set its \
+    `syntax`, or `ignore: true`, under `files`.
     secret.malformed
     The text after `!sealed` or `!from` is no sealed value or reference, or was cut or changed. \
     Or a sealed text stands without its mark, and would be published as it is.

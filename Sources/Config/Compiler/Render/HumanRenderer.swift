@@ -11,6 +11,8 @@ public struct HumanRenderer {
 
   private let style: Style
   private let lines: (String) -> [Substring]?
+  /// The files with a secret in plaintext, of which no line is shown.
+  private var exposedFiles: Set<String> = []
 
   /// - Parameter content: returns the bytes of a file, from which lines are shown; nil if there are
   ///   none.
@@ -20,6 +22,11 @@ public struct HumanRenderer {
     lines = { file in
       if let lines = known[file] { return lines }
       guard let bytes = content(file) else { return nil }
+      // A line that was typed manually into a SOPS file may be a secret.
+      guard StandIn.ofSOPS(in: bytes, file: file) == nil else {
+        known[file] = []
+        return nil
+      }
       let text = String(decoding: bytes, as: UTF8.self)
       let lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" }
       known[file] = lines
@@ -30,7 +37,9 @@ public struct HumanRenderer {
   public func render(_ diagnostics: [Diagnostic]) -> String {
     // Errors come first when the list is cut.
     let shown = diagnostics.mostRelevant(HumanRenderer.limit).sortedByPlace()
-    var text = shown.map(render).joined()
+    var renderer: HumanRenderer = self
+    renderer.exposedFiles = Set(diagnostics.filter(\.code.isExposedSecret).map(\.span.file))
+    var text = shown.map(renderer.render).joined()
     if diagnostics.count > shown.count {
       text += "… and \(diagnostics.count - shown.count) more findings\n"
     }
@@ -45,7 +54,7 @@ public struct HumanRenderer {
     text += "\(HumanRenderer.visible(diagnostic.message)) [\(diagnostic.code.rawValue)]\n"
     // The line of a malformed secret may hold it in clear text.
     text +=
-      diagnostic.code == .secretMalformed
+      diagnostic.code == .secretMalformed || diagnostic.code.isExposedSecret
       ? alone(diagnostic.hint) : excerpt(span, note: diagnostic.hint, diagnostic.severity)
     for related in diagnostic.related {
       let place = related.span
@@ -64,7 +73,8 @@ public struct HumanRenderer {
   private func excerpt(
     _ span: SourceSpan, note: String?, _ severity: Diagnostic.Severity
   ) -> String {
-    guard let lines = lines(span.file), span.start.line <= lines.count,
+    guard !exposedFiles.contains(span.file), let lines = lines(span.file),
+      span.start.line <= lines.count,
       !lines[span.start.line - 1].isEmpty
     else { return alone(note) }
     let scalars = Array(lines[span.start.line - 1].unicodeScalars)

@@ -24,7 +24,8 @@ struct SOPSMetadata {
     }
     if format.hasOnlyTexts {
       fields = fields.map {
-        ($0.replacing(/__(?:list|map)_/, with: "/"), $1.replacing("\\n", with: "\n"))
+        let text: String = format == .ini ? SOPSReader.withoutFence($1) : $1
+        return ($0.replacing(/__(?:list|map)_/, with: "/"), text.replacing("\\n", with: "\n"))
       }
     }
     guard self["mac"]?.hasPrefix(SOPSCiphertext.mark) == true else { return nil }
@@ -42,6 +43,14 @@ struct SOPSMetadata {
   }
 
   private subscript(_ path: String) -> String? { fields.first { $0.path == path }?.text }
+
+  /// The rule that selects the values to encrypt, with its suffix or expression.
+  var rule: (SOPSRuleCheck.Rule, String) {
+    for rule in SOPSRuleCheck.Rule.allCases {
+      if let argument = self[rule.rawValue], !argument.isEmpty { return (rule, argument) }
+    }
+    return (.unencryptedSuffix, "_unencrypted")
+  }
 
   /// Returns the file without its values.
   func file() throws(Problem) -> SOPSFile {
@@ -64,18 +73,44 @@ struct SOPSMetadata {
     file.coversOnlyEncrypted = self["mac_only_encrypted"]?.lowercased() == "true"
     file.keys = wrapped.compactMap { key($1, in: String($0.dropLast("enc".count))) }
     guard !file.keys.isEmpty else {
-      let kind = wrapped.contains { $0.path.contains("pgp/") } ? "PGP" : "other services"
+      let names: Set<String> = Set(wrapped.map { kind(of: String($0.path.dropLast("enc".count))) })
+      let kinds: String = names.isEmpty ? "nobody" : names.sorted().joined(separator: " and ")
       throw Problem(
-        message: "SOPS has encrypted the file for \(kind), and only age and AWS KMS open here",
-        hint: "add a recipient of age to .sops.yaml, and run 'sops updatekeys' on the file")
+        message: "the SOPS file is encrypted for \(kinds), but configsync can only decrypt with "
+          + "native age keys and AWS KMS",
+        hint: "add a recipient from age-keygen to .sops.yaml, and run 'sops updatekeys' on the file"
+      )
     }
     return file
+  }
+
+  /// Returns false for an SSH key or a plugin's recipient. The payload of a native one has no `1`.
+  private static func isNative(_ recipient: String) -> Bool {
+    let name: Substring = recipient.lowercased().drop(while: \.isWhitespace)
+    guard let separator = name.lastIndex(of: "1"), !name.hasPrefix("ssh-") else {
+      return name.isEmpty
+    }
+    return ["age", "age1pq"].contains(name[..<separator])
+  }
+
+  /// Returns the kind of a recipient that configsync can't use, for a message.
+  private func kind(of folder: String) -> String {
+    switch folder.split(separator: "/").dropLast().last {
+    case "age": self[folder + "recipient"]?.contains("ssh-") == true ? "SSH keys" : "age plugins"
+    case "pgp": "PGP"
+    case "gcp_kms": "Google Cloud KMS"
+    case "azure_kv": "Azure Key Vault"
+    case "hc_vault": "Vault"
+    default: "other services"
+    }
   }
 
   /// - Parameter folder: the path of a recipient's fields, such as `kms/0/`.
   private func key(_ wrapped: String, in folder: String) -> SOPSFile.WrappedKey? {
     switch folder.split(separator: "/").dropLast().last {
-    case "age": return .age(recipient: self[folder + "recipient"] ?? "", file: wrapped)
+    case "age":
+      let recipient: String = self[folder + "recipient"] ?? ""
+      return SOPSMetadata.isNative(recipient) ? .age(recipient: recipient, file: wrapped) : nil
     case "kms":
       guard let arn = self[folder + "arn"], let bytes = Base64.padded.decode(wrapped) else {
         return nil

@@ -6,27 +6,41 @@ struct SOPSReader {
   private let format: FileParser.Format
   private var file: SOPSFile
 
+  /// The unit of encryption.
+  enum Layout { case values, wholeFile }
+
   /// Returns the documents without the fields of SOPS; nil if the file is none of SOPS.
-  static func read(_ documents: [ConfigValue], _ format: FileParser.Format) throws(SOPSMetadata
-    .Problem) -> [ConfigValue]?
-  {
+  ///
+  /// - Parameter documents: the documents as written, with their merge keys.
+  static func read(
+    _ documents: [ConfigValue], in text: SourceText, _ format: FileParser.Format,
+    as layout: Layout, _ diagnostics: inout [Diagnostic]
+  ) throws(SOPSMetadata.Problem) -> [ConfigValue]? {
     guard format != .toml, format != .properties,
       let metadata = documents.first.flatMap({ SOPSMetadata(of: $0, format) })
     else { return nil }
     var reader = SOPSReader(format: format, file: try metadata.file())
+    reader.file.isWholeFile = layout == .wholeFile
     let contents = documents.map { content(of: $0, format) }
     for content in contents { reader.collect(content, at: []) }
     let encrypted = reader.file.leaves.filter { $0.associatedText != nil }
     guard encrypted.allSatisfy({ SOPSCiphertext($0.text) != nil }) else {
       throw .init(message: "an encrypted value of the file is damaged")
     }
-    guard !encrypted.isEmpty else {
-      throw .init(
-        message: "the file of SOPS has no encrypted value",
-        hint: "'sops decrypt -i' makes it a plain file")
-    }
+    diagnostics += SOPSRuleCheck.diagnostics(of: contents, in: text, format, by: metadata)
     var next = 0
-    return contents.map { reader.converted($0, leaf: &next) }
+    let converted: [ConfigValue] = contents.map { reader.converted($0, leaf: &next) }
+    return format == .yaml ? converted.map(\.withMergeKeysApplied) : converted
+  }
+
+  /// Returns a parser's diagnostic without any text of the file. A malformed line of a SOPS file was typed
+  /// manually, and may be a secret.
+  static func withoutQuotes(_ diagnostic: Diagnostic) -> Diagnostic {
+    let safe: [String] = ["limit.", "key.duplicate", "yaml.documents", "text.encoding", "text.nul"]
+    guard !safe.contains(where: diagnostic.code.rawValue.hasPrefix) else { return diagnostic }
+    return Diagnostic(
+      diagnostic.code, diagnostic.severity, at: diagnostic.span, "the SOPS file is malformed here",
+      hint: "restore the file, and change it with 'sops edit'")
   }
 
   /// Returns true for an encrypted comment, which SOPS writes as an item if it stands in a list.
@@ -96,7 +110,7 @@ struct SOPSReader {
   }
 
   /// Returns a value of an .ini file without the quotes that SOPS puts around special characters.
-  private static func withoutFence(_ text: String) -> String {
+  static func withoutFence(_ text: String) -> String {
     text.wholeMatch(of: /("""|`|")(.*)\1/).map { String($0.output.2) } ?? text
   }
 

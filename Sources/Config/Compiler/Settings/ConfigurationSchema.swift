@@ -33,6 +33,16 @@ public enum ConfigurationSchema {
           "description": "Whether the reconciler writes type marks, from which consumers learn the types of values.",
           "type": "boolean", "default": true
         },
+        "allowCiphertext": {
+          "description": "The formats of ciphertext that values may contain, for services that decrypt it themselves.",
+          "type": "array",
+          "items": {
+            "enum": [
+              "age", "ansible-vault", "aws-kms", "configsync", "dotenvx", "ejson", "eyaml", "git-crypt",
+              "jasypt", "openssl", "pgp", "sealed-secrets", "sops", "spring", "vault-transit"
+            ]
+          }
+        },
         "files": {
           "description": "Rules for files; the first that matches wins.",
           "type": "array",

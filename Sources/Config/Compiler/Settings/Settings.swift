@@ -55,6 +55,8 @@ public struct Settings: Sendable {
   var nulls: Nulls?
   /// True if the reconciler writes type marks.
   public internal(set) var publishesTypes: Bool = true
+  /// The formats of ciphertext that services decrypt themselves.
+  var allowedCiphertext: Set<CiphertextFormat> = []
   var files: [FileRule] = []
   /// In the order of configsync.yaml.
   var layers: [NamespaceLayers] = []
@@ -96,6 +98,7 @@ struct SettingsReader {
   private static let known: Set<String> = [
     "apiVersion", "name", "root", "prefix", "encode", "files", "layers", "limits",
     "policies", "owners", "prune", "protect", "signatures", "freeze", "rollbacks", "nulls", "types",
+    "allowCiphertext",
   ]
 
   var settings = Settings()
@@ -158,6 +161,7 @@ struct SettingsReader {
     case "encode": settings.encoding = encoding(value) ?? settings.encoding
     case "nulls": settings.nulls = nulls(value)
     case "types": readTypes(value)
+    case "allowCiphertext": readAllowedCiphertext(value)
     case "files": readFiles(value)
     case "layers": readLayers(value)
     case "limits": readLimits(value)

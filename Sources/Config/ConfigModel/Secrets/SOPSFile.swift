@@ -33,6 +33,8 @@ public struct SOPSFile: Hashable, Sendable {
   public var checksum: Leaf
   /// True if the checksum leaves values in clear text out (`mac_only_encrypted`).
   public var coversOnlyEncrypted = false
+  /// True if the only leaf is a whole file, which may be binary.
+  public var isWholeFile: Bool = false
 
   public init(checksum: Leaf) { self.checksum = checksum }
 
@@ -55,6 +57,7 @@ public struct SOPSCiphertext: Sendable {
   public static let mark = "ENC[AES256_GCM,data:"
   private static let types: [Substring: SecretType] = [
     "str": .string, "time": .string, "int": .integer, "float": .number, "bool": .boolean,
+    "bytes": .string,
   ]
 
   public var ciphertext: [UInt8]

@@ -28,13 +28,16 @@ package struct JudgedTree {
       if repository.isSparse { try await repository.fill(head.map { [$0] } ?? []) }
       let tree = try repository.workingTree()
       var earlier = [head]
-      let history = CommitHistory(by: nil) { ago in
+      var history = CommitHistory(by: nil) { ago in
         while earlier.count < ago {
           earlier.append(
             try earlier[earlier.count - 1].flatMap { try repository.facts(of: $0).parents.first })
         }
         return try earlier[ago - 1].map { try repository.tree(of: $0) }
       }
+      history.warnsOfLatestCommit =
+        try head.map { !Declassification.isAllowed(by: try repository.facts(of: $0).trailers) }
+        ?? false
       let compilation: Compilation = try await LiveHistory(assumingAncestorsOf: head).compile(
         tree, after: history, of: GitConfigSource(repository), cache: cache)
       try self.init(tree, compilation)

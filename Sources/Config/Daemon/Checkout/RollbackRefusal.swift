@@ -7,6 +7,8 @@ package struct RollbackRefusal: Sendable {
   package enum Remedy: Hashable, Sendable {
     /// The commit only deletes too many keys, which its trailer can allow.
     case allowPrune
+    /// The commit turns secrets into plaintext, which its trailer can allow.
+    case allowPlaintext
     /// Only rules about the change object, and the repository does not exempt rollbacks from them.
     case exemptRollbacks
     /// Rollbacks are exempt, but this one needs values that were not live in the searched commits.
@@ -35,6 +37,10 @@ package struct RollbackRefusal: Sendable {
     let replayed: JudgedTree? = try? await JudgedTree(
       of: commit.text, in: repository, since: earlier.text, cache)
     if replayed?.compilation.errorsBesideTrust.isEmpty == true { return nil }
+    if errors.contains(where: { $0.code == .secretDeclassified }) {
+      remedy = .allowPlaintext
+      return
+    }
     if errors.allSatisfy({ [.pruneLimit, .pruneEmpty].contains($0.code) }) {
       remedy = .allowPrune
       return

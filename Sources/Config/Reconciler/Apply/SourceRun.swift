@@ -88,7 +88,7 @@ struct SourceRun {
     CommitJudge(
       source: source, cache: cache, requiresSignatures: options.requiresSignatures,
       takesUnchecked: options.takesUnchecked, acceptsLostHead: options.acceptsLostHead,
-      live: LiveHistory(recordedBy: reader))
+      live: LiveHistory(recordedBy: reader), isFirstSync: actual.head == nil)
   }
 
   /// Judges commits in order and applies the valid ones, until changes are frozen.

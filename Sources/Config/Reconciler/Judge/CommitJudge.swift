@@ -31,6 +31,9 @@ struct CommitJudge {
   /// Then the settings of that commit no longer limit the new ones.
   let acceptsLostHead: Bool
   var live: LiveHistory
+  /// True during a first sync that replays old commits. A secret that one of them has declassified is long
+  /// since public, and refusing that commit would refuse all later ones.
+  var isFirstSync: Bool = false
 
   /// Compiles a commit and checks its signatures.
   ///
@@ -42,7 +45,8 @@ struct CommitJudge {
     let checked: SignatureCheck.Answer = try await signatures(of: facts, after: head, base)
     let (signer, findings) = (checked.signer, checked.findings)
     let carried = try await carried(by: facts, since: head, areSigned: signer != nil)
-    let history = try await history(of: facts, signer, head, base, carried)
+    var history = try await history(of: facts, signer, head, base, carried)
+    if isFirstSync { history.allowsPlaintext = true }
     let tree = try await source.tree(of: facts.commit)
     // Before the first sync there are no records, and the latest commit may well be a rollback.
     let live: LiveHistory = head == nil ? LiveHistory(assumingAncestorsOf: base) : live

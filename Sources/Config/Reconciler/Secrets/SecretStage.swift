@@ -88,7 +88,16 @@ struct SecretStage: Sendable {
       if let findings = template.value.secrets.compactMap({ broken[$0.secret] }).first {
         value = .failure(.init(kind: .invalid, findings: findings))
       }
-      if case .success(let plaintext) = value { bytesLeft -= plaintext.exposed.count }
+      if case .success(let plaintext) = value {
+        bytesLeft -= plaintext.exposed.count
+        // A secret may have been encrypted twice, or another store may hold ciphertext.
+        if var error = compilation.settings.ciphertextError(
+          in: plaintext.exposed, of: path, at: template.value.span)
+        {
+          error.message += " after its secrets are decrypted"
+          value = .failure(.init(kind: .invalid, findings: [error]))
+        }
+      }
       opened.keys.append(.init(path: path, template: template, value: value))
     }
     return opened
@@ -137,6 +146,9 @@ struct SecretStage: Sendable {
   private func fill(_ template: ConfigValue, within limit: Int) -> Result<
     Plaintext, OpenedKeys.Failure
   > {
+    if let file = wholeFile(template) {
+      return file.exposed.count <= limit ? .success(file) : .failure(.tooLarge(at: template.span))
+    }
     var bytesLeft = limit
     var failure: OpenedKeys.Failure?
     let value = template.replacingSecrets { scalar, span in
@@ -154,6 +166,15 @@ struct SecretStage: Sendable {
       }
     return bytes.count <= limit
       ? .success(Plaintext(bytes)) : .failure(.tooLarge(at: template.span))
+  }
+
+  /// Returns the opened bytes if the value is a file that SOPS has encrypted as a whole. They need not be text.
+  private func wholeFile(_ template: ConfigValue) -> Plaintext? {
+    guard case .secret(let scalar) = template.content, scalar.parts.count == 1,
+      case .secret(let secret, _) = scalar.parts[0], case .sops(let file, _) = secret,
+      file.isWholeFile, case .success(let opened)? = results[secret]
+    else { return nil }
+    return opened.value
   }
 
   private func content(

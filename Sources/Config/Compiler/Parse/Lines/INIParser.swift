@@ -115,8 +115,24 @@ struct INIParser {
         at: span(part), "the text begins or ends with a special space, which Python drops",
         hint: "replace it with an ordinary space")
     }
+    if reading.hasTripleQuotes, let value = tripleQuoted(rest) { return add(name, value) }
     guard let value = isLiteral ? literal(rest, indent: indent) : quoted(rest) else { return }
     add(name, value)
+  }
+
+  /// Reads a value that continues on later lines up to closing triple quotes; nil if it is another value.
+  private mutating func tripleQuoted(_ first: Range<Int>) -> ConfigValue? {
+    let quotes: [UInt8] = [0x22, 0x22, 0x22]
+    let start: Int = first.lowerBound + quotes.count
+    guard text.bytes[first].starts(with: quotes),
+      let close = text.bytes[start...].firstRange(of: quotes), close.lowerBound >= at
+    else { return nil }
+    let line: Line = Line.rest(of: text, from: close.lowerBound)
+    // The value itself may end with a quote.
+    let end: Int = text.bytes[line.range].prefix { $0 == quotes[0] }.endIndex
+    at = line.range.upperBound + 1
+    let value: String = string(start..<(end - quotes.count)).replacing("\r\n", with: "\n")
+    return ConfigValue(.string(value), at: span(first.lowerBound..<end))
   }
 
   /// Reads an option without a value, such as MySQL's `skip-name-resolve`.

@@ -12,6 +12,8 @@ struct LineReading: Hashable, Sendable {
   var names: Names = .nested
   /// If nil, values are taken literally, with a warning where INI readers disagree.
   var dialect: INIDialect?
+  /// True if an INI value may span lines between triple quotes, as SOPS writes it.
+  var hasTripleQuotes: Bool = false
 }
 
 /// The diagnostics of one line-based file. Warnings have their own limit, so they never displace

@@ -4,11 +4,18 @@ extension EditableFile {
   /// Returns a file of SOPS with sealed values in the place of its own, and without its fields.
   ///
   /// Encrypted comments are dropped, since they may hold secrets. An empty line separates neighbouring secrets,
-  /// so that Git merges their changes.
+  /// so that Git merges their changes. Encrypted values that a merge key's map overrides become null.
+  ///
+  /// - Parameter schema: the plaintext of `encryptedSchema`.
   package func convertedFromSOPS(
-    _ sealed: [(leaf: Leaf, value: SealedValue)]
+    _ sealed: [(leaf: Leaf, value: SealedValue)], schema: Plaintext? = nil
   ) throws(Problem) -> (file: EditableFile, droppedComments: Int) {
-    let edits: [Edit] = sealed.map { ($0.range, written($1)) } + fieldsInJSON.map { ($0, "") }
+    var edits: [Edit] = sealed.map { ($0.range, written($1)) } + fieldsInJSON.map { ($0, "") }
+    if let schema, let encryptedSchema {
+      let name: String = String(decoding: schema.exposed, as: UTF8.self)
+      edits.append((encryptedSchema.range, format.hasOnlyTexts ? name : Self.quoted(name)))
+    }
+    let emptyLine: ArraySlice<UInt8> = Array(lineBreak.utf8).dropLast()
     var lines: [ArraySlice<UInt8>] = []
     var (comments, isInFields) = (0, false)
     for line in Self.applying(edits, to: text.bytes).split(
@@ -20,15 +27,30 @@ extension EditableFile {
         comments += 1
       } else if !isInFields {
         if SecretReader.hasCiphertext(line), SecretReader.hasCiphertext(lines.last ?? []) {
-          lines.append(Array(lineBreak.utf8).dropLast())
+          lines.append(emptyLine)
         }
-        lines.append(line)
+        lines.append(withoutCiphertext(line, comments: &comments))
       }
     }
     while lines.last?.allSatisfy({ $0 <= 0x20 }) == true { lines.removeLast() }
     return (
       try verified(lines.flatMap { $0 + [0x0a] }, has: sealed.map { ($0.path, $1) }), comments
     )
+  }
+
+  /// Removes an inline encrypted comment from a line of YAML, and replaces any other ciphertext with null.
+  private func withoutCiphertext(_ line: ArraySlice<UInt8>, comments: inout Int) -> ArraySlice<
+    UInt8
+  > {
+    guard format == .yaml, SourceText.contains(Array(SOPSCiphertext.mark.utf8), in: Array(line))
+    else { return line }
+    let cleaned: String = String(decoding: line, as: UTF8.self)
+      .replacing(/\s+#ENC\[AES256_GCM,[^\]]*type:comment\]/) { _ in
+        comments += 1
+        return ""
+      }
+      .replacing(/ENC\[AES256_GCM,data:[^\]]*\]/, with: "null")
+    return ArraySlice(cleaned.utf8)
   }
 
   /// Returns true if a line belongs to the fields of SOPS.

@@ -35,6 +35,11 @@ package struct EditableFile {
   /// The file's value; a map by name if it has several documents.
   let root: ConfigValue
   package private(set) var leaves: [Leaf] = []
+  /// The paths at which each range of bytes appears: several, if aliases repeat it.
+  private var paths: [Range<Int>: [[String]]] = [:]
+  package let isOfSOPS: Bool
+  /// The root `$schema` if SOPS has encrypted it. It is not among the leaves.
+  package private(set) var encryptedSchema: Leaf?
 
   /// Parses a file. Secrets that are malformed or have moved are no errors here, since a change may mend them.
   ///
@@ -70,12 +75,21 @@ package struct EditableFile {
       throw Problem(
         "\(path):\(found.span.start.line): \(found.message)\(found.hint.map { "; \($0)" } ?? "")")
     }
+    guard !parsed.isEncryptedAsWhole else {
+      throw Problem("SOPS has encrypted \(path) as a whole: use 'sops edit' or 'sops decrypt'")
+    }
+    isOfSOPS = parsed.isSOPS
     switch parsed.content {
     case .value(let value): root = value
     case .documents(let members): root = ConfigValue(.map(members), at: SourceSpan(file: path))
     case .raw, .nothing: root = ConfigValue(.map([]), at: SourceSpan(file: path))
     }
+    if let schema = parsed.schemaMember, schema.value.hasSecret {
+      collect(schema.value, at: [schema.key])
+      encryptedSchema = leaves.popLast()
+    }
     collect(root, at: [])
+    paths = Dictionary(grouping: leaves, by: \.range).mapValues { $0.map(\.path) }
     // libyaml takes U+2028 and its like for line breaks, and then counts other lines than `SourceText`.
     for leaf in leaves
     where leaf.sealed.map({ !text.bytes[leaf.range].contains(Array($0.text.utf8)) }) == true {
@@ -97,9 +111,6 @@ package struct EditableFile {
 
   package var path: String { text.file }
   package var bytes: [UInt8] { start + text.bytes }
-  package var isOfSOPS: Bool {
-    leaves.contains { if case .sops? = $0.secret { true } else { false } }
-  }
 
   /// The leaves with secrets, without those that an alias repeats.
   package var secrets: [Leaf] {
@@ -114,7 +125,7 @@ package struct EditableFile {
   /// Returns true if a leaf was sealed for another place.
   package func hasMoved(_ leaf: Leaf) -> Bool {
     guard let own = leaf.sealed?.binding else { return false }
-    return !leaves.contains { $0.range == leaf.range && binding(own.scope, at: $0.path) == own }
+    return !paths[leaf.range, default: []].contains { binding(own.scope, at: $0) == own }
   }
 
   /// Returns the keys that a person means by `a/b`. `a.b` means the same if the file has a map `a` and no key `a.b`.
@@ -165,11 +176,14 @@ package struct EditableFile {
 
   /// - Precondition: the ranges do not overlap.
   static func applying(_ edits: [Edit], to bytes: [UInt8]) -> [UInt8] {
-    var bytes = bytes
-    for edit in edits.sorted(by: { $0.range.lowerBound > $1.range.lowerBound }) {
-      bytes.replaceSubrange(edit.range, with: edit.text.utf8)
+    var result: [UInt8] = []
+    var copied: Int = 0
+    for edit in edits.sorted(by: { $0.range.lowerBound < $1.range.lowerBound }) {
+      result += bytes[copied..<edit.range.lowerBound]
+      result += edit.text.utf8
+      copied = edit.range.upperBound
     }
-    return bytes
+    return result + bytes[copied...]
   }
 
   /// Parses other content for the same file.
@@ -178,15 +192,26 @@ package struct EditableFile {
       path, bytes: start + content.trimmingPrefix(Self.byteOrderMark), settings: settings)
   }
 
+  /// Returns the file with other sealed values in the place of some of its secrets.
+  package func replacing(_ sealed: [(leaf: Leaf, value: SealedValue)]) throws(Problem)
+    -> EditableFile
+  {
+    try verified(
+      Self.applying(sealed.map { ($0.range, written($1)) }, to: text.bytes),
+      has: sealed.map { ($0.path, $1) })
+  }
+
   /// Returns the file with `content`, if that has the given sealed values and all other values of this one.
   func verified(_ content: [UInt8], has changes: [(path: [String], value: SealedValue)])
     throws(Problem) -> EditableFile
   {
     let changed = try with(content: content)
     var expected = values
+    let ranges: [[String]: Range<Int>] = Dictionary(leaves.map { ($0.path, $0.range) }) {
+      first, _ in first
+    }
     for (path, value) in changes {
-      let range = leaves.first { $0.path == path }?.range
-      for path in [path] + leaves.filter({ $0.range == range }).map(\.path) {
+      for path in ranges[path].flatMap({ paths[$0] }) ?? [path] {
         expected[path] = Array(value.text.utf8)
       }
     }

@@ -50,13 +50,19 @@ package struct ReadableCopy {
         typed.map { ($0.range, file.written($0.placeholder)) }, to: source.bytes))
     var edits: [EditableFile.Edit] = []
     var count = 0
+    let paths: [SealedValue?: [String]] = Dictionary(draft.leaves.map { ($0.sealed, $0.path) }) {
+      first, _ in first
+    }
+    let formerSecrets: [[String]: EditableFile.Leaf] = Dictionary(
+      file.secrets.map { ($0.path, $0) }
+    ) { first, _ in first }
     for secret in typed {
-      guard let path = draft.leaves.first(where: { $0.sealed == secret.placeholder })?.path else {
+      guard let path = paths[secret.placeholder] else {
         throw problem(
           "'!secret' must be a whole value, and not in a comment or a text", at: secret.range,
           source)
       }
-      let former = file.secrets.first { $0.path == path }
+      let former: EditableFile.Leaf? = formerSecrets[path]
       if let former,
         former.type?.content(of: secret.value) == secret.type.content(of: secret.value),
         opened[path] == secret.value
@@ -73,10 +79,13 @@ package struct ReadableCopy {
   }
 
   private func checkNothingIsLeftOpen(in draft: EditableFile) throws(EditableFile.Problem) {
-    for (_, value) in opened.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) })
-    where value.exposed.count >= Self.recognizedBytes && !file.text.bytes.contains(value.exposed) {
-      guard let range = draft.text.bytes.firstRange(of: value.exposed) else { continue }
-      throw problem("a secret would be in clear text here", at: range, draft.text)
+    let search: PlaintextSearch = PlaintextSearch(
+      for: opened.values.filter { $0.exposed.count >= Self.recognizedBytes })
+    let known: [Int: Int] = search.firstOffsets(in: file.text.bytes)
+    if let offset = search.firstOffsets(in: draft.text.bytes).filter({ known[$0.key] == nil })
+      .values.min()
+    {
+      throw problem("a secret would be in clear text here", at: offset..<offset, draft.text)
     }
     // The items of a list may move up to the place of a secret.
     let secretPaths = Set(file.secrets.map(\.path).filter { $0.allSatisfy { Int($0) == nil } })
