@@ -89,7 +89,8 @@ public struct RefusalRecord: Hashable, Sendable, Codable {
       var search = WordSearch(mark)
       return search.matches(bytes)
     }
-    guard isWellFormed || !hasSecrets else { return nil }
+    let isExposed: Bool = errors.contains { $0.span.file == span.file && $0.code.isExposedSecret }
+    guard !isExposed, isWellFormed || !hasSecrets else { return nil }
     return bytes.trimmingPrefix([0xef, 0xbb, 0xbf]).split(
       separator: 10, omittingEmptySubsequences: false
     )
