@@ -2,6 +2,7 @@ package import Cluster
 package import Encryption
 import EtcdProtos
 package import GRPCServer
+import Identity
 package import Logging
 import Store
 import SwiftProtobuf
@@ -74,6 +75,8 @@ final class ServiceBase: Sendable {
   let options: ServiceOptions
   let tokens: IssuerTokens
   let refusals: TokenRefusalLog
+  /// Limits the log lines of denied requests.
+  let denials: LogLimiter = LogLimiter()
   let encryption: MemberEncryption
   /// The shares of users; nil without limits.
   let shares: UserShares?
@@ -196,7 +199,8 @@ final class ServiceBase: Sendable {
             throw error
           }
         } catch {
-          return .failure(await status(of: error, in: session))
+          return .failure(
+            await status(of: error, in: session) { try? Request(serializedBytes: bytes) })
         }
       }, runs: place)
   }
@@ -228,8 +232,12 @@ final class ServiceBase: Sendable {
   }
 
   /// Returns the status of a failed call, with the cause of a refusal.
-  private func status(of error: any Error, in session: Session) async -> GRPCStatus {
-    await session.explainingToken(GRPCStatus(error, ifUnknown: logInternalError))
+  private func status(
+    of error: any Error, in session: Session, request: () -> (any Message)? = { nil }
+  ) async -> GRPCStatus {
+    let status: GRPCStatus = await session.explainingToken(
+      GRPCStatus(error, ifUnknown: logInternalError))
+    return await session.explainingDenial(status, of: request)
   }
 
   private func logInternalError(_ error: any Error) {

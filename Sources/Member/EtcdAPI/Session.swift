@@ -8,8 +8,8 @@ import Store
 /// A call's access to the member, with the rights of its caller. Services read and change the store
 /// only through a session, so that none can forget to check the rights, to encrypt or to decrypt.
 final class Session: Sendable {
-  private let base: ServiceBase
-  private let call: GRPCCall
+  let base: ServiceBase
+  let call: GRPCCall
   /// The caller, if it was determined for the whole call.
   private let known: Caller?
   /// The caller's own permissions, if the session reads beyond them with secrets masked; otherwise nil.

@@ -117,8 +117,7 @@ struct WatchService: Sendable {
     } catch {
       let name = await session.audit.user(of: session)
       session.audit.note(name, error, about: auditNames(of: request))
-      await session.explainingToken(GRPCStatus(error))
-      return stream.refuse(GRPCStatus(error).goText)
+      return stream.refuse(await session.refusal(of: request, by: error))
     }
     var filters: Set<WatchRequest.Filter> = []
     if request.filters.contains(.noput) { filters.insert(.noPut) }

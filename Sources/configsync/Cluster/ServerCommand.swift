@@ -191,9 +191,17 @@ struct ServerCommand: AsyncParsableCommand {
     let own = options.clientTLS.trustingAnyone
     let (ports, started) = AsyncStream.makeStream(of: [Int].self)
     let health: HealthMetrics = HealthMetrics()
+    let ignoreData: @Sendable () -> Void = PrivateData.ignoring(
+      directory: options.dataDirectory, entries: PrivateData.memberEntries
+    ) { logger.warning("\($0)") }
+    // A start that fails may have written data, too.
+    defer { ignoreData() }
     let server = ConfigSyncServer(
       options, logger: logger, failStop: { stop($0, logger: logger) },
-      started: { started.yield($0) }, ready: { tellServiceManager("READY=1", logger: logger) },
+      started: { ports in
+        ignoreData()
+        started.yield(ports)
+      }, ready: { tellServiceManager("READY=1", logger: logger) },
       moreMetrics: { await MemberStore($0).healthMetrics(health) + (reconciler?.metricsText ?? "") }
     )
     var shown = try console.settings(

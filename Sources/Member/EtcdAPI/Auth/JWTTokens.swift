@@ -1,5 +1,6 @@
 import Foundation
 import GRPCServer
+import HostSystem
 import JWTKit
 import Store
 
@@ -18,7 +19,7 @@ package enum TokenSetting: Sendable {
       guard parts.count == 1 else { throw TokenSettingError("'simple' has no options") }
       self = .simple
     case "jwt": self = .jwt(try JWTSetting(options: parts.dropFirst()))
-    default: throw TokenSettingError("'\(parts[0])' is neither 'simple' nor 'jwt'")
+    default: throw TokenSettingError("the value is neither 'simple' nor 'jwt'")
     }
   }
 }
@@ -44,11 +45,14 @@ package struct JWTSetting: Sendable {
     var given: [String: String] = [:]
     for option in options {
       guard let equals = option.firstIndex(of: "=") else {
-        throw TokenSettingError("'\(option)' is not of the form NAME=VALUE")
+        throw TokenSettingError("an option is not of the form NAME=VALUE")
       }
       let name = String(option[..<equals])
       guard ["sign-method", "pub-key", "priv-key", "ttl"].contains(name), given[name] == nil else {
-        throw TokenSettingError("'\(name)' is unknown or given twice")
+        // An option may be part of a key that was pasted in place of its path.
+        throw TokenSettingError(
+          "an option is unknown or given twice; the options are sign-method, pub-key, priv-key and ttl"
+        )
       }
       given[name] = String(option[option.index(after: equals)...])
     }
@@ -56,8 +60,8 @@ package struct JWTSetting: Sendable {
       throw TokenSettingError("'jwt' needs sign-method=METHOD")
     }
     self.method = method
-    publicKey = try given["pub-key"].map(JWTSetting.content)
-    privateKey = try given["priv-key"].map(JWTSetting.content)
+    publicKey = try given["pub-key"].map { try JWTSetting.content(of: $0, option: "pub-key") }
+    privateKey = try given["priv-key"].map { try JWTSetting.content(of: $0, option: "priv-key") }
     guard publicKey != nil || privateKey != nil else {
       throw TokenSettingError("'jwt' needs priv-key=FILE, or pub-key=FILE to check others' tokens")
     }
@@ -69,11 +73,11 @@ package struct JWTSetting: Sendable {
     }
   }
 
-  private static func content(of path: String) throws -> String {
+  private static func content(of path: String, option: String) throws -> String {
     do {
       return try String(contentsOfFile: path, encoding: .utf8)
     } catch {
-      throw TokenSettingError("\(path) can't be read")
+      throw TokenSettingError("\(SecretPath.display(path, setting: option)) can't be read")
     }
   }
 

@@ -1,5 +1,6 @@
 import Cluster
 import EtcdProtos
+import Foundation
 package import GRPCServer
 package import Store
 import SwiftProtobuf
@@ -44,6 +45,9 @@ package struct MemberLogins: Sendable {
     } catch  where GRPCStatus(error).isRefusal {
       let name: String = String(decoding: key.bytes, as: UTF8.self)
       session.audit.note(caller.user?.description, error, about: ["key": name])
+      _ = await session.explainingDenial(GRPCStatus(error)) {
+        Etcdserverpb_PutRequest.with { $0.key = Data(key.bytes) }
+      }
       return false
     }
   }
