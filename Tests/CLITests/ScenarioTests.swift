@@ -35,6 +35,11 @@ private func run(_ scenario: String) async throws {
   func withVault(_ name: String) async throws { try await run("Secrets/" + name) }
 }
 
+@Suite(.serialized) struct MistakeScenarioTests {
+  @Test(arguments: ["file-flags", "ignored", "revoke", "denials"])
+  func alone(_ name: String) async throws { try await run("Secrets/" + name) }
+}
+
 @Suite(.serialized) struct ConsumerScenarioTests {
   @Test(arguments: ["exec", "render", "scripts", "cache", "outages", "examples", "lock", "labels"])
   func alone(_ name: String) async throws { try await run("Consumers/" + name) }

@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# `git add -A` commits no data directory and no private key, and still commits the user's files.
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
+
+untracked() { git status --porcelain -uall | xargs; }
+dev() { # FLAG...
+  background dev "$program" dev --members 1 --port "${ports[0]}" --listen-console none "$@"
+  eventually has /app/replicas 1
+  stop dev
+}
+member() { # DIRECTORY
+  serve_plain --data-dir "$1" --peer-auto-tls
+  configsync auth user add "ada$RANDOM" --no-password >/dev/null
+  [ -e backup ] || configsync snapshot save backup >/dev/null
+  ends server 0 TERM
+}
+
+echo 'replicas: 1' >app.yaml
+echo '*.tmp' >.gitignore
+commit
+
+dev
+test -f configsync.dev/master.key
+same "$(untracked)" ''
+# A directory that an earlier release has created.
+rm configsync.dev/.gitignore
+dev
+same "$(untracked)" ''
+dev --data-dir .
+test -f master.key
+same "$(untracked)" ''
+
+member new
+rm new/.gitignore
+member new
+member .
+says 0 restored configsync snapshot restore backup --data-dir restored
+says 0 wrote configsync secret master keygen --out other.key
+says 0 '' configsync cert ca acme
+says 0 '' configsync cert ca acme --dir certs
+says 0 '' configsync cert issue ada --dir certs
+echo 'replicas: 2' >worker.yaml
+same "$(untracked)" '?? ca.pem ?? certs/ada.pem ?? certs/ca.pem ?? worker.yaml'
