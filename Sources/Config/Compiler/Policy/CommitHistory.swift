@@ -34,7 +34,7 @@ public struct CommitHistory {
   /// The commits that were refused after `tree(1)`, newest first.
   private var carried: [CarriedCommit] = []
   /// True if `tree(1)` is known to be published.
-  private let isPublished: Bool
+  let isPublished: Bool
   /// True if the commit may delete any number of keys, because its message says so or because the
   /// source has not published any.
   let allowsPrune: Bool

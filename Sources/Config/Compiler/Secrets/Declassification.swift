@@ -118,7 +118,9 @@ extension CommitHistory {
   ) -> [Diagnostic] {
     guard !allowsPlaintext, !isFirst else { return [] }
     var previous: Last = known
-    if case .nothing = known { previous = last(looksBack: true, cache, by: JsonnetDeadline()) }
+    if case .nothing = known, !isAdoption(tree) {
+      previous = last(looksBack: true, cache, by: JsonnetDeadline())
+    }
     guard case .known(let published) = previous else { return [] }
     let diff: KeySpaceDiff = KeySpaceDiff(from: published.keySpace, to: keySpace)
     guard diff.changes.isEmpty, warnsOfLatestCommit, hasChangedSecretFile(in: tree),
@@ -130,6 +132,13 @@ extension CommitHistory {
       warning.message += " since the latest commit"
       return warning
     }
+  }
+
+  /// Returns true if the tree adds configsync.yaml to a repository that is not known to have been published.
+  /// Compiling its earlier commits would read all of its other files.
+  private func isAdoption(_ new: SourceTree) -> Bool {
+    !isPublished && new.file(at: Settings.fileName) != nil
+      && (try? tree(1))?.file(at: Settings.fileName) == nil
   }
 
   /// Returns true if a file with secrets differs between the commit before the latest one and `new`.

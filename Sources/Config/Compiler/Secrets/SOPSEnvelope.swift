@@ -18,13 +18,18 @@ struct SOPSEnvelope {
     self.text = text
   }
 
-  /// Returns the file as one secret, or its bytes if SOPS has left them unencrypted.
+  /// Returns the file as one secret. SOPS leaves an empty file as it is.
   func content(_ diagnostics: inout [Diagnostic]) throws(SOPSMetadata.Problem) -> ParsedFile.Content
   {
     let read: [ConfigValue]? = try SOPSReader.read(
       [document], in: text, .json, as: .wholeFile, &diagnostics)
     guard let data = read?.first?["data"] else { return .nothing }
-    if case .string(let plaintext) = data.content { return .raw(Array(plaintext.utf8)) }
+    if data.content == .string("") { return .raw([]) }
+    guard data.hasSecret else {
+      throw SOPSMetadata.Problem(
+        message: "SOPS has left the content of the file in plaintext",
+        hint: "encrypt it without a suffix or regex rule. Rotate it if it was pushed")
+    }
     return .value(data)
   }
 }
