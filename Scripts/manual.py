@@ -4,9 +4,10 @@
 usage: manual.py CONFIGSYNC PAGE...
 
 The blocks of a page that are marked `sh` run in order in one shell that stops at the first error.
-A comment `<!-- sh ... -->` holds commands that prepare or check something and that readers do not
-see. Each page has its own network (loopback alone), processes and empty folder, so that the
-examples can use the usual ports, and servers that they leave behind are ended.
+A comment `<!--check:FILE/NAME-->` runs the section `## NAME` of Tests/Manual/FILE.checks in the
+same shell, to prepare or verify an example. Each page has its own network (only loopback),
+processes and empty directory, so that the examples can use the usual ports, and servers that they
+leave behind are stopped.
 """
 
 import os
@@ -17,10 +18,20 @@ import sys
 import tempfile
 from pathlib import Path
 
-BLOCK = re.compile(r"^```sh\n(.*?)^```$|^<!-- sh\n(.*?)^-->$", re.MULTILINE | re.DOTALL)
+BLOCK = re.compile(
+    r"^```sh\n(.*?)^```$|^<!-- sh\n(.*?)^-->$|^<!--check:(\S+)-->$", re.MULTILINE | re.DOTALL
+)
+CHECKS = Path(__file__).resolve().parent.parent / "Tests/Manual"
 PAGE_SECONDS = 240
 INSIDE = "--inside"
 NAMESPACES = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
+
+
+def check_named(reference: str) -> str:
+    """Returns the commands of the check `FILE/NAME`; raises an error if there is none."""
+    file, name = reference.split("/")
+    parts = re.split(r"^## (\S+)\n", (CHECKS / f"{file}.checks").read_text(), flags=re.MULTILINE)
+    return dict(zip(parts[1::2], parts[2::2], strict=True))[name]
 
 
 def script_of(page: Path) -> str:
@@ -29,7 +40,7 @@ def script_of(page: Path) -> str:
     parts = ["set -eu", "trap 'echo \"$PAGE:$LINE: the example failed\" >&2' ERR"]
     for match in BLOCK.finditer(text):
         line = text.count("\n", 0, match.start()) + 1
-        parts.append(f"LINE={line}\n{match.group(1) or match.group(2)}")
+        parts.append(f"LINE={line}\n{match[1] or match[2] or check_named(match[3])}")
     return "\n".join(parts) + "\n" if len(parts) > 2 else ""
 
 
