@@ -3,8 +3,10 @@ import Console
 import Daemon
 import Foundation
 import Identity
+import KeyServices
 import Logging
 import MemberConsole
+import OpenID
 import Server
 import ServerSettings
 
@@ -181,6 +183,10 @@ struct ServerCommand: AsyncParsableCommand {
     let options = try options()
     let logger = logging.makeLogger("configsync.\(name)")
     for notice in EtcdNotices.all { logger.notice("\(notice)") }
+    for file in options.issuers.compactMap(\.clientSecretFile) {
+      // Otherwise the first user who signs in would find the mistake.
+      do { _ = try PrivateFile.read(file) } catch { logger.warning("sign-in will fail: \(error)") }
+    }
     let reconciler = source.reconciler(in: options.dataDirectory, logger: logger)
     // Take only the host from the URL: for port 0 the system chooses the port when the server
     // starts.

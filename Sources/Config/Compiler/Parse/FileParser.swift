@@ -103,5 +103,16 @@ public func readYAML(
     return (nil, diagnostics)
   }
   let value = YAMLComposer.parse(text, &diagnostics)
+  // A password in place of a path may begin with `*` or `!`, or consist of digits.
+  for (index, found) in diagnostics.enumerated() {
+    if found.code == .yamlAlias, found.message.hasPrefix("no anchor") {
+      diagnostics[index].message = "no anchor is defined for this alias"
+    } else if found.code == .yamlTag {
+      diagnostics[index].message = "this tag is not allowed here"
+    } else if found.message.contains("is a number, and published as") {
+      diagnostics[index].message = "the leading zero of this number is dropped"
+      diagnostics[index].hint = "quote the value to keep it"
+    }
+  }
   return (diagnostics.hasErrors ? nil : value, diagnostics)
 }
