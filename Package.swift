@@ -147,7 +147,8 @@ targets += module(
 targets += module("EtcdBackup", in: .member, ["BinaryCoding", "EtcdProtos", "Store", protobuf])
 targets += module("OutboundHTTP", in: .shared, ["Identity", nioCore, nioHTTP1, nioPosix])
 targets += module("OpenID", in: .shared, ["OutboundHTTP"])
-targets += module("KeyServices", in: .shared, ["HostSystem", "Identity", "OutboundHTTP", crypto])
+targets += module(
+  "KeyServices", in: .shared, ["HostProcess", "HostSystem", "Identity", "OutboundHTTP", crypto])
 targets += module("Encryption", in: .member, ["BinaryCoding", "KeyServices", "Store", crypto])
 targets += module(
   "Identity", in: .shared,

@@ -31,7 +31,7 @@ private func run(_ scenario: String) async throws {
 
   @Test(
     .enabled(if: pythonOfClient("secrets") != nil && isInstalled("vault")),
-    arguments: ["vault", "leaks"])
+    arguments: ["vault", "vault-rotation", "leaks"])
   func withVault(_ name: String) async throws { try await run("Secrets/" + name) }
 }
 

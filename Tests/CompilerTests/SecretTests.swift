@@ -113,6 +113,7 @@ struct SecretTests {
     ("file:p/t", "file:/run/p/t", true), ("file:/run/t", "file:t", true),
     ("file:p/t", "file:s/t", false),
     ("vault:m/a#f", "vault:m/data/a#f", true), ("vault:m/a#f", "vault:m/b#f", false),
+    ("vault:m/a#f", "vault:m/a?version=2#f", true),
   ]) func anotherSpellingIsACopy(_ owned: String, _ other: String, _ isCopy: Bool) {
     var files = [
       "configsync.yaml": "apiVersion: configsync/v1\nowners: {/p/: [ada@example.com]}",

@@ -12,11 +12,11 @@ struct KeyServicesTests {
     let file = folder.path + "/key"
     try PrivateFile.create(file, Array("\u{feff}\(Data(0..<32).base64EncodedString())\r\n".utf8))
     let key: [UInt8] = (0..<16).map { $0 * 0x11 } + (0..<16)
-    let wrapped = try await MasterKey.local(file: file).wrap(key)
+    let wrapped = try await MasterKey.local(file: file).wrap(key).bytes
     #expect(
       wrapped.hexadecimal
         == "28c9f404c4b810f4cbccb35cfb87f8263f5786e2d80ed326cbc7f0e71a99f43bfb988b9b7a02dd21")
-    #expect(try await MasterKey.local(file: file).unwrap(wrapped) == key)
+    #expect(try await MasterKey.local(file: file).unwrap(wrapped).bytes == key)
     for bytes in tampered(wrapped) {
       await #expect(throws: KeyServiceError.self) {
         try await MasterKey.local(file: file).unwrap(bytes)

@@ -41,7 +41,9 @@ import Testing
       "X509", "CryptoExtras",
     ],
     "OutboundHTTP": ["Foundation", "Identity", "NIOCore", "NIOHTTP1", "NIOPosix"],
-    "KeyServices": ["HostSystem", "Crypto", "Foundation", "Identity", "OutboundHTTP"],
+    "KeyServices": [
+      "HostProcess", "HostSystem", "Crypto", "Foundation", "Identity", "OutboundHTTP",
+    ],
     "OpenID": ["Foundation", "OutboundHTTP"],
     "Encryption": ["BinaryCoding", "Crypto", "Foundation", "KeyServices", "Store"],
     "ConfigModel": ["TextCoding", "BinaryCoding", "Foundation"],

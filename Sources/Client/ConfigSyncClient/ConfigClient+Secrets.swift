@@ -30,11 +30,29 @@ public struct ClientKeyring: Hashable, Sendable {
   public var sources: [String]
   /// True if the member has the data keys, as it does for some time after the master key has failed.
   public var isOpen: Bool
+  /// The state of each of the member's master keys; empty from release 50f4c3f, and during an alarm.
+  package var wrappings: [Wrapping]
+
+  /// The state of the data key's wrapping for one master key.
+  package struct Wrapping: Hashable, Sendable, Encodable {
+    package var masterKey: String
+    /// The Vault key version or KMS key id that wraps the data key.
+    package var version: String?
+    /// The version with which the data key is to be rewrapped.
+    package var pendingVersion: String?
+    package var problem: String?
+  }
 
   fileprivate init(_ status: Configsync_V1_KeyringStatus) {
     (generation, masterKeys) = (status.generation, status.masterKeys)
     (configuredKeys, sources) = (status.configuredKeys, status.sources)
     isOpen = status.isOpen
+    wrappings = status.wrappings.map { wrapping in
+      Wrapping(
+        masterKey: wrapping.masterKey, version: wrapping.version.isEmpty ? nil : wrapping.version,
+        pendingVersion: wrapping.pendingVersion.isEmpty ? nil : wrapping.pendingVersion,
+        problem: wrapping.problem.isEmpty ? nil : wrapping.problem)
+    }
     alarm = status.alarm.isEmpty ? nil : status.alarm
   }
 }

@@ -1,6 +1,7 @@
 public import Compiler
 import ConfigSyncClient
 import HostSystem
+import KeyServices
 public import Logging
 public import Reconciler
 import ServiceLifecycle
@@ -49,6 +50,8 @@ public struct FollowedSource: Sendable {
       async let _: Void = PresencePublisher(
         presence, of: process, repository: repository, interval: interval
       ).run()
+      // A standby reconciler reads no secrets, but needs a valid token when it takes over.
+      async let _: Void = keepVaultTokenValid()
       guard let source = await opened() else { return }
       let reconciler = SourceReconciler(source, into: client, cache: cache, secrets: secrets)
       async let _: Void = labelMetrics(of: reconciler)
@@ -58,6 +61,13 @@ public struct FollowedSource: Sendable {
       loop.willRun = { await presence.activate(source: $0, branch: source.branch) }
       await loop.run(logger: logger, announcer: announcer, figures: figures)
     }
+  }
+
+  private func keepVaultTokenValid() async {
+    guard let vault: Vault = secrets.vault else { return }
+    await Vault.keepTokensValid(
+      of: { [vault] },
+      warn: { logger.warning("the Vault token can't be kept valid", metadata: ["error": "\($0)"]) })
   }
 
   /// Labels the metrics with the source's name in the store, which may come from configsync.yaml. That is

@@ -31,6 +31,8 @@ package enum EncryptionLimits {
   static let heldBytes = 1 << 20
   /// Master keys in the settings of a member. A file with more is invalid.
   package static let masterKeys = 8
+  /// Wrappings in a keyring. Each renaming of a master key adds one; a further one waits for a rotation.
+  static let wrappings: Int = 32
   /// Attempts at a request whose keys other members change meanwhile. Then it is refused.
   package static let attempts = 32
   /// Writes that wait at one member for earlier ones of the same encrypted key. More are refused.

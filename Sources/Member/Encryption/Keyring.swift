@@ -30,7 +30,7 @@ package struct Keyring: Sendable, CustomReflectable {
     var heldKeys: [String: [String]] = [:]
   }
 
-  private struct Wrapped: Codable {
+  struct Wrapped: Codable {
     var version = 1
     /// The newest data key, by the name of the master key that has wrapped it.
     var wrappings: [String: Data]
@@ -47,6 +47,11 @@ package struct Keyring: Sendable, CustomReflectable {
         throw .locked("the cluster's keyring is damaged, or of a later version of this program")
       }
       self = read
+    }
+
+    /// Returns the names of the wrappings that a master key may have made under another name, sorted.
+    func otherNames(of master: MasterKey, than name: String) -> [String] {
+      wrappings.keys.filter { $0 != name && master.mayBeNamed($0) }.sorted()
     }
   }
 
@@ -103,30 +108,62 @@ extension Keyring {
     (try? Wrapped(stored))?.wrappings.keys.sorted() ?? []
   }
 
-  /// Opens a keyring with the first of `masters` that answers.
+  /// Opens a keyring with the first of `masters` that unwraps its data key.
+  ///
+  /// Each master key first tries the wrapping that has its name, and then those that it may have made
+  /// under another name. The keyring's content is authenticated, so a wrong match opens nothing.
   init(opening stored: StoredKeyring, with masters: [MasterKey]) async throws(EncryptionError) {
     let wrapped = try Wrapped(stored)
+    let names: [Result<String, KeyServiceError>] = MasterKey.wrappingNames(of: masters)
     var problems: [String] = []
-    for master in masters {
-      do {
-        guard let wrapping = wrapped.wrappings[try master.name()] else { continue }
-        let key = DataKey(seed: Data(try await master.unwrap([UInt8](wrapping))))
-        let json = try AES.GCM.open(
-          .init(combined: wrapped.content), using: key.derived("keyring"),
-          authenticating: Array("\(stored.generation)".utf8))
-        self.init(
-          generation: stored.generation, content: try JSONDecoder().decode(Content.self, from: json)
-        )
-        return
+    var attempts: [(master: Int, name: String, isOwn: Bool)] = []
+    var renamings: [(master: Int, name: String, isOwn: Bool)] = []
+    for (index, name) in names.enumerated() {
+      switch name {
+      case .failure(let error): problems.append(error.description)
+      case .success(let name):
+        attempts.append((index, name, true))
+        renamings += wrapped.otherNames(of: masters[index], than: name).map { (index, $0, false) }
+      }
+    }
+    var unreachable: Set<Int> = []
+    var renamingProblems: [String] = []
+    for (index, name, isOwn) in attempts + renamings where !unreachable.contains(index) {
+      guard let wrapping: Data = wrapped.wrappings[name] else { continue }
+      let failure: KeyServiceError
+      do throws(KeyServiceError) {
+        let seed: Data = Data(try await masters[index].unwrap([UInt8](wrapping)).bytes)
+        if let opened: Keyring = Keyring(opening: stored, dataKey: DataKey(seed: seed)) {
+          self = opened
+          return
+        }
+        failure = KeyServiceError("the cluster's keyring is damaged")
       } catch {
-        problems.append(
-          (error as? KeyServiceError)?.description ?? "the cluster's keyring is damaged")
+        failure = error
+      }
+      if failure.isTransient { unreachable.insert(index) }
+      if isOwn {
+        problems.append(failure.description)
+      } else if !renamingProblems.contains(failure.description) {
+        renamingProblems.append(failure.description)
       }
     }
     guard problems.isEmpty else { throw .locked(problems.joined(separator: "; ")) }
-    let names = Keyring.masterKeys(of: stored).joined(separator: " or ")
-    throw .locked(
-      "the cluster needs \(names), which --encryption-config of this member does not name")
+    let needed: String = Keyring.masterKeys(of: stored).joined(separator: " or ")
+    let reason: String =
+      "the cluster needs \(needed), which --encryption-config of this member does not name"
+    throw .locked(([reason] + renamingProblems).joined(separator: "; "))
+  }
+
+  /// Opens a keyring with its newest data key; nil if that is another one, or the keyring is corrupt.
+  init?(opening stored: StoredKeyring, dataKey: DataKey) {
+    guard
+      let json: Data = try? AES.GCM.open(
+        .init(combined: Wrapped(stored).content), using: dataKey.derived("keyring"),
+        authenticating: Array("\(stored.generation)".utf8)),
+      let content: Content = try? JSONDecoder().decode(Content.self, from: json)
+    else { return nil }
+    self.init(generation: stored.generation, content: content)
   }
 
   /// Wraps the keyring for each of `masters`.
@@ -136,18 +173,25 @@ extension Keyring {
   package func wrapped(by masters: [MasterKey]) async throws(EncryptionError) -> StoredKeyring {
     guard !masters.isEmpty else { throw .notConfigured }
     do {
-      let seed = [UInt8](content.newest.seed)
       var wrappings: [String: Data] = [:]
-      for master in masters {
-        let (name, wrapping) = (try master.name(), try await master.wrap(seed))
-        guard try await master.unwrap(wrapping) == seed else {
-          throw KeyServiceError("\(name) does not give back the key that it has wrapped")
-        }
-        wrappings[name] = Data(wrapping)
+      for (master, name) in zip(masters, MasterKey.wrappingNames(of: masters)) {
+        let name: String = try name.get()
+        let wrapping: KeyMaterial = try await master.wrap([UInt8](content.newest.seed))
+        try await verify(wrapping, by: master, named: name)
+        wrappings[name] = Data(wrapping.bytes)
       }
       return try stored(with: wrappings)
     } catch {
       throw .locked("\(error)")
+    }
+  }
+
+  /// Checks that a master key also unwraps the data key that it has wrapped.
+  func verify(_ wrapping: KeyMaterial, by master: MasterKey, named name: String)
+    async throws(KeyServiceError)
+  {
+    guard try await master.unwrap(wrapping.bytes).bytes == [UInt8](content.newest.seed) else {
+      throw KeyServiceError("\(name) does not give back the key that it has wrapped")
     }
   }
 
@@ -157,7 +201,7 @@ extension Keyring {
     return try stored(with: Wrapped(former).wrappings)
   }
 
-  private func stored(with wrappings: [String: Data]) throws -> StoredKeyring {
+  func stored(with wrappings: [String: Data]) throws -> StoredKeyring {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys
     let box = try AES.GCM.seal(
@@ -166,5 +210,23 @@ extension Keyring {
     let wrapped = Wrapped(
       wrappings: wrappings, content: Data(box.nonce) + box.ciphertext + box.tag)
     return StoredKeyring(generation: generation, bytes: [UInt8](try encoder.encode(wrapped)))
+  }
+}
+
+extension MasterKey {
+  /// Returns the names under which the keys' wrappings are stored.
+  ///
+  /// Two keys can have the same name in different Vault servers, namespaces or AWS regions. The later
+  /// ones get `#2`, `#3` and so on, so that each has a wrapping of its own.
+  static func wrappingNames(of masters: [MasterKey]) -> [Result<String, KeyServiceError>] {
+    var counts: [String: Int] = [:]
+    return masters.map { master in
+      Result { () throws(KeyServiceError) in try master.name() }.map { name in
+        if case .local = master { return name }
+        let count: Int = (counts[name] ?? 0) + 1
+        counts[name] = count
+        return count == 1 ? name : "\(name)#\(count)"
+      }
+    }
   }
 }

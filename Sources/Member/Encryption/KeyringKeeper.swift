@@ -12,23 +12,33 @@ package final class KeyringKeeper: Sendable {
     var settingsProblem: String?
     /// The check in progress. All requests that need it wait for this one.
     var check: Task<Void, Never>?
+    /// True until this member has compared the wrappings with the master keys.
+    var wantsRewrap: Bool = true
   }
 
+  package let rewrapper: KeyringRewrapper?
   private let state: Mutex<State>
   private let readSettings: @Sendable () throws -> EncryptionSettings
   private let stored: @Sendable () -> StoredKeyring?
   private let alarmChanged: @Sendable (String?) -> Void
+  private let tokenProblem: @Sendable (String) -> Void
   private let start = ContinuousClock.now
 
   /// - Parameters:
   ///   - readSettings: is called for each check. If it fails later on, the former settings stay.
   ///   - stored: returns the cluster's keyring, as this member has applied it.
   ///   - alarmChanged: gets each new value of `alarm`.
+  ///   - tokenProblem: gets the reason why a Vault token can't be kept valid.
+  ///   - rewrapper: nil if this keeper never changes the keyring.
   package init(
     readSettings: @escaping @Sendable () throws -> EncryptionSettings,
     stored: @escaping @Sendable () -> StoredKeyring?,
-    alarmChanged: @escaping @Sendable (String?) -> Void = { _ in }
+    alarmChanged: @escaping @Sendable (String?) -> Void = { _ in },
+    tokenProblem: @escaping @Sendable (String) -> Void = { _ in },
+    rewrapper: KeyringRewrapper? = nil
   ) throws {
+    self.tokenProblem = tokenProblem
+    self.rewrapper = rewrapper
     state = Mutex(State(settings: try readSettings()))
     (self.readSettings, self.stored, self.alarmChanged) = (readSettings, stored, alarmChanged)
   }
@@ -38,10 +48,15 @@ package final class KeyringKeeper: Sendable {
   /// The reason why the master key or the settings' file can't be used; nil if the last check succeeded.
   package var alarm: String? { state.withLock { $0.health.failure?.reason ?? $0.settingsProblem } }
 
-  /// Checks the master key until the task is cancelled.
+  /// Checks the master key, rewraps the data key and renews Vault tokens until the task is cancelled.
   package func run() async {
+    async let _: Void = Vault.keepTokensValid(
+      of: { settings.masterKeys.compactMap(\.vaultClient) }, warn: tokenProblem)
     var due = ContinuousClock.now
     repeat {
+      // The rewrap comes first: a check that fails may drop the data keys that it needs.
+      if due <= .now || state.withLock({ $0.health.failure != nil }) { requestRewrap() }
+      await rewrapIfRequested()
       let generation = stored()?.generation
       guard due <= .now || alarm != nil || state.withLock({ $0.health.checked != generation })
       else { continue }
@@ -77,9 +92,44 @@ package final class KeyringKeeper: Sendable {
     await check()
   }
 
+  /// Asks each master key about its wrapping; returns none if this member lacks the data keys. If a
+  /// rewrap is pending and this member is the leader, it starts without waiting for the next check.
+  package func wrappings() async -> [WrappingStatus] {
+    guard let (keyring, stored) = currentKeyring() else { return [] }
+    let survey: KeyringSurvey = await keyring.survey(stored, with: settings.masterKeys)
+    if survey.isRewrapPending { requestRewrap() }
+    return survey.statuses
+  }
+
   /// Returns the settings as their file has them now.
   package func currentSettings() throws(EncryptionError) -> EncryptionSettings {
     do { return try readSettings() } catch { throw .refused("\(error)") }
+  }
+
+  func requestRewrap() { state.withLock { $0.wantsRewrap = true } }
+
+  /// Returns the stored keyring with its opened form; nil if this member has not opened it.
+  private func currentKeyring() -> (Keyring, StoredKeyring)? {
+    guard let stored: StoredKeyring = stored(),
+      let opened: Keyring = state.withLock({ $0.health.opened }),
+      opened.generation == stored.generation
+    else { return nil }
+    return (opened, stored)
+  }
+
+  func rewrapIfRequested() async {
+    let (isWanted, hasFailed): (Bool, Bool) = state.withLock {
+      ($0.wantsRewrap, $0.health.failure != nil)
+    }
+    guard isWanted, let rewrapper, let (keyring, stored) = currentKeyring(),
+      let scope: KeyringRewrapper.Scope = rewrapper.scope(isLockedOut: hasFailed)
+    else { return }
+    state.withLock { $0.wantsRewrap = false }
+    // The next check reports a file that has become invalid.
+    let masters: [MasterKey] = ((try? readSettings()) ?? settings).masterKeys
+    if await !rewrapper.rewrap(keyring, stored: stored, with: masters, scope: scope) {
+      requestRewrap()
+    }
   }
 
   private func check() async {
@@ -109,6 +159,7 @@ package final class KeyringKeeper: Sendable {
     }
     state.withLock { state in
       (state.settings, state.settingsProblem, state.check) = (settings, settingsProblem, nil)
+      if case .failure = result, let stored { state.health.follow(stored) }
       state.health.note(result, of: stored?.generation, at: .now - start, grace: settings.grace)
     }
     if alarm != before { alarmChanged(alarm) }
@@ -136,6 +187,12 @@ struct KeyringHealth {
       failure = if case .locked(let reason) = error { (reason, since) } else { ("\(error)", since) }
       if now - since >= grace { opened = nil }
     }
+  }
+
+  /// Opens a later generation without a master key if it has the same data key, so that a rewrap by
+  /// another member doesn't cut this member's grace period short.
+  mutating func follow(_ stored: StoredKeyring) {
+    opened = opened.map { Keyring(opening: stored, dataKey: $0.content.newest) ?? $0 }
   }
 
   /// Returns the opened keyring if it is of `generation` or a later one.

@@ -65,18 +65,27 @@ package struct EncryptionFileReader: SettingsFileReader {
       default: invalid(member.keySpan, "local has either 'file' or 'credential'")
       }
     case "aws-kms":
-      let fields = texts(member, required: ["key"], optional: ["region"])
+      let fields = texts(member, required: ["key"], optional: ["profile", "region"])
       do {
         return .awsKMS(
-          try AWSKMS(key: fields["key"] ?? "", region: fields["region"], environment: variables))
+          try AWSKMS(
+            key: fields["key"] ?? "", region: fields["region"], profile: fields["profile"],
+            environment: variables))
       } catch {
         invalid(member.keySpan, error.description)
       }
     case "vault":
-      var fields = texts(
-        member, required: ["address", "tokenFile", "key"], optional: ["mount", "caFile"])
-      for name in ["tokenFile", "caFile"] { fields[name] = fields[name].map(resolved) }
-      return .vault(Vault(fields), mount: fields["mount"] ?? "transit", key: fields["key"] ?? "")
+      var fields = texts(member, required: ["key"], optional: ["mount"] + Vault.settingNames)
+      for name in Vault.settingNames where name.hasSuffix("File") {
+        fields[name] = fields[name].map(resolved)
+      }
+      do {
+        return .vault(
+          try Vault(fields, environment: variables), mount: fields["mount"] ?? "transit",
+          key: fields["key"] ?? "")
+      } catch {
+        invalid(member.keySpan, error.description)
+      }
     default: unknown(member, among: ["aws-kms", "local", "vault"])
     }
     return nil

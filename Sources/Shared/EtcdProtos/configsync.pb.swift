@@ -335,6 +335,30 @@ public nonisolated struct Configsync_V1_KeyringStatus: Sendable {
   /// True if this member has the data keys, as it does for some time after the master key has failed.
   public var isOpen: Bool = false
 
+  /// The state of each configured master key. Only Status sets it, and only if the member has the data keys.
+  public var wrappings: [Configsync_V1_WrappingStatus] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct Configsync_V1_WrappingStatus: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var masterKey: String = String()
+
+  /// The Vault key version or KMS key id that wraps the data key; empty if unknown, or for a local key.
+  public var version: String = String()
+
+  /// The version with which the data key is to be rewrapped; empty if no rewrap is pending.
+  public var pendingVersion: String = String()
+
+  /// The reason why this master key can't unwrap or rewrap the data key; empty if it can.
+  public var problem: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -951,7 +975,7 @@ nonisolated extension Configsync_V1_KeyringStatusRequest: SwiftProtobuf.Message,
 
 nonisolated extension Configsync_V1_KeyringStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".KeyringStatus"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}generation\0\u{3}master_keys\0\u{3}configured_keys\0\u{1}alarm\0\u{1}sources\0\u{3}is_open\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}generation\0\u{3}master_keys\0\u{3}configured_keys\0\u{1}alarm\0\u{1}sources\0\u{3}is_open\0\u{1}wrappings\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -965,6 +989,7 @@ nonisolated extension Configsync_V1_KeyringStatus: SwiftProtobuf.Message, SwiftP
       case 4: try { try decoder.decodeSingularStringField(value: &self.alarm) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.sources) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.isOpen) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.wrappings) }()
       default: break
       }
     }
@@ -989,6 +1014,9 @@ nonisolated extension Configsync_V1_KeyringStatus: SwiftProtobuf.Message, SwiftP
     if self.isOpen != false {
       try visitor.visitSingularBoolField(value: self.isOpen, fieldNumber: 6)
     }
+    if !self.wrappings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.wrappings, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -999,6 +1027,52 @@ nonisolated extension Configsync_V1_KeyringStatus: SwiftProtobuf.Message, SwiftP
     if lhs.alarm != rhs.alarm {return false}
     if lhs.sources != rhs.sources {return false}
     if lhs.isOpen != rhs.isOpen {return false}
+    if lhs.wrappings != rhs.wrappings {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Configsync_V1_WrappingStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".WrappingStatus"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}master_key\0\u{1}version\0\u{3}pending_version\0\u{1}problem\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.masterKey) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.version) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.pendingVersion) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.masterKey.isEmpty {
+      try visitor.visitSingularStringField(value: self.masterKey, fieldNumber: 1)
+    }
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 2)
+    }
+    if !self.pendingVersion.isEmpty {
+      try visitor.visitSingularStringField(value: self.pendingVersion, fieldNumber: 3)
+    }
+    if !self.problem.isEmpty {
+      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Configsync_V1_WrappingStatus, rhs: Configsync_V1_WrappingStatus) -> Bool {
+    if lhs.masterKey != rhs.masterKey {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.pendingVersion != rhs.pendingVersion {return false}
+    if lhs.problem != rhs.problem {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

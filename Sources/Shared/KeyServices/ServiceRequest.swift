@@ -1,4 +1,5 @@
 package import Foundation
+import Identity
 import OutboundHTTP
 
 /// A request to a service that keeps keys or secrets. Redirections are not followed, since the request
@@ -10,8 +11,18 @@ package struct ServiceRequest: Sendable {
   package var headers: [String: String] = [:]
   /// The body of a POST; nil for a GET.
   package var body: Data?
+  /// The method, if it isn't GET or POST.
+  var method: String?
   /// A PEM file with the authorities to trust; nil for those of the system.
   var authoritiesFile: String?
+  var clientCertificate: ClientCertificate?
+  /// True for a service of this machine or its host, which no proxy can reach.
+  private(set) var isDirect: Bool = false
+
+  struct ClientCertificate: Hashable, Sendable {
+    var certificateFile: String
+    var keyFile: String
+  }
 
   /// - Throws: `KeyServiceError` if the request would cross a network without TLS.
   package init(to service: String, at address: String) throws(KeyServiceError) {
@@ -20,9 +31,16 @@ package struct ServiceRequest: Sendable {
         || url.scheme == "http" && ["localhost", "127.0.0.1", "::1"].contains(host)
     else {
       throw KeyServiceError(
-        "the address of \(service) is https://HOST, or http:// on this machine alone")
+        "the address of \(service) must be https://HOST; http:// is allowed only for localhost")
     }
     (self.service, self.url) = (service, url)
+  }
+
+  /// Creates a request to an endpoint that provides credentials. The caller has validated its URL.
+  init(to service: String, at url: URL) {
+    self.service = service
+    self.url = url
+    isDirect = url.scheme == "http"
   }
 
   /// The host with its port, as the header `Host` has it.
@@ -35,40 +53,38 @@ package struct ServiceRequest: Sendable {
   package func answer<Answer: Decodable>(
     refusal: (_ status: UInt, _ body: Data) -> String
   ) async throws(KeyServiceError) -> Answer {
-    let body = try await send(refusal: refusal)
-    // The decoder's own error may quote the answer.
-    guard let answer = try? JSONDecoder().decode(Answer.self, from: body) else {
-      throw KeyServiceError(
-        "\(service) at \(authority) gives an answer of another form than expected")
+    let response: ServiceResponse = try await exchange().get()
+    guard response.status == 200 else {
+      throw response.failure(refusal(UInt(response.status), response.body))
     }
-    return answer
+    return try response.decoded(as: Answer.self)
   }
 
-  func send(refusal: (_ status: UInt, _ body: Data) -> String) async throws(KeyServiceError) -> Data
-  {
-    let client = OutboundClient(
-      caFile: authoritiesFile, timeout: KeyServiceLimits.deadline,
-      maxResponseBytes: KeyServiceLimits.bytes)
-    let request = OutboundRequest(
-      method: body == nil ? "GET" : "POST", url: url,
+  /// Sends the request over the network, once.
+  func exchange() async -> Result<ServiceResponse, KeyServiceError> {
+    var tls: TLSSettings = TLSSettings()
+    tls.authorityFile = authoritiesFile ?? ""
+    tls.certificateFile = clientCertificate?.certificateFile ?? ""
+    tls.keyFile = clientCertificate?.keyFile ?? ""
+    let client: OutboundClient = OutboundClient(
+      tls: tls, environment: isDirect ? [:] : ProcessInfo.processInfo.environment,
+      timeout: KeyServiceLimits.deadline, maxResponseBytes: KeyServiceLimits.bytes)
+    let request: OutboundRequest = OutboundRequest(
+      method: method ?? (body == nil ? "GET" : "POST"), url: url,
       headers: headers.sorted(by: <).map { ($0, $1) }, body: body)
-    let response: OutboundResponse
+    let origin: String = "\(service) at \(authority)"
     do {
-      response = try await client.send(request)
+      let response: OutboundResponse = try await client.send(request)
+      return .success(
+        ServiceResponse(
+          origin: origin, status: response.status, body: response.body,
+          location: response.header("Location"),
+          retryAfter: response.header("Retry-After").flatMap { UInt32($0) }.map { .seconds($0) }))
     } catch {
-      throw KeyServiceError(
-        "\(service) at \(authority) can't be reached: \(error)",
-        isTransient: error.kind != .settings)
+      return .failure(
+        KeyServiceError(
+          "\(origin) can't be reached: \(error)", isTransient: error.kind != .settings))
     }
-    let status: UInt = UInt(response.status)
-    let body: Data = response.body
-    guard status == 200 else {
-      throw KeyServiceError(
-        "\(service) at \(authority) answers \(status): \(refusal(status, body))",
-        isTransient: status >= 500 || status == 429
-          || body.range(of: Data("Throttling".utf8)) != nil)
-    }
-    return body
   }
 
   /// Returns a text with `%` escapes for all but the unreserved characters of RFC 3986.

@@ -30,7 +30,7 @@ struct MasterCommand: ParsableCommand {
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Let each member ask its master key now.",
+      abstract: "Check each member's master keys, and show which version wraps the data key.",
       discussion: """
         Exit code 1: a member can't use it, or has none.
 
@@ -42,6 +42,7 @@ struct MasterCommand: ParsableCommand {
       var endpoint: String
       var configuredKeys: [String] = []
       var problem: String?
+      var wrappings: [ClientKeyring.Wrapping] = []
     }
 
     private struct Answer: Encodable {
@@ -70,9 +71,19 @@ struct MasterCommand: ParsableCommand {
             printableLine(
               "\(member.endpoint): \(member.problem ?? "ok, with " + member.configuredKeys.joined(separator: ", "))"
             ))
+          for line in member.wrappings.compactMap(Status.line) { print("  " + printableLine(line)) }
         }
       }
       if answer.members.contains(where: { $0.problem != nil }) { throw CommandFailure(.no, "") }
+    }
+
+    /// Returns nil for a local key that wraps the data key.
+    private static func line(of wrapping: ClientKeyring.Wrapping) -> String? {
+      let facts: [String] = [
+        wrapping.version.map { "wrapped with version \($0)" },
+        wrapping.pendingVersion.map { "rewrap to version \($0) is pending" }, wrapping.problem,
+      ].compactMap(\.self)
+      return facts.isEmpty ? nil : "\(wrapping.masterKey): \(facts.joined(separator: "; "))"
     }
 
     private static func answer(
@@ -94,7 +105,7 @@ struct MasterCommand: ParsableCommand {
           answer.members.append(
             Member(
               endpoint: endpoint, configuredKeys: keyring.configuredKeys,
-              problem: keyring.alarm ?? lack))
+              problem: keyring.alarm ?? lack, wrappings: keyring.wrappings))
         }
       }
       return answer

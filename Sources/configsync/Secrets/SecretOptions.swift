@@ -1,6 +1,5 @@
 import ArgumentParser
 import Daemon
-import KeyServices
 
 /// Flag `--secret-key`.
 struct SecretKeyOptions: ParsableArguments {
@@ -27,14 +26,7 @@ struct SecretOptions: ParsableArguments {
   @Option(help: "The folder whose files the repository may publish by '!from file:'.")
   var secretFolder = environment("SECRET_FOLDER", "")
 
-  @Option(help: "The URL of Vault or OpenBao, for '!from vault:'.")
-  var vaultAddress = environment("VAULT_ADDRESS", "")
-
-  @Option(help: "A file with the token for --vault-address.")
-  var vaultTokenFile = environment("VAULT_TOKEN_FILE", "")
-
-  @Option(help: "A PEM file with the authorities of --vault-address. Default: those of the system.")
-  var vaultCaFile = environment("VAULT_CA_FILE", "")
+  @OptionGroup var vault: VaultOptions
 
   @Option(help: "The time after which a daemon reads the secrets of '!from' again.")
   var secretRefresh = environment("SECRET_REFRESH", TimeSpan(SecretSettings().refresh))
@@ -43,14 +35,9 @@ struct SecretOptions: ParsableArguments {
   var allowUnencryptedSecrets = false
 
   var isEmpty: Bool {
-    keys.secretKey.isEmpty && [secretRepository, secretFolder, vaultAddress].allSatisfy(\.isEmpty)
+    keys.secretKey.isEmpty && [secretRepository, secretFolder].allSatisfy(\.isEmpty)
+      && !vault.isEnabled
       && !allowUnencryptedSecrets && secretRefresh.duration == SecretSettings().refresh
-  }
-
-  func validate() throws {
-    guard vaultAddress.isEmpty == vaultTokenFile.isEmpty else {
-      throw ValidationError("--vault-address and --vault-token-file go together")
-    }
   }
 
   func settings() throws -> SecretSettings {
@@ -59,11 +46,7 @@ struct SecretOptions: ParsableArguments {
     settings.folder = secretFolder.isEmpty ? nil : secretFolder
     settings.refresh = secretRefresh.duration
     settings.allowsUnencrypted = allowUnencryptedSecrets
-    if !vaultAddress.isEmpty {
-      settings.vault = Vault(
-        address: vaultAddress, tokenFile: vaultTokenFile,
-        authoritiesFile: vaultCaFile.isEmpty ? nil : vaultCaFile)
-    }
+    settings.vault = try vault.client()
     return settings
   }
 }

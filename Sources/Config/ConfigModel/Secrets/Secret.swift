@@ -23,7 +23,9 @@ public enum Secret: Hashable, Sendable {
     // SOPS does not authenticate the type.
     case .sops: Base64.padded.encode(SOPSCiphertext(written)?.tag ?? [])
     case .external(.vault(let path, let field)):
-      ConfigPath.segments(of: path).filter { $0 != "data" }.joined(separator: "/") + "#" + field
+      // All versions of a secret have one owner.
+      ConfigPath.segments(of: path.replacing(/\/?\?version=[0-9]+$/, with: ""))
+        .filter { $0 != "data" }.joined(separator: "/") + "#" + field
     case .external(.file(let path)): ConfigPath.segments(of: path).last ?? path
     }
   }

@@ -14,8 +14,12 @@ extension DaemonFileReader {
       case "repository": settings.repository = text(member.value, "repository")
       case "refresh": settings.refresh = duration(member, from: .zero) ?? settings.refresh
       case "vault":
-        let fields = texts(member, required: ["address", "tokenFile"], optional: ["caFile"])
-        settings.vault = Vault(fields)
+        let fields = texts(member, required: [], optional: Vault.settingNames)
+        do {
+          settings.vault = try Vault(fields, environment: settings.environment)
+        } catch {
+          invalid(member.keySpan, error.description)
+        }
       case "allowUnencrypted":
         if case .boolean(let flag) = member.value.content {
           settings.allowsUnencrypted = flag

@@ -6,38 +6,44 @@ import Reconciler
 
 /// A reader of the secrets that `!from` names.
 struct ExternalSecrets {
-  private typealias Answer = Result<(fields: [String: String], version: Int), SecretFailure>
+  private typealias Answer = Result<VaultSecret, SecretFailure>
 
   private let folder: String?
-  private let vault: Vault?
+  private var vault: VaultSecretReader?
   /// Vault's answers by path, so that all fields of a secret are of one version.
   private var answers: [String: Answer] = [:]
   /// The failure of a Vault that does not answer. It is not asked again, since each request would wait as long.
   private var outage: SecretFailure?
 
-  init(folder: String?, vault: Vault?) { (self.folder, self.vault) = (folder, vault) }
+  init(folder: String?, vault: Vault?) {
+    self.folder = folder
+    self.vault = vault.map(VaultSecretReader.init)
+  }
 
   mutating func read(_ reference: ExternalSecret) async throws -> OpenedSecret {
     switch reference {
     case .file(let path): return try read(file: path)
     case .vault(let path, let field):
-      let (fields, version) = try await answer(for: path).get()
-      guard let text = fields[field] else {
+      let secret: VaultSecret = try await answer(for: path).get()
+      guard let text = secret.fields[field] else {
         throw SecretFailure(
           .inaccessible,
-          "'\(path)' in Vault has no field '\(field)' with a text, an integer or a boolean")
+          "'\(path)' in Vault has no field '\(field)'")
       }
-      return OpenedSecret(Plaintext(text.utf8), version: String(version))
+      // Only a secret with a version is read again, and KV version 1 has no numbers.
+      return OpenedSecret(
+        Plaintext(text.utf8), version: secret.version?.description ?? "unversioned")
     }
   }
 
   private mutating func answer(for path: String) async -> Answer {
     if let known = answers[path] ?? outage.map(Answer.failure) { return known }
-    guard let vault else {
+    guard var reader: VaultSecretReader = vault else {
       return .failure(
-        SecretFailure(.inaccessible, "'!from vault:' needs --vault-address and --vault-token-file"))
+        SecretFailure(.inaccessible, "'!from vault:' needs --vault-address or --vault-from-env"))
     }
-    let answer = await Answer.of { try await vault.secret(at: path) }
+    let answer = await Answer.of { try await reader.secret(at: path) }
+    vault = reader
     answers[path] = answer
     if case .failure(let failure) = answer, failure.kind == .unavailable { outage = failure }
     return answer

@@ -34,7 +34,18 @@ struct SecretsService: Sendable {
     _ request: Configsync_V1_KeyringStatusRequest, _ session: Session
   ) async throws -> Configsync_V1_KeyringStatus {
     try await currentRights(session).checkRoot()
-    return await checkedStatus()
+    var status: Configsync_V1_KeyringStatus = await checkedStatus()
+    // With an alarm, each master key has just failed, and would take as long again.
+    guard status.alarm.isEmpty else { return status }
+    status.wrappings = await base.encryption.keeper.wrappings().map { wrapping in
+      .with {
+        $0.masterKey = wrapping.masterKey
+        $0.version = wrapping.version ?? ""
+        $0.pendingVersion = wrapping.pendingVersion ?? ""
+        $0.problem = wrapping.problem ?? ""
+      }
+    }
+    return status
   }
 
   private func rotate(
@@ -44,7 +55,9 @@ struct SecretsService: Sendable {
     if request.givesUpLost {
       try await base.encryption.giveUpKeyring(for: session.caller())
     } else {
-      try await base.encryption.store(base.encryption.keyring().rotated(), for: session.caller())
+      try await changingKeyring { keyring in
+        try await base.encryption.store(keyring.rotated(), for: session.caller())
+      }
     }
     return await checkedStatus()
   }
@@ -56,11 +69,24 @@ struct SecretsService: Sendable {
     // Without the master key no member could open the next keyring, and the time of grace would be lost.
     await base.encryption.keeper.checkNow()
     if let alarm = base.encryption.keeper.alarm { throw EncryptionError.locked(alarm) }
-    let keyring = try await base.encryption.keyring()
-    let keys = request.keys + (request.replaces ? [] : keyring.heldKeys(of: request.source))
-    try await base.encryption.store(
-      holding: keyring.holding(keys, of: request.source), for: session.caller())
+    try await changingKeyring { keyring in
+      let keys = request.keys + (request.replaces ? [] : keyring.heldKeys(of: request.source))
+      try await base.encryption.store(
+        holding: keyring.holding(keys, of: request.source), for: session.caller())
+    }
     return await checkedStatus()
+  }
+
+  /// Runs `change` with the latest keyring, and again if an automatic rewrap has come in between.
+  private func changingKeyring(_ change: (Keyring) async throws -> Void) async throws {
+    for _ in 1..<EncryptionLimits.attempts {
+      do {
+        return try await change(base.encryption.keyring())
+      } catch StoreError.staleEncryption {
+        // This member has applied the other change, so the next attempt starts from it.
+      }
+    }
+    try await change(base.encryption.keyring())
   }
 
   private func held(
