@@ -178,7 +178,9 @@ def etcd_cases(program: Program, sources: Path) -> Iterator[Case]:
         pairs = zip(words[1::2], words[2::2], strict=True)
         file = "".join(f"{flag[2:]}: '{value}'\n" for flag, value in pairs)
         setting = f"{name}: {'@' if form == '@' else json.dumps(form.replace('@', PASSWORDS[0]))}"
-        yield Case(f"server config-file {name}", ["server", "--config-file", "file"], file=file + setting)
+        yield Case(
+            f"server config-file {name}", ["server", "--config-file", "file"], file=file + setting
+        )
 
 
 def setting_cases(program: Program, sources: Path, problems: list[str]) -> Iterator[Case]:
@@ -250,7 +252,9 @@ def run(program: Program, case: Case, secret: str) -> Iterator[str]:
     """Runs a case in a new directory, which the scenario searches later, and yields its problems."""
     directory = tempfile.mkdtemp(dir=os.environ["RUNS"])
     file = Path(directory, "file")
-    file.write_text(case.file.replace(" @", " " + json.dumps(secret)).replace("[@", "[" + json.dumps(secret)))
+    file.write_text(
+        case.file.replace(" @", " " + json.dumps(secret)).replace("[@", "[" + json.dumps(secret))
+    )
     forms = {"@", *itertools.chain(*table.COMPOUND.values())}
     words = [word.replace("@", secret) if word in forms else word for word in case.words]
     variables = {name: value.replace("@", secret) for name, value in case.variables.items()}
