@@ -146,7 +146,7 @@ targets += module(
 // Layer 3: edge.
 targets += module("EtcdBackup", in: .member, ["BinaryCoding", "EtcdProtos", "Store", protobuf])
 targets += module("OutboundHTTP", in: .shared, ["Identity", nioCore, nioHTTP1, nioPosix])
-targets += module("OpenID", in: .shared, ["OutboundHTTP"])
+targets += module("OpenID", in: .shared, ["HostSystem", "OutboundHTTP", "TextCoding", crypto])
 targets += module(
   "KeyServices", in: .shared, ["HostProcess", "HostSystem", "Identity", "OutboundHTTP", crypto])
 targets += module("Encryption", in: .member, ["BinaryCoding", "KeyServices", "Store", crypto])
@@ -273,7 +273,7 @@ targets += [
       "Reconciler", "Sealing",
       "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "Records",
       "StoreModel",
-      "ServerSettings",
+      "ServerSettings", "GRPCServer", nioHTTP1,
       argumentParser,
       lifecycle, logging, signals,
     ],

@@ -44,7 +44,7 @@ import Testing
     "KeyServices": [
       "HostProcess", "HostSystem", "Crypto", "Foundation", "Identity", "OutboundHTTP",
     ],
-    "OpenID": ["Foundation", "OutboundHTTP"],
+    "OpenID": ["Crypto", "Foundation", "HostSystem", "OutboundHTTP", "TextCoding"],
     "Encryption": ["BinaryCoding", "Crypto", "Foundation", "KeyServices", "Store"],
     "ConfigModel": ["TextCoding", "BinaryCoding", "Foundation"],
     "StoreModel": ["ConfigModel"],
@@ -103,6 +103,7 @@ import Testing
       "OpenID", "Compiler", "ConfigModel", "Encryption", "Foundation", "KeyServices",
     ],
     "configsync": [
+      "GRPCServer", "NIOHTTP1",
       "OpenID", "HostProcess", "HostSystem", "TextCoding", "ArgumentParser", "CacheStorage",
       "Compiler",
       "ConfigModel", "ConfigSyncClient", "JSONSchema",
