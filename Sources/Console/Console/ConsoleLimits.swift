@@ -44,6 +44,12 @@ package enum ConsoleLimits {
   static let sessionsOfUser = 20
   static let sessions = 10_000
   static let sessionLifetime = Duration.seconds(8 * 3600)
+  /// The seconds that a person has for the issuer's pages, after which the sign-in fails.
+  static let signInSeconds: Int = 600
+  /// The size of the page's URL past which a sign-in returns to the home page. It must fit a cookie.
+  static let returnPageBytes: Int = 2_000
+  /// The size at which the reason for a failed sign-in is cut on the page.
+  static let signInFailureBytes: Int = 1_000
   /// The pull requests for one source within an hour. A further one gets 429.
   static let pullRequestsAnHour = 30
   /// The commits of a branch that are listed, and the prepared changes that a source keeps.

@@ -2,6 +2,7 @@ package import Daemon
 import Foundation
 import GRPCServer
 package import Identity
+package import OpenID
 
 package struct ConsoleSettings: Sendable {
   let listen: ListenAddress
@@ -11,7 +12,8 @@ package struct ConsoleSettings: Sendable {
   package var name = "configsync"
   package var version = ""
   package var tls = TLSSettings()
-  package var issuer: Issuer?
+  /// The member's issuers. The sign-in page offers those for people.
+  package var issuers: [IssuerSetting] = []
   /// True if people of other machines may read everything while the cluster has permissions switched off.
   package var isAnonymous = false
   /// True if the system may choose a port when the given one is taken.

@@ -29,29 +29,45 @@ package struct MemberStore: ConsoleStore {
       throw ConsoleError(
         .forbidden, "The cluster has permissions switched off, so nobody can sign in.")
     }
-    let call = GRPCCall(
-      path: request.path, metadata: ["token": try await token(for: proof, request)])
-    guard let caller = try? await running.logins.caller(of: call), caller.user != nil else {
-      throw ConsoleError(
-        .unknownUser, "The cluster has no such user, or does not accept the issuer's token.")
-    }
+    let caller: Caller =
+      switch proof {
+      case .token(let token): try await caller(withIssuerToken: token)
+      case .password(let user, let password): try await caller(user, password: password, request)
+      }
     return { try reader(for: caller) }
   }
 
-  private func token(for proof: Proof, _ request: HTTPRequest) async throws -> String {
-    switch proof {
-    case .token(let token): return token
-    case .password(let user, let password):
-      do {
-        return try await running.logins.token(
-          of: user, password: password, over: request.connection)
-      } catch let status as GRPCStatus {
-        if status.code == .invalidArgument { throw ConsoleError.wrongPassword }
-        throw ConsoleError(
-          .unavailable,
-          "The password can't be checked now. That takes a majority (\(status.message)).")
-      }
+  private func caller(withIssuerToken token: String) async throws -> Caller {
+    let caller: Caller
+    do {
+      caller = try await running.logins.caller(withIssuerToken: token)
+    } catch {
+      throw SignInRefusal(message: error.clientMessage, description: error.description)
     }
+    if let user: AuthName = caller.user, member.store.auth.isLocked(user) {
+      let reason: String = "the user '\(LogLimiter.printable(user.description))' is locked out"
+      throw SignInRefusal(message: reason, description: reason)
+    }
+    return caller
+  }
+
+  private func caller(_ user: String, password: String, _ request: HTTPRequest) async throws
+    -> Caller
+  {
+    let token: String
+    do {
+      token = try await running.logins.token(of: user, password: password, over: request.connection)
+    } catch let status as GRPCStatus {
+      if status.code == .invalidArgument { throw ConsoleError.wrongPassword }
+      throw ConsoleError(
+        .unavailable,
+        "The password can't be checked now. That takes a majority (\(status.message)).")
+    }
+    let call = GRPCCall(path: request.path, metadata: ["token": token])
+    guard let caller = try? await running.logins.caller(of: call), caller.user != nil else {
+      throw ConsoleError.wrongPassword
+    }
+    return caller
   }
 
   package func recordReader() throws -> any StoreReader { try reader(for: .cluster) }

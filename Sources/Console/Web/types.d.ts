@@ -187,7 +187,7 @@ type Status = {
 
 /** The answer of each endpoint that reads. */
 type Answers = {
-  session: { hasIssuer: boolean };
+  session: { hasIssuer: boolean; issuers: { name: string; label: string }[]; failure?: string };
   status: Status;
   commits: CommitList;
   [commit: `commits/${string}`]: { commit: Commit; older?: Commit; newer?: Commit };

@@ -14,6 +14,7 @@ package struct HTTPRequest: Sendable {
   package var peer: PeerCertificate?
   /// The connection of the request; nil in a test without one.
   package var connection: ClientConnection?
+  package var version: HTTPVersion = .http1_1
 }
 
 extension HTTPRequest {
@@ -26,7 +27,7 @@ extension HTTPRequest {
     self.init(
       method: head.method, path: String(parts.first ?? ""),
       query: parts.count > 1 ? String(parts[1]) : "", headers: head.headers, body: body,
-      peer: peer, connection: connection)
+      peer: peer, connection: connection, version: head.version)
   }
 
   /// Returns the path with the query, also if a proxy has sent a whole URL (RFC 9112, section

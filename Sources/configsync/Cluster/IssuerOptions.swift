@@ -1,5 +1,4 @@
 import ArgumentParser
-import Console
 import OpenID
 import ServerSettings
 
@@ -89,13 +88,5 @@ struct IssuerOptions: ParsableArguments {
       issuer.requiredClaims[parts[0], default: []].append(parts[1])
     }
     return issuer
-  }
-
-  /// The issuer at which people sign in to the console; nil without one.
-  var forConsole: Issuer? {
-    guard !oidcIssuerUrl.isEmpty else { return nil }
-    return Issuer(
-      url: oidcIssuerUrl, clientID: oidcClientId,
-      secretFile: oidcClientSecretFile.isEmpty ? nil : oidcClientSecretFile)
   }
 }

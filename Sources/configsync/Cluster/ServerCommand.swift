@@ -212,7 +212,7 @@ struct ServerCommand: AsyncParsableCommand {
     )
     var shown = try console.settings(
       tls: options.clientTLS, in: options.dataDirectory, sources: source.sources)
-    shown?.issuer = issuer.forConsole
+    shown?.issuers = options.issuers
     try await runService(logger, console: shown) { console in
       try await withThrowingTaskGroup(of: Void.self) { group in
         if let reconciler {

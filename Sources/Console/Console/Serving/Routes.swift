@@ -114,11 +114,11 @@ final class Routes: Sendable {
     }
     let path = String(request.path.dropFirst(Routes.base.count))
     // The issuer's page sends the browser here. The verifier ties that visit to the console's own page.
-    if path == "oidc/callback" { return await entrance.visitIssuer(request) }
+    if path == "oidc/callback" { return await entrance.finishSignOn(request) }
     try Entrance.checkOrigin(of: request)
     switch (request.method, path) {
-    case (.GET, "oidc/start"): return await entrance.visitIssuer(request)
-    case (.GET, "session"): return try .json(["hasIssuer": settings.issuer != nil])
+    case (.GET, "oidc/start"): return try await entrance.startSignOn(request)
+    case (.GET, "session"): return try entrance.offer(request)
     case (.POST, "session"): return try await entrance.signIn(request)
     case (.DELETE, "session"): return entrance.signOut(request)
     case (.POST, "pull-requests"):

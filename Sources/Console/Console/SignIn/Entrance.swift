@@ -1,21 +1,24 @@
 import Foundation
 import GRPCServer
+import Identity
 import Logging
 import NIOHTTP1
+import OpenID
 import Synchronization
 
 /// The rules by which a request gets a reader: by a session, by a certificate, or while permissions are off.
 final class Entrance: Sendable {
-  /// Seconds that a person has for the issuer's pages.
-  private static let issuerSeconds = 600
-
   private let store: any ConsoleStore
-  private let settings: ConsoleSettings
-  private let logger: Logger
+  let settings: ConsoleSettings
+  let logger: Logger
+  /// The issuers at which people sign in.
+  let issuers: [ConsoleIssuer]
+  let failureLog: LogLimiter = LogLimiter()
   private let sessions = Mutex(SessionTable<ConsoleStore.Access>())
 
   init(to store: any ConsoleStore, _ settings: ConsoleSettings, logger: Logger) {
     (self.store, self.settings, self.logger) = (store, settings, logger)
+    issuers = settings.issuers.filter { $0.signIn && !$0.clientID.isEmpty }.map(ConsoleIssuer.init)
   }
 
   /// Refuses a request that a page of another origin has made. Such a page can't set a header without a
@@ -40,8 +43,17 @@ final class Entrance: Sendable {
       }
     }
     let reader = try await store.access(of: request)()
-    guard reader.user != nil || request.peer != nil || settings.admitsAnybody(asking: request.host)
-    else {
+    guard reader.user == nil, request.peer == nil else { return reader }
+    if !settings.isAnonymous,
+      let sign: String = ProxySigns.first(version: request.version, headers: request.headers)
+    {
+      throw ConsoleError(
+        .forbidden,
+        "Authentication is disabled, so the console responds only on its own machine, and this "
+          + "request came through a proxy (\(sign)). Enable authentication, or start the console "
+          + "with --console-anonymous and --console-url.")
+    }
+    guard settings.admitsAnybody(asking: request.host) else {
       throw ConsoleError(
         .forbidden,
         "The cluster has permissions switched off, so the console answers only on its own machine. "
@@ -64,36 +76,8 @@ final class Entrance: Sendable {
       status: .noContent, headers: ["set-cookie": setting("session", "; Max-Age=0", for: request)])
   }
 
-  /// Answers `oidc/start`, which sends the browser to the issuer, and `oidc/callback`, to which it comes back.
-  func visitIssuer(_ request: HTTPRequest) async -> Reply {
-    let back = settings.address(asked: request.host) + "/console/v1/oidc/callback"
-    // A relative address also holds behind a proxy that adds a path.
-    var headers: HTTPHeaders = ["location": "../../../"]
-    do {
-      guard let issuer = settings.issuer else { throw ConsoleError(.missing, "No issuer is set.") }
-      if request.path.hasSuffix("/start") {
-        let verifier = String.randomSecret()
-        headers = ["location": try await issuer.page(verifier: verifier, returningTo: back)]
-        headers.add(
-          name: "set-cookie",
-          value: setting(
-            "verifier", "\(verifier); SameSite=Lax; Max-Age=\(Entrance.issuerSeconds)", for: request
-          ))
-      } else {
-        let token = try await issuer.token(
-          for: Query(request.query), verifier: cookie("verifier", of: request), returningTo: back)
-        headers.add(name: "set-cookie", value: try await begin(.token(token), request))
-        headers.add(name: "set-cookie", value: setting("verifier", "; Max-Age=0", for: request))
-      }
-    } catch {
-      logger.notice("a sign-in by the issuer has failed", metadata: ["error": "\(error)"])
-      headers = ["location": "../../../#/?issuer=failed"]
-    }
-    return Reply(status: .seeOther, headers: headers)
-  }
-
   /// Begins a session, and returns its cookie.
-  private func begin(_ proof: Proof, _ request: HTTPRequest) async throws -> String {
+  func begin(_ proof: Proof, _ request: HTTPRequest) async throws -> String {
     let access = try await store.signIn(proof, by: request)
     guard let user = try await access().user else { throw ConsoleError.wrongPassword }
     let secret = try sessions.withLock { try $0.begin(for: user, access, at: .now) }
@@ -106,11 +90,11 @@ final class Entrance: Sendable {
     "\(settings.isSecure ? "__Host-" : "")configsync-\(kind)-\(settings.address(asked: request.host).digest.prefix(6))"
   }
 
-  private func setting(_ kind: String, _ value: String, for request: HTTPRequest) -> String {
+  func setting(_ kind: String, _ value: String, for request: HTTPRequest) -> String {
     "\(name(kind, for: request))=\(value); Path=/; HttpOnly" + (settings.isSecure ? "; Secure" : "")
   }
 
-  private func cookie(_ kind: String, of request: HTTPRequest) -> String? {
+  func cookie(_ kind: String, of request: HTTPRequest) -> String? {
     let start = name(kind, for: request) + "="
     return request.headers["cookie"].flatMap { $0.split(separator: ";") }.map {
       $0.trimmingPrefix(" ")
@@ -120,5 +104,5 @@ final class Entrance: Sendable {
 }
 
 extension HTTPRequest {
-  fileprivate var host: String { headers.first(name: "host") ?? "" }
+  var host: String { headers.first(name: "host") ?? "" }
 }

@@ -36,7 +36,8 @@ export const get = (path, query = {}) => ask(path + queryText(query));
 export const send = (method, path, body) =>
   ask(path, { method, headers: { 'configsync-console': '1' }, body: JSON.stringify(body) });
 
-export const issuerPage = `${BASE}oidc/start`;
+/** @type {(issuer: string, page: string) => string} */
+export const issuerPage = (issuer, page) => `${BASE}oidc/start${queryText({ issuer, page })}`;
 
 /** @param {number} after */
 export const events = (after) => new EventSource(`${BASE}events?after=${after}`);

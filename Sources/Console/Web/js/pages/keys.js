@@ -142,7 +142,10 @@ async function keyView(key, at, status) {
   const source = status.sources.find(({ name }) => name === found.source);
   const value =
     found.value === null
-      ? h('p.dim', `There ${at ? 'was' : 'is'} no such key that ${status.user ? `user '${status.user}'` : 'you'} may read.`)
+      ? h(
+          'p.dim',
+          `There ${at ? 'was' : 'is'} no such key that ${status.user ? `user '${status.user}'` : 'you'} may read.`,
+        )
       : h('pre', { tabindex: '0' }, whole ? pretty(whole) : plainValue(found.value));
   return [
     heading(key, at),

@@ -5,11 +5,12 @@ import { fill, h, icon } from '../dom.js';
 
 /** @param {URLSearchParams} query */
 export async function signin(query) {
-  const { hasIssuer } = await get('session');
+  const { issuers, failure } = await get('session');
+  const page = location.search + (query.has('issuer') ? '' : location.hash);
   const wrong = h(
     'p.red',
     { role: 'alert' },
-    query.has('issuer') && "Single sign-on has failed. The server's log says why.",
+    (failure || query.has('issuer')) && `Single sign-on has failed: ${failure ?? "see the server's log"}`,
   );
   const name = h('input', {
     name: 'name',
@@ -28,7 +29,7 @@ export async function signin(query) {
     h('label', h('span', 'Name'), name),
     h('label', h('span', 'Password'), password),
     h('button.main', 'Sign in'),
-    hasIssuer && h('a.button', { href: issuerPage }, 'Use single sign-on'),
+    issuers.map((issuer) => h('a.button', { href: issuerPage(issuer.name, page) }, issuer.label)),
     h(
       'p.small.dim',
       'The same name as for ',
