@@ -14,7 +14,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak record-costs round-trip failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak record-costs round-trip sso failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -107,6 +107,13 @@ record-costs: setup
 # Random documents, or with FILES=FOLDER real files, must come back from every format of `render` as they were committed.
 round-trip: setup build
 	@DOCUMENTS=$(or $(DOCUMENTS),300) SEED=$(or $(SEED),1) FILES='$(abspath $(FILES))' Scripts/scenario.sh Consumers/round-trip
+
+# Signs in to the console and with `login` at two real OIDC issuers, across three key rotations each.
+sso: setup build
+	@Scripts/glewlwyd.sh >/dev/null
+	@Scripts/scenario.sh Console/sso-vault
+	@Scripts/scenario.sh Console/sso-glewlwyd
+	@echo 'Vault and Glewlwyd passed'
 
 # Injects failures, and prints how long `status`, `check`, the console and Prometheus take to report each.
 failures: setup build

@@ -60,6 +60,7 @@ struct ConfigSync: AsyncParsableCommand {
           EndpointCommand.self, SnapshotCommand.self, CompactCommand.self, DefragCommand.self,
           AlarmCommand.self, AuthCommand.self, CertCommand.self, SourceCommand.self,
         ]),
+      CommandGroup(name: "Single sign-on", subcommands: [LoginCommand.self, LogoutCommand.self]),
       CommandGroup(name: "The shell", subcommands: [CompletionCommand.self]),
     ])
 

@@ -181,4 +181,16 @@ struct ImportScenarioTests {
   func inChromium(_ name: String) async throws { try await run("Console/" + name) }
 
   @Test func endpoints() async throws { try await run("Console/endpoints") }
+
+  @Test func behindAProxy() async throws { try await run("Console/proxy") }
+}
+
+@Suite(.serialized) struct LoginScenarioTests {
+  @Test(.enabled(if: pythonOfClient("browser") != nil)) func withAStrictIssuer() async throws {
+    try await run("Console/login")
+  }
+
+  @Test(.enabled(if: isInstalled("vault"))) func withVault() async throws {
+    try await run("Console/sso-vault")
+  }
 }

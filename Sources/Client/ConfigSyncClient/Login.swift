@@ -13,6 +13,8 @@ public struct ClientCredentials: Hashable, Sendable {
   public var password: String
   /// A file with a token for the cluster. It is read again when the cluster no longer accepts the token.
   public var tokenFile: String?
+  /// The source of tokens that replaces the password; nil for none.
+  var source: TokenSource?
 
   public init(user: String, password: String) {
     self.user = user
@@ -50,13 +52,16 @@ final class Login: Sendable {
   /// The user's name if the client logs in with a password.
   var user: String? { credentials.flatMap { $0.user.isEmpty ? nil : $0.user } }
 
-  var token: String? {
-    state.withLock { if case .token(let token) = $0 { token } else { nil } }
+  func token(for recipient: TokenRecipient) -> String? {
+    if let source: TokenSource = credentials?.source { return source.token(for: recipient) }
+    return state.withLock { if case .token(let token) = $0 { token } else { nil } }
   }
 
   /// True if the next request must first exchange the password for a token.
   var needsCluster: Bool {
-    guard let credentials, credentials.tokenFile == nil else { return false }
+    guard let credentials, credentials.tokenFile == nil, credentials.source == nil else {
+      return false
+    }
     return state.withLock { if case .unknown = $0 { true } else { false } }
   }
 
@@ -64,6 +69,9 @@ final class Login: Sendable {
   ///
   /// - Throws: `RPCError`, for instance if the password is wrong.
   func ensure(on connection: Connection, metadata: Metadata = [:]) async throws {
+    if let source: TokenSource = credentials?.source {
+      return try await source.prepare(connection, timeout: timeout)
+    }
     guard let credentials, state.withLock({ if case .unknown = $0 { true } else { false } }) else {
       return
     }
@@ -100,6 +108,7 @@ final class Login: Sendable {
     guard credentials != nil, failure.kind == .refused,
       failure.cause == .invalidToken || failure.cause == .unauthenticated
     else { return false }
+    credentials?.source?.noteRefusal(failure.cause)
     state.withLock { $0 = .unknown }
     return true
   }
@@ -108,6 +117,7 @@ final class Login: Sendable {
 /// Adds the token and `hasleader` to the metadata of a call, and notes when a write is sent.
 struct CallInterceptor: ClientInterceptor {
   let login: Login
+  let recipient: TokenRecipient
 
   @concurrent
   func intercept<Input: Sendable, Output: Sendable>(
@@ -127,7 +137,7 @@ struct CallInterceptor: ClientInterceptor {
         try await producer(writer)
       }
     }
-    guard let token = (Login.current ?? login).token else {
+    guard let token = (Login.current ?? login).token(for: recipient) else {
       return try await next(request, context)
     }
     request.metadata.replaceOrAddString(token, forKey: "token")

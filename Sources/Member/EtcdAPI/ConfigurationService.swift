@@ -13,6 +13,7 @@ struct ConfigurationService: Sendable {
     services.add("/configsync.v1.Configuration/Publish", base.encodedUnary(publish))
     services.add("/configsync.v1.Configuration/Authors", base.unary(authors))
     services.add("/configsync.v1.Configuration/Origin", base.unary(origin))
+    services.add("/configsync.v1.Configuration/Login", base.unary(login))
   }
 
   /// Limit of the versions in a request, so that none keeps a connection for reads for long.

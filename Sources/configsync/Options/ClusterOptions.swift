@@ -3,6 +3,7 @@ import ConfigSyncClient
 import Daemon
 import Foundation
 import Identity
+import OpenID
 import Reconciler
 import StoreModel
 
@@ -43,12 +44,12 @@ struct ClusterOptions: ParsableArguments {
     return settings
   }
 
-  /// Returns the credentials from the flags, or asks for the password.
+  /// Returns the credentials from the flags or the stored login, or asks for the password.
   ///
   /// - Throws: `CommandFailure` if a user is given without a password and there is no terminal.
   func credentials() throws -> ClientCredentials? {
     guard !user.isEmpty else {
-      return tokenFile.isEmpty ? nil : ClientCredentials(tokenFile: tokenFile)
+      return tokenFile.isEmpty ? loginCredentials : ClientCredentials(tokenFile: tokenFile)
     }
     if let colon = user.firstIndex(of: ":") {
       return ClientCredentials(
@@ -62,7 +63,7 @@ struct ClusterOptions: ParsableArguments {
   /// this machine.
   var operatorName: String {
     let user = user.prefix { $0 != ":" }
-    return user.isEmpty ? certifiedName ?? NSUserName() : String(user)
+    return user.isEmpty ? storedLogin?.user ?? certifiedName ?? NSUserName() : String(user)
   }
 
   /// The user that `--cert` names; nil without one.
@@ -199,7 +200,7 @@ extension CommandFailure {
       return "the cluster has no user '\(printableLine(certified))', whom the certificate names"
     }
     if user == nil, cause == .unauthenticated {
-      return "the cluster has permissions switched on: say who you are by --user"
+      return "the cluster has permissions switched on: pass --user, or run 'configsync login'"
     }
     if cause == .permissionDenied, message.contains(/: (user '.*'|this user) .*: etcdserver:/) {
       let advice: String = ". 'configsync auth role grant' gives it to a role"

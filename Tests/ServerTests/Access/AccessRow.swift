@@ -108,6 +108,7 @@ extension AccessRow {
       .root, Configsync_V1_ReplaceRequest.with { ($0.oldID, $0.newID) = (unknown, unknown) }),
     "configsync.v1.Configuration/Authors": .init(
       .read, Configsync_V1_AuthorsRequest.with { $0.versions = [.with { $0.key = key }] }),
+    "configsync.v1.Configuration/Login": .init(.nothing, Configsync_V1_LoginRequest()),
     "configsync.v1.Configuration/Origin": .init(.anyUser, Configsync_V1_OriginRequest()),
     // The changes are for another revision of the permissions, so nothing is done.
     "configsync.v1.Configuration/Publish": .init(

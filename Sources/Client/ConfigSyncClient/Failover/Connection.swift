@@ -27,6 +27,7 @@ final class Connection: Sendable {
   let endpoint: String
   let target: Target
   let socket: SocketState
+  let recipient: TokenRecipient
   let client: GRPCClient<ConnectionTransport>
   private let lastConfirmation: Mutex<ContinuousClock.Instant?> = Mutex(nil)
 
@@ -56,11 +57,13 @@ final class Connection: Sendable {
         config.connection.keepalive = .init(
           time: Connection.quietTime, timeout: Connection.answerTime, allowWithoutCalls: false)
       })
+    let recipient: TokenRecipient = TokenRecipient(isSecure: url.isSecure, address: target.address)
     let client: GRPCClient<ConnectionTransport> = GRPCClient(
-      transport: transport, interceptors: [CallInterceptor(login: login)])
+      transport: transport, interceptors: [CallInterceptor(login: login, recipient: recipient)])
     self.endpoint = url.text
     self.target = target
     self.socket = socket
+    self.recipient = recipient
     self.client = client
     socket.onRetirement { client.beginGracefulShutdown() }
     // The task is unstructured so that closing a client never waits for a silent peer. It ends

@@ -26,6 +26,8 @@ package struct TrustedIssuers: Sendable {
     self.issuers = issuers
   }
 
+  var settings: [IssuerSetting] { issuers.map(\.setting) }
+
   /// Keeps the keys current until the task is cancelled.
   package func run() async {
     await withDiscardingTaskGroup { group in
