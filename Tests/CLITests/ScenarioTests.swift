@@ -23,10 +23,11 @@ private func run(_ scenario: String) async throws {
 }
 
 @Suite(.serialized) struct SecretScenarioTests {
-  @Test(arguments: ["git", "reconcile", "store", "backup"])
+  @Test(arguments: ["git", "plaintext", "reconcile", "store", "backup"])
   func alone(_ name: String) async throws { try await run("Secrets/" + name) }
 
-  @Test(.enabled(if: pythonOfClient("secrets") != nil), arguments: ["sops", "url", "kms"])
+  @Test(
+    .enabled(if: pythonOfClient("secrets") != nil), arguments: ["sops", "sops-forms", "url", "kms"])
   func withSOPSAndMoto(_ name: String) async throws { try await run("Secrets/" + name) }
 
   @Test(

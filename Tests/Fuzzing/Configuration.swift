@@ -34,7 +34,9 @@ private func checkRoundTrip(_ value: ConfigValue) {
   precondition(again?.canonicalJSON(nulls: .kept) == json, "what is written reads back")
 }
 
-func fuzzYAML(_ bytes: [UInt8]) { parse(bytes, YAMLComposer.parse).map(checkRoundTrip) }
+func fuzzYAML(_ bytes: [UInt8]) {
+  parse(bytes) { YAMLComposer.parse($0, &$1) }.map(checkRoundTrip)
+}
 
 func fuzzTOML(_ bytes: [UInt8]) { parse(bytes, TOMLParser.parse).map(checkRoundTrip) }
 
