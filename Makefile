@@ -14,7 +14,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak record-costs round-trip sso failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak record-costs round-trip certificates sso failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -114,6 +114,10 @@ sso: setup build
 	@Scripts/scenario.sh Console/sso-vault
 	@Scripts/scenario.sh Console/sso-glewlwyd
 	@echo 'Vault and Glewlwyd passed'
+
+# Generated certificates must get the same verdicts from etcd and from configsync. `make test` has a short form.
+certificates: setup build
+	@.build-etcd/clients/secrets/bin/python -B Tests/Certificates/differential.py .build/debug/configsync "$$(Scripts/newest-etcd.sh)" $(SETUPS)
 
 # Injects failures, and prints how long `status`, `check`, the console and Prometheus take to report each.
 failures: setup build

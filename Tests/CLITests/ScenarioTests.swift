@@ -104,6 +104,21 @@ private func run(_ scenario: String) async throws {
   func monitoring() async throws { try await run("Health/monitoring") }
 }
 
+@Suite(.serialized) struct CertificateScenarioTests {
+  private static let etcd: String = repository.path + "/.build-etcd/newest/usr/bin/etcd"
+
+  @Test func revocation() async throws { try await run("Health/revocation") }
+
+  @Test(.enabled(if: FileManager.default.fileExists(atPath: etcd)))
+  func verdictsAgreeWithEtcd() async throws {
+    let script: String = repository.path + "/Tests/Certificates/differential.py"
+    let (status, output) = try await executeOnThread(
+      try #require(pythonOfClient("secrets")),
+      ["-B", script, configsyncProgram, CertificateScenarioTests.etcd, "--quick"])
+    #expect(status == 0, "\(output.suffix(4000))")
+  }
+}
+
 @Suite(.serialized) struct AuditScenarioTests {
   @Test(arguments: ["compaction", "costs"])
   func alone(_ name: String) async throws { try await run("Audit/" + name) }
