@@ -14,7 +14,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak record-costs round-trip certificates sso failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak vault-expiry record-costs round-trip certificates sso failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -118,6 +118,11 @@ sso: setup build
 # Generated certificates must get the same verdicts from etcd and from configsync. `make test` has a short form.
 certificates: setup build
 	@.build-etcd/clients/secrets/bin/python -B Tests/Certificates/differential.py .build/debug/configsync "$$(Scripts/newest-etcd.sh)" $(SETUPS)
+
+# Secrets must stay readable for five minutes with Vault tokens that last 10 seconds. DURATION=60 is a shorter run.
+vault-expiry: setup build
+	@AUTH=token Scripts/scenario.sh Secrets/vault-expiry
+	@AUTH=approle Scripts/scenario.sh Secrets/vault-expiry
 
 # Injects failures, and prints how long `status`, `check`, the console and Prometheus take to report each.
 failures: setup build
