@@ -1,16 +1,16 @@
-package import Foundation
+import Foundation
 import Identity
 import OutboundHTTP
 
 /// A request to a service that keeps keys or secrets. Redirections are not followed, since the request
 /// carries credentials.
-package struct ServiceRequest: Sendable {
+struct ServiceRequest: Sendable {
   /// The service's name, for errors.
   let service: String
   let url: URL
-  package var headers: [String: String] = [:]
+  var headers: [String: String] = [:]
   /// The body of a POST; nil for a GET.
-  package var body: Data?
+  var body: Data?
   /// The method, if it isn't GET or POST.
   var method: String?
   /// A PEM file with the authorities to trust; nil for those of the system.
@@ -25,7 +25,7 @@ package struct ServiceRequest: Sendable {
   }
 
   /// - Throws: `KeyServiceError` if the request would cross a network without TLS.
-  package init(to service: String, at address: String) throws(KeyServiceError) {
+  init(to service: String, at address: String) throws(KeyServiceError) {
     guard let url = URL(string: address), let host = url.host, url.user == nil,
       url.scheme == "https"
         || url.scheme == "http" && ["localhost", "127.0.0.1", "::1"].contains(host)
@@ -45,20 +45,6 @@ package struct ServiceRequest: Sendable {
 
   /// The host with its port, as the header `Host` has it.
   var authority: String { (url.host ?? "") + (url.port.map { ":\($0)" } ?? "") }
-
-  /// Sends the request once, and decodes its answer from JSON.
-  ///
-  /// - Parameter refusal: explains an answer with another status than 200. It must not quote the body,
-  ///   which may repeat the request.
-  package func answer<Answer: Decodable>(
-    refusal: (_ status: UInt, _ body: Data) -> String
-  ) async throws(KeyServiceError) -> Answer {
-    let response: ServiceResponse = try await exchange().get()
-    guard response.status == 200 else {
-      throw response.failure(refusal(UInt(response.status), response.body))
-    }
-    return try response.decoded(as: Answer.self)
-  }
 
   /// Sends the request over the network, once.
   func exchange() async -> Result<ServiceResponse, KeyServiceError> {
@@ -88,7 +74,7 @@ package struct ServiceRequest: Sendable {
   }
 
   /// Returns a text with `%` escapes for all but the unreserved characters of RFC 3986.
-  package static func escaped(_ text: some StringProtocol) -> String {
+  static func escaped(_ text: some StringProtocol) -> String {
     text.utf8.map { byte in
       switch Unicode.Scalar(byte) {
       case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": String(Unicode.Scalar(byte))
