@@ -3,11 +3,11 @@
 usage: file_flags.py CONFIGSYNC SOURCES   (file-flags.sh prepares the environment)
 
 The flags come from the program's own description, and the settings from its sources. One that
-file_settings.py doesn't classify is a failure. So is a run that doesn't say that it has withheld the
-value, since it may have stopped before it used the file.
+file_settings.py doesn't classify is a failure. So is a run that doesn't say that it has withheld
+the value, since it may have stopped before it used the file.
 
-By default, each flag is tried at one command. With ALL_COMMANDS=1, it is tried at every command that
-has it, and with every shape of secret. ONLY_CASES=REGEX selects cases by their name.
+By default, each flag is tried at one command. With ALL_COMMANDS=1, it is tried at every command
+that has it, and with every shape of secret. ONLY_CASES=REGEX selects cases by their name.
 """
 
 import itertools
@@ -249,7 +249,7 @@ def output_of(words: list[str], variables: dict[str, str], directory: str, until
 
 
 def run(program: Program, case: Case, secret: str) -> Iterator[str]:
-    """Runs a case in a new directory, which the scenario searches later, and yields its problems."""
+    """Runs a case in a new directory, which the scenario searches later. Yields its problems."""
     directory = tempfile.mkdtemp(dir=os.environ["RUNS"])
     file = Path(directory, "file")
     file.write_text(

@@ -20,9 +20,9 @@ LISTEN = "--listen-cert-file $CERT --listen-key-file $KEY"
 ISSUER = "--oidc-issuer-url $CLOSED --oidc-client-id c"
 FORGE = "--status-forge gitea --status-api $CLOSED --status-repository a/b"
 
-# The flags that name a file with keys, tokens or certificates, or a config file that may be mistaken
-# for one. Each has the flags with which a command gets as far as reading it. `COMMAND FLAG` is an
-# entry for one command.
+# The flags that name a file with keys, tokens or certificates, or a config file that may be
+# mistaken for one. Each has the flags with which a command gets as far as reading it.
+# `COMMAND FLAG` is an entry for one command.
 READ: dict[str, str] = {
     "cacert": CLIENT,
     "cert": f"{CLIENT} {PAIR}",
@@ -110,7 +110,7 @@ WRITTEN: dict[str, str] = {
     "cert issue <name>": "--dir $CERTS",
 }
 
-# The flags and arguments whose name or help suggests a file, but that name none with keys or tokens.
+# The flags and arguments whose name or help suggests a file, but not one with keys or tokens.
 OTHER: frozenset[str] = frozenset(
     """
     <directory> <file> <files> <folder> <key> <names> <path> <plan>
@@ -118,7 +118,7 @@ OTHER: frozenset[str] = frozenset(
     auth-token-ttl client-cert-allowed-hostname client-cert-user git-user initial-cluster-token
     new-password password peer-cert-allowed-cn peer-cert-allowed-hostname secret-refresh
     secret-repository operator-without-secrets oidc-jwks-refresh vault-auth-mount
-    """.split()
+    """.split()  # noqa: SIM905 (a list would take a line for each name)
 )
 
 # The arguments without which a command doesn't start its work.
@@ -219,8 +219,8 @@ SETTINGS: dict[tuple[str, str], list[str]] = {
 
 AWS_KEY = "--encryption-config $AWS_CONFIG"
 
-# The environment variables of other tools that name a file: a command that reads each, and the other
-# variables that it needs.
+# The environment variables of other tools that name a file: a command that reads each, and the
+# other variables that it needs.
 VARIABLES: dict[str, tuple[str, str]] = {
     "SOPS_AGE_KEY_FILE": ("apply --repo $SEALED_REPO", ""),
     "VAULT_CACERT": (f"apply {VAULT} --vault-token-file $TOKEN", ""),
@@ -238,7 +238,5 @@ VARIABLES: dict[str, tuple[str, str]] = {
 # The names in the sources that look like settings for files, but whose missing file is no error, or
 # that are no settings of configsync.
 NOT_REPORTED: frozenset[str] = frozenset(
-    """
-    AWS_CONFIG_FILE AWS_SHARED_CREDENTIALS_FILE SSL_CERT_FILE CONFIGSYNC_FILE cookieFile
-    """.split()
+    ["AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "SSL_CERT_FILE", "cookieFile"]
 )
