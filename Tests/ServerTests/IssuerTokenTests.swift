@@ -106,11 +106,14 @@ struct IssuerTokenTests {
   @Test func theMembersOwnTokensAreRefusedWithTheirCause() async throws {
     var fixture = try ClusterFixture(count: 1)
     let secret: String = folder.path + "/secret"
-    try Data("secret".utf8).write(to: URL(fileURLWithPath: secret))
+    let bytes: Data = Data(repeating: UInt8(ascii: "s"), count: 32)
+    try bytes.write(to: URL(fileURLWithPath: secret))
     fixture.members[0].authToken = "jwt,sign-method=HS256,priv-key=\(secret)"
     func own(_ claims: [String: Any]) throws -> ClientCredentials {
       let usual: [String: Any] = ["username": "root", "revision": 1]
-      return try token(usual.merging(claims) { $1 }, header: #"{"alg":"HS256"}"#, signature: shared)
+      return try token(usual.merging(claims) { $1 }, header: #"{"alg":"HS256"}"#) {
+        Data(HMAC<SHA256>.authenticationCode(for: $0, using: SymmetricKey(data: bytes)))
+      }
     }
     let refused: [(String, ClientCredentials)] = [
       ("expired at 2001", try own(["exp": 1_000_000_000])),
