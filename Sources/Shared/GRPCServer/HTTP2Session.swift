@@ -110,6 +110,11 @@ final class HTTP2Session {
       nghttp2_settings_entry(
         settings_id: Int32(NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE.rawValue),
         value: UInt32(limits.headerBytes)),
+      // SwiftNIO's client can't split headers into frames, and a token with many groups needs more
+      // than the default of 16 KiB.
+      nghttp2_settings_entry(
+        settings_id: Int32(NGHTTP2_SETTINGS_MAX_FRAME_SIZE.rawValue),
+        value: UInt32(max(limits.headerBytes, 16 << 10))),
     ]
     try check(
       nghttp2_submit_settings(session, UInt8(NGHTTP2_FLAG_NONE.rawValue), settings, settings.count))

@@ -58,6 +58,10 @@ says 1 'permission denied' configsync put /b/key 2 --token-file token
 eventually grep -q '"user":"oidc:ada"' data/audit.jsonl
 says 0 '"kvs"' curl -s -H "Authorization: bearer $(cat token)" -d '{"key": "L2Eva2V5"}' "$CONFIGSYNC_ENDPOINTS/v3/kv/range"
 
+# A token with hundreds of groups exceeds HTTP/2's default frame size.
+token one "$staff" '{groups: ([range(400) | "a-group-with-a-rather-long-name-number-\(.)-of-the-company"] + ["team"])}'
+reads
+
 # An issuer names only its own users and groups.
 token job "$ci" '{sub: "deploy", owner: 42}'
 eventually reads
@@ -72,6 +76,7 @@ token one "${staff%/}" '{}'
 refused 'is not trusted'
 token one "$staff" '{exp: 5}'
 refused 'expired at 1970-01-01T00:00:05Z: etcdserver: invalid auth token'
+says 1 'the token expired' configsync watch /a/key --token-file token
 logs server 'expired at 1970-01-01T00:00:05Z'
 says 0 '"message":"etcdserver: invalid auth token","detail":"the token expired' \
   curl -s -H "Authorization: $(cat token)" -d '{"key": "L2Eva2V5"}' "$CONFIGSYNC_ENDPOINTS/v3/kv/range"

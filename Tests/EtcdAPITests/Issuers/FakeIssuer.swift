@@ -87,15 +87,17 @@ final class FakeIssuer: Sendable {
 
   func writeFile(_ bytes: Data) throws { try bytes.write(to: URL(fileURLWithPath: keyFile)) }
 
-  /// Returns the member's keys for this issuer. No limit expires during a test.
-  func keys(_ change: (inout IssuerSetting) -> Void = { _ in }) async throws -> IssuerKeys {
+  /// Returns the member's keys for this issuer. By default, no limit expires during a test.
+  func keys(wait: Duration = .seconds(3600), _ change: (inout IssuerSetting) -> Void = { _ in })
+    async throws -> IssuerKeys
+  {
     var setting: IssuerSetting = IssuerSetting()
     setting.url = FakeIssuer.url
     setting.clientID = "app"
     setting.keyRefresh = .seconds(3600)
     change(&setting)
     let limits = IssuerKeyLimits(
-      spacing: .zero, retry: .seconds(1800), wait: .seconds(3600), missLifetime: .seconds(3600))
+      spacing: .zero, retry: .seconds(1800), wait: wait, missLifetime: .seconds(3600))
     return try await IssuerKeys(
       setting, client: IssuerClient(url: setting.url) { try self.respond(to: $0) },
       directory: folder.path, limits: limits, logger: logger)

@@ -41,6 +41,16 @@ struct IssuerKeysTests {
     #expect(issuer.fetches == 1)
   }
 
+  @Test func aFetchThatTakesTooLongIsNamedAsTheCause() async throws {
+    let keys: IssuerKeys = try await FakeIssuer(first).keys(wait: .zero)
+    let token: SignedToken = try first.token()
+    let refusal = await #expect(throws: TokenRefusal.self) { try await keys.verify(token) }
+    #expect(refusal?.description.contains("has not responded in time") == true)
+    await keys.refresh(at: .now)
+    #expect(await keys.refusal(of: token) == nil)
+    #expect(!keys.figures.isFailing)
+  }
+
   @Test func refreshesPeriodicallyAndKeepsKeysThroughFailures() async throws {
     let issuer: FakeIssuer = try FakeIssuer(first, second)
     let keys: IssuerKeys = try await issuer.keys()

@@ -72,6 +72,11 @@ struct IssuerKeyState: Sendable {
     nextRefresh = now + min(limits.retry, setting.keyRefresh)
   }
 
+  /// Records that a request stopped waiting for a fetch, so that its refusal blames the issuer.
+  mutating func noteSlowFetch() {
+    if fetchProblem == nil { fetchProblem = "the issuer has not responded in time" }
+  }
+
   mutating func fetchedCorruptSet(_ problem: String, at now: ContinuousClock.Instant) {
     fetchFailed(problem, at: now)
     isFetchedSetCorrupt = true

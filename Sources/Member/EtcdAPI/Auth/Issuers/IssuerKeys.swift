@@ -145,8 +145,8 @@ final class IssuerKeys: Sendable {
     wakeups.continuation.yield()
     await withDiscardingTaskGroup { [limits] group in
       group.addTask {
-        // After a cancellation, nobody waits any more.
-        try? await Task.sleep(for: limits.wait)
+        do { try await Task.sleep(for: limits.wait) } catch { return }
+        self.state.withLock { $0.noteSlowFetch() }
         waiter.finish()
       }
       for await _ in changes where state.withLock({ $0.keys }).verify(token) == .valid { break }
