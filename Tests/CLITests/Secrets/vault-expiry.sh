@@ -10,15 +10,35 @@ duration=${DURATION:-300}
 
 api() { curl -sSf -H "X-Vault-Token: $VAULT_TOKEN" "$VAULT_ADDR/v1/$1" -d "${2:-"{}"}"; } # PATH [JSON]
 url() { echo "http://127.0.0.1:${ports[$1]}"; }
-new_token() { api auth/token/create '{"policies": ["shop"], "period": "10s"}' | jq -r .auth.client_token >"$work/$1"; }
+new_token() { api auth/token/create '{"policies": ["shop"], "period": "10s"}' | jq -r .auth.client_token >"$work/$1.token"; }
 is_wrapped_with() { same "$(configsync secret master status | grep -c "wrapped with version $1\$")" 3; }
 count() { jq -c "select(.type == \"response\" and $1)" "$work/audit.json" | wc -l; }
+
+renew_tokens() {
+  local file
+  while sleep 2; do
+    for file in "$work"/*.token; do api auth/token/renew "{\"token\": \"$(<"$file")\"}" >/dev/null; done
+  done
+}
+
+# Waits until all members have the secret. A token would expire before a slow machine has started its process, so the
+# scenario renews the tokens meanwhile.
+await_start() {
+  [ "$auth" != token ] || background renewer renew_tokens
+  await_password
+  [ "$auth" != token ] || stop renewer
+}
+
+await_password() {
+  local number
+  for number in 0 1 2; do eventually has /app/password "$password" --endpoints "$(url "$number")"; done
+}
 
 start_member() { # NUMBER
   local login="roleId: shop, secretIdFile: secret-id"
   if [ "$auth" = token ]; then
-    login="tokenFile: token$1"
-    [ -e "$work/token$1" ] || new_token "token$1"
+    login="tokenFile: m$1.token"
+    [ -e "$work/m$1.token" ] || new_token "m$1"
   fi
   # Without a grace period, a single failed check makes reads fail.
   printf 'apiVersion: configsync/v1\nmasterKeys: [vault: {key: k, %s}]\ncheckInterval: 2s\ngrace: 0s\n' "$login" >"$work/m$1.yaml"
@@ -48,7 +68,7 @@ rotate_and_retire() { # VERSION
 change_password() { # VALUE
   password=$1
   api secret/data/db "{\"data\": {\"password\": \"$password\"}}" >/dev/null
-  for number in 0 1 2; do eventually has /app/password "$password" --endpoints "$(url "$number")"; done
+  await_password
 }
 
 restart_leader() {
@@ -57,7 +77,7 @@ restart_leader() {
     [[ $(curl -s "$(url "$number")/metrics") = *$'\netcd_server_is_leader 1'* ]] || continue
     stop "m$number"
     start_member "$number"
-    eventually has /app/password "$password" --endpoints "$(url "$number")"
+    await_start
     return
   done
   false
@@ -84,15 +104,15 @@ echo 'password: !from vault:secret/db#password' >app.yaml
 commit
 
 for number in 0 1 2; do start_member "$number"; done
-eventually configsync get --prefix /none
 login=(--vault-role-id shop --vault-secret-id-file "$work/secret-id")
 if [ "$auth" = token ]; then
-  new_token reconciler-token
-  login=(--vault-token-file "$work/reconciler-token")
+  new_token reconciler
+  login=(--vault-token-file "$work/reconciler.token")
 fi
 # The reconciler reads the secret less often than its token expires.
 background reconciler "$program" run --repo . --interval 1s --secret-refresh 15s "${login[@]}"
-change_password one
+password=one
+await_start
 
 start=$SECONDS reads=0
 read_until 20
@@ -107,7 +127,7 @@ change_password three
 read_until 100
 for number in 0 1 2; do stop "m$number"; done
 for number in 0 1 2; do start_member "$number"; done
-for number in 0 1 2; do eventually has /app/password three --endpoints "$(url "$number")"; done
+await_start
 
 same "$(cat "$work"/{m?,reconciler}.log | grep -c -e MASTERKEY -e "can't be kept valid" || true)" 0
 same "$(count '(.error // "") != ""')" 0
