@@ -6,7 +6,7 @@ echo 'size: 1' >app.yaml
 cat >access.yaml <<'END'
 apiVersion: configsync/v1
 roles: {app: [{prefix: /app/, access: readwrite}]}
-bindings: [{role: app, identities: [bob, eve]}]
+bindings: [{role: app, identities: [bob, eve], groups: ["oidc:On Call"]}]
 END
 commit
 as() { env -u ETCDCTL_USER CONFIGSYNC_USER="$1:pw" "$program" "${@:2}"; }
@@ -23,7 +23,18 @@ prepare() {
   same "$(configsync auth status -o json | jq .locked)" null
 }
 
-serve_plain --bcrypt-cost 4 --listen-console "$CONSOLE"
+b64() { basenc --base64url -w0 | tr -d =; }
+openssl genpkey -algorithm ed25519 -out "$work/issuer.key"
+jq -n --arg x "$(openssl pkey -in "$work/issuer.key" -pubout -outform DER | tail -c 32 | b64)" \
+  '{keys: [{kty: "OKP", crv: "Ed25519", kid: "one", x: $x}]}' >"$work/jwks.json"
+issuer=http://127.0.0.1:${ports[6]}
+printf %s.%s "$(printf '{"alg":"EdDSA","kid":"one"}' | b64)" "$(jq -cn --arg iss "$issuer" \
+  '{iss: $iss, aud: "app", sub: "mallory", groups: ["On Call"], exp: (now + 86400)}' | b64)" >"$work/signed"
+echo "$(<"$work/signed").$(openssl pkeyutl -sign -inkey "$work/issuer.key" -rawin -in "$work/signed" | b64)" >"$work/token"
+mallory=(env -u CONFIGSYNC_USER CONFIGSYNC_TOKEN_FILE="$work/token" "$program")
+
+serve_plain --bcrypt-cost 4 --listen-console "$CONSOLE" --oidc-issuer-url "$issuer" --oidc-client-id app \
+  --oidc-jwks-file "$work/jwks.json" --oidc-groups-claim groups
 prepare
 for change in 'user take-role eve app' 'user delete eve' 'user give-role root app' 'role grant app read /x' \
   'role revoke app --prefix /app/' 'role delete app'; do
@@ -45,18 +56,27 @@ with_token() { curl -sS --fail-with-body -H "Authorization: $token" "$CONFIGSYNC
 says 0 '"count":"1"' with_token kv/range "{\"key\": \"$(printf /app/size | base64)\"}"
 post session '{"name": "bob", "password": "pw"}'
 background watch env CONFIGSYNC_USER=bob:pw "$program" watch --prefix /app/
-watching() { configsync put /app/size 1 && grep -q /app/size "$work/watch.log"; }
-eventually watching
+watching() { configsync put /app/size 1 && grep -q /app/size "$work/$1.log"; }
+eventually watching watch
 says 0 '"isEnforced" : true' configsync auth user lock bob -o json
 ends watch 1
 says 22 'permission denied' with_token kv/range "{\"key\": \"$(printf /app/size | base64)\"}"
 says 22 'permission denied' with_token lease/grant '{"TTL": 60}'
 says 22 'Sign in first' ask status
-says 1 bob as bob get /app/size
+says 1 'authentication failed' as bob get /app/size
 says 0 'bob  (locked out)' configsync auth user list
 says 0 'locked out: bob' configsync auth status
 says 0 'role=configsync:locked:bob' configsync auth audit "$work/data/audit.jsonl"
+
+# It also holds for someone who is no user, and has a role through a group.
+"${mallory[@]}" put /app/size 1
+background group "${mallory[@]}" watch --prefix /app/
+eventually watching group
 says 0 'there was no user' configsync auth user lock oidc:mallory
+ends group 1
+says 1 'locked out' "${mallory[@]}" get /app/size
+configsync auth user unlock oidc:mallory
+says 0 1 "${mallory[@]}" get /app/size
 
 # It outlasts the reconciler and a restore, and unlocking revives no token.
 apply
@@ -69,11 +89,11 @@ stop server && rm -r "$work/data"
 configsync snapshot restore "$work/backup" --data-dir "$work/data" --initial-cluster-token restored \
   --initial-advertise-peer-urls "http://127.0.0.1:${ports[1]}"
 serve_plain --bcrypt-cost 4 --initial-cluster-token restored
-says 1 bob as bob get /app/size
+says 1 'authentication failed' as bob get /app/size
 configsync auth user delete bob
 configsync auth user add bob --new-password pw
 configsync auth user give-role bob app
-says 1 bob as bob get /app/size
+says 1 'authentication failed' as bob get /app/size
 stop server && rm -r "$work/data"
 
 # etcd can't refuse a user, so the user loses its roles, and the reconciler withholds them.

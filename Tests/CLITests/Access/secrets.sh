@@ -75,7 +75,7 @@ commit
 says 1 private-value apply
 rm "$work/commands.log"
 says 1 'other.yaml:3:7: schema.value error' as tom status
-says 0 other.yaml as tom log -o json
+says 0 acme as tom log -o json
 says 0 db as tom history /app/host
 says 1 'was refused' as tom wait --revision "$(git rev-parse HEAD)"
 says 0 '' as tom wait --revision "$(git rev-parse HEAD~)" --consumers /app/ --at-least 0
