@@ -216,7 +216,8 @@ targets += module(
     "KeyServices", "Reconciler", "Sealing", "Records", "StoreModel", lifecycle, logging, nioHTTP1,
   ])
 targets += module(
-  "ServerSettings", in: .member, ["OpenID", "Compiler", "ConfigModel", "Encryption", "KeyServices"])
+  "ServerSettings", in: .member,
+  ["OpenID", "Compiler", "ConfigModel", "Encryption", "HostSystem", "KeyServices"])
 targets += module(
   "Server", in: .member,
   [

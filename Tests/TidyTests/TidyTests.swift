@@ -100,7 +100,7 @@ import Testing
       "Store",
     ],
     "ServerSettings": [
-      "OpenID", "Compiler", "ConfigModel", "Encryption", "Foundation", "KeyServices",
+      "OpenID", "Compiler", "ConfigModel", "Encryption", "Foundation", "HostSystem", "KeyServices",
     ],
     "configsync": [
       "GRPCServer", "NIOHTTP1",

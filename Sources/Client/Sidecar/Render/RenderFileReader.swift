@@ -200,6 +200,12 @@ package struct RenderFileReader: SettingsFileReader {
       invalid(member.value.span, "\(member.key) contains a NUL byte")
       return nil
     }
+    guard !SecretPath.isKeyOrToken(written) else {
+      invalid(
+        member.value.span, "\(member.key) looks like a key or token (not shown), but must be a path"
+      )
+      return nil
+    }
     let directory: FilePath = FilePath(path).parent
     let isComplete: Bool = written.hasPrefix("/") || directory == FilePath(".")
     return isComplete ? written : (directory / written).description

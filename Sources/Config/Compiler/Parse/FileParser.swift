@@ -109,6 +109,8 @@ public func readYAML(
       diagnostics[index].message = "no anchor is defined for this alias"
     } else if found.code == .yamlTag {
       diagnostics[index].message = "this tag is not allowed here"
+    } else if found.code == .textColon {
+      diagnostics[index].message = "a colon without a space after it doesn't start a value"
     } else if found.message.contains("is a number, and published as") {
       diagnostics[index].message = "the leading zero of this number is dropped"
       diagnostics[index].hint = "quote the value to keep it"

@@ -52,9 +52,11 @@ public struct HumanRenderer {
     var text = bold("\(HumanRenderer.visible(span.file)):\(span.start.line):\(span.start.column): ")
     text += color(severity + ":", diagnostic.severity) + " "
     text += "\(HumanRenderer.visible(diagnostic.message)) [\(diagnostic.code.rawValue)]\n"
-    // The line of a malformed secret may hold it in clear text.
+    // The line of a malformed secret may hold it in clear text, and so may a `!from file:` that
+    // names no file.
     text +=
-      diagnostic.code == .secretMalformed || diagnostic.code.isExposedSecret
+      [.secretMalformed, .secretUnopened].contains(diagnostic.code)
+        || diagnostic.code.isExposedSecret
       ? alone(diagnostic.hint) : excerpt(span, note: diagnostic.hint, diagnostic.severity)
     for related in diagnostic.related {
       let place = related.span

@@ -70,7 +70,9 @@ struct ExternalSecrets {
       let name: String =
         isEntry || SecretPath.hasPathShape(path)
         ? "'\(path)'" : "of that name (not shown: it may be a secret)"
-      let place: String = SecretPath.isSafeToShow(folder) ? "'\(folder)'" : "of --secret-folder"
+      let place: String =
+        SecretPath.isSafeToShow(folder)
+        ? "'\(folder)'" : "of --secret-folder (not shown: it may be a secret)"
       throw SecretFailure(.inaccessible, "there is no file \(name) in the folder \(place)")
     }
     let value = Plaintext(entered: try PrivateFile.read(file))
