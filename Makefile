@@ -109,11 +109,13 @@ round-trip: setup build
 	@DOCUMENTS=$(or $(DOCUMENTS),300) SEED=$(or $(SEED),1) FILES='$(abspath $(FILES))' Scripts/scenario.sh Consumers/round-trip
 
 # Signs in to the console and with `login` at two real OIDC issuers, across three key rotations each.
+sso: export ROTATIONS ?= 3
 sso: setup build
 	@Scripts/glewlwyd.sh >/dev/null
 	@Scripts/scenario.sh Console/sso-vault
 	@Scripts/scenario.sh Console/sso-glewlwyd
-	@echo 'Vault and Glewlwyd passed'
+	@Scripts/scenario.sh Console/login-plaintext
+	@echo 'single sign-on passed'
 
 # Generated certificates must get the same verdicts from etcd and from configsync. `make test` has a short form.
 certificates: setup build

@@ -23,7 +23,7 @@ package struct ClientSignIn: Sendable {
 extension ConfigClient {
   /// Returns nil if the server is etcd, or a member of release 0.10.
   package func signIn() async throws -> ClientSignIn? {
-    try await repeatable { [self] connection in
+    try await send(policy: .localRead) { [self] connection in
       let response: Configsync_V1_LoginResponse
       do {
         response = try await Configsync_V1_Configuration.Client(wrapping: connection.client)
@@ -45,7 +45,7 @@ extension ConfigClient {
   ///
   /// - Throws: `ClientError`, also if a token would reach the member in plaintext over a network.
   package func clusterIDForLogin() async throws -> UInt64 {
-    try await repeatable { [self] connection in
+    try await send(policy: .localRead) { [self] connection in
       guard connection.recipient.isConfidential else {
         throw TokenSource.plaintextRefusal(of: connection.endpoint)
       }

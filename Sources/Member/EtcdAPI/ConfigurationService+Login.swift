@@ -6,12 +6,11 @@ import SwiftProtobuf
 
 extension ConfigurationService {
   /// Answers anyone, since a person needs the issuer before having a token. The console's sign-in
-  /// page reveals the same URLs and client IDs.
+  /// page reveals the same URLs and client IDs. It needs no quorum, so that people can log in during
+  /// an outage.
   func login(
     _ request: Configsync_V1_LoginRequest, _ session: Session
   ) async throws -> Configsync_V1_LoginResponse {
-    // The caller's user may have been created a moment ago, at another member.
-    try await base.member.readBarrier()
     var response: Configsync_V1_LoginResponse = Configsync_V1_LoginResponse()
     response.issuers = base.tokens.issuers.settings.filter(\.signIn).map { setting in
       var issuer: Configsync_V1_LoginResponse.Issuer = Configsync_V1_LoginResponse.Issuer()

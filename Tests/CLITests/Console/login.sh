@@ -8,8 +8,6 @@ eventually curl -f "$issuer/keys"
 approve() { location "$1"; }
 control() { curl -fsS "$issuer/control" -d "$1" >/dev/null; }
 seen() { same "$(curl -fsS "$issuer/control" | jq -c "$1")" "$2"; } # FILTER JSON
-# Breaks the stored token's signature, so that the cluster rejects it before it expires.
-spoil_token() { sed -i -E 's/("idToken" *: "[^.]*\.[^.]*\.)......../\1AAAAAAAA/' "$logins"; }
 
 echo 'a+b%41:c d' >"$work/secret"
 cat >"$work/issuers.yaml" <<END
@@ -56,7 +54,7 @@ has /payments/limit 5
 seen '[.refreshes > 1, .reuses]' '[true,0]'
 
 # A watch reconnects with a token whose key is gone.
-background watch "$program" watch --prefix /payments/ --rev 2
+background watch "$program" watch --prefix /payments/ --from-revision 2
 logs watch /payments/limit
 ends server 0 TERM
 control key=second

@@ -12,3 +12,13 @@ with opened() as page:
     visit(page, "/commits", "Changed by hand")
     visit(page, "/compare", "0 keys differ")
     visit(page, "/cluster", "1 of 1 members healthy")
+
+    # A link survives a failed attempt, whose page names the user.
+    page.context.clear_cookies()
+    visit(page, "/keys:/a/?at=2", "Sign in")
+    link = page.url
+    for outcome, text in (("stranger", "'oidc:x' does not exist"), ("right", "key")):
+        use(page, "Use single sign-on")
+        page.get_by_role("link", name=outcome).click()
+        shows(page, text)
+        assert page.url == link, page.url

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Glewlwyd as the issuer: three key rotations with roles from a group, the device flow, and a client that is registered
+# Glewlwyd as the issuer: key rotations with roles from a group, the device flow, and a client that is registered
 # only for HTTP Basic although the issuer advertises both methods. `make sso` runs this.
 # shellcheck source=Tests/CLITests/Console/sso.sh
 source "${0%/*}/sso.sh"
@@ -65,4 +65,8 @@ says 1 'configsync login' configsync get /payments/limit
 start_login --device
 says 0 deviceComplete approve "$page"
 ends login 0
-has /payments/limit 3
+has /payments/limit "$ROTATIONS"
+
+# Glewlwyd refreshes only the access token, so a rejected ID token takes a new login.
+spoil_token
+says 1 "did not renew the ID token. Run 'configsync login'" configsync get /payments/limit

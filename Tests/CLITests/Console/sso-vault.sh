@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Vault as the issuer, behind a private CA: the console and `login` across three key rotations, with roles from a group.
+# Vault as the issuer, behind a private CA: the console and `login` across key rotations, with roles from a group.
 # shellcheck source=Tests/CLITests/Console/sso.sh
 source "${0%/*}/sso.sh"
 mkdir "$work/tls"

@@ -5,7 +5,7 @@
 source "${BASH_SOURCE[0]%/*}/console.sh"
 unset XDG_STATE_HOME BROWSER DISPLAY WAYLAND_DISPLAY
 export CONFIGSYNC_REDIRECT_URL=http://127.0.0.1:${ports[5]}/callback
-callback=$CONSOLE/console/v1/oidc/callback
+export ROTATIONS=${ROTATIONS:-1} callback=$CONSOLE/console/v1/oidc/callback
 logins=$HOME/.local/state/configsync/logins.json
 
 as_root() { configsync "$@" --user root:rootpw; }
@@ -23,7 +23,7 @@ admit_payments() {
 
 # Signs in to the console with new cookies, and prints the URL at which the browser ends.
 console_sign_in() { # [QUERY]
-  local url=$CONSOLE/console/v1/oidc/start?${1:-} jar=(-b "$work/cookies" -c "$work/cookies")
+  local url="$CONSOLE/console/v1/oidc/start?${1:-}" jar=(-b "$work/cookies" -c "$work/cookies")
   rm -f "$work/cookies"
   url=$(location "${jar[@]}" "$url")
   while [[ $url != "$CONSOLE"/* ]]; do url=$(location "${jar[@]}" "$(approve "$url")"); done
@@ -44,12 +44,15 @@ log_in() { # CODE [FLAG...]
   ends login "$1"
 }
 
+# Breaks the stored token's signature, so that the cluster rejects it before it expires.
+spoil_token() { sed -i -E 's/("idToken" *: "[^.]*\.[^.]*\.)......../\1AAAAAAAA/' "$logins"; }
+
 key_id() { jq -r '.logins[0].idToken | split(".")[0] | gsub("-"; "+") | gsub("_"; "/") | @base64d | fromjson.kid' "$logins"; }
 
-# Signs in to the console and at the terminal, before and after each of three calls of `rotate`. Nothing is retried.
+# Signs in to the console and at the terminal, before and after each of $ROTATIONS calls of `rotate`. Nothing is retried.
 across_rotations() { # USER [LOGIN FLAG...]
   local round
-  for round in 0 1 2 3; do
+  for ((round = 0; round <= ROTATIONS; round++)); do
     ((round == 0)) || rotate "$round"
     # Each of the two is the first to present a new key at least once.
     ((round % 2 == 0)) || log_in 0 "${@:2}"
@@ -62,5 +65,5 @@ across_rotations() { # USER [LOGIN FLAG...]
     says 1 "$1" configsync get /other/limit
     key_id >>"$work/key-ids"
   done
-  same "$(sort -u "$work/key-ids" | wc -l)" 4
+  same "$(sort -u "$work/key-ids" | wc -l)" $((ROTATIONS + 1))
 }
