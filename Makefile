@@ -14,7 +14,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak vault-expiry record-costs round-trip certificates sso failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image installs upgrade test scenario debian check demo bench soak vault-expiry record-costs round-trip file-flags certificates sso failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -125,6 +125,11 @@ certificates: setup build
 vault-expiry: setup build
 	@AUTH=token Scripts/scenario.sh Secrets/vault-expiry
 	@AUTH=approle Scripts/scenario.sh Secrets/vault-expiry
+
+# Passes a marked secret to every flag and setting that names a file; `make test` takes a sample.
+# CASES=exhaustive tries each flag at every command, and every shape of secret.
+file-flags: setup build
+	@CASES=$(or $(CASES),all) Scripts/scenario.sh Secrets/file-flags
 
 # Injects failures, and prints how long `status`, `check`, the console and Prometheus take to report each.
 failures: setup build

@@ -41,7 +41,7 @@ says 1 "user 'ada' has no permission to write the key '/bob/b'" \
   configsync txn --user ada:adapw <<<$'\nput /ada/a 1\nput /bob/b 1\n\n'
 says 1 "user 'ada' has no permission for this UserList request" configsync auth user list --user ada:adapw
 logs server "user 'ada' has no permission to write the key '/bob/a'"
-same "$(etcdctl --user ada:adapw get /bob/a 2>&1 | tail -n 1)" 'Error: etcdserver: permission denied'
+same "$(etcdctl --user ada:adapw get /bob/a 2>&1 | tail -n 1 || true)" 'Error: etcdserver: permission denied'
 
 # A CN names no user unless the members are told so.
 for command in get watch; do

@@ -21,14 +21,14 @@ mkdir "$work"/{inputs,runs}
 echo 'replicas: 1' >app.yaml && commit
 serve
 says 0 applied apply
-variant PLAIN_REPO 'a: 1'
+export PLAIN_REPO=$PWD
 variant VAULT_REPO 'password: !from vault:secret/db#password'
 variant FILE_REPO 'password: !from file:token'
 variant SEALED_REPO 'a: 1'
 (cd "$SEALED_REPO" && seal db.yaml password secret && commit)
 for kind in SSH PGP; do
   variant "${kind}_SIGNED_REPO" 'a: 1'
-  (cd "$work/inputs/${kind}_SIGNED_REPO" && echo 'signatures: required' >>configsync.yaml && commit)
+  (cd "$work/inputs/${kind}_SIGNED_REPO" && echo 'signatures: required' >>configsync.yaml && commit && commit)
   sign "$work/inputs/${kind}_SIGNED_REPO" "$kind"
 done
 
@@ -62,6 +62,6 @@ grep -q CONFIGSYNC_VAULT_TOKEN_FILE "$work"/runs/*/settings-environment.txt
 # The watch has seen every record that was ever written, and the search below covers its output.
 configsync put /last 1 >/dev/null
 logs records /last
-[ -n "${ONLY_CASES:-}" ] || logs records 'not shown'
+logs records 'not shown'
 same "$(grep -rlia "$mark" "$work" --exclude-dir=inputs || true)" ''
 same "$(find "$work" -iname "*$mark*")" ''

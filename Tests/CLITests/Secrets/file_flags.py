@@ -6,8 +6,9 @@ The flags come from the program's own description, and the settings from its sou
 file_settings.py doesn't classify is a failure. So is a run that doesn't say that it has withheld
 the value, since it may have stopped before it used the file.
 
-By default, each flag is tried at one command. With ALL_COMMANDS=1, it is tried at every command
-that has it, and with every shape of secret. ONLY_CASES=REGEX selects cases by their name.
+By default, a sample of the cases runs. With CASES=all, each flag is tried at one command. With
+CASES=exhaustive, it is tried at every command that has it, and with every shape of secret.
+ONLY_CASES=REGEX selects cases by their name.
 """
 
 import itertools
@@ -43,7 +44,8 @@ SECRETS = [PASSWORDS[0], *KNOWN, *RANDOM, PASSWORDS[1]]
 WITHHELD = b"not shown"
 SUGGESTS_FILE = re.compile(r"\b(files?|folder|directory|path|pem|jwks)\b", re.IGNORECASE)
 SUGGESTS_SECRET = re.compile(r"file|dir$|key|token|secret|cert|password|crl|config")
-IS_EXHAUSTIVE = os.environ.get("ALL_COMMANDS") == "1"
+IS_EXHAUSTIVE = os.environ.get("CASES") == "exhaustive"
+SELECTED = os.environ.get("ONLY_CASES", "" if "CASES" in os.environ else table.SAMPLE)
 
 
 @dataclass
@@ -109,11 +111,6 @@ class Program:
                 words += ["--", value] if name == "<program>" else [value]
         return [*command.split(), *words]
 
-    def variables(self, command: str) -> set[str]:
-        """Returns the environment variables that the command's help lists."""
-        text = subprocess.check_output([self.path, "help", *command.split()], text=True)
-        return set(re.findall(r"^  (CONFIGSYNC_\w+)$", text, re.MULTILINE))
-
 
 def classified(command: str, name: str) -> tuple[str, str, list[str]] | None:
     """Returns a flag's entry in the tables, the flags that it needs, and the secrets to pass."""
@@ -125,12 +122,13 @@ def classified(command: str, name: str) -> tuple[str, str, list[str]] | None:
     return None
 
 
-def flag_cases(program: Program, problems: list[str]) -> Iterator[Case]:
+def flag_cases(program: Program, sources: Path, problems: list[str]) -> Iterator[Case]:
     """Yields the cases of all flags and of their environment variables."""
     seen: set[str] = set()
-    listed: dict[str, set[str]] = {}
-    # These commands have most flags, and store what fails in records.
-    order = sorted(program.commands, key=lambda name: name not in ("apply", "get"))
+    text = "".join(file.read_text() for file in (sources / "configsync").rglob("*.swift"))
+    variables = {f"CONFIGSYNC_{name}" for name in re.findall(r'environment\(\s*"(\w+)"', text)}
+    # `get` is fast, and `apply` stores what fails in records.
+    order = sorted(program.commands, key=lambda name: (name != "get", name != "apply"))
     for command, argument in ((c, a) for c in order for a in program.commands[c]):
         name = name_of(argument)
         found = classified(command, name)
@@ -152,9 +150,7 @@ def flag_cases(program: Program, problems: list[str]) -> Iterator[Case]:
             if not is_first:
                 continue
             variable = "CONFIGSYNC_" + name.upper().replace("-", "_")
-            if command not in listed:
-                listed[command] = program.variables(command)
-            if variable in listed[command]:
+            if variable in variables:
                 words = program.line(command, more, name)
                 yield Case(f"{command} {variable} {form}", words, secrets, {variable: form})
     unused = (table.READ.keys() | table.WRITTEN.keys() | table.WRITTEN_KEYS.keys()) - seen
@@ -272,14 +268,14 @@ def main() -> int:
     program, sources = Program(sys.argv[1]), Path(sys.argv[2])
     problems: list[str] = []
     cases = [
-        *flag_cases(program, problems),
+        *flag_cases(program, sources, problems),
         *etcd_cases(program, sources),
         *setting_cases(program, sources, problems),
         *mistake_cases(program),
     ]
     count = 0
     for index, case in enumerate(cases):
-        if not re.search(os.environ.get("ONLY_CASES", ""), case.name):
+        if not re.search(SELECTED, case.name):
             continue
         # The parser rejects a PEM block after a flag, so that run alone would prove nothing.
         usable = [s for s in case.secrets if s[0] != "-" or "@" not in case.words]

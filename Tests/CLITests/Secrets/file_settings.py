@@ -43,8 +43,8 @@ READ: dict[str, str] = {
     "ssh-known-hosts": SSH_REMOTE,
     "ssh-signers": f"{SIGNED} $SSH_SIGNED_REPO",
     "openpgp-signers": f"{SIGNED} $PGP_SIGNED_REPO",
-    "validate ssh-signers": "--rev HEAD --repo $SSH_SIGNED_REPO",
-    "validate openpgp-signers": "--rev HEAD --repo $PGP_SIGNED_REPO",
+    "validate ssh-signers": "--rev HEAD --base HEAD~ --repo $SSH_SIGNED_REPO",
+    "validate openpgp-signers": "--rev HEAD --base HEAD~ --repo $PGP_SIGNED_REPO",
     "run listen-cert-file": f"{LISTEN} --listen-metrics 127.0.0.1:0",
     "run listen-key-file": f"{LISTEN} --listen-metrics 127.0.0.1:0",
     "listen-cert-file": LISTEN,
@@ -117,7 +117,8 @@ OTHER: frozenset[str] = frozenset(
     check explain format from include log mode owner prefix repo secret syntax template
     auth-token-ttl client-cert-allowed-hostname client-cert-user git-user initial-cluster-token
     new-password password peer-cert-allowed-cn peer-cert-allowed-hostname secret-refresh
-    secret-repository operator-without-secrets oidc-jwks-refresh vault-auth-mount
+    secret-repository listen-client-urls signal operator-without-secrets
+    oidc-jwks-refresh vault-auth-mount
     """.split()  # noqa: SIM905 (a list would take a line for each name)
 )
 
@@ -132,8 +133,8 @@ BASE: dict[str, str] = {
     "rollback": "--repo $PLAIN_REPO HEAD",
     "import": "--from $CLOSED --prefix /a/",
     "exec": "--prefix /app/ --once -- true",
-    "render": "--prefix /app/ --format json",
-    "flags": "--prefix /app/ --listen 127.0.0.1:0",
+    "render": "--prefix /app/",
+    "flags": "--prefix /flags/ --allow-empty --listen 127.0.0.1:0",
     "txn": "/dev/null",
     "secret keygen": "--repo $PLAIN_REPO --out new.key",
     "secret open": "--repo $SEALED_REPO $SEALED_REPO/db.yaml",
@@ -149,6 +150,17 @@ BASE: dict[str, str] = {
     "cert revoke": "--serial 01",
     "login": "--oidc-issuer-url $CLOSED --oidc-client-id c",
 }
+
+# The cases of `make test`: one for each of the main functions that read or write such a file.
+SAMPLE: str = "|".join(
+    [
+        r"^get (CONFIGSYNC_KEY|token-file) ",
+        r"^apply (vault-token-file|git-password-file|ssh-key|secret-key) ",
+        r"^(exec cache-key-file|secret master keygen out|render config|server auth-token .*priv)",
+        r"^server (ETCD_KEY_FILE|encryption-config file|oidc-jwks-file|data-dir)",
+        r"^(unquoted|YAML a,)",
+    ]
+)
 
 # The commands whose entry in BASE has their positional arguments.
 WITH_POSITIONALS: frozenset[str] = frozenset(

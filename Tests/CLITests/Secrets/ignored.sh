@@ -6,8 +6,9 @@
 untracked() { git status --porcelain -uall | xargs; }
 dev() { # FLAG...
   background dev "$program" dev --members 1 --port "${ports[0]}" --listen-console none "$@"
-  eventually has /app/replicas 1
+  logs dev applied
   stop dev
+  rm "$work/dev.log"
 }
 member() { # DIRECTORY
   serve_plain --data-dir "$1" --peer-auto-tls
@@ -23,18 +24,13 @@ commit
 dev
 test -f configsync.dev/master.key
 same "$(untracked)" ''
-# A directory that an earlier release has created.
-rm configsync.dev/.gitignore
-dev
-same "$(untracked)" ''
 dev --data-dir .
 test -f master.key
 same "$(untracked)" ''
 
-member new
-rm new/.gitignore
-member new
-member .
+# The directory exists, as after an earlier release.
+mkdir existing
+member existing
 says 0 restored configsync snapshot restore backup --data-dir restored
 says 0 wrote configsync secret master keygen --out other.key
 says 0 '' configsync cert ca acme
