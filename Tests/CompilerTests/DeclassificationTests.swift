@@ -57,9 +57,13 @@ struct DeclassificationTests {
     #expect(keys(from: ["a.enc.yaml": "x: SECRET"], to: ["a.yaml": "x: hunter2"]) == ["/a/x"])
   }
 
-  @Test func unavailableHistoryBlocksNothing() {
+  @Test func aLiveCommitThatNoLongerCompilesBlocksNothing() {
     struct Missing: Error {}
-    let history: CommitHistory = CommitHistory(by: nil) { _ in throw Missing() }
+    let live: SourceTree = tree(["a.yaml": "x: [SECRET"], "")
+    let history: CommitHistory = CommitHistory(by: ["ada@example.com"], afterPublished: true) {
+      guard $0 == 1 else { throw Missing() }
+      return live
+    }
     #expect(compile(tree(["a.yaml": "x: 1"], ""), after: history).diagnostics == [])
   }
 }

@@ -81,7 +81,8 @@ struct SOPSTests {
   }
 
   @Test func mergedValuesKeepTheirWrittenPaths() throws {
-    let text: String = yaml("a:\n  !!merge <<: [{x: CIPHER, y: CIPHER}, {x: CIPHER}]\n  y: CIPHER")
+    let text: String = yaml(
+      "a:\n  !!merge <<: [{x: 'CIPHER', y: 'CIPHER'}, {x: 'CIPHER'}]\n  y: CIPHER")
     let keys: KeySpace = try #require(compile(treeWithIDs(["a.yaml": text])).keySpace)
     let paths: [String?] = keys.items.map { _, item in
       guard case .sops(let file, let leaf)? = item.secret?.value.secrets.first?.secret,

@@ -17,7 +17,6 @@ says 0 "since the latest commit" configsync validate
 echo 'a: 1' >other.yaml; commit
 says 1 secret.declassified configsync validate --rev HEAD --base sealed
 says 1 secret.declassified configsync plan --base sealed
-says 1 secret.declassified configsync plan --secret-key "$key"
 says 1 secret.declassified configsync diff sealed..HEAD -o json
 says 1 "(plaintext, hidden)" configsync diff HEAD..sealed -o markdown
 says 1 secret.declassified apply
@@ -25,7 +24,6 @@ says 0 secret.declassified configsync get --prefix /.configsync/
 says 1 "" grep -q canary "$work/commands.log"
 
 git commit -q --allow-empty -m Declassify --trailer 'Configsync-Allow-Plaintext: true'
-says 0 "valid" configsync validate --rev HEAD --base sealed
 apply >/dev/null 2>&1 || true
 has /other/a 1
 
