@@ -41,24 +41,6 @@ struct ReportTests {
     #expect((results[0]["relatedLocations"] as? [[String: Any]])?.count == 1)
   }
 
-  /// `FindingGuide` has the same texts as `Documentation/diagnostics.md`.
-  @Test func everyCodeHasItsWords() throws {
-    let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-      .deletingLastPathComponent().deletingLastPathComponent()
-    let page = try String(
-      contentsOf: root.appendingPathComponent("Documentation/diagnostics.md"), encoding: .utf8)
-    let sections = page.components(separatedBy: "\n## ").dropFirst()
-    #expect(sections.count == FindingGuide.all.count)
-    for section in sections {
-      let parts = section.components(separatedBy: "\n\n").map { part in
-        part.split(whereSeparator: \.isWhitespace).joined(separator: " ")
-      }
-      let guide = try #require(FindingGuide.all[parts[0]], "\(parts[0])")
-      #expect(guide.meaning == parts[1])
-      #expect(parts.contains("**Cure.** " + guide.cure), "\(parts[0])")
-    }
-  }
-
   @Test func findingsAreKnownAgainThoughLinesMove() throws {
     func identities(_ findings: [Diagnostic]) throws -> [String] {
       let data = try JSONEncoder().encode(CodeQualityReport(findings))

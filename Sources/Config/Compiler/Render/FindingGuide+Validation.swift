@@ -2,64 +2,55 @@ extension FindingGuide {
   /// The guides for schemas and feature flags, in the format of `text`.
   static let validationText: String = """
     schema.type
-    A value is of another type than the schema's `type` allows. `1.0` and `1e3` are integers, \
-    `"1"` is a string.
-    Write a value of the type that is named. A key that is meant to be absent is left out: a \
-    null is a value to the schema, unless it takes away what a layer below gives.
+    A value doesn't have the schema's `type`. `1.0` and `1e3` are integers, and `"1"` is a \
+    string.
+    Use the required type. Omit an absent key, since null is a value to the schema.
     schema.value
-    A value is not among those that `enum` or `const` allow.
-    Take one of the values that the hint lists.
+    A value is not allowed by `enum` or `const`.
+    Use one of the values in the hint.
     schema.range
-    A number is outside of `minimum`, `maximum`, `exclusiveMinimum` or `exclusiveMaximum`, or no \
-    multiple of `multipleOf`. Every digit counts, above 2^53 too.
-    Correct the number.
+    A number violates `minimum`, `maximum`, `exclusiveMinimum`, `exclusiveMaximum` or \
+    `multipleOf`. The comparison is exact, even above 2^53.
+    Fix the number.
     schema.length
-    A text, list or map is shorter or longer than `minLength`, `maxLength`, `minItems`, \
-    `maxItems`, `minProperties` or `maxProperties` allow. A text is as long as it has Unicode \
-    characters.
-    Shorten it, or add what is missing.
+    A string, list or map violates `minLength`, `maxLength`, `minItems`, `maxItems`, \
+    `minProperties` or `maxProperties`. String lengths count Unicode characters.
+    Shorten or extend it.
     schema.pattern
-    A text does not match the regular expression of `pattern` (ECMA-262, found anywhere unless \
-    it is anchored).
-    Write it as the pattern wants it.
+    A string doesn't match `pattern`, an unanchored ECMA-262 regular expression.
+    Change the string to match.
     schema.format
-    A text is not what `format` names: a date, an address, a host name, a URI, and so on. \
-    Formats that are not known are ignored.
-    Write it as the example in the hint.
+    A string doesn't have the required `format`, such as a date, host name or URI. Unknown \
+    formats are ignored.
+    Follow the example in the hint.
     schema.items
-    A list holds an item twice where `uniqueItems` forbids it, too few or too many of what \
-    `contains` asks for, or more items than the schema has a place for.
-    Remove the item that is named, or add what is missing.
+    A list violates `uniqueItems` or `contains`, or has more items than the schema allows.
+    Remove the reported item, or add the missing one.
     schema.unknown-key
-    A map has a key that the schema does not know and does not allow: `additionalProperties`, \
-    `unevaluatedProperties`, `propertyNames`, or a property whose schema is `false`.
-    Correct the key, or add it to the schema.
+    A map has a key that `additionalProperties`, `unevaluatedProperties`, `propertyNames` or a \
+    `false` schema forbids.
+    Fix the key, or add it to the schema.
     schema.missing-key
-    A map lacks a key that `required` or `dependentRequired` asks for. A null that is written is \
-    there, though it publishes nothing: let `type` forbid it. What a layer or a reference gives \
-    is there, too.
+    A map lacks a key listed in `required` or `dependentRequired`. Explicit nulls and inherited \
+    values count as present.
     Add the key.
     schema.mismatch
-    A value is valid by none of the alternatives of `anyOf` or `oneOf`, by several of `oneOf`, \
-    or by what `not` excludes. If one alternative was clearly meant, what is wrong by that one \
-    is reported instead.
-    The hint says what each alternative wants.
+    A value matches no alternative of `anyOf` or `oneOf`, several of `oneOf`, or the schema \
+    under `not`. If one alternative was clearly intended, its errors are reported instead.
+    The hint lists what each alternative requires.
     schema.invalid
-    The schema itself is malformed, by the rules of its draft.
-    Correct the schema at the place that is named.
+    The schema itself is invalid for its draft.
+    Fix the reported line of the schema.
     schema.unknown
-    A schema that `configsync.yaml`, `$schema` or a comment names is not there, or a `$ref` \
-    leads nowhere. Nothing is ever fetched: a reference names an `$id` or `$anchor` inside the \
-    schema, a file at a relative path, or a schema of the repository with that `$id`.
-    Correct the name, or put the schema into the repository.
+    A schema doesn't exist, or a `$ref` can't be resolved within the repository. Schemas are \
+    never downloaded.
+    Fix the name, or add the schema to the repository.
     schema.draft
-    The schema is written for a draft of JSON Schema that is not understood, or asks for a \
-    vocabulary that is not.
-    Write it for 2020-12 or draft-07, and name that in `$schema`.
+    The schema uses an unsupported draft or vocabulary.
+    Use 2020-12 or draft-07, and declare it in `$schema`.
     schema.keyword
-    A warning: a schema has a keyword that means nothing, and is like one that does. It checks \
-    nothing.
-    Correct the keyword.
+    A warning: a schema has an unknown keyword that resembles a real one, so it checks nothing.
+    Fix the spelling.
     schema.unchecked
     A note: a file names its schema by a URL that no schema of the repository has as its `$id`. \
     It is a warning if SOPS has encrypted `$schema`. The file is not validated against that \

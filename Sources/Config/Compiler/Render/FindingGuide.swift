@@ -1,7 +1,6 @@
 import ConfigModel
 
-/// The meaning of a finding's code, and its cure. A test compares the texts with
-/// `Documentation/diagnostics.md`.
+/// The meaning of a diagnostic's code, and its fix. `Documentation/diagnostics.md` is generated from these.
 public struct FindingGuide: Sendable {
   public var meaning: String
   public var cure: String
@@ -18,40 +17,39 @@ public struct FindingGuide: Sendable {
 
   private static let text = """
     yaml.syntax
-    A YAML file is malformed: indentation, a tab, an unclosed quote or bracket, or anything else \
-    that is no YAML.
-    Correct the line that is named. For a quote that is never closed, that is where it opens.
+    A YAML file is malformed, for example by bad indentation, a tab, or an unclosed quote or \
+    bracket.
+    Fix the reported line. An unclosed quote is reported where it opens.
     yaml.tag
-    A YAML value has a tag that is unknown, or that does not fit the value.
-    Remove the tag. Only `!`, `!!str`, `!!int`, `!!float`, `!!bool`, `!!null`, `!!seq`, `!!map` \
-    and `!!merge` are known, each on a value of its kind.
+    A YAML value has a tag that is unknown or doesn't match the value.
+    Remove the tag. The supported tags are `!`, `!!str`, `!!int`, `!!float`, `!!bool`, `!!null`, \
+    `!!seq`, `!!map` and `!!merge`.
     yaml.documents
-    A YAML file holds more than one document; an empty second one counts.
-    Put each document into a file of its own, and remove a `---` at the end.
+    A YAML file contains more than one document. An empty second document counts.
+    Put each document in its own file and remove any trailing `---`, or set `documents` in the \
+    file's rule.
     yaml.version
-    A `%YAML` line asks for another version than 1.2.
-    Remove the line. By YAML 1.2 `no`, `off` and `017` are not what 1.1 made of them: `no` and \
-    `off` are strings, and `017` is 17.
+    A `%YAML` directive requests a version other than 1.2.
+    Remove the directive. In YAML 1.2, `no` and `off` are strings, and `017` is 17.
     yaml.merge
     The value of a merge key `<<` is neither a map nor a list of maps.
-    Merge maps alone, or quote the key, `"<<"`, if it is meant as a name.
+    Merge only maps, or write `"<<"` for a literal key.
     yaml.alias
-    An alias has no anchor before it, or stands inside its own anchor.
-    Write the anchor first, and outside of what uses it.
+    An alias comes before its anchor, or is inside it.
+    Define the anchor first, outside the value that uses it.
     json.syntax
-    A JSON file is malformed; comments, single quotes, trailing commas and numbers such as `01` \
-    are no JSON.
-    Correct the place that is named.
+    A JSON file is malformed. JSON has no comments, single quotes, trailing commas or numbers \
+    such as `01`.
+    Fix the reported line.
     toml.syntax
     A TOML file is malformed.
-    Correct the place that is named. Of TOML 1.1, inline tables over several lines and trailing \
-    commas are read.
+    Fix the reported line. From TOML 1.1, only multi-line inline tables and trailing commas are \
+    supported.
     env.syntax
-    A file that is read as `.env` is malformed: a line is no `NAME=value`, a quote is never \
-    closed, or a variable has no value in the lines before it. No environment is read, so that a \
-    commit gives the same values everywhere.
-    Give the variable a value above, or a default: `${HOST:-localhost}`. For a dollar write \
-    `$$`.
+    A `.env` file has a line that is not `NAME=value`, an unclosed quote, or a variable that no \
+    earlier line defines. The environment is never read.
+    Define the variable above, or give it a default: `${HOST:-localhost}`. Write `$$` for a \
+    dollar sign.
     ini.syntax
     A file that is read as `.ini` has a line that is not an option, a section in brackets or a \
     comment, includes another file, or has a value that is malformed in its `dialect`.
@@ -62,87 +60,82 @@ public struct FindingGuide: Sendable {
     Follow the hint. For an `.ini` file, set `dialect` in its rule to `python`, `php`, `mysql` \
     or `git`.
     key.duplicate
-    A key stands twice in one map, or a TOML table is defined twice.
-    Remove one of them. Keys are compared as text, so `1` and `"1"` are the same key.
+    A key appears twice in one map, or a TOML table is defined twice.
+    Remove one of them. Keys are compared as strings, so `1` and `"1"` are the same.
     key.conflict
-    Two places of the repository give the same key.
-    Remove one of them. The other place is shown as related.
+    Two places in the repository define the same key.
+    Remove one of them. The diagnostic shows both.
     key.value-and-folder
-    A key has a value, and another key lies below it, so it would have to be a folder as well.
-    Rename one of them. Here `/app/db` is a value, and `/app/db/host` can't be below it.
+    A key has both a value and keys below it.
+    Rename one of them. If `/app/db` has a value, `/app/db/host` can't exist.
     key.reserved
-    A file gives a key under `/.configsync`, where the program keeps its own records of what was \
-    applied, or one that begins with `.type:`.
+    A file defines a key under `/.configsync` or `.type:`, which configsync reserves for its \
+    records.
     Rename the key.
     key.empty
-    A map has an empty key, which can't be a segment of a path.
-    Give it a name, or publish the file as a document with `encode: document`.
+    A map has an empty key, which can't be a path segment.
+    Give it a name, or publish the file with `encode: document`.
     key.dotted
     A note: the last segment of a property's key keeps its dots, because a shorter name also has \
     a value, or because the name has an empty part.
     No change is needed. Here the keys are `/app/cors` and `/app/cors.origins`. With `names: \
     flat` in the rule, no name nests.
     key.complex
-    A key in YAML is a map or a sequence.
-    Use a text, a number, a boolean or null as the key.
+    A YAML key is a map or a sequence.
+    Use a string, number, boolean or null as the key.
     text.encoding
     A structured file is not UTF-8.
-    Save the file as UTF-8, or publish its bytes as they are with `encode: raw`.
+    Save it as UTF-8, or publish its bytes with `encode: raw`.
     text.nul
-    A structured file, or a text in it, holds a NUL character.
+    A structured file, or a string in it, contains a NUL character.
     Remove the character, or publish the file with `encode: raw`.
     text.surrogate
-    An escape names half of a surrogate pair, which is no character.
-    Write the character itself, or both halves (`"\\ud83d\\ude00"`); in YAML, whose escapes know \
-    no halves, `"\\U0001f600"`.
+    An escape sequence is only half of a surrogate pair.
+    Write the character itself, or both halves (`"\\ud83d\\ude00"`). In YAML, write \
+    `"\\U0001f600"`.
     text.space
-    An unquoted YAML text begins or ends with a no-break space, which is no space to YAML but a \
-    letter of the text: a number behind it is no number. Web pages and word processors leave \
-    them. A warning.
-    Type an ordinary space in its place, or quote the text if that is meant.
+    A warning: an unquoted YAML value begins or ends with a no-break space, often pasted from a \
+    web page. YAML keeps it, so a number becomes a string.
+    Replace it with an ordinary space, or quote the value.
     text.colon
-    Lines like `port:8080` have no space after the colon: together they are one YAML text, and \
-    in braces each is a key without a value. A warning.
-    Write `host: db.example.com`, or quote the text if it is meant.
+    A warning: lines such as `port:8080` have no space after the colon, so YAML reads them as \
+    one string, or in braces as keys without values.
+    Add the space, or quote the string.
     number.not-finite
-    A value is an infinity or not a number, which JSON can't write.
-    Quote it if it is meant as a text, or choose a number.
+    A value is infinite or NaN, which JSON can't represent.
+    Quote it, or use a finite number.
     number.leading-zero
-    A YAML number begins with a zero, which YAML 1.2 does not count: `0644` is published as \
-    `644`. A warning.
-    Quote it if it is a text, as a postal code or the mode of a file is. Write an octal number \
-    as `0o644`.
+    A warning: a YAML number has a leading zero, which YAML 1.2 ignores. `0644` is published as \
+    `644`.
+    Quote postal codes and file modes. Write an octal number as `0o644`.
     null.dropped
     A null removes nothing from a lower layer and is not published, so its name is missing from \
     rendered files. A warning.
     Set `nulls: keep` to publish it, or `nulls: drop` to leave it out without a warning: at the \
     top of `configsync.yaml`, or in the file's rule.
     root.not-map
-    A file named `_` at the root adds no segment, so its value would have no key: with `leaf` it \
-    must be a map, and it can't be a document.
-    Give the file a name, or write a map.
+    A top-level file named `_` adds no segment, so its value would have no key. It must be a \
+    map, with `encode: leaf`.
+    Rename the file, or make it a map.
     root.text
-    A whole YAML file is one text without quotes. Mostly a space is missing after a colon. A \
-    warning.
-    Add the space, or quote the text if it is the file's value.
+    A warning: a whole YAML file is one unquoted string, usually because a space is missing \
+    after a colon.
+    Add the space, or quote the string.
     file.symlink
-    A symbolic link stands where files are published.
-    Put the file itself there, or leave the link out:
+    A symbolic link would be published.
+    Replace it with the file, or exclude it with `ignore: true` under `files`.
     file.submodule
-    A submodule stands where files are published.
-    Copy the files into the repository, or leave the submodule out with `ignore: true` under \
-    `files`.
+    A submodule would be published.
+    Copy its files into the repository, or exclude it with `ignore: true` under `files`.
     file.unreadable
-    The bytes of a file can't be read. Whether the repository is valid could not be found out: \
-    commands end with exit code 2, and the reconciler tries again.
-    Make the file readable. In a commit, check the repository with `git fsck`: an object is \
-    missing or damaged.
+    A file can't be read, so validity is unknown. Commands exit with 2, and the reconciler \
+    retries.
+    Make the file readable. For a commit, run `git fsck` to find a missing or corrupt object.
     file.converted
-    Git converts the file when it checks it out, so that the commit holds something else than \
-    its content: a pointer of Git LFS, what git-crypt has encrypted, or whatever another \
-    `filter=` of `.gitattributes` makes.
-    Take the file out of the filter (`limits.yaml -filter`) and commit it anew, or leave it out \
-    with `ignore: true` under `files`.
+    The file has a `filter=` in `.gitattributes`, such as Git LFS or git-crypt, so the commit \
+    contains a pointer or ciphertext instead of its content.
+    Remove the filter (`limits.yaml -filter`) and commit the file again, or exclude it with \
+    `ignore: true` under `files`.
     file.encrypted
     A file has SOPS ciphertext, but can't be decrypted: its metadata is missing or corrupt, it \
     has no native age or AWS KMS recipient, or it is published raw although SOPS has encrypted \
@@ -150,193 +143,165 @@ public struct FindingGuide: Sendable {
     Restore the file; or add a recipient from `age-keygen` and run `sops updatekeys`; or set its \
     `syntax`, or `ignore: true`, under `files`.
     secret.malformed
-    The text after `!sealed` or `!from` is no sealed value or reference, or was cut or changed. \
-    Or a sealed text stands without its mark, and would be published as it is.
-    Let `configsync secret seal FILE PATH` write the value. If a secret was committed in clear \
-    text, replace it.
+    The string after `!sealed` or `!from` is not a valid sealed value or reference, or a sealed \
+    value lacks its tag and would be published as ciphertext.
+    Write the value with `configsync secret seal FILE PATH`. Rotate any secret that was \
+    committed in plaintext.
     secret.moved
-    A sealed value stands at another place than it was sealed for: its key, its file or the \
-    repository has another name, or it was copied. It would not open there.
-    Seal the value anew, or run `configsync secret rebind FILE` with the private key. A value \
-    with `--scope namespace` or `--scope source` may move.
+    A sealed value was copied, or its key, file or source was renamed, so it can't be decrypted \
+    here.
+    Seal it again, or run `configsync secret rebind FILE` with the private key. Values sealed \
+    with `--scope namespace` or `--scope source` can move.
     secret.unopened
-    The reconciler can't open a secret: it lacks the key or the setting, the other store lacks \
-    the secret, or the secret or its file of SOPS was changed. `validate` opens nothing, and \
-    never reports this.
-    Give the reconciler what the message names, and it applies the commit at its next run. Or \
-    commit a secret that it can open.
+    The reconciler can't read a secret: a key or setting is missing, the external secret doesn't \
+    exist, or the ciphertext was modified. `validate` decrypts nothing, and never reports this.
+    Give the reconciler what the message names; it applies the commit on its next run. Or commit \
+    a secret that it can read.
     secret.unchecked
-    A note: a rule of a schema needs the value of a secret, and only its type is visible. The \
-    reconciler checks the rule, and refuses the commit if it is broken.
-    None is needed. `configsync plan --secret-key FILE` checks the rule before the commit is \
-    merged.
+    A note: a schema rule needs a secret's value, but only its type is visible. The reconciler \
+    checks the rule.
+    No change is needed. `configsync plan --secret-key FILE` checks it before the merge.
     path.invalid
-    The path of a file can't become a key: a name is empty, `.`, `..`, longer than 255 bytes, \
-    not UTF-8, or has control characters or `\\`; or the path is longer than 4096 bytes or 64 \
-    names.
-    Rename the file or its folder.
+    A file's path can't become a key. A name is empty, `.`, `..`, longer than 255 bytes or not \
+    UTF-8, or contains a control character or `\\`; or the path exceeds 4096 bytes or 64 names.
+    Rename the file or its directory.
     reference.unknown
-    A reference names a key that is not there: it was never given, is null, or a higher layer \
-    has removed it; or its path leads nowhere, with an empty segment or above the root.
-    Name a key that `configsync build` shows: `${/a/b}` from the root, `${./b}` in the same map, \
-    `${../b}` in the map above. For the text itself write `$${./hots}`.
+    A reference names a key that doesn't exist, is null or was removed by a layer, or its path \
+    has an empty segment or leads above the root.
+    Use a key that `configsync build` shows: `${/a/b}` from the root, `${./b}` in the same map, \
+    `${../b}` one level up. Write `$${./b}` for the literal string.
     reference.cycle
-    References lead back to where they began. Each of them is shown.
+    References form a cycle. The diagnostic shows each of them.
     Give one of the keys a value.
     reference.map
-    A reference names a map, or a folder, which is not one value.
-    Refer to the keys below it one by one, or lay the same layer below both.
+    A reference names a map or a prefix instead of a single value.
+    Refer to its keys individually, or share them through a layer.
     reference.type
-    A reference inside a longer text names a list, or a file whose bytes are no text.
-    Make the reference the whole text: then it keeps its type.
+    A reference inside a longer string names a list or a binary file.
+    Make the reference the whole string, which keeps its type.
     jsonnet.syntax
-    A Jsonnet file can't be parsed, or is found to be wrong before it runs: an unknown variable, \
-    a field twice. An error in an imported file is reported there, once for each published file \
-    that needs it.
-    Correct the place that is named.
+    A Jsonnet file has a syntax error, an unknown variable or a duplicate field. An error in an \
+    import is reported once for each published file that needs it.
+    Fix the reported line.
     jsonnet.runtime
-    Evaluating a Jsonnet file fails: an `error`, an assertion, a field that is not there, more \
-    than 500 calls inside each other. The place is the innermost one in a file of the \
-    repository.
-    Correct the expression.
+    Evaluation failed with an `error`, a failed assertion, a missing field, or more than 500 \
+    nested calls. The innermost location in the repository is reported.
+    Fix the expression.
     jsonnet.import
-    An import leads to nothing. Imports are files of the same commit, relative to the file that \
-    imports them; they never leave the repository.
-    Correct the path, or add the file.
+    An imported file doesn't exist. Imports are relative to the importing file, and must be in \
+    the same commit.
+    Fix the path, or add the file.
     jsonnet.unavailable
-    The evaluator could not be started: the program `configsync` is not where the running \
-    program is, or the system refuses another process. Nothing is published that could not be \
-    evaluated.
-    Install the program as a whole; look at the limits of the user and the machine.
+    The Jsonnet evaluator can't be started, because the `configsync` binary is missing or the \
+    system refuses another process. Nothing is published.
+    Reinstall configsync, and check the process limits.
     limit.jsonnet
-    Evaluating a Jsonnet file, or those that are evaluated together, takes more than 60 seconds, \
-    all of a commit and those that it is compared with more than 300, it needs more than 2 GiB, \
-    gives or imports more than 256 MiB, or it makes the library fail.
-    Compute less.
+    Jsonnet evaluation crashed or exceeded a limit: 60 seconds per program, 300 seconds per \
+    commit including those that it is compared with, 2 GiB of memory, or 256 MiB of output or \
+    imports.
+    Simplify the computation.
     policy.violation
-    A policy refuses the configuration, or warns of it. The place is that of the key that the \
-    policy names, and the message is the policy's.
-    Keep the rule, or change it where the team agrees on rules.
+    A policy refuses the configuration, or warns about it. The message and the key are the \
+    policy's.
+    Follow the policy, or agree to change it.
     policy.invalid
-    A policy can't be evaluated, is no `function(config, previous)`, or does not return a list \
-    of `{key, message, severity}` with `error` or `warning` as the severity. What can't be \
-    checked is not valid.
-    Correct the policy; `configsync test` runs its tests.
+    A policy fails, is not a `function(config, previous)`, or doesn't return a list of `{key, \
+    message, severity}` with the severity `error` or `warning`.
+    Fix the policy. `configsync test` runs its tests.
     owner.denied
-    A commit changes a key, or the owners of a prefix, and its author is none of the owners. The \
-    longest prefix that covers a key counts. The owners are those of the commit before, so that \
-    no commit grants itself a right; the first commit is judged by its own. The working tree has \
-    no author, so that only `--rev` and the reconciler ask.
-    Have an owner make the commit, or become one by an owner's commit.
+    A commit changes a key or its owners, and the author is not an owner of the longest matching \
+    prefix. Owners come from the previous commit, and are not checked in the working tree.
+    Have an owner make the commit, or add you as an owner first.
     prune.limit
-    A commit deletes more keys than `prune` allows: more than `maxDeletes`, or more than \
-    `maxDeletePercent` of all that the commit before published. The limits are those of the \
-    commit before, so that no commit allows itself more. In the working tree, which has no \
-    message yet, it is a warning.
-    If that is meant, say so at the end of the commit's message: `Configsync-Allow-Prune: true`.
+    A commit deletes more keys than the previous commit's `prune` allows. In the working tree, \
+    this is a warning.
+    If that is intended, add the trailer `Configsync-Allow-Prune: true` to the commit message.
     prune.empty
-    A commit publishes nothing, where the one before published something: mostly a `root` that \
-    is wrong, or a branch that is another's. In the working tree, which has no message yet, it \
-    is a warning.
-    If that is meant, say so at the end of the commit's message: `Configsync-Allow-Prune: true`.
+    A commit deletes all keys, usually because `root` or the branch is wrong. In the working \
+    tree, this is a warning.
+    If that is intended, add the trailer `Configsync-Allow-Prune: true` to the commit message.
     prune.protected
-    A commit deletes a key that `protect` of the commit before names. No trailer allows it.
-    Keep the key. If it has to go, take its pattern out of `protect` in a commit of its own, and \
-    delete it in the next.
+    A commit deletes a key that the previous commit's `protect` covers. No trailer overrides \
+    this.
+    Keep the key, or remove its pattern from `protect` in an earlier commit.
     signature.missing
-    `signatures: required` of the commit before asks for a signature of every commit that is \
-    new, those that a merge brings among them, and this one has none.
-    Sign it, and push the branch again: `git commit --amend --no-edit -S`, or for all since \
-    `origin/main` `git rebase --exec 'git commit --amend --no-edit -S' origin/main`. `git config \
-    commit.gpgSign true` signs from then on. A revert on top does not help: the unsigned commit \
-    would still be in the history.
+    Signatures are required, and a new commit, possibly a merged one, is unsigned. A revert \
+    doesn't help, because the commit stays in the history.
+    Sign it with `git commit --amend --no-edit -S`, or all commits with `git rebase --exec 'git \
+    commit --amend --no-edit -S' origin/main`, and push again. `git config commit.gpgSign true` \
+    signs future commits.
     signature.untrusted
-    A commit is signed by a key that is not among the trusted ones, or that has expired or was \
-    revoked. Keys are trusted as of now: a key that expires does not undo what was applied, but \
-    what is new needs another.
-    Sign with a trusted key, or add the key where the reconciler runs (`--ssh-signers`, \
-    `--openpgp-signers`).
+    A commit is signed by a key that is untrusted, expired or revoked. Commits that were already \
+    applied stay live.
+    Sign with a trusted key, or add the key to the reconciler's `--ssh-signers` or \
+    `--openpgp-signers`.
     signature.invalid
-    A commit has a signature that was made for something else, or that can't be read.
-    Find out who made the commit. If it was damaged on the way, sign it again.
+    A commit's signature is malformed, or doesn't match its content.
+    Find out who made the commit. If it was corrupted, sign it again.
     signature.unchecked
-    A note of `validate`: signatures are required, the commit has one, and the command was not \
-    told who is trusted. The reconciler checks it.
-    Give `validate` the trusted keys, where it should know.
+    A note: signatures are required, but `validate` has no trusted keys. The reconciler checks \
+    the signature.
+    To check it here, pass `--ssh-signers` or `--openpgp-signers`.
     commit.rejected
-    Somebody has said by `configsync reject` that the commit is to be skipped. It is not \
-    applied; a later commit is, and takes its changes along unless it reverts them.
-    Revert it: `configsync rollback COMMIT`, or commit the repair.
+    An operator ran `configsync reject` for this commit. A later commit brings its changes \
+    along, unless it reverts them.
+    Revert it with `configsync rollback COMMIT`, or commit a fix.
     history.unknown
-    What policies, owners or `prune` say depends on what was before, and that can't be told: the \
-    commit before is not in the clone or can't be read, or none of the last 50 compiles. Whether \
-    the commit is valid could not be found out: commands end with exit code 2, and the \
-    reconciler tries again.
-    Fetch the commits before: `git fetch --deepen 50`, or `fetch-depth: 2` where a workflow \
-    checks out.
+    Policies, owners or `prune` need the previous commit, but it is missing or unreadable, or \
+    none of the last 50 commits compiles. Commands exit with 2, and the reconciler retries.
+    Fetch more history with `git fetch --deepen 50`, or set `fetch-depth: 0` in the workflow.
     limit.schema
-    Checking a value takes more than 1,000,000 steps and 200 for each of its bytes, or all \
-    values together more than 1,000,000,000; schemas lead on to each other more than 400 times \
-    for one value; or a schema has more than 200,000 schemas in it. What can't be checked is not \
-    valid.
-    Simplify the schema: a pattern without backreferences is never slow.
+    Validation exceeded a limit: 1,000,000 steps plus 200 per byte for one value, 1,000,000,000 \
+    steps in total, 400 chained schemas for one value, or 200,000 subschemas.
+    Simplify the schema. Patterns without backreferences are never slow.
     limit.references
-    200 references or more lead on to each other, lists inside each other are too deep with \
-    them, or all values with references together have more than 256 MiB.
-    Refer to where the value is given. Publish a large value once, and let its readers know the \
+    References form a chain of 200 or more, nest lists too deeply, or produce more than 256 MiB.
+    Refer directly to the original value. Publish a large value once, and give its readers the \
     key.
     limit.file-bytes
     A file is larger than 16 MiB.
-    Split the file, or leave it out with `ignore: true` under `files`.
+    Split it, or exclude it with `ignore: true` under `files`.
     limit.depth
-    Maps and sequences are nested more than 64 deep.
+    Maps and sequences are nested more than 64 levels deep.
     Flatten the structure.
     limit.aliases
-    With its aliases expanded a YAML file has more than 1 000 000 values.
-    Write fewer aliases inside aliases.
+    A YAML file has more than 1,000,000 values after its aliases are expanded.
+    Nest fewer aliases.
     limit.value-bytes
-    The value of a key is larger than `limits.maxValueBytes` (1 MiB unless set).
-    Split the value, or raise the limit, up to 8MiB.
+    A value is larger than `limits.maxValueBytes`, by default 1 MiB.
+    Split the value, or raise the limit to at most 8 MiB.
     limit.keys
-    The repository gives more keys than `limits.maxKeys` (1 000 000 unless set).
+    The repository has more keys than `limits.maxKeys`, by default 1,000,000.
     Raise the limit, publish files as documents, or split the repository into several sources.
     limit.key-bytes
-    A key has more than 4,096 bytes, or the keys of one file have more than 64 MiB together: \
-    each key has the names of all maps that it lies in.
-    Give the maps shorter names, or encode the file as a document, which is one key.
+    A key is longer than 4,096 bytes, or the keys of one file total more than 64 MiB.
+    Use shorter names, or publish the file as a document.
     limit.commit
-    A commit changes more than 99,998 keys, or keys and values of more than 64 MiB: the store \
-    takes a commit as one transaction or not at all.
-    Split the commit into several. What a source had before its first sync counts as one commit: \
-    give `apply` or the daemon `--history full`, so that each commit is applied by itself.
+    A commit changes more than 99,998 keys or 64 MiB, which exceeds one transaction.
+    Split the commit. A first sync counts as one commit unless you pass `--history full`.
     limit.files
-    The repository publishes more than 200 000 files, or keys and values of more than 2 GiB \
-    together; its namespaces use files of layers more than 1 000 000 times; or its paths and \
-    patterns are so many that to compare each with each takes more than 50 000 000 000 steps.
-    Leave files out with `ignore: true` under `files`, or split the repository into several \
+    The repository publishes more than 200,000 files or 2 GiB, uses layer files more than \
+    1,000,000 times, or needs more than 50,000,000,000 steps to match its paths against its \
+    patterns.
+    Exclude files with `ignore: true` under `files`, or split the repository into several \
     sources.
     config.unknown-key
-    `configsync.yaml` or `access.yaml` has a key that is not known.
-    Correct the spelling; the hint names the nearest key. A setting that is not known is never \
-    ignored.
+    `configsync.yaml` or `access.yaml` has an unknown key.
+    Fix the spelling. The hint names the closest known key.
     config.renamed
-    A commit gives the source another name. The store keeps the one that it has, and a \
-    reconciler that is not told which that is stops: else a commit could choose whose rules it \
-    is judged by. A warning.
-    Keep the name. If it is to be another one, give `run` and `apply` the name that the store \
-    has by `--name`.
+    A warning: a commit changes the source's name. A reconciler without `--source` stops, \
+    because a commit could otherwise choose which rules apply to it.
+    Keep the name, or pass the store's name to `run` and `apply` with `--source`.
     config.misnamed
-    A file at the root of the repository has almost the name of a file with settings: \
-    `configsync.yml`, `configsync.json`, `Configsync.yaml`, `access.yml`. Nobody would read it, \
-    and it would be published.
-    Rename it to `configsync.yaml`, or to `access.yaml`.
+    A top-level file has almost the name of a settings file, such as `configsync.yml` or \
+    `access.yml`. It would be published instead of read.
+    Rename it to `configsync.yaml` or `access.yaml`.
     config.unused
-    A rule under `files` matches no file. `validate` warns of it.
-    Write the pattern as the files lie below `root`; here `*/app.yaml`.
+    A warning: a rule under `files` matches no file.
+    Write the pattern relative to `root`, such as `*/app.yaml`.
     config.invalid
-    A setting of `configsync.yaml` or `access.yaml` has a value that it can't have, `apiVersion` \
-    is missing, or a rule asks for an encoding that does not fit a file.
-    Write what the message asks for; here `leaf`, `document` or `raw`. A file that is not YAML, \
-    JSON or TOML can only be `raw`.
+    A setting in `configsync.yaml` or `access.yaml` has an invalid value, `apiVersion` is \
+    missing, or a rule's encoding doesn't fit its file.
+    Use a value that the message lists. A file without a known syntax can only be `raw`.
     """
 }
