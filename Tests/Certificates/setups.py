@@ -232,6 +232,8 @@ def names() -> Iterator[Setup]:
     )
     named = issued("common-name-only", names="", subject=pki.name((pki.COMMON_NAME, "localhost")))
     yield refused(replace(named, host="localhost"), "no DNS or IP SAN", "server")
+    user = issued("user-uri", names=f"{HOSTS} URI:spiffe://acme/user/ada")
+    yield replace(user, roles="client server peer", reason="that of the user")
     yield issued("many-kinds-of-names", names=f"{HOSTS} DNS:*.a_b.test other:ada O:acme email:a@b")
 
 

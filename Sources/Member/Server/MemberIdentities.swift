@@ -51,7 +51,8 @@ struct MemberIdentities: Sendable {
   /// noticed here, and not by the others.
   private static func check(_ identity: TLSIdentity, _ whom: String, _ name: String) throws {
     guard !identity.settings.skipsVerification, let own = identity.own else { return }
-    if let user = MemberName(own, role: .user) {
+    // Another CA may put such a URI into a server's certificate. Only the peer port refuses that.
+    if let user = MemberName(own, role: .user), whom == "members" || !identity.allowsServerAuth {
       throw OptionsError(
         "the certificate for \(whom) is that of the user '\(user.name)': a member needs one of "
           + "'configsync cert issue \(name) --member'")

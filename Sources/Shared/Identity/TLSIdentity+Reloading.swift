@@ -37,7 +37,11 @@ extension TLSIdentity {
     every interval: Duration = TLSIdentity.lookInterval,
     inspect: () -> Void = {}
   ) async {
-    if let purpose { TLSIdentity.reloading.withLock { $0.append((purpose, self)) } }
+    var logger: Logger = logger
+    if let purpose {
+      TLSIdentity.reloading.withLock { $0.append((purpose, self)) }
+      logger[metadataKey: "for"] = "\(purpose.rawValue)"
+    }
     defer { TLSIdentity.reloading.withLock { $0.removeAll { $0.identity === self } } }
     logRefusals(to: logger)
     logFlaw(to: logger)

@@ -59,6 +59,11 @@ public final class TLSIdentity: Sendable {
     material.withLock { $0.own?.chain[0] }.map(PeerCertificate.init)
   }
 
+  /// True if the extended key usage of the own certificate allows it to be a server's.
+  package var allowsServerAuth: Bool {
+    material.withLock { $0.own?.chain[0].extensions.allows(CertificateRole.server) } == true
+  }
+
   /// Returns the next CA to expire among those in the CA file and the own chain; nil if there is none.
   package func expiringAuthority(at now: Date = Date()) -> (name: String, expiry: Date)? {
     material.withLock { $0 }.expiringAuthority(at: now).map { ("\($0.subject)", $0.notAfter) }

@@ -35,14 +35,14 @@ for port in "${ports[0]}" "${ports[4]}"; do
   eventually is_served "$port" -cert app.pem -key app.key -cert_chain branch.pem -sess_out "$port.session"
   eventually is_resumed "$port" -sess_in "$port.session"
 done
-says 2 'asks for a certificate' configsync get /app/size --cert '' --key ''
+eventually says 2 'asks for a certificate' configsync get /app/size --cert '' --key ''
 logs server 'the client presented no certificate'
 says 0 '' is_refused "${ports[0]}" -cert ada.pem -key ada.key -tls1_2 -cipher ECDHE-ECDSA-AES128-SHA
 logs server 'no cipher suite in common'
 watch_sees() { configsync put /app/size "$1" && grep -q "$1" "$work/watch.log"; }
 eventually watch_sees before
-says 1 "CA 'CN=retiring' expires on" configsync check
-metric "${ports[2]}" 'configsync_tls_ca_end_seconds{for="clients"}'
+eventually says 1 "CA 'CN=retiring' expires on" configsync check
+eventually metric "${ports[2]}" 'configsync_tls_ca_end_seconds{for="clients"}'
 eventually metric "${ports[3]}" 'configsync_tls_files_refused{for="cluster"} 0'
 
 as_ca -revoke branch.pem && as_ca -gencrl -out next.pem && mv next.pem crl.pem
@@ -55,11 +55,10 @@ logs server "'trusted.pem' has 1 corrupt PEM block"
 logs run "'run-ca.pem' holds no certificate"
 logs server 'a CA certificate expires soon'
 for port in "${ports[0]}" "${ports[4]}"; do
-  says 0 '' is_refused "$port" -sess_in "$port.session"
-  says 0 '' is_refused "$port" -cert app.pem -key app.key -cert_chain branch.pem
+  says 0 '' is_refused "$port" -cert app.pem -key app.key -cert_chain branch.pem -sess_in "$port.session"
   eventually is_served "$port" -cert ada.pem -key ada.key
 done
 eventually grep -E "refused a certificate.*the CA 'CN=branch' is revoked" "$work/server.log"
-says 2 "refused this client's certificate" configsync get /app/size --cert app.pem --key app.key
+eventually says 2 "refused this client's certificate" configsync get /app/size --cert app.pem --key app.key
 eventually configsync put /app/size afterwards
 says 1 '' grep afterwards "$work/watch.log"

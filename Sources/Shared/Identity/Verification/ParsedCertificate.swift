@@ -19,7 +19,9 @@ struct ParsedCertificate: Sendable {
   let extensions: CertificateExtensions
 
   init(_ der: [UInt8]) throws {
-    let outer: [ASN1Node] = try DER.parse(der).children(atLeast: 3)
+    let root: ASN1Node = try DER.parse(der)
+    let outer: [ASN1Node] = try root.children()
+    guard root.identifier == .sequence, outer.count == 3 else { throw MalformedDER() }
     var fields: [ASN1Node] = try outer[0].children(atLeast: 6)
     var version: Int = 0
     if fields[0].contextTag == 0 {
