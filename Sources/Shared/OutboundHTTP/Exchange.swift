@@ -4,7 +4,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 
-/// One request on a connection of its own: connect, tunnel through the proxy, start TLS, send.
+/// A request on its own connection: connect, tunnel through the proxy, start TLS, send.
 struct Exchange: Sendable {
   let request: OutboundRequest
   let target: Origin
