@@ -13,28 +13,31 @@ from typing import Any
 
 INTRODUCTION = """# Commands
 
-This page is made from the program's help by `Scripts/commands.py`, and a test checks that it is
-current.
+`Scripts/commands.py` generates this page from `--help`, and a test checks that it is current.
 
 ## Exit codes
 
 | code | meaning |
 | --- | --- |
-| 0 | done, or yes |
+| 0 | success, or yes |
 | 1 | no: invalid, refused, different, drifted, or not found |
-| 2 | unknown: wrong usage, a file or repository that can't be read, or no cluster |
-| 3 | something would change (`plan --detailed-exitcode` alone) |
+| 2 | unknown: wrong usage, an unreadable file or repository, or no cluster |
+| 3 | something would change (only `plan --detailed-exitcode`) |
 
 ## Output
 
-`-o json` prints one JSON document: an object with named lists, except that `log`, `blame` and
-`history` print a list, and that `watch` and `lease keep-alive` print an object on each line. A
-value that is no UTF-8 text is `{"base64": "…"}`. Times are in UTC.
+`-o json` prints one JSON object with named lists. `log`, `blame` and `history` print a list
+instead, and `watch` and `lease keep-alive` print one object per line. A value that is not UTF-8 is
+`{"base64": "…"}`. Times are in UTC.
 
-## Variables
+## Environment variables
 
-A flag such as `--fetch-timeout` has the variable `CONFIGSYNC_FETCH_TIMEOUT` if the command's help
-lists it. The flag wins over the variable. `NO_COLOR` switches colours off.
+A flag such as `--fetch-timeout` defaults to `CONFIGSYNC_FETCH_TIMEOUT` if the command's help lists
+that variable. `NO_COLOR` disables colors.
+
+## Cluster flags
+
+Every command that connects to a cluster takes these flags:
 
 """
 
@@ -61,6 +64,28 @@ def run(program: str, *arguments: str) -> str:
     ).stdout
 
 
+def sections(program: str, path: tuple[str, ...]) -> list[str]:
+    """Returns the paragraphs of a command's help, without the flags of every command."""
+    lines = [line.rstrip() for line in run(program, "help", *path).split("\n")]
+    text = "\n".join(line for line in lines if not line.startswith(EVERYWHERE)).strip()
+    return [part for part in text.split("\n\n") if part != "OPTIONS:"]
+
+
+def without_shared(parts: list[str], cluster: str, variables: list[str]) -> list[str]:
+    """Replaces the cluster flags with a reference, and removes their environment variables."""
+    if cluster not in parts:
+        return parts
+    result = []
+    for part in parts:
+        if part == cluster:
+            result.append("CLUSTER: see 'Cluster flags'.")
+        elif not part.startswith(variables[0]):
+            result.append(part)
+        elif own := [line for line in part.split("\n") if line not in variables]:
+            result.append("\n".join([variables[0], *own]))
+    return result
+
+
 def main() -> int:
     """Prints the page."""
     if len(sys.argv) != 2:
@@ -69,10 +94,14 @@ def main() -> int:
     program = sys.argv[1]
     tool = json.loads(run(program, "--experimental-dump-help"))["command"]
     print(INTRODUCTION, end="")
+    # `get` has no environment variables beside those of the cluster flags.
+    sample = sections(program, ("get",))
+    cluster = next(part for part in sample if part.startswith("CLUSTER:"))
+    print(f"```text\n{cluster}\n\n{sample[-1]}\n```\n")
     for path in commands(tool):
         heading = "#" * (2 + max(0, len(path) - 1))
-        lines = [line.rstrip() for line in run(program, "help", *path).split("\n")]
-        text = "\n".join(line for line in lines if not line.startswith(EVERYWHERE)).strip()
+        parts = without_shared(sections(program, path), cluster, sample[-1].split("\n"))
+        text = "\n\n".join(parts)
         print(f"{heading} configsync {' '.join(path)}".rstrip())
         print(f"\n```text\n{text}\n```\n")
     return 0
