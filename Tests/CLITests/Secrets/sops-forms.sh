@@ -59,10 +59,10 @@ EDITOR='! env | grep ^SOPS_AGE_KEY= #' says 0 unchanged configsync secret edit p
 encrypt w/tls.key; commit
 says 1 "after its secrets are decrypted" configsync apply
 git reset -q --hard HEAD^
-echo "{password: std.parseYaml(importstr 'merged.yaml').base.password}" >p/copy.jsonnet
+echo "{file: std.parseJson(importstr '../w/app.toml').data}" >p/copy.jsonnet
 says 1 secret.ciphertext configsync validate
 rm p/copy.jsonnet
-sops --decrypt --in-place w/tls.key
+SOPS_AGE_KEY=$(<"$work/age.key") sops --decrypt --in-place w/tls.key
 says 1 secret.declassified configsync validate
 git checkout -q .
 sed -i '1i password: canary' p/nothing.yaml
