@@ -159,6 +159,27 @@ struct RewrapTests {
     }
   }
 
+  @Test func aRewrapThatIsAppliedAfterATimeoutIsReported() async throws {
+    try await FakeKeyService.run { service in
+      let masters: [MasterKey] = [try FakeKeyService.vault()]
+      let cluster: Cluster = try await Cluster(wrappedBy: masters)
+      let rewrapper: KeyringRewrapper = KeyringRewrapper(
+        isLeader: { true },
+        propose: { next in
+          cluster.stored.withLock { $0 = next }
+          throw CancellationError()
+        }, report: { _ in })
+      service.state.withLock { $0.latestVersion = 2 }
+      for isDone in [false, true] {
+        let keyring: Keyring = try await Keyring(opening: cluster.keyring, with: masters)
+        #expect(
+          await rewrapper.rewrap(keyring, stored: cluster.keyring, with: masters, scope: .all)
+            == isDone)
+      }
+      #expect(cluster.keyring.generation == 2 && rewrapper.figures == .init(rewraps: 1))
+    }
+  }
+
   @Test func aFailedProposalIsRetriedAndAnotherMemberKeepsItsGracePeriod() async throws {
     try await FakeKeyService.run { service in
       service.state.withLock { $0.keys["2/transit/k"] = "one" }

@@ -170,6 +170,13 @@ struct AWSTests {
     }
   }
 
+  @Test func aProfileWithMFAUsesTheKeysThatAToolHasStored() throws {
+    try write("[default]\nrole_arn = r\nsource_profile = b\nmfa_serial = m", to: ".aws/config")
+    try write("[default]\naws_access_key_id=a\naws_secret_access_key=s", to: ".aws/credentials")
+    let keys: AWSCredentials = try #require(AWSCredentials(id: "a", secret: "s", sessionToken: nil))
+    #expect(try source([:]) == .keys(keys))
+  }
+
   @Test func aProcessProvidesCredentials() async throws {
     try write("[default]\ncredential_process = echo '\(Self.json("process"))'", to: ".aws/config")
     try await FakeServices.run { _, _ in

@@ -28,6 +28,13 @@ package final class KeyringRewrapper: Sendable {
     case repairs
   }
 
+  private struct Proposal {
+    var keyring: StoredKeyring
+    var statuses: [WrappingStatus]
+  }
+
+  /// The last proposal, until its outcome is known. After a timeout it may still be applied.
+  private let unconfirmed: Mutex<Proposal?> = Mutex(nil)
   private let isLeader: @Sendable () -> Bool
   private let propose: @Sendable (StoredKeyring) async throws -> Void
   private let report: @Sendable (Event) -> Void
@@ -58,6 +65,7 @@ package final class KeyringRewrapper: Sendable {
   func rewrap(_ keyring: Keyring, stored: StoredKeyring, with masters: [MasterKey], scope: Scope)
     async -> Bool
   {
+    confirm(stored)
     let survey: KeyringSurvey = await keyring.survey(stored, with: masters)
     guard !Task.isCancelled else { return false }
     let due: [KeyringSurvey.Finding] = survey.findings.filter { finding in
@@ -69,10 +77,11 @@ package final class KeyringRewrapper: Sendable {
     var isDone: Bool = true
     do {
       if !due.isEmpty {
-        try await propose(keyring.rewrapped(stored, with: due.compactMap(\.replacement)))
-        state.withLock { $0.figures.rewraps += 1 }
+        let next: StoredKeyring = try keyring.rewrapped(stored, with: due.compactMap(\.replacement))
+        unconfirmed.withLock { $0 = Proposal(keyring: next, statuses: due.map(\.status)) }
+        try await propose(next)
+        confirm(next)
       }
-      for finding in due { report(.rewrapped(finding.status, generation: stored.generation + 1)) }
     } catch StoreError.staleEncryption {
       // The keyring has changed, and the next attempt starts from the new one.
       isDone = false
@@ -87,5 +96,13 @@ package final class KeyringRewrapper: Sendable {
     }
     for problem in problems where !reported.contains(problem) { report(.failed(problem)) }
     return isDone
+  }
+
+  /// Counts and reports the last proposal if it has become the cluster's keyring.
+  private func confirm(_ stored: StoredKeyring) {
+    guard let proposal: Proposal = unconfirmed.withLock({ $0.take() }), proposal.keyring == stored
+    else { return }
+    state.withLock { $0.figures.rewraps += 1 }
+    for status in proposal.statuses { report(.rewrapped(status, generation: stored.generation)) }
   }
 }

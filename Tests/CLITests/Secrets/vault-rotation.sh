@@ -66,7 +66,7 @@ api transit/keys/k/config '{"min_decryption_version": 2}' >/dev/null
 api sys/leases/revoke-prefix/auth/approle/login
 eventually is_wrapped_with 2
 stop server; serve
-has /app/password two
+eventually has /app/password two
 
 # The backup needs the retired version, and the key has moved since.
 stop server; rm -r "$work/data"
@@ -81,5 +81,5 @@ api moved/keys/k/config '{"min_decryption_version": 1}' >/dev/null
 eventually is_wrapped_with 2
 api moved/keys/k/config '{"min_decryption_version": 2}' >/dev/null
 eventually says 0 "vault:moved/k: wrapped with version 2" configsync secret master status
-has /app/password two
+eventually has /app/password two
 same "$(cat "$work"/{server,commands}.log | grep -c -F -f "$work/secret-id" -f "$work/jwt" -e hvs. || true)" 0

@@ -92,7 +92,8 @@ struct AWSConfiguration {
       sessionToken: profile["aws_session_token"]
     ).map(AWSCredentialSource.keys)
     // A source profile's own keys take precedence over its role, so a profile can be its own source.
-    if depth > 0, let keys { return keys }
+    // Tools that prompt for MFA store the role's temporary keys under the profile's name.
+    if depth > 0 || profile["mfa_serial"] != nil, let keys { return keys }
     if let arn: String = profile["role_arn"] {
       let role: AWSRole = AWSRole(
         arn: arn, sessionName: profile["role_session_name"], externalID: profile["external_id"],
