@@ -122,12 +122,13 @@ def chains() -> Iterator[Setup]:
         ),
         setup("two-cas-of-one-name", [end, first], ca(subject=root.subject), root),
         setup("pinned-leaf", [end], end),
-        refused(setup("missing-intermediate", [end], root), "unknown CA"),
+        refused(setup("missing-intermediate", [end], root), "by an unknown CA"),
         refused(
-            setup("unknown-ca", [end, first, root], other, roles="client server peer"), "unknown CA"
+            setup("unknown-ca", [end, first, root], other, roles="client server peer"),
+            "by an unknown CA",
         ),
-        refused(setup("impostor-ca", [end, first], ca(subject=root.subject)), "unknown CA"),
-        refused(setup("sibling-intermediate", [end, first], ca(root)), "unknown CA"),
+        refused(setup("impostor-ca", [end, first], ca(subject=root.subject)), "by an unknown CA"),
+        refused(setup("sibling-intermediate", [end, first], ca(root)), "by an unknown CA"),
         refused(setup("expired-root", [end, first], expired), "expired on"),
         refused(
             setup("expired-ca", [end, ca(root, renews=first, days=(-9, -1))], root), "expired on"
@@ -291,7 +292,7 @@ def files() -> Iterator[Setup]:
     yield refused(replace(plain, name="key-in-ca-file", trusted=root.pem + sec1), "")
     yield refused(replace(plain, name="empty-ca-file", trusted=b""), "no certificate")
     hidden = ca().pem + b"# " + root.pem
-    yield refused(replace(plain, name="commented-out-ca", trusted=hidden), "unknown CA")
+    yield refused(replace(plain, name="commented-out-ca", trusted=hidden), "by an unknown CA")
     yield refused(replace(plain, name="wrong-key", chain=leaf(root).pem), "does not belong")
 
 
