@@ -42,8 +42,8 @@ QUICK_ALONE = {
 MANUAL = Path(__file__).parents[2] / "Documentation/security.md"
 ENVIRONMENT = {"PATH": os.environ["PATH"], "NO_COLOR": "1"}
 ports_lock = threading.Lock()
-# The range is below Linux's ephemeral ports, so that no outgoing connection takes one.
-candidates = iter(random.sample(range(10_000, 32_768), 20_000))
+# The range is below Linux's ephemeral ports, and below those that `freePorts` gives to other tests.
+candidates = iter(random.sample(range(3_000, 10_000), 7_000))
 
 
 @dataclass(frozen=True)

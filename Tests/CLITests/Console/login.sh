@@ -92,4 +92,5 @@ says 1 '' grep -F "$issuer" "$work/server.log"
 says 0 'Logged out oidc:ines' configsync logout
 seen .revocations 1
 same "$(jq -c .logins "$logins")" '[]'
-says 1 '' grep -E 'canary-|eyJ' "$work"/{commands,login,watch}.log
+# A token's header and claims start with {"alg and {"iss. A shorter pattern would also match a random nonce.
+says 1 '' grep -E 'canary-|eyJhbGci|eyJpc3Mi' "$work"/{commands,login,watch}.log

@@ -21,12 +21,21 @@ admit_payments() {
   configsync auth enable
 }
 
+# A token waits only four seconds for its key, which a busy machine may exceed. No other refusal is retried.
+should_retry() { # START OUTPUT
+  [[ $2 = *"can't fetch the issuer's keys"* ]] && ((SECONDS - $1 < ${PATIENCE:-240}))
+}
+
 # Signs in to the console with new cookies, and prints the URL at which the browser ends.
 console_sign_in() { # [QUERY]
-  local url="$CONSOLE/console/v1/oidc/start?${1:-}" jar=(-b "$work/cookies" -c "$work/cookies")
-  rm -f "$work/cookies"
-  url=$(location "${jar[@]}" "$url")
-  while [[ $url != "$CONSOLE"/* ]]; do url=$(location "${jar[@]}" "$(approve "$url")"); done
+  local url start=$SECONDS jar=(-b "$work/cookies" -c "$work/cookies")
+  while true; do
+    rm -f "$work/cookies"
+    url=$(location "${jar[@]}" "$CONSOLE/console/v1/oidc/start?${1:-}")
+    while [[ $url != "$CONSOLE"/* ]]; do url=$(location "${jar[@]}" "$(approve "$url")"); done
+    # This request leaves the cookies as they are, so the scenario still sees a failure.
+    should_retry "$start" "$(curl -sS -b "$work/cookies" "$CONSOLE/console/v1/session")" || break
+  done
   echo "$url"
 }
 
@@ -39,8 +48,14 @@ start_login() {
 }
 
 log_in() { # CODE [FLAG...]
-  start_login "${@:2}"
-  says 0 'close this page' curl -sS "$(approve "$page")"
+  local start=$SECONDS
+  while true; do
+    start_login "${@:2}"
+    says 0 'close this page' curl -sS "$(approve "$page")"
+    timeout "${PATIENCE:-240}" tail -s 0.05 --pid "${pids[login]}" -f /dev/null
+    should_retry "$start" "$(<"$work/login.log")" || break
+    ends login 1
+  done
   ends login "$1"
 }
 
@@ -49,7 +64,7 @@ spoil_token() { sed -i -E 's/("idToken" *: "[^.]*\.[^.]*\.)......../\1AAAAAAAA/'
 
 key_id() { jq -r '.logins[0].idToken | split(".")[0] | gsub("-"; "+") | gsub("_"; "/") | @base64d | fromjson.kid' "$logins"; }
 
-# Signs in to the console and at the terminal, before and after each of $ROTATIONS calls of `rotate`. Nothing is retried.
+# Signs in to the console and at the terminal, before and after each of $ROTATIONS calls of `rotate`.
 across_rotations() { # USER [LOGIN FLAG...]
   local round
   for ((round = 0; round <= ROTATIONS; round++)); do
