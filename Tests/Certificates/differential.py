@@ -208,7 +208,7 @@ class Product:
         flags += ["--peer-client-cert-auth"]
         peers = [f"https://127.0.0.1:{free_port()}" for _ in "ab"]
         with self.member(flags, "a", peers) as a, self.member(flags, "b", peers) as b:
-            formed = await_start([a, b], "x509: |revoked|unknown CA|lacks the")
+            formed = await_start([a, b], "x509: |revoked|by an unknown CA|lacks the")
             return Verdict(formed, a.output() + b.output())
 
     def trial(self, setup: Setup, role: str, good: Setup) -> Verdict:
