@@ -2,9 +2,9 @@ import ArgumentParser
 
 struct CompletionCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "completion", abstract: "Print the script that completes commands in a shell.",
+    commandName: "completion", abstract: "Print a shell completion script.",
     discussion: """
-      Example, for bash:
+      Example (bash):
         configsync completion bash > /etc/bash_completion.d/configsync
       """)
 

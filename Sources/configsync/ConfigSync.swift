@@ -18,7 +18,7 @@ import Sidecar
 struct ConfigSync: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "configsync",
-    abstract: "Keeps a replicated key-value store in step with a Git repository.",
+    abstract: "Keep a replicated key-value store in sync with a Git repository.",
     version: ConfigSync.versionText,
     groupedSubcommands: [
       CommandGroup(
@@ -29,39 +29,39 @@ struct ConfigSync: AsyncParsableCommand {
           DiffCommand.self, SchemaCommand.self, SecretCommand.self, CommentCommand.self,
         ]),
       CommandGroup(
-        name: "Bring it live",
+        name: "Apply commits",
         subcommands: [
           PlanCommand.self, ApplyCommand.self, RunCommand.self, SyncCommand.self, DevCommand.self,
         ]),
       CommandGroup(
-        name: "Bring it to services",
+        name: "Deliver to services",
         subcommands: [ExecCommand.self, RenderCommand.self, FlagsCommand.self, WaitCommand.self]),
       CommandGroup(
-        name: "In an incident",
+        name: "Troubleshoot",
         subcommands: [
           StatusCommand.self, RollbackCommand.self, SuspendCommand.self, ResumeCommand.self,
           RejectCommand.self, BugReportCommand.self,
         ]),
       CommandGroup(
-        name: "Who changed what",
+        name: "Audit changes",
         subcommands: [
           LogCommand.self, ShowCommand.self, BlameCommand.self, HistoryCommand.self,
         ]),
       CommandGroup(
-        name: "Keys",
+        name: "Read and write keys",
         subcommands: [
           GetCommand.self, PutCommand.self, DelCommand.self, TxnCommand.self, WatchCommand.self,
           LeaseCommand.self, LockCommand.self,
         ]),
       CommandGroup(
-        name: "The cluster",
+        name: "Manage the cluster",
         subcommands: [
           ServerCommand.self, CheckCommand.self, MemberCommand.self, MoveLeaderCommand.self,
           EndpointCommand.self, SnapshotCommand.self, CompactCommand.self, DefragCommand.self,
           AlarmCommand.self, AuthCommand.self, CertCommand.self, SourceCommand.self,
         ]),
       CommandGroup(name: "Single sign-on", subcommands: [LoginCommand.self, LogoutCommand.self]),
-      CommandGroup(name: "The shell", subcommands: [CompletionCommand.self]),
+      CommandGroup(name: "Shell", subcommands: [CompletionCommand.self]),
     ])
 
   static let version = "0.10.0"

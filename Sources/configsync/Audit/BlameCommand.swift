@@ -10,13 +10,13 @@ struct BlameCommand: AsyncParsableCommand {
   }
 
   static let configuration = CommandConfiguration(
-    commandName: "blame", abstract: "Show for each key under a prefix which commit wrote it.",
+    commandName: "blame", abstract: "Show which commit last wrote each key under a prefix.",
     discussion: """
       Example:
         configsync blame /production/
       """)
 
-  @Argument(help: "The prefix. Default: every key.")
+  @Argument(help: "The key prefix. Default: all keys.")
   var prefix = "/"
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions

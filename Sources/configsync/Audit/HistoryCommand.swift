@@ -14,9 +14,9 @@ struct HistoryCommand: AsyncParsableCommand {
   }
 
   static let configuration = CommandConfiguration(
-    commandName: "history", abstract: "List the values that a key has had, newest first.",
+    commandName: "history", abstract: "List the values of a key over time, latest first.",
     discussion: """
-      Values that the store has compacted are read from the repository, if it has their commits.
+      Compacted values are read from the repository, if it contains their commits.
 
       Example:
         configsync history /production/api/replicas

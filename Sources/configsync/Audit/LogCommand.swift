@@ -5,18 +5,18 @@ import Records
 
 struct LogCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "log", abstract: "List the commits that the store has applied, newest first.",
+    commandName: "log", abstract: "List applied commits, latest first.",
     discussion: """
       Examples:
         configsync log -n 5
         configsync log /production/payments/
       """)
 
-  @Argument(help: "Only commits that changed a key with this prefix.")
+  @Argument(help: "Only list commits that changed a key with this prefix.")
   var prefix: String?
-  @Option(help: "Only commits of this source.")
+  @Option(help: "Only list commits from this source.")
   var source: String?
-  @Option(name: [.long, .customShort("n")], help: "The number of commits to print.")
+  @Option(name: [.long, .customShort("n")], help: "The maximum number of commits to list.")
   var limit = 50
   @OptionGroup var form: OutputOptions
   @OptionGroup var color: ColorOptions

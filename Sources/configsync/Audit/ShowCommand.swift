@@ -30,16 +30,16 @@ struct ShowCommand: AsyncParsableCommand {
   }
 
   static let configuration = CommandConfiguration(
-    commandName: "show", abstract: "Show what a revision, or a commit, changed.",
+    commandName: "show", abstract: "Show the changes in a revision or commit.",
     discussion: """
-      Values that the store has compacted are read from the repository, if it has their commits.
+      Compacted values are read from the repository, if it contains their commits.
 
       Examples:
         configsync show 42
         configsync show 3f2a91c
       """)
 
-  @Argument(help: "A revision, or a commit that the store has applied or refused.")
+  @Argument(help: "A revision, or an applied or refused commit.")
   var name: String
   @OptionGroup var repository: RepositoryOptions
   @OptionGroup var form: OutputOptions

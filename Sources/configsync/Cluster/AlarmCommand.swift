@@ -3,15 +3,15 @@ import ConfigSyncClient
 
 struct AlarmCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "alarm", abstract: "Clear alarms. 'configsync status' lists them.",
+    commandName: "alarm", abstract: "Clear alarms. To list them, run 'configsync status'.",
     subcommands: [Disarm.self])
 
   struct Disarm: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Clear the alarm NOSPACE, so that the cluster accepts writes again.",
+      abstract: "Clear the NOSPACE alarm so that the cluster accepts writes again.",
       discussion: """
-        Free space or raise the quota first: a member that is still above its quota raises the alarm \
-        again. The alarm CORRUPT remains until its member is replaced.
+        Free up space or raise the quota first: a member that still exceeds its quota raises the \
+        alarm again. A CORRUPT alarm stays active until the member is replaced.
 
         Example:
           configsync alarm disarm

@@ -5,18 +5,18 @@ import Server
 extension AuthCommand {
   struct Audit: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print a member's audit log, and check that no line was changed.",
+      abstract: "Print a member's audit log and verify its integrity.",
       discussion: """
-        Each member writes administrative and refused requests to the file of its --audit-log. Each line \
-        holds the hash of the one before. Keep the hash of the newest line elsewhere: nothing else shows \
-        that the last lines were changed or cut off.
+        Each member logs administrative and denied requests to its --audit-log file. Each line \
+        contains the hash of the previous line. Store the hash of the latest line elsewhere: it is \
+        the only way to detect that the end of the log was modified or truncated.
 
-        Exit code 1: a line was changed, or lines are missing.
+        Exits with 1 if a line was modified or lines are missing.
 
         Example:
           configsync auth audit a.configsync/audit.jsonl
         """)
-    @Argument(help: "The newest file. Older ones beside it, FILE.1 and so on, are read, too.")
+    @Argument(help: "The current log file. Rotated files (FILE.1 and so on) are also read.")
     var file: String
     @OptionGroup var form: OutputOptions
 

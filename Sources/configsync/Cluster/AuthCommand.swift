@@ -3,12 +3,13 @@ import ConfigSyncClient
 
 struct AuthCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "auth", abstract: "Manage users, roles and permissions.",
+    commandName: "auth", abstract: "Manage users, roles and permissions (RBAC).",
     discussion: """
-      Permissions are off until 'auth enable', which needs a user 'root' with the role 'root'. \
-      After that, each command needs --user.
+      Permissions are disabled until you run 'auth enable', which requires a 'root' user with the \
+      'root' role. After that, clients must authenticate with --user, a client certificate or an \
+      OIDC token.
 
-      Example, a team with keys of its own:
+      Example (give a team its own prefix):
         configsync auth user add root
         configsync auth user give-role root root
         configsync auth role add payments
@@ -24,7 +25,7 @@ struct AuthCommand: AsyncParsableCommand {
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print whether permissions are on.",
+      abstract: "Show whether permissions are enabled.",
       discussion: """
         Example:
           configsync auth status --user root
@@ -54,7 +55,7 @@ struct AuthCommand: AsyncParsableCommand {
 
   struct Enable: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Switch permissions on.",
+      abstract: "Enable authentication and permissions.",
       discussion: """
         Example:
           configsync auth enable
@@ -70,7 +71,7 @@ struct AuthCommand: AsyncParsableCommand {
 
   struct Disable: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Switch permissions off: everybody may do everything.",
+      abstract: "Disable permissions, giving all clients full access.",
       discussion: """
         Example:
           configsync auth disable --user root

@@ -4,17 +4,19 @@ import ConfigSyncClient
 extension AuthCommand {
   struct Init: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Create users and roles with few rights, for one source.",
+      abstract: "Create least-privilege users and roles for a source.",
       discussion: """
-        The users have no password: a certificate names them. What is there already stays, so the command \
-        can be repeated. 'auth enable' then switches permissions on.
+        The users have no password and authenticate with client certificates. Existing users and \
+        roles are kept, so the command is safe to rerun. Afterwards, run 'auth enable' to enable \
+        permissions.
 
-        Only reconcilers can write the source's records from then on, and operators three kinds of them.
+        From then on, only reconcilers can write the source's records, except for three record \
+        types that operators can write.
 
-        reconciler  writes the keys of the source and its records
-        operator    reads every key, and may sync or suspend the source and reject commits
-        reader      reads the keys below one prefix
-        consumer    reads them too, and tells 'status' and 'wait' which revision it uses
+        reconciler  writes the source's keys and records
+        operator    reads all keys; can sync or suspend the source and reject commits
+        reader      reads the keys under one prefix
+        consumer    a reader that also reports its revision to 'status' and 'wait'
 
         Example:
           configsync auth init --source acme --prefix /acme/ \\
@@ -22,16 +24,17 @@ extension AuthCommand {
             --reader spiffe://acme/user/api=/acme/production/api/
         """)
     @Option(help: "The source's name in the store.") var source = "default"
-    @Option(help: "The prefix of the source's keys.") var prefix = "/"
-    @Option(help: "A user who may do everything. The option can be repeated, like the next ones.")
+    @Option(help: "The source's key prefix.") var prefix = "/"
+    @Option(help: "A user with full access. Repeatable, as are the following flags.")
     var admin: [String]
-    @Option(help: "The user of 'configsync run' or 'apply'.") var reconciler: [String] = []
-    @Option(help: "The user of a person on call.") var `operator`: [String] = []
-    @Option(help: "An operator who sees secrets as '(sealed)'. The cluster needs a master key.")
+    @Option(help: "The user that runs 'configsync run' or 'apply'.") var reconciler: [String] = []
+    @Option(help: "A user for an on-call operator.") var `operator`: [String] = []
+    @Option(
+      help: "An operator who sees secrets as '(sealed)'. Requires a master key on the cluster.")
     var operatorWithoutSecrets: [String] = []
-    @Option(help: "USER=PREFIX: the user of a service, and the keys that it reads.")
+    @Option(help: "USER=PREFIX: a service's user and the prefix that it can read.")
     var reader: [String] = []
-    @Option(help: "USER=PREFIX: a reader with the Swift library, 'exec', 'render' or 'flags'.")
+    @Option(help: "USER=PREFIX: a reader that uses the Swift library, 'exec', 'render' or 'flags'.")
     var consumer: [String] = []
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions

@@ -4,18 +4,18 @@ import ConfigSyncClient
 extension AuthUserCommand {
   struct Lock: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Lock a user out immediately, whatever access.yaml says.",
+      abstract: "Lock out a user immediately, regardless of access.yaml.",
       discussion: """
-        The user's password, tokens and certificates stop working, and its watches and console sessions \
-        end. An OIDC user who only has roles through a group can be locked out, too. The lockout lasts \
-        until 'auth user unlock'. You can't lock out yourself or 'root'.
+        The user's password, tokens and certificates stop working, and their watches and console \
+        sessions are closed. This also works for an OIDC user who only has roles through a group. \
+        The lockout lasts until you run 'auth user unlock'. You can't lock out yourself or 'root'.
 
-        With etcd as the store, the user loses its roles instead, and open watches continue.
+        With etcd as the store, the user's roles are removed instead, and open watches continue.
 
         Example:
           configsync auth user lock oidc:mallory --user root
         """)
-    @Argument(help: "The user, as the audit log names it.") var name: String
+    @Argument(help: "The user name, as it appears in the audit log.") var name: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -50,15 +50,15 @@ extension AuthUserCommand {
 
   struct Unlock: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Lift a lockout.",
+      abstract: "Unlock a locked-out user.",
       discussion: """
-        The user's password, certificates and unexpired OIDC tokens work again, so replace any that were \
-        stolen first. Exit code 1: the user was not locked out.
+        The user's password, certificates and unexpired OIDC tokens work again, so replace any \
+        stolen credentials first. Exits with 1 if the user was not locked out.
 
         Example:
           configsync auth user unlock oidc:mallory --user root
         """)
-    @Argument(help: "The user.") var name: String
+    @Argument(help: "The user name.") var name: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 

@@ -5,14 +5,14 @@ import StoreModel
 
 struct AuthRoleCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "role", abstract: "Show and change roles.",
+    commandName: "role", abstract: "Manage roles.",
     subcommands: [
       List.self, Show.self, Add.self, Delete.self, Grant.self, Revoke.self,
     ])
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List the roles.",
+      abstract: "List all roles.",
       discussion: """
         Example:
           configsync auth role list --user root
@@ -29,12 +29,12 @@ struct AuthRoleCommand: AsyncParsableCommand {
 
   struct Show: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print what a role allows.",
+      abstract: "Show a role's permissions.",
       discussion: """
         Example:
           configsync auth role show payments --user root
         """)
-    @Argument(help: "The role.") var name: String
+    @Argument(help: "The role name.") var name: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -77,7 +77,7 @@ struct AuthRoleCommand: AsyncParsableCommand {
         Example:
           configsync auth role add payments --user root
         """)
-    @Argument(help: "The role.") var name: String
+    @Argument(help: "The role name.") var name: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -90,12 +90,12 @@ struct AuthRoleCommand: AsyncParsableCommand {
 
   struct Delete: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Delete a role, and take it from everyone who has it.",
+      abstract: "Delete a role and remove it from all users.",
       discussion: """
         Example:
           configsync auth role delete payments --user root
         """)
-    @Argument(help: "The role.") var name: String
+    @Argument(help: "The role name.") var name: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -107,15 +107,15 @@ struct AuthRoleCommand: AsyncParsableCommand {
 
   struct Grant: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Let a role read or write a key, or every key under a prefix.",
+      abstract: "Grant a role read or write access to a key or prefix.",
       discussion: """
         Example:
           configsync auth role grant payments readwrite --prefix /production/payments/
         """)
-    @Argument(help: "The role.") var name: String
-    @Argument(help: "read, write or readwrite.") var kind: GrantedAccess
+    @Argument(help: "The role name.") var name: String
+    @Argument(help: "The permission type: read, write or readwrite.") var kind: GrantedAccess
     @Argument(help: "The key, or the prefix with --prefix.") var key: String
-    @Flag(help: "Every key that begins with KEY.") var prefix = false
+    @Flag(help: "Treat KEY as a prefix.") var prefix = false
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -132,14 +132,14 @@ struct AuthRoleCommand: AsyncParsableCommand {
 
   struct Revoke: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Take back what was granted for the same key or prefix.",
+      abstract: "Revoke a role's permission on the exact key or prefix that was granted.",
       discussion: """
         Example:
           configsync auth role revoke payments --prefix /production/payments/
         """)
-    @Argument(help: "The role.") var name: String
+    @Argument(help: "The role name.") var name: String
     @Argument(help: "The key, or the prefix with --prefix.") var key: String
-    @Flag(help: "Every key that begins with KEY.") var prefix = false
+    @Flag(help: "Treat KEY as a prefix.") var prefix = false
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 

@@ -5,7 +5,7 @@ import StoreModel
 
 struct AuthUserCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "user", abstract: "Show and change users.",
+    commandName: "user", abstract: "Manage users.",
     subcommands: [
       List.self, Show.self, Add.self, Delete.self, Password.self, GiveRole.self, TakeRole.self,
       Lock.self, Unlock.self,
@@ -13,7 +13,7 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List the users.",
+      abstract: "List all users.",
       discussion: """
         Example:
           configsync auth user list --user root
@@ -37,12 +37,12 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct Show: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print a user's roles.",
+      abstract: "Show a user's roles.",
       discussion: """
         Example:
           configsync auth user show alice --user root
         """)
-    @Argument(help: "The user.") var name: String
+    @Argument(help: "The user name.") var name: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -56,14 +56,14 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct Add: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add a user; asks for the password unless one is given.",
+      abstract: "Add a user. Prompts for a password if none is given.",
       discussion: """
         Example:
           configsync auth user add alice
         """)
-    @Argument(help: "The user.") var name: String
+    @Argument(help: "The user name.") var name: String
     @Option(help: "The new password.") var newPassword: String?
-    @Flag(help: "A user who can't log in by a password.") var noPassword = false
+    @Flag(help: "Create a user who can't log in with a password.") var noPassword = false
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -80,12 +80,12 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct Delete: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Delete a user: their tokens count no more.",
+      abstract: "Delete a user and invalidate their tokens.",
       discussion: """
         Example:
           configsync auth user delete alice --user root
         """)
-    @Argument(help: "The user.") var name: String
+    @Argument(help: "The user name.") var name: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -97,12 +97,12 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct Password: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Change a password: tokens from before count no more.",
+      abstract: "Change a user's password and invalidate their existing tokens.",
       discussion: """
         Example:
           configsync auth user password alice --user root
         """)
-    @Argument(help: "The user.") var name: String
+    @Argument(help: "The user name.") var name: String
     @Option(help: "The new password.") var newPassword: String?
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
@@ -117,13 +117,13 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct GiveRole: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Give a user a role.",
+      abstract: "Assign a role to a user.",
       discussion: """
         Example:
           configsync auth user give-role alice payments --user root
         """)
-    @Argument(help: "The user.") var name: String
-    @Argument(help: "The role.") var role: String
+    @Argument(help: "The user name.") var name: String
+    @Argument(help: "The role name.") var role: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -137,13 +137,13 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct TakeRole: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Take a role from a user.",
+      abstract: "Remove a role from a user.",
       discussion: """
         Example:
           configsync auth user take-role alice payments --user root
         """)
-    @Argument(help: "The user.") var name: String
-    @Argument(help: "The role.") var role: String
+    @Argument(help: "The user name.") var name: String
+    @Argument(help: "The role name.") var role: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 

@@ -7,8 +7,8 @@ struct BugReportCommand: AsyncParsableCommand {
     commandName: "bugreport",
     abstract: "Collect versions, settings, logs, metrics and member states.",
     discussion: """
-      Writes an archive of text files, and sends nothing. It reads no key of the store, and hides \
-      passwords and tokens. It also works if the cluster does not answer.
+      Writes an archive of text files and uploads nothing. No keys are read from the store, and \
+      passwords and tokens are redacted. Works even if the cluster is unreachable.
 
       Example:
         configsync bugreport --log member.log
@@ -21,11 +21,11 @@ struct BugReportCommand: AsyncParsableCommand {
 
   @Argument(help: "The archive to write.") var file = "configsync-report.tar.gz"
 
-  @Option(help: "A log file; may stand several times. Default: systemd's journal.")
+  @Option(help: "A log file to include. Repeatable. Default: the systemd journal.")
   var log: [String] = []
 
   @Option(
-    help: "A file of variables or YAML; may stand several times. Default: those in /etc/configsync."
+    help: "An environment or YAML file to include. Repeatable. Default: those in /etc/configsync."
   )
   var settings: [String] = []
 

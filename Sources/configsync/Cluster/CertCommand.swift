@@ -6,10 +6,10 @@ import KeyServices
 
 struct CertCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "cert", abstract: "Make certificates for the members and clients of one cluster.",
+    commandName: "cert", abstract: "Manage TLS certificates for a cluster's members and clients.",
     discussion: """
-      'cert ca' makes an authority, and 'cert issue' certificates of it. Keep ca.key where no server \
-      and no service can read it.
+      'cert ca' creates a CA, and 'cert issue' issues certificates signed by it. Store ca.key \
+      where no server or service can read it.
 
       Example:
         configsync cert ca acme
@@ -19,7 +19,7 @@ struct CertCommand: ParsableCommand {
     subcommands: [Authority.self, Issue.self, Renew.self, Revoke.self, CRL.self])
 
   struct FolderOption: ParsableArguments {
-    @Option(help: "The folder of the files.")
+    @Option(help: "The directory for the certificate and key files.")
     var dir = "."
 
     func path(_ name: String) -> String { dir == "." ? name : dir + "/" + name }
@@ -93,13 +93,14 @@ struct CertCommand: ParsableCommand {
 
   struct Authority: ParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "ca", abstract: "Make an authority: ca.pem, which all may read, and ca.key.",
+      commandName: "ca", abstract: "Create a CA: ca.pem (public) and ca.key (private).",
       discussion: """
         Example:
           configsync cert ca acme --dir certs
         """)
-    @Argument(help: "The cluster's name: small letters, digits, '.', '-' and '_'.") var name: String
-    @Option(help: "The number of days for which it is valid.") var days = 3650
+    @Argument(help: "The cluster name: lowercase letters, digits, '.', '-' and '_'.") var name:
+      String
+    @Option(help: "The validity period, in days.") var days = 3650
     @OptionGroup var folder: FolderOption
     @OptionGroup var form: OutputOptions
 
@@ -121,20 +122,20 @@ struct CertCommand: ParsableCommand {
 
   struct Issue: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Issue a certificate for a user or service, or with --member for a member.",
+      abstract: "Issue a certificate for a user, a service or (with --member) a member.",
       discussion: """
-        The certificate names spiffe://CLUSTER/user/NAME or spiffe://CLUSTER/member/NAME, and NAME as \
-        its CN.
+        The certificate's URI SAN is spiffe://CLUSTER/user/NAME or spiffe://CLUSTER/member/NAME, \
+        and its CN is NAME.
 
         Example:
           configsync cert issue alice
         """)
-    @Argument(help: "The user's name, or the member's --name.") var name: String
-    @Flag(help: "For a member: its certificate serves clients and opens the members' port.")
+    @Argument(help: "The user name, or the member's --name.") var name: String
+    @Flag(help: "Issue a member certificate, valid for serving clients and for peer connections.")
     var member = false
-    @Option(help: "With --member: the hosts and addresses at which it is reached, comma-separated.")
+    @Option(help: "With --member: the member's host names and IP addresses, comma-separated.")
     var hosts = ""
-    @Option(help: "The number of days for which it is valid.") var days = 365
+    @Option(help: "The validity period, in days.") var days = 365
     @OptionGroup var folder: FolderOption
     @OptionGroup var form: OutputOptions
 
@@ -162,15 +163,15 @@ struct CertCommand: ParsableCommand {
 
   struct Renew: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Renew certificates of this authority, with their names and keys.",
+      abstract: "Renew certificates issued by this CA, keeping their names and keys.",
       discussion: """
-        The file is replaced at once, and a running server takes it into use within seconds.
+        Each file is replaced atomically, and running servers reload it within seconds.
 
         Example:
           configsync cert renew a b c
         """)
-    @Argument(help: "The names of the certificates, without .pem.") var names: [String]
-    @Option(help: "The number of days for which they are valid from now on.") var days = 365
+    @Argument(help: "The certificate names, without .pem.") var names: [String]
+    @Option(help: "The new validity period, in days from now.") var days = 365
     @OptionGroup var folder: FolderOption
     @OptionGroup var form: OutputOptions
 

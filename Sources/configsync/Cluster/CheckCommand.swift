@@ -7,17 +7,17 @@ import Records
 struct CheckCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "check",
-    abstract: "Check that the members, the sources and the consumers are healthy.",
+    abstract: "Check the health of members, sources and consumers.",
     discussion: """
-      Reports the same problems as 'status'. It also reads through each member and, with the role \
-      root, compares their data.
+      Reports the same problems as 'status'. Also performs a read through each member and, if you \
+      have the root role, compares the members' data.
 
-      Exit code 1: there is a problem.
+      Exits with 1 if a problem is found.
 
       Example:
         configsync check
       """)
-  @Flag(help: "Check only the members, as during a rolling restart.")
+  @Flag(help: "Only check the members, for example during a rolling restart.")
   var membersOnly: Bool = false
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions

@@ -3,16 +3,16 @@ import ConfigSyncClient
 
 struct CompactCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "compact", abstract: "Delete the history before a revision.",
+    commandName: "compact", abstract: "Discard the history before a revision.",
     discussion: """
-      The revision itself, and everything after it, can still be read.
+      The given revision and all later ones remain readable.
 
       Example:
         configsync compact 1200
       """)
-  @Argument(help: "The oldest revision that is kept, or a commit that the store has applied.")
+  @Argument(help: "The oldest revision to keep, or an applied commit.")
   var revision: String
-  @Flag(help: "Return only after the member has deleted the old versions.") var physical = false
+  @Flag(help: "Wait until the member has physically removed the old versions.") var physical = false
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -31,9 +31,10 @@ struct CompactCommand: AsyncParsableCommand {
 
 struct DefragCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "defrag", abstract: "Return free space of each member's database to the disk.",
+    commandName: "defrag", abstract: "Defragment each member's database to reclaim disk space.",
     discussion: """
-      One member after the other; each serves nothing meanwhile.
+      Members are defragmented one at a time. A member serves no requests while it is being \
+      defragmented.
 
       Example:
         configsync defrag

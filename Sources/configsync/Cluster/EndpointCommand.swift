@@ -5,14 +5,15 @@ import Records
 
 struct EndpointCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "endpoint", abstract: "Ask each member about itself.",
+    commandName: "endpoint", abstract: "Query the state of each member.",
     subcommands: [Health.self, Status.self, HashKV.self])
 
   struct Health: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Read through a majority at each member.",
+      abstract: "Check each member's health with a quorum read.",
       discussion: """
-        Exit code 1: a member that --endpoints names did not answer. The other members are shown, too.
+        Exits with 1 if a member listed in --endpoints does not respond. The other members are \
+        also shown.
 
         Example:
           configsync endpoint health
@@ -51,7 +52,7 @@ struct EndpointCommand: AsyncParsableCommand {
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print revision, leader, term and size of each member.",
+      abstract: "Show each member's revision, leader, term and database size.",
       discussion: """
         Example:
           configsync endpoint status -o json
@@ -113,16 +114,16 @@ struct EndpointCommand: AsyncParsableCommand {
 
   struct HashKV: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "hashkv", abstract: "Print each member's hash of the store.",
+      commandName: "hashkv", abstract: "Show each member's hash of the key-value store.",
       discussion: """
-        Members with the same content have the same hash at one revision.
+        Members with identical data have the same hash at a given revision.
 
-        Exit code 1: they differ.
+        Exits with 1 if the hashes differ.
 
         Example:
           configsync endpoint hashkv --revision 1200
         """)
-    @Option(help: "The revision. 0: the newest that all members have.")
+    @Option(help: "The revision to hash. 0: the latest revision that all members have.")
     var revision: Int64 = 0
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions

@@ -15,10 +15,11 @@ struct IssuerOptions: ParsableArguments {
   @Option(help: "The ID of a separate, public client for 'configsync login'.")
   var oidcCliClientId: String = environment("OIDC_CLI_CLIENT_ID", "")
 
-  @Option(help: "The claim that names the user.")
+  @Option(help: "The claim to use as the user name.")
   var oidcUsernameClaim = environment("OIDC_USERNAME_CLAIM", "sub")
 
-  @Option(help: "The prefix of user names, so that the issuer can't name other users.")
+  @Option(
+    help: "A prefix for user names, which prevents the issuer from impersonating other users.")
   var oidcUsernamePrefix = environment("OIDC_USERNAME_PREFIX", "oidc:")
 
   @Option(help: "The claim that lists the user's groups, such as groups or realm_access.roles.")
@@ -27,10 +28,11 @@ struct IssuerOptions: ParsableArguments {
   @Option(help: "The prefix of group names. Default: --oidc-username-prefix.")
   var oidcGroupsPrefix: String = environment("OIDC_GROUPS_PREFIX", "")
 
-  @Option(help: "CLAIM=VALUE that tokens must have. Repeat it for more claims or values.")
+  @Option(help: "A CLAIM=VALUE pair that tokens must contain. Repeat for more claims or values.")
   var oidcRequiredClaim: [String] = environment("OIDC_REQUIRED_CLAIM", "").commaSeparated
 
-  @Option(help: "A PEM file with the CAs of the issuer's certificate. Default: the system's.")
+  @Option(
+    help: "A PEM file with the CAs that verify the issuer's certificate. Default: the system CAs.")
   var oidcCaFile: String = environment("OIDC_CA_FILE", "")
 
   @Option(help: "A file with the issuer's keys (JWKS). Default: fetch them from the issuer.")
@@ -48,10 +50,14 @@ struct IssuerOptions: ParsableArguments {
   var oidcClientAuthMethod: IssuerSetting.ClientAuthMethod = environmentChoice(
     "OIDC_CLIENT_AUTH_METHOD", IssuerSetting.ClientAuthMethod.auto)
 
-  @Option(help: "The scopes of a sign-in, comma-separated. Default: chosen from the issuer's.")
+  @Option(
+    help: """
+      The scopes to request at sign-in, comma-separated. Default: chosen from those the issuer \
+      supports.
+      """)
   var oidcScopes: String = environment("OIDC_SCOPES", "")
 
-  @Option(help: "A YAML file with further issuers, such as one for CI.")
+  @Option(help: "A YAML file with additional issuers, such as one for CI.")
   var oidcConfig: String = environment("OIDC_CONFIG", "")
 
   /// Returns the issuer of the flags, if any, and then those of `--oidc-config`.

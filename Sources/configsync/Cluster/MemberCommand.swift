@@ -3,12 +3,12 @@ import ConfigSyncClient
 
 struct MemberCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "member", abstract: "List, add and remove members of the cluster.",
+    commandName: "member", abstract: "Manage cluster membership.",
     discussion: """
-      Each change takes effect before the next one begins. Add a member before it starts for the \
-      first time; remove a member that is gone for good before you add another in its place.
+      Membership changes are applied one at a time. Add a member before you first start it. If a \
+      member is permanently lost, remove it before you add its replacement.
 
-      Example, a fourth member:
+      Example (add a fourth member):
         configsync member add d --peer-urls http://10.0.0.4:2380
         configsync server --name d --initial-cluster-state existing ...
       """,
@@ -18,7 +18,7 @@ struct MemberCommand: AsyncParsableCommand {
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List the members.",
+      abstract: "List all members.",
       discussion: """
         Example:
           configsync member list
@@ -34,16 +34,18 @@ struct MemberCommand: AsyncParsableCommand {
 
   struct Add: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add a member, before it starts for the first time.",
+      abstract: "Add a member. Run this before you first start it.",
       discussion: """
-        A learner receives the log without a vote, so that it can catch up before it counts.
+        A learner replicates the log but does not vote, so it can catch up before it counts toward \
+        quorum.
 
         Example:
           configsync member add d --peer-urls http://10.0.0.4:2380 --learner
         """)
-    @Argument(help: "The name that the member will have: its --name.") var name: String
-    @Option(help: "Where the others reach it, comma-separated.") var peerUrls: String
-    @Flag(help: "Add it without a vote; 'member promote' gives it one.") var learner = false
+    @Argument(help: "The new member's --name.") var name: String
+    @Option(help: "The member's peer URLs, comma-separated.") var peerUrls: String
+    @Flag(help: "Add the member as a non-voting learner. Promote it with 'member promote'.")
+    var learner = false
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -67,12 +69,12 @@ struct MemberCommand: AsyncParsableCommand {
 
   struct Remove: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Remove a member for good.",
+      abstract: "Remove a member permanently.",
       discussion: """
         Example:
           configsync member remove 8211f1d0f64f3269
         """, aliases: ["rm"])
-    @Argument(help: "The member's id or name.") var member: String
+    @Argument(help: "The member's ID or name.") var member: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -89,13 +91,13 @@ struct MemberCommand: AsyncParsableCommand {
 
   struct Update: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Change where the others reach a member.",
+      abstract: "Update a member's peer URLs.",
       discussion: """
         Example:
           configsync member update d --peer-urls http://10.0.0.9:2380
         """)
-    @Argument(help: "The member's id or name.") var member: String
-    @Option(help: "Where the others reach it, comma-separated.") var peerUrls: String
+    @Argument(help: "The member's ID or name.") var member: String
+    @Option(help: "The member's peer URLs, comma-separated.") var peerUrls: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -112,12 +114,12 @@ struct MemberCommand: AsyncParsableCommand {
 
   struct Promote: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Give a learner that has caught up a vote.",
+      abstract: "Promote a learner that has caught up to a voting member.",
       discussion: """
         Example:
           configsync member promote d
         """)
-    @Argument(help: "The member's id or name.") var member: String
+    @Argument(help: "The member's ID or name.") var member: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -136,17 +138,18 @@ struct MemberCommand: AsyncParsableCommand {
 extension MemberCommand {
   struct Replace: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Give the vote of a member to a learner, and remove the member.",
+      abstract: "Replace a voting member with a learner.",
       discussion: """
-        Both happen in one change, so that the cluster never has fewer members than before. An \
-        interrupted change completes itself: 'member list' shows the result.
+        The learner is promoted and the old member is removed in a single change, so the number of \
+        voters never drops. An interrupted change completes automatically; check the result with \
+        'member list'.
 
         Example:
           configsync member add d --peer-urls http://10.0.0.4:2380 --learner
           configsync member replace c d
         """)
-    @Argument(help: "The id or name of the member that leaves.") var old: String
-    @Argument(help: "The id or name of the learner that takes its place.") var new: String
+    @Argument(help: "The ID or name of the member to remove.") var old: String
+    @Argument(help: "The ID or name of the learner that replaces it.") var new: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -175,12 +178,12 @@ extension MemberCommand {
 
 struct MoveLeaderCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "move-leader", abstract: "Hand leadership to another member.",
+    commandName: "move-leader", abstract: "Transfer leadership to another member.",
     discussion: """
       Example:
         configsync move-leader b
       """)
-  @Argument(help: "The id or name of the member that is to lead.") var member: String
+  @Argument(help: "The ID or name of the new leader.") var member: String
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 

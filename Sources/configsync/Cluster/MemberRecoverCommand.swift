@@ -4,17 +4,17 @@ import ConfigSyncClient
 extension MemberCommand {
   struct Recover: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Let a member that has lost its disk rejoin under the same name and address.",
+      abstract: "Rejoin a member that lost its disk, with the same name and address.",
       discussion: """
-        A member without its data must not vote under its old id. This command removes that id and \
-        adds a new one with the same peer URLs. Start the member with an empty data directory and \
-        its usual flags, before or after the command: it then copies the data from the leader. The \
-        other members must have a quorum.
+        A member that has lost its data must not vote under its old ID. This command removes that \
+        ID and adds a new one with the same peer URLs. Before or after you run it, start the \
+        member with its usual flags and an empty data directory; the member then copies the data \
+        from the leader. The remaining members must have a quorum.
 
         Example:
           configsync member recover c
         """)
-    @Argument(help: "The member's id or name.") var member: String
+    @Argument(help: "The member's ID or name.") var member: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 

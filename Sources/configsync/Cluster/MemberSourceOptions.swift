@@ -8,27 +8,27 @@ import Reconciler
 
 /// Flags for the sources that a member reconciles while it leads.
 struct MemberSourceOptions: ParsableArguments {
-  @Option(help: "A repository that the cluster's leader reconciles: a path, or a URL.")
+  @Option(help: "The path or URL of a repository for the leader to reconcile.")
   var repo: String?
 
   /// Name of `--repo` in released versions.
   @Option(name: .customLong("source"), help: .hidden)
   var formerRepo = environment("SOURCE", "")
 
-  @Option(help: "The branch, tag or commit of --repo.")
+  @Option(help: "The branch, tag or commit to follow in --repo.")
   var rev: String?
 
   /// Name of `--rev` in released versions.
   @Option(name: .customLong("source-branch"), help: .hidden)
   var formerRev = environment("SOURCE_BRANCH", "HEAD")
 
-  @Option(help: "A file that names the sources, as for 'run --config', instead of --repo.")
+  @Option(help: "A config file that lists the sources, as for 'run --config'. Replaces --repo.")
   var sourceConfig = environment("SOURCE_CONFIG", "")
 
-  @Option(help: "The user who reconciles, where the cluster has permissions switched on.")
+  @Option(help: "The user to reconcile as, if permissions are enabled.")
   var sourceUser = environment("SOURCE_USER", "")
 
-  @Option(help: "A file with the password of --source-user.")
+  @Option(help: "A file with the password for --source-user.")
   var sourcePasswordFile = environment("SOURCE_PASSWORD_FILE", "")
 
   private var url: String { repo ?? formerRepo }

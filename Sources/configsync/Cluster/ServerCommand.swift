@@ -12,45 +12,45 @@ import ServerSettings
 
 struct ServerCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "server", abstract: "Run one member of the cluster.",
+    commandName: "server", abstract: "Run a cluster member.",
     discussion: """
-      The flags have the names of etcd's flags. Other flags of etcd, its --config-file and its \
-      variables such as ETCD_NAME work, too: the log names those without an effect, and the server \
-      refuses to start with those that it does not support.
+      Flag names match etcd's. Other etcd flags, etcd's --config-file and environment variables \
+      such as ETCD_NAME are also accepted. Settings that have no effect are logged, and \
+      unsupported settings prevent the server from starting.
 
       Examples:
         configsync server --name a --data-dir a.data
         configsync server --name a --repo https://git.example.com/config.git
       """)
 
-  @Option(help: "The member's name, as in --initial-cluster.")
+  @Option(help: "The member's name, as listed in --initial-cluster.")
   var name = environment("NAME", "default")
 
-  @Option(help: "The folder for the member's log and state. Default: NAME.configsync.")
+  @Option(help: "The directory for the member's log and state. Default: NAME.configsync.")
   var dataDir = environment("DATA_DIR", "")
 
-  @Option(help: "URLs to listen on for clients: http(s)://HOST:PORT, or unix://FILE.")
+  @Option(help: "URLs to listen on for client traffic: http(s)://HOST:PORT or unix://FILE.")
   var listenClientUrls = environment("LISTEN_CLIENT_URLS", "http://localhost:2379")
 
-  @Option(help: "URLs at which clients reach this member. Default: --listen-client-urls.")
+  @Option(help: "Client URLs to advertise. Default: --listen-client-urls.")
   var advertiseClientUrls = environment("ADVERTISE_CLIENT_URLS", "")
 
-  @Option(help: "More URLs to listen on for health checks and metrics.")
+  @Option(help: "Additional URLs to listen on for health checks and metrics.")
   var listenMetricsUrls = environment("LISTEN_METRICS_URLS", "")
 
-  @Option(help: "URLs to listen on for other members.")
+  @Option(help: "URLs to listen on for peer traffic.")
   var listenPeerUrls = environment("LISTEN_PEER_URLS", "http://localhost:2380")
 
-  @Option(help: "URLs at which other members reach this one. Default: --listen-peer-urls.")
+  @Option(help: "Peer URLs to advertise to the other members. Default: --listen-peer-urls.")
   var initialAdvertisePeerUrls = environment("INITIAL_ADVERTISE_PEER_URLS", "")
 
-  @Option(help: "NAME=URL of every member, comma-separated. Default: this member alone.")
+  @Option(help: "NAME=URL for each member, comma-separated. Default: only this member.")
   var initialCluster = environment("INITIAL_CLUSTER", "")
 
-  @Option(help: "A text that tells clusters with the same URLs apart.")
+  @Option(help: "A string that distinguishes clusters with the same URLs.")
   var initialClusterToken = environment("INITIAL_CLUSTER_TOKEN", "etcd-cluster")
 
-  @Option(help: "'new', or 'existing' for a member that was added to a running cluster.")
+  @Option(help: "'new' to bootstrap a cluster, or 'existing' to join one after 'member add'.")
   var initialClusterState = environment("INITIAL_CLUSTER_STATE", "new")
 
   @Option(
@@ -62,72 +62,82 @@ struct ServerCommand: AsyncParsableCommand {
 
   @Flag(
     help: """
-      Begin a new cluster with this member and its data, after the majority is lost for good. The other \
-      members must never start again.
+      Force a new single-member cluster from this member's data, after quorum is permanently lost. \
+      Never restart the other members.
       """)
   var forceNewCluster = false
 
-  @Option(help: "The number of applied entries after which the log is compacted.")
+  @Option(help: "The number of applied entries that triggers log compaction.")
   var snapshotCount: UInt64 = environment("SNAPSHOT_COUNT", 10_000)
 
-  @Option(help: "The size of the database in bytes above which writes are refused. 0: 2 GiB.")
+  @Option(help: "The database size in bytes above which writes are rejected. 0: 2 GiB.")
   var quotaBackendBytes: Int64 = environment("QUOTA_BACKEND_BYTES", 0)
 
-  @Option(help: "'simple', or 'jwt,sign-method=ES256,priv-key=FILE,ttl=5m'.")
+  @Option(help: "The token type: 'simple' or 'jwt,sign-method=ES256,priv-key=FILE,ttl=5m'.")
   var authToken = environment("AUTH_TOKEN", "simple")
 
-  @Option(help: "The time in seconds after which an unused simple token ends.")
+  @Option(help: "The time in seconds after which an unused simple token expires.")
   var authTokenTtl = environment("AUTH_TOKEN_TTL", 300)
 
-  @Option(help: "The cost of checking a password: the binary logarithm of bcrypt's rounds.")
+  @Option(help: "The bcrypt cost factor for password hashing (log2 of the number of rounds).")
   var bcryptCost = environment("BCRYPT_COST", 10)
 
   @Option(
     help: """
-      The time between two progress notifications of a watch that asks for them: like 10m, or a number \
-      of seconds.
+      The interval between progress notifications for watches that request them: a duration such \
+      as 10m, or a number of seconds.
       """)
   var watchProgressNotifyInterval = environment("WATCH_PROGRESS_NOTIFY_INTERVAL", "600")
 
-  @Option(help: "The unit of --auto-compaction-retention: 'periodic' or 'revision'.")
+  @Option(help: "How to interpret --auto-compaction-retention: 'periodic' or 'revision'.")
   var autoCompactionMode = environment("AUTO_COMPACTION_MODE", "periodic")
 
   @Option(
-    help: "The history to keep: a time like 1h30m, a number of hours, or of revisions. 0: all.")
+    help: """
+      How much history to keep: a duration such as 1h30m, or a number of hours or revisions. 0: \
+      keep all.
+      """)
   var autoCompactionRetention = environment("AUTO_COMPACTION_RETENTION", "0")
 
-  @Option(help: "The time between two comparisons of the members' states, like 1h. 0: never.")
+  @Option(
+    help: """
+      The interval between corruption checks, which compare the members' data, such as 1h. 0: \
+      disabled.
+      """)
   var corruptCheckTime = environment("CORRUPT_CHECK_TIME", "1h")
 
-  @Option(help: "The limit of operations in one level of a transaction.")
+  @Option(help: "The maximum number of operations per nesting level of a transaction.")
   var maxTxnOps = environment("MAX_TXN_OPS", 100_000)
 
-  @Option(help: "The limit of a request, in bytes.")
+  @Option(help: "The maximum request size, in bytes.")
   var maxRequestBytes = environment("MAX_REQUEST_BYTES", 64 << 20)
 
   @Option(
     help: """
-      A file for administrative and refused requests, or 'none'. Default: audit.jsonl in --data-dir.
+      The log file for administrative and denied requests, or 'none'. Default: audit.jsonl in \
+      --data-dir.
       """)
   var auditLog = environment("AUDIT_LOG", "")
 
-  @Option(help: "A file that names the master keys for secrets, and further prefixes to encrypt.")
+  @Option(
+    help: "A config file that lists the master keys for secrets and additional prefixes to encrypt."
+  )
   var encryptionConfig = environment("ENCRYPTION_CONFIG", "")
 
-  @Option(help: "The time between two heartbeats. A plain number counts milliseconds.")
+  @Option(help: "The heartbeat interval. A number without a unit is in milliseconds.")
   var heartbeatInterval = environment("HEARTBEAT_INTERVAL", ShortTimeSpan(milliseconds: 100))
 
   @Option(
     help: """
-      The time without a leader after which a member starts an election. A plain number counts \
-      milliseconds.
+      How long a member waits without a leader before it starts an election. A number without a \
+      unit is in milliseconds.
       """)
   var electionTimeout = environment("ELECTION_TIMEOUT", ShortTimeSpan(milliseconds: 1000))
 
-  @OptionGroup(title: "Limits of each user, at this member") var limits: UserLimitOptions
+  @OptionGroup(title: "Per-user limits on this member") var limits: UserLimitOptions
   @OptionGroup(title: "Single sign-on (OpenID Connect)") var issuer: IssuerOptions
   @OptionGroup(title: "TLS") var tls: ServerTLSOptions
-  @OptionGroup(title: "Reconciling") var source: MemberSourceOptions
+  @OptionGroup(title: "Reconciler") var source: MemberSourceOptions
   @OptionGroup(title: "Console") var console: ConsoleOptions
   @OptionGroup(title: "Logging") var logging: LoggingOptions
 

@@ -3,64 +3,72 @@ import Identity
 
 /// Flags for the certificates of `configsync server`, named like etcd's.
 struct ServerTLSOptions: ParsableArguments {
-  @Option(help: "For https URLs of clients: a PEM file with this member's certificate.")
+  @Option(help: "A PEM file with this member's certificate for https client URLs.")
   var certFile = environment("CERT_FILE", "")
 
-  @Option(help: "A PEM file with the certificate's key.")
+  @Option(help: "A PEM file with the certificate's private key.")
   var keyFile = environment("KEY_FILE", "")
 
-  @Option(help: "A PEM file with the authorities whose certificates clients must show.")
+  @Option(help: "A PEM file with the CAs that must have signed client certificates.")
   var trustedCaFile = environment("TRUSTED_CA_FILE", "")
 
-  @Flag(help: "Make a certificate without --cert-file. Clients can't check who answers.")
+  @Flag(
+    help: """
+      Generate a self-signed certificate if --cert-file is not set. Clients can't verify the \
+      server's identity.
+      """)
   var autoTls = false
 
-  @Flag(help: "Ask clients for a certificate. With --trusted-ca-file that is always so.")
+  @Flag(help: "Require client certificates. Implied by --trusted-ca-file.")
   var clientCertAuth = false
 
   enum UserName: String, ExpressibleByArgument, CaseIterable { case uri, cn }
 
   @Option(
     help: """
-      The user that a client's certificate stands for, where permissions are on: its one URI (SPIFFE), or \
-      its CN, as in etcd.
+      The client certificate field to use as the user name when permissions are enabled: its \
+      single URI SAN (SPIFFE), or its CN as in etcd.
       """)
   var clientCertUser = environmentChoice("CLIENT_CERT_USER", UserName.uri)
 
-  @Option(help: "A file with the clients' certificates that were revoked.")
+  @Option(help: "A revocation list (CRL) file for client certificates.")
   var clientCrlFile = environment("CLIENT_CRL_FILE", "")
 
-  @Option(help: "Take clients alone whose certificate is for one of these hosts.")
+  @Option(help: "Only accept clients with a certificate for one of these hosts.")
   var clientCertAllowedHostname = environment("CLIENT_CERT_ALLOWED_HOSTNAME", "")
 
-  @Option(help: "For https URLs of members: a PEM file with this member's certificate.")
+  @Option(help: "A PEM file with this member's certificate for https peer URLs.")
   var peerCertFile = environment("PEER_CERT_FILE", "")
 
-  @Option(help: "A PEM file with the key of --peer-cert-file.")
+  @Option(help: "A PEM file with the private key for --peer-cert-file.")
   var peerKeyFile = environment("PEER_KEY_FILE", "")
 
-  @Option(help: "A PEM file with the authorities of the members' certificates.")
+  @Option(help: "A PEM file with the CAs that must have signed peer certificates.")
   var peerTrustedCaFile = environment("PEER_TRUSTED_CA_FILE", "")
 
-  @Flag(help: "Make a certificate without --peer-cert-file. Anybody can then pass for a member.")
+  @Flag(
+    help: """
+      Generate a self-signed certificate if --peer-cert-file is not set. Anyone can then impersonate \
+      a member.
+      """)
   var peerAutoTls = false
 
-  @Flag(help: "Accepted for etcd's sake: members always ask each other for a certificate.")
+  @Flag(help: "Accepted for etcd compatibility. Members always require peer certificates.")
   var peerClientCertAuth = false
 
-  @Option(help: "A file with the members' certificates that were revoked.")
+  @Option(help: "A revocation list (CRL) file for peer certificates.")
   var peerCrlFile = environment("PEER_CRL_FILE", "")
 
-  @Option(help: "Take members alone whose certificate has one of these CNs.")
+  @Option(help: "Only accept peers whose certificate has one of these CNs.")
   var peerCertAllowedCn = environment("PEER_CERT_ALLOWED_CN", "")
 
-  @Option(help: "Take members alone whose certificate is for one of these hosts.")
+  @Option(help: "Only accept peers with a certificate for one of these hosts.")
   var peerCertAllowedHostname = environment("PEER_CERT_ALLOWED_HOSTNAME", "")
 
-  @Option(help: "Cipher suites of TLS 1.2, comma-separated, by their names in etcd.")
+  @Option(help: "TLS 1.2 cipher suites, comma-separated, named as in etcd.")
   var cipherSuites = environment("CIPHER_SUITES", "")
 
-  @Option(help: "The oldest version to speak: TLS1.2 or TLS1.3.")
+  @Option(help: "The minimum TLS version: TLS1.2 or TLS1.3.")
   var tlsMinVersion = environment("TLS_MIN_VERSION", "TLS1.2")
 
   func validate() throws {

@@ -7,9 +7,9 @@ import Synchronization
 
 struct SnapshotCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "snapshot", abstract: "Save the state of a cluster, and begin a new one with it.",
+    commandName: "snapshot", abstract: "Back up and restore a cluster.",
     discussion: """
-      Example, a cluster of one member from a backup:
+      Example (restore a single-member cluster):
         configsync snapshot save backup.snapshot
         configsync snapshot restore backup.snapshot --data-dir restored
         configsync server --data-dir restored --initial-cluster-token restored
@@ -18,13 +18,13 @@ struct SnapshotCommand: AsyncParsableCommand {
 
   struct Save: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Save the state of one member to a file.",
+      abstract: "Save a snapshot of one member to a file.",
       discussion: """
-        The file appears once it is whole and synced.
+        The file appears only after it is complete and synced to disk.
 
-        The member is one that is provably up to date. If the cluster has lost quorum,
-        the most advanced member that responds is saved, with a warning that its state
-        may be stale.
+        The snapshot is taken from a member that is confirmed to be up to date. If the cluster has \
+        lost quorum, it is taken from the most up-to-date member that responds, with a warning \
+        that it may be stale.
 
         Examples:
           configsync snapshot save backup.snapshot
@@ -33,10 +33,14 @@ struct SnapshotCommand: AsyncParsableCommand {
     /// Bytes after which the progress is shown anew.
     private static let shownBytes = 16 << 20
 
-    @Argument(help: "The file.") var file: String
-    @Option(help: "The program that is to restore the file. configsync restores both formats.")
+    @Argument(help: "The snapshot file.") var file: String
+    @Option(
+      help:
+        "The snapshot format, named after the tool that will restore it. configsync restores both.")
     var format = Format.configsync
-    @Flag(help: "For --format etcd: write encrypted keys in clear text, since etcd can't decrypt.")
+    @Flag(
+      help:
+        "With --format etcd: write encrypted keys as plaintext, because etcd can't decrypt them.")
     var decrypt = false
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
@@ -117,12 +121,12 @@ struct SnapshotCommand: AsyncParsableCommand {
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Check a saved snapshot and tell what it holds.",
+      abstract: "Verify a snapshot and summarize its contents.",
       discussion: """
         Example:
           configsync snapshot status backup.snapshot
         """)
-    @Argument(help: "The file.") var file: String
+    @Argument(help: "The snapshot file.") var file: String
     @OptionGroup var hash: HashOptions
     @OptionGroup var form: OutputOptions
 
@@ -144,29 +148,32 @@ struct SnapshotCommand: AsyncParsableCommand {
 
   struct Restore: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Make the data directory of a member of a new cluster from a snapshot.",
+      abstract: "Restore a snapshot to a data directory for a member of a new cluster.",
       discussion: """
-        The snapshot may also be one of etcd 3.4 or 3.5, or its file member/snap/db with --skip-hash-check. Run the command for each member with the flags that its server will have. The new cluster has another \
-        id, so that no member or client takes it for the old one.
+        Also accepts etcd 3.4 and 3.5 snapshots and, with --skip-hash-check, etcd's member/snap/db \
+        file. Run the command once for each member, with the same flags as its server. The \
+        restored cluster gets a new ID, so members and clients can't mistake it for the old one.
 
-        Sources in the backup are suspended until 'configsync resume'.
+        Restored sources are suspended until you run 'configsync resume'.
 
         Example:
           configsync snapshot restore backup.snapshot --data-dir restored
         """)
-    @Argument(help: "The file.") var file: String
+    @Argument(help: "The snapshot file.") var file: String
     @Option(help: "The member's name.") var name = "default"
-    @Option(help: "The directory to make; NAME.configsync if empty.") var dataDir = ""
-    @Option(help: "Where the others reach it, comma-separated.")
+    @Option(help: "The data directory to create. Default: NAME.configsync.") var dataDir = ""
+    @Option(help: "The member's peer URLs, comma-separated.")
     var initialAdvertisePeerUrls = "http://localhost:2380"
-    @Option(help: "NAME=URL,...: every member; this one alone if empty.") var initialCluster = ""
-    @Option(help: "Another one than the old cluster's.")
+    @Option(help: "NAME=URL for each member, comma-separated. Default: only this member.")
+    var initialCluster = ""
+    @Option(help: "The new cluster's token, which must differ from the old cluster's.")
     var initialClusterToken = "restored"
     @OptionGroup var form: OutputOptions
     @Option(
       help: """
-        Leave out so many revisions, more than the old cluster has made since the backup, and compact all before: \
-        clients of etcd that watch are then told to read anew, instead of missing changes. The same for each member.
+        Advance the revision by this amount and compact all earlier revisions, so that watching \
+        etcd clients are told to reload instead of missing changes. Must exceed the number of \
+        revisions written since the backup, and be the same for every member.
         """)
     var bumpRevision: Int64 = 0
     @OptionGroup var hash: HashOptions
@@ -220,7 +227,10 @@ extension SnapshotCommand {
   struct HashOptions: ParsableArguments {
     @Flag(
       help:
-        "Accept member/snap/db of a stopped etcd, which has no hash. A wrong hash is still refused."
+        """
+        Accept member/snap/db from a stopped etcd, which has no hash. A hash mismatch is still an \
+        error.
+        """
     )
     var skipHashCheck: Bool = false
 

@@ -9,22 +9,26 @@ struct ConsumerOptions: ParsableArguments {
   @Option(
     name: [.long, .customShort("p")],
     help:
-      "The prefix of the keys, such as /production/api/. It can be repeated: later prefixes override earlier ones."
+      "The key prefix, such as /production/api/. Repeatable; later prefixes override earlier ones."
   )
   var prefix: [String] = []
 
-  @Flag(help: "Accept a prefix without keys.")
+  @Flag(help: "Allow a prefix that has no keys.")
   var allowEmpty = false
 
   @Option(help: "The name of this instance in 'status'. Default: HOST:PID.")
   var instance = environment("INSTANCE", "")
 
-  @Flag(help: "Write no record into the store. 'status' and 'wait' then do not see this instance.")
+  @Flag(
+    help: "Don't report this instance to the store. It is then invisible to 'status' and 'wait'.")
   var noRecord = false
 
   @Option(
     help:
-      "A key or folder, such as db/password, that is secret although the store does not encrypt it. It can be repeated."
+      """
+      A key or prefix, such as db/password, to treat as secret even though the store does not \
+      encrypt it. Repeatable.
+      """
   )
   var secret: [String] = []
 
@@ -70,12 +74,16 @@ struct ConsumerOptions: ParsableArguments {
 /// Flags for the file that serves a start without the cluster.
 struct LastKeysOptions: ParsableArguments {
   @Option(
-    help: "A file for the last accepted keys, which serves a start while the cluster is away.")
+    help:
+      "A file that caches the last accepted keys, for starting while the cluster is unreachable.")
   var cacheFile: String?
 
   @Option(
     help:
-      "A file with 32 random bytes that encrypt --cache-file. Without it no secret is kept there.")
+      """
+      A file with a 32-byte random key that encrypts --cache-file. Without it, secrets are not \
+      cached.
+      """)
   var cacheKeyFile: String?
 
   func validate() throws {

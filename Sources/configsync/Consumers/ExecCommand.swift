@@ -7,14 +7,15 @@ import Sidecar
 struct ExecCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "exec",
-    abstract: "Run a program with keys as its variables, and restart it when they change.",
+    abstract: "Run a command with keys as environment variables; restart it on changes.",
     discussion: """
-      The key pool/max-size below the prefix is the variable POOL_MAX_SIZE. Signals are forwarded, and the \
-      exit code is the program's. Before it runs, 1: the keys are rejected; 2: there is no cluster; 126 or \
-      127: the program can't be run.
+      The key pool/max-size under the prefix becomes the environment variable POOL_MAX_SIZE. \
+      Signals are forwarded to the process, and its exit code is returned. If the process never \
+      starts, exits with 1 if the keys are rejected, 2 if the cluster is unreachable, and 126 or \
+      127 if the command can't be executed.
 
-      Keys are accepted and cached once the program has stayed up for --settle-time, or has passed \
-      --ready-check. If it fails before that, they are reported as rejected.
+      Keys are accepted and cached once the process has stayed up for --settle-time or passed \
+      --ready-check. If it fails before then, the keys are reported as rejected.
 
       Example:
         configsync exec --prefix /production/api/ -- ./server --port 8080
@@ -24,23 +25,26 @@ struct ExecCommand: AsyncParsableCommand {
 
   @OptionGroup var names: VariableOptions
 
-  @Flag(help: "Read the keys once, and do not watch them.")
+  @Flag(help: "Read the keys once instead of watching them.")
   var once = false
 
-  @Option(help: "Time without a further change before the program gets a change.")
+  @Option(help: "How long to wait for further changes before updating the process.")
   var quietPeriod = TimeSpan(.seconds(1))
 
   @Option(
-    help: "Send this signal, such as HUP, instead of a restart. The program then reads --env-file.")
+    help: """
+      Send this signal, such as HUP, instead of restarting. The process should then reread \
+      --env-file.
+      """)
   var signal: SignalName?
 
-  @Option(help: "A file that is overwritten with the variables, as assignments for a shell.")
+  @Option(help: "A file to overwrite with the environment variables, as shell assignments.")
   var envFile: String?
 
-  @Option(help: "The signal that stops the program before a restart.")
+  @Option(help: "The signal that stops the process before a restart.")
   var stopSignal = SignalName.term
 
-  @Option(help: "Time that the program has to stop before a restart. Then it is killed.")
+  @Option(help: "How long to wait for the process to stop before killing it on a restart.")
   var stopTimeout = TimeSpan(.seconds(30))
 
   @OptionGroup(title: "Rollout") var rollout: RolloutOptions
@@ -48,7 +52,7 @@ struct ExecCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
   @OptionGroup var logging: LoggingOptions
 
-  @Argument(parsing: .postTerminator, help: "The program and its arguments.")
+  @Argument(parsing: .postTerminator, help: "The command to run and its arguments.")
   var program: [String] = []
 
   func validate() throws {
@@ -118,17 +122,21 @@ struct ExecCommand: AsyncParsableCommand {
 struct RolloutOptions: ParsableArguments {
   @Option(
     help:
-      "Time that the program must stay up before its keys are accepted. Default: 2s; 0 for a restart with --ready-check."
+      """
+      How long the process must stay up before its keys are accepted. Default: 2s, or 0 for a \
+      restart with --ready-check.
+      """
   )
   var settleTime: TimeSpan?
 
-  @Option(help: "A shell command that must succeed before the keys are accepted. It is retried.")
+  @Option(
+    help: "A shell command that must succeed before the keys are accepted. Retried on failure.")
   var readyCheck: String?
 
-  @Option(help: "Time within which --ready-check must succeed. Default: 60s.")
+  @Option(help: "How long to wait for --ready-check to succeed. Default: 60s.")
   var readyTimeout: TimeSpan?
 
-  @Flag(help: "If the program fails on new keys, run it with the last accepted ones.")
+  @Flag(help: "If the process fails with new keys, restart it with the last accepted ones.")
   var fallback: Bool = false
 
   @Option(
@@ -136,7 +144,8 @@ struct RolloutOptions: ParsableArguments {
       "Restart at most this many instances at a time, and pause if one fails.", valueName: "count"))
   var stagger: Int?
 
-  @Option(help: "The name shared by instances that take turns. Default: the first --prefix.")
+  @Option(
+    help: "The name of the group of instances that restart in turn. Default: the first --prefix.")
   var staggerGroup: String?
 
   func validate() throws {

@@ -6,10 +6,11 @@ import Sidecar
 
 struct FlagsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "flags", abstract: "Serve feature flags to OpenFeature's providers for flagd.",
+    commandName: "flags", abstract: "Serve feature flags to OpenFeature flagd providers.",
     discussion: """
-      The prefix holds files in flagd's format, published as documents, leaves or raw JSON. \
-      'configsync schema flags' prints their schema. The providers use their resolver 'in-process'. Runs until it is interrupted.
+      The prefix must contain flagd flag definitions, published as documents, leaves or raw JSON. \
+      'configsync schema flags' prints their schema. Configure providers to use the 'in-process' \
+      resolver. Runs until interrupted.
 
       Example:
         configsync flags --prefix /production/flags/
@@ -17,13 +18,14 @@ struct FlagsCommand: AsyncParsableCommand {
 
   @OptionGroup var keys: ConsumerOptions
 
-  @Option(help: "HOST:PORT for the providers. Anyone who reaches it can read the flags.")
+  @Option(
+    help: "The HOST:PORT to listen on for providers. Anyone who can reach it can read the flags.")
   var listen = "127.0.0.1:8015"
 
-  @Option(help: "For TLS at --listen: a PEM file with this server's certificate.")
+  @Option(help: "A PEM file with the TLS certificate for --listen.")
   var listenCertFile = ""
 
-  @Option(help: "A PEM file with the key of --listen-cert-file.")
+  @Option(help: "A PEM file with the private key for --listen-cert-file.")
   var listenKeyFile = ""
 
   @OptionGroup var last: LastKeysOptions

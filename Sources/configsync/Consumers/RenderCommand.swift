@@ -10,13 +10,14 @@ import UnixSignals
 
 struct RenderCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "render", abstract: "Keep files in sync with keys, and reload a service.",
+    commandName: "render", abstract: "Keep files in sync with keys and reload a service.",
     discussion: """
-      The outputs have the keys of one revision, and are replaced atomically. If --check fails, they stay \
-      as they are, and 'status' shows why. To write a single key, give its name as --prefix. Runs until \
-      it is interrupted; SIGHUP rereads the templates and --config.
+      Outputs are rendered from a single revision and replaced atomically. If --check fails, they \
+      are left unchanged and 'status' shows the reason. To write a single key, pass its name as \
+      --prefix. Runs until interrupted; SIGHUP reloads the templates and --config.
 
-      With --once, exit code 1: the keys are rejected, or a command has failed; 2: there is no cluster.
+      With --once, exits with 1 if the keys are rejected or a command fails, and 2 if the cluster \
+      is unreachable.
 
       Examples:
         configsync render --prefix /production/proxy.conf --out proxy.conf
@@ -27,13 +28,13 @@ struct RenderCommand: AsyncParsableCommand {
   @OptionGroup var keys: ConsumerOptions
   @OptionGroup var outputs: RenderOptions
 
-  @Flag(help: "Write the outputs once, and exit.")
+  @Flag(help: "Write the outputs once and exit.")
   var once = false
 
-  @Option(help: "Time without a further change before the outputs get a change.")
+  @Option(help: "How long to wait for further changes before updating the outputs.")
   var quietPeriod = TimeSpan(.zero)
 
-  @Option(help: "Interval at which removed or edited outputs are detected and restored. 0: never.")
+  @Option(help: "How often to detect and restore deleted or modified outputs. 0: never.")
   var repairInterval: TimeSpan = TimeSpan(RenderLimits.repairInterval)
 
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions

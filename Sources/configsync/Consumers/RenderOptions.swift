@@ -9,10 +9,11 @@ extension RenderCommands.InitialReload: ExpressibleByArgument {}
 
 /// Flags that describe the outputs of `render`, or name the file that does.
 struct RenderOptions: ParsableArguments {
-  @Option(help: "The output file. Without it or --out-dir, the content is printed once.")
+  @Option(
+    help: "The output file. If neither this nor --out-dir is set, the content is printed once.")
   var out: String?
 
-  @Option(help: "An output directory that gets a file for each key, instead of --out.")
+  @Option(help: "Write one file per key to this directory, instead of using --out.")
   var outDir: String?
 
   @Option(help: "A YAML file with several outputs that share one check and one command.")
@@ -25,7 +26,7 @@ struct RenderOptions: ParsableArguments {
     completion: .list(RenderOutput.Encoding.formatNames))
   var format: String?
 
-  @Option(help: "A Mustache template, instead of --format.")
+  @Option(help: "A Mustache template to use instead of --format.")
   var template: String?
 
   @Option(help: "The template's delimiters, such as '<% %>'. Default: '{{ }}'.")
@@ -33,33 +34,36 @@ struct RenderOptions: ParsableArguments {
 
   @Option(
     help:
-      "A key or prefix, such as image/tag, whose values are strings whatever their type. It can be repeated."
+      """
+      A key or prefix, such as image/tag, whose values are rendered as strings regardless of type. \
+      Repeatable.
+      """
   )
   var string: [String] = []
 
   @OptionGroup var names: VariableOptions
 
-  @Option(help: "The file's mode, such as 0640. Default: as it is, or 0600 for a new file.")
+  @Option(help: "The file mode, such as 0640. Default: unchanged, or 0600 for a new file.")
   var mode: String?
 
-  @Option(help: "USER, USER:GROUP or :GROUP of the file. Default: as it is.")
+  @Option(help: "The file's owner: USER, USER:GROUP or :GROUP. Default: unchanged.")
   var owner: String?
 
   @Option(
-    help: "A shell command that must accept $CONFIGSYNC_FILE before that replaces the output.")
+    help: "A shell command that validates $CONFIGSYNC_FILE before it replaces the output.")
   var check: String?
 
-  @Option(help: "A shell command that runs at the start, and after each change of the output.")
+  @Option(help: "A shell command to run at startup and after each change to the output.")
   var command: String?
 
   @Option(
     help: """
-      Whether --command runs at the start even if the output is already right. Default: always; with \
-      --config, if-changed.
+      Whether to run --command at startup even if the output is up to date. Default: always, or \
+      if-changed with --config.
       """)
   var initialReload: RenderCommands.InitialReload?
 
-  @Option(help: "Time after which --check or --command is killed. Default: 30s.")
+  @Option(help: "The timeout after which --check or --command is killed. Default: 30s.")
   var commandTimeout: TimeSpan?
 
   var isForStandardOutput: Bool { out == nil && outDir == nil && config == nil }

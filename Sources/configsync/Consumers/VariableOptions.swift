@@ -3,13 +3,13 @@ import Sidecar
 
 /// Flags that turn keys into the names of environment variables.
 struct VariableOptions: ParsableArguments {
-  @Option(help: "A string before the name of each environment variable, such as APP_.")
+  @Option(help: "A prefix for each environment variable name, such as APP_.")
   var variablePrefix: String = ""
 
-  @Option(help: "Convert variable names to upper case, or keep the case of the keys.")
+  @Option(help: "Convert environment variable names to uppercase, or keep the case of the keys.")
   var variableCase: Variables.Naming.Case = .upper
 
-  @Option(help: "The string that replaces each '/' of a key in its variable name, such as __.")
+  @Option(help: "The string that replaces each '/' in environment variable names, such as __.")
   var variableSeparator: String = "_"
 
   func validate() throws {

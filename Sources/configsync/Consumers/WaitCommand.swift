@@ -10,9 +10,9 @@ import Synchronization
 struct WaitCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "wait",
-    abstract: "Wait until the store, and the services, have a revision or a commit.",
+    abstract: "Wait for a revision or commit to reach the store and its consumers.",
     discussion: """
-      Exit code 1: the commit was refused, or a consumer has rejected its keys; 2: the time is over.
+      Exits with 1 if the commit was refused or a consumer rejected its keys, and 2 on timeout.
 
       Example:
         configsync wait --revision "$(git rev-parse HEAD)" --consumers /production/ --at-least 3
@@ -20,17 +20,20 @@ struct WaitCommand: AsyncParsableCommand {
 
   @Option(
     help:
-      "A revision of the store, or the id of a commit on the source's branch; of a merge, the merge commit."
+      """
+      A store revision, or the ID of a commit on the source's branch. For a merge, use the merge \
+      commit.
+      """
   )
   var revision: String
 
-  @Option(help: "Also wait for every running consumer of this prefix, and of those below it.")
+  @Option(help: "Also wait for all running consumers of this prefix and of prefixes under it.")
   var consumers: String?
 
-  @Option(help: "The number of consumers that must be running. Default: 1.")
+  @Option(help: "The minimum number of running consumers. Default: 1.")
   var atLeast: Int?
 
-  @Option(help: "Time after which the command gives up.")
+  @Option(help: "The maximum time to wait.")
   var timeout = TimeSpan(.seconds(300))
 
   @OptionGroup var form: OutputOptions

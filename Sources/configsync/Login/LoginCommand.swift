@@ -7,11 +7,11 @@ import OpenID
 struct LoginCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "login",
-    abstract: "Signs you in to a cluster with single sign-on (OIDC).",
+    abstract: "Sign in to a cluster with single sign-on (OIDC).",
     discussion: """
-      The cluster names its issuer and client ID. Later commands for the same --endpoints use and \
-      refresh the tokens, unless --user or --token-file is given. The tokens are stored in \
-      $XDG_STATE_HOME/configsync, by default ~/.local/state/configsync.
+      The issuer and client ID are discovered from the cluster. Later commands for the same \
+      --endpoints use and refresh the tokens, unless --user or --token-file is given. The tokens \
+      are stored in $XDG_STATE_HOME/configsync, by default ~/.local/state/configsync.
       """)
 
   @Flag(help: "Sign in on another device, with a code. Use this on a machine without a browser.")
@@ -41,7 +41,9 @@ struct LoginCommand: AsyncParsableCommand {
   @Option(help: "The scopes to request, comma-separated. Default: from the cluster and the issuer.")
   var oidcScopes: String = environment("OIDC_SCOPES", "")
 
-  @Option(help: "A PEM file with the CAs of the issuer's certificate, instead of the system's.")
+  @Option(
+    help: "A PEM file with the CAs that verify the issuer's certificate, instead of the system CAs."
+  )
   var oidcCaFile: String = environment("OIDC_CA_FILE", "")
 
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions

@@ -4,7 +4,7 @@ import OpenID
 struct LogoutCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "logout",
-    abstract: "Deletes the tokens that 'login' has stored for a cluster.",
+    abstract: "Delete the tokens that 'login' stored for a cluster.",
     discussion: "If the issuer supports it, the refresh token is also revoked.")
 
   @Flag(help: "Log out of all clusters.")

@@ -10,31 +10,31 @@ import StoreModel
 /// Flags for the connection to the cluster.
 struct ClusterOptions: ParsableArguments {
   @Option(
-    name: [.long, .customShort("e")], help: "Client URLs of the cluster, comma-separated.")
+    name: [.long, .customShort("e")], help: "The cluster's client URLs, comma-separated.")
   var endpoints = environment("ENDPOINTS", "http://127.0.0.1:2379")
 
-  @Option(help: "NAME or NAME:PASSWORD, where the cluster has permissions switched on.")
+  @Option(help: "NAME or NAME:PASSWORD to authenticate with, if permissions are enabled.")
   var user = environment("USER", "")
 
-  @Option(help: "The password; asked for on a terminal if --user has none.")
+  @Option(help: "The password. If --user includes none, you are prompted for it on a terminal.")
   var password = environment("PASSWORD", "")
 
-  @Option(help: "A file with a token of the issuer that the cluster accepts, instead of --user.")
+  @Option(help: "A file with an OIDC token to authenticate with, instead of --user.")
   var tokenFile = environment("TOKEN_FILE", "")
 
   @Option(
-    help: "For https endpoints: a PEM file with the authorities to trust, instead of the system's.")
+    help: "A PEM file with the CAs that verify https endpoints, instead of the system CAs.")
   var cacert = environment("CACERT", "")
 
-  @Option(help: "A PEM file with this client's certificate.")
+  @Option(help: "A PEM file with the client certificate.")
   var cert = environment("CERT", "")
 
-  @Option(help: "A PEM file with the key of --cert.")
+  @Option(help: "A PEM file with the private key for --cert.")
   var key = environment("KEY", "")
 
   @Flag(
     help:
-      "Do not check who answers at an https endpoint. Others can then read and change everything.")
+      "Skip server certificate verification. An attacker can then read and modify all traffic.")
   var insecureSkipTlsVerify = false
 
   var tls: TLSSettings {

@@ -5,29 +5,32 @@ import Identity
 
 /// Flags for the web console.
 struct ConsoleOptions: ParsableArguments {
-  @Option(help: "The URL to serve the web console on, http(s)://HOST:PORT, or 'none'.")
+  @Option(help: "The URL to serve the web console on: http(s)://HOST:PORT or 'none'.")
   var listenConsole = environment("LISTEN_CONSOLE", "")
 
-  @Option(help: "The URL at which browsers reach it, if a proxy stands before it.")
+  @Option(help: "The console's external URL, if it is behind a proxy.")
   var consoleUrl = environment("CONSOLE_URL", "")
 
-  @Option(help: "The name that it shows for the cluster.")
+  @Option(help: "The cluster name to show in the console.")
   var consoleName = environment("CONSOLE_NAME", "configsync")
 
-  @Option(help: "For https: a PEM file with its certificate. Default: that of the other listeners.")
+  @Option(
+    help: """
+      A PEM file with the console's certificate for https. Default: the same as the other listeners.
+      """)
   var consoleCertFile = environment("CONSOLE_CERT_FILE", "")
 
-  @Option(help: "A PEM file with the key of --console-cert-file.")
+  @Option(help: "A PEM file with the private key for --console-cert-file.")
   var consoleKeyFile = environment("CONSOLE_KEY_FILE", "")
 
   @Option(
     help: """
-      A file with repositories and their forges, as for 'run --config': for branches and pull requests. \
-      Default: the sources that this process reconciles.
+      A config file that lists repositories and their Git providers, as for 'run --config'. Used \
+      for branches and pull requests. Default: the sources that this process reconciles.
       """)
   var consoleSources = environment("CONSOLE_SOURCES", "")
 
-  @Flag(help: "While permissions are off, show all keys to other machines, too.")
+  @Flag(help: "While permissions are disabled, also show all keys to remote clients.")
   var consoleAnonymous = false
 
   /// Returns the settings; nil without a console.

@@ -3,29 +3,29 @@ import GitSource
 
 /// Flags with the credentials for a remote repository.
 struct GitCredentialOptions: ParsableArguments {
-  @Option(help: "For https: the user name, with --git-password-file.")
+  @Option(help: "The user name for https, used with --git-password-file.")
   var gitUser = environment("GIT_USER", "x-access-token")
 
-  @Option(help: "For https: a file with the password or token.")
+  @Option(help: "A file with the password or token for https.")
   var gitPasswordFile = environment("GIT_PASSWORD_FILE", "")
 
   @Option(
     help:
-      "For https: a PEM file of the authorities that certify the server, instead of the system's.")
+      "A PEM file with the CAs that verify the Git server, instead of the system CAs.")
   var gitCacert = environment("GIT_CACERT", "")
 
-  @Option(help: "For https: a PEM file with the client's certificate.")
+  @Option(help: "A PEM file with the client certificate for https.")
   var gitCert = environment("GIT_CERT", "")
 
-  @Option(help: "For https: a PEM file with the certificate's key.")
+  @Option(help: "A PEM file with the certificate's private key.")
   var gitKey = environment("GIT_KEY", "")
 
   @Option(
     help:
-      "For ssh: a private key without a passphrase. Default: the agent's keys, and the user's own.")
+      "An SSH private key without a passphrase. Default: the SSH agent's keys and the user's keys.")
   var sshKey = environment("SSH_KEY", "")
 
-  @Option(help: "For ssh: a file with the hosts' keys. Default: known_hosts of user and system.")
+  @Option(help: "An SSH known hosts file. Default: the user's and the system's known_hosts.")
   var sshKnownHosts = environment("SSH_KNOWN_HOSTS", "")
 
   var credentials: GitCredentials {

@@ -40,7 +40,7 @@ extension HumanRenderer.Style {
 struct ColorOptions: ParsableArguments {
   enum When: String, ExpressibleByArgument, CaseIterable { case auto, always, never }
 
-  @Option(help: "auto, always or never. NO_COLOR turns auto off.")
+  @Option(help: "auto, always or never. With auto, NO_COLOR disables color.")
   var color = environmentChoice("COLOR", When.auto)
 
   func style(of descriptor: Int32 = STDOUT_FILENO) -> HumanRenderer.Style {

@@ -20,7 +20,7 @@ struct RepositoryOptions: ParsableArguments {
 
 /// The repository of commands that take its folder as an argument, too.
 struct FolderOptions: ParsableArguments {
-  @Argument(help: "The repository's folder, instead of --repo.")
+  @Argument(help: "The repository directory, as an alternative to --repo.")
   var folder: String?
 
   @OptionGroup var repository: RepositoryOptions
@@ -52,8 +52,8 @@ extension GitRepository {
 struct CacheOptions: ParsableArguments {
   @Option(
     help: """
-      A directory that keeps the content of committed files, so that the next run reads only new ones. \
-      It belongs to this user; runs that are trusted less need another.
+      A directory that caches committed files, so that later runs read only new ones. It is \
+      private to this user; use a separate one for less trusted runs.
       """)
   var cacheDir = environment("CACHE_DIR", "")
 

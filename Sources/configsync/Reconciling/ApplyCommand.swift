@@ -9,10 +9,10 @@ struct ApplyCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "apply", abstract: "Reconcile a repository into the store once.",
     discussion: """
-      Each commit becomes one transaction, in first-parent order.
+      Each commit is applied as one transaction, in first-parent order.
 
-      Exit code 1: the newest commit was refused, and the store keeps the last valid one; or changes \
-      wait for the end of a suspension or freeze; or keys that other clients have changed are left.
+      Exits with 1 if the latest commit was refused (the store keeps the last valid one), if \
+      changes are held back by a suspension or freeze, or if drift remains uncorrected.
 
       Examples:
         configsync apply --repo my-config --history full
@@ -21,7 +21,7 @@ struct ApplyCommand: AsyncParsableCommand {
       """)
 
   @Argument(
-    help: "A file that 'plan --out' has written for the same --rev: exactly this plan is applied.")
+    help: "A plan file saved by 'plan --out' for the same --rev. Exactly this plan is applied.")
   var plan: String?
 
   @OptionGroup(title: "Repository") var repository: SourceOptions
@@ -30,7 +30,7 @@ struct ApplyCommand: AsyncParsableCommand {
   @Option(help: "A branch, tag or commit. Default: HEAD.")
   var rev: String?
 
-  @Option(help: "Apply during a freeze, for this reason. It is recorded with the commit.")
+  @Option(help: "Apply despite a freeze. The reason given here is recorded with the commit.")
   var duringFreeze: String?
 
   @OptionGroup var arguments: ReconcileArguments

@@ -14,33 +14,34 @@ import Server
 
 struct DevCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "dev", abstract: "Run a cluster, a reconciler and the console, to try things.",
+    commandName: "dev", abstract: "Run a local cluster, reconciler and console for development.",
     discussion: """
-      The console is at the port after those of the members: http://127.0.0.1:2385/ by default.
+      The console listens on the first port after the members' ports: http://127.0.0.1:2385/ by \
+      default.
 
-      Example, with 'configsync watch --prefix /' in another terminal:
+      Example (run 'configsync watch --prefix /' in another terminal):
         configsync dev --repo my-config
       """)
 
   @OptionGroup var repository: RepositoryOptions
 
-  @Option(help: "Members of the cluster: 1, 3 or 5.")
+  @Option(help: "The number of members: 1, 3 or 5.")
   var members = environment("MEMBERS", 3)
 
-  @Option(help: "The folder for the members' data.")
+  @Option(help: "The directory for the members' data.")
   var dataDir = environment("DATA_DIR", "configsync.dev")
 
-  @Option(help: "The client port of the first member; those of the others follow.")
+  @Option(help: "The first member's client port. The other members use the ports after it.")
   var port = environmentPort("PORT", 2379)
 
   @Option(
     help: """
-      The address to listen on for clients: 127.0.0.1, or 0.0.0.0 in a container. Whoever reaches it \
-      may read and change everything.
+      The address to listen on for clients: 127.0.0.1, or 0.0.0.0 in a container. Anyone who can \
+      reach it has full access.
       """)
   var listenHost = environment("LISTEN_HOST", "127.0.0.1")
 
-  @Option(help: "The time between looks at the repository.")
+  @Option(help: "How often to poll the repository.")
   var interval = environment("INTERVAL", TimeSpan(.seconds(1)))
 
   @OptionGroup var arguments: ReconcileArguments

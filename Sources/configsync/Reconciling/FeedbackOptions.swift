@@ -4,26 +4,29 @@ import GitSource
 
 /// Flags for reporting the result of each commit of one source to a forge or a webhook.
 struct FeedbackOptions: ParsableArguments {
-  @Option(help: "The forge that gets commit statuses: github, gitlab or gitea.")
+  @Option(help: "The Git provider to report commit statuses to: github, gitlab or gitea.")
   var statusForge: ForgeKind?
 
-  @Option(help: "A file with the token that may set statuses.")
+  @Option(help: "A file with a token that has permission to set commit statuses.")
   var statusTokenFile: String?
 
-  @Option(help: "URL of the forge's API. Default: that of --repo.")
+  @Option(help: "The Git provider's API URL. Default: derived from --repo.")
   var statusApi: String?
 
-  @Option(help: "OWNER/NAME of the repository at the forge. Default: as in --repo.")
+  @Option(help: "The repository's OWNER/NAME on the Git provider. Default: derived from --repo.")
   var statusRepository: String?
 
   @Option(
-    help: "A PEM file of the authorities that certify forge and webhook, instead of the system's.")
+    help: """
+      A PEM file with the CAs that verify the Git provider and the webhook receiver, instead of \
+      the system CAs.
+      """)
   var statusCacert: String?
 
-  @Option(help: "A URL that gets every event as a signed webhook.")
+  @Option(help: "A URL that receives every event as a signed webhook.")
   var notifyUrl: String?
 
-  @Option(help: "A file with the secret that signs the webhook.")
+  @Option(help: "A file with the secret for signing webhooks.")
   var notifySecretFile: String?
 
   func validate() throws {

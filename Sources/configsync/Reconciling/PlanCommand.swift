@@ -17,11 +17,11 @@ struct PlanCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "plan", abstract: "Show what 'apply' would change in the store.",
     discussion: """
-      Compares with the store or, with --base, with a commit; then no cluster is needed. \
-      'configsync apply FILE' applies exactly the plan that --out has saved, or nothing.
+      Compares against the store or, with --base, against a commit, which requires no cluster. \
+      'configsync apply FILE' applies exactly the plan saved with --out, or nothing.
 
-      Exit code 0: nothing would change; 1: something would, or a commit would be refused. \
-      --detailed-exitcode tells them apart.
+      Exits with 0 if there are no changes, and 1 if there are changes or a commit would be \
+      refused. Use --detailed-exitcode to distinguish these two cases.
 
       Examples:
         configsync plan --repo my-config --out change.plan
@@ -34,16 +34,16 @@ struct PlanCommand: AsyncParsableCommand {
   @Option(help: "A branch, tag or commit. Default: HEAD.")
   var rev = "HEAD"
 
-  @Option(help: "A commit to compare with, instead of the store.")
+  @Option(help: "A commit to compare against, instead of the store.")
   var base: String?
 
   @Option(name: .shortAndLong, help: "text, json or markdown.")
   var output = Format.text
 
-  @Option(help: "A file for the plan, for 'apply'.")
+  @Option(help: "Save the plan to this file, for use with 'apply'.")
   var out: String?
 
-  @Flag(help: "Exit with 3 if something would change, and with 1 if a commit would be refused.")
+  @Flag(help: "Exit with 3 if there are changes, and 1 if a commit would be refused.")
   var detailedExitcode = false
 
   @OptionGroup var arguments: ReconcileArguments

@@ -28,24 +28,24 @@ struct ReconcileArguments: ParsableArguments {
   @Option(name: .customLong("name"), help: .hidden)
   var formerSource: String?
 
-  @Option(help: "The commits that the first sync applies: head, full, or since=REVISION.")
+  @Option(help: "Which commits to apply on the first sync: head, full or since=REVISION.")
   var history = HistoryMode.head
 
-  @Flag(help: "Go on even if the branch was rewritten.")
+  @Flag(help: "Continue even if the branch history was rewritten.")
   var acceptRewrite = false
 
   @Flag(
     help: """
-      With --accept-rewrite: go on even if the clone lacks the commit that the store holds. Its settings then \
-      don't limit the new commits.
+      With --accept-rewrite: continue even if the live commit is missing from the clone. Its \
+      settings are then not enforced on the new commits.
       """)
   var acceptLostHead = false
 
   @Option(
-    help: "The reaction to keys of the source that other clients have changed: correct or report.")
+    help: "How to handle drift (the source's keys changed by other clients): correct or report.")
   var drift = DriftMode.correct
 
-  @Flag(help: "Refuse commits that are not signed, whatever configsync.yaml says.")
+  @Flag(help: "Refuse unsigned commits, regardless of configsync.yaml.")
   var requireSignatures = false
 
   func validate() throws {

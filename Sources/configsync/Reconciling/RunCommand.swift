@@ -14,55 +14,56 @@ extension ForgeKind: ExpressibleByArgument {}
 
 struct RunCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "run", abstract: "Keep the store in step with a repository: the daemon.",
+    commandName: "run", abstract: "Run the reconciler to keep the store in sync with a repository.",
     discussion: """
-      Looks for new commits at each --interval, when a webhook comes, and after a failure with \
-      growing pauses. Restores keys of the source that other clients change. A file (--config) can \
-      name several sources, and settings that their branches must not decide.
+      Polls for new commits every --interval and when a webhook arrives, and retries failures with \
+      backoff. Corrects drift when other clients change the source's keys. A config file \
+      (--config) can define multiple sources, and settings that their branches can't override.
 
       Examples:
         configsync run --repo my-config --interval 5s
         configsync run --config /etc/configsync/run.yaml
       """)
 
-  @Option(help: "A file that names the sources, instead of the flags of a single one.")
+  @Option(help: "A config file that defines the sources, instead of the single-source flags.")
   var config: String?
 
   @OptionGroup(title: "Repository") var repository: SourceOptions
   @OptionGroup var cache: CacheOptions
 
-  @Option(help: "The branch, tag or commit to follow. Default: the branch that is checked out.")
+  @Option(help: "The branch, tag or commit to follow. Default: the checked-out branch.")
   var rev = environment("REV") ?? environment("BRANCH", "HEAD")
 
   /// Name of `--rev` in released versions.
   @Option(name: .customLong("branch"), help: .hidden)
   var formerRev: String?
 
-  @Option(help: "The time between looks at the repository.")
+  @Option(help: "How often to poll the repository.")
   var interval = environment("INTERVAL", TimeSpan(.seconds(30)))
 
   @Option(
     help: """
-      Only one of several daemons of a source works: the time until another takes over from a dead one. \
-      0: all of them work.
+      Only one reconciler per source is active; a standby takes over this long after it fails. 0: \
+      all are active.
       """)
   var leaseTtl = environment("LEASE_TTL", TimeSpan(.seconds(15)))
 
   @Option(
-    help: "The time without progress after which a reconciler fails /livez and releases its lease.")
+    help:
+      "How long a reconciler can make no progress before it fails /livez and releases its lease.")
   var stallTimeout = environment("STALL_TIMEOUT", TimeSpan(Watchdog.defaultTimeout))
 
-  @Option(help: "HOST:PORT of the metrics, at /metrics.")
+  @Option(help: "The HOST:PORT to serve /metrics on.")
   var listenMetrics = environment("LISTEN_METRICS", "")
 
-  @Option(help: "A PEM file with the certificate of the listeners for webhooks and metrics.")
+  @Option(help: "A PEM file with the certificate for the webhook and metrics listeners.")
   var listenCertFile = environment("LISTEN_CERT_FILE", "")
 
-  @Option(help: "A PEM file with the key of --listen-cert-file.")
+  @Option(help: "A PEM file with the private key for --listen-cert-file.")
   var listenKeyFile = environment("LISTEN_KEY_FILE", "")
 
   @OptionGroup(title: "Webhooks") var webhooks: WebhookOptions
-  @OptionGroup(title: "Reports") var feedback: FeedbackOptions
+  @OptionGroup(title: "Notifications") var feedback: FeedbackOptions
   @OptionGroup var arguments: ReconcileArguments
   @OptionGroup(title: "Signatures") var trust: TrustOptions
   @OptionGroup(title: "Secrets") var secrets: SecretOptions

@@ -6,12 +6,12 @@ import Records
 
 struct SourceCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "source", abstract: "List, retire and remove the sources that the store knows.",
+    commandName: "source", abstract: "List, retire and remove sources.",
     subcommands: [List.self, Retire.self, Remove.self])
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List the sources.",
+      abstract: "List all sources.",
       discussion: """
         Example:
           configsync source list
@@ -29,17 +29,18 @@ struct SourceCommand: AsyncParsableCommand {
 
   struct Remove: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Delete a source's keys, roles and records, so that its name and prefix are free.",
+      abstract: "Delete a source's keys, roles and records, freeing its name and prefix.",
       discussion: """
-        Stop the source's reconciler first: it would apply the source again.
+        Stop the source's reconciler first, or it will apply the source again.
 
         Example:
           configsync source remove old-team --reason 'merged into payments'
         """, aliases: ["rm"])
     @Argument(help: "The source's name in the store.") var name: String
-    @Option(name: [.long, .customShort("m")], help: "The reason. It is recorded.")
+    @Option(name: [.long, .customShort("m")], help: "The reason, recorded in the audit trail.")
     var reason: String
-    @Flag(help: "Leave keys and roles in the store. They belong to no source then.") var keepKeys =
+    @Flag(help: "Keep the keys and roles in the store, no longer owned by any source.")
+    var keepKeys =
       false
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions

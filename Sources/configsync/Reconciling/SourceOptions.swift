@@ -12,11 +12,13 @@ struct SourceOptions: ParsableArguments {
   @OptionGroup var git: GitCredentialOptions
 
   @Option(
-    help: "The folder for mirrors of remote repositories. Default: in the user's cache folder."
+    help: """
+      The directory for mirrors of remote repositories. Default: under the user's cache directory.
+      """
   )
   var mirrorDir = environment("MIRROR_DIR", "")
 
-  @Option(help: "The time limit of a fetch.")
+  @Option(help: "The timeout for a Git fetch.")
   var fetchTimeout = environment("FETCH_TIMEOUT", TimeSpan(SourceOpener.usualDeadline))
 
   func validate() throws {

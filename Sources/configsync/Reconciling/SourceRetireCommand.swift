@@ -6,19 +6,19 @@ import Reconciler
 extension SourceCommand {
   struct Retire: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Record that a source no longer needs a reconciler.",
+      abstract: "Mark a source as no longer needing a reconciler.",
       discussion: """
-        A source that has lost its reconciler is unhealthy until one runs again, or until it is \
-        retired. The keys stay, and 'apply' still works. A reconciler that starts later undoes the \
-        retirement.
+        A source whose reconciler has stopped is unhealthy until one runs again or the source is \
+        retired. Its keys are kept, and 'apply' still works. Starting a reconciler reactivates the \
+        source.
 
-        Exit code 1: the source has an active reconciler.
+        Exits with 1 if the source has an active reconciler.
 
         Example:
           configsync source retire acme --reason 'CI applies it from now on'
         """)
     @Argument(help: "The source's name in the store.") var name: String
-    @Option(name: [.long, .customShort("m")], help: "The reason. It is recorded.")
+    @Option(name: [.long, .customShort("m")], help: "The reason, recorded in the audit trail.")
     var reason: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions

@@ -7,17 +7,17 @@ import Records
 struct StatusCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "status",
-    abstract: "Show the cluster, the sources, refused commits, the consumers, and the last events.",
+    abstract: "Show the cluster, sources, refused commits, consumers and recent events.",
     discussion: """
-      Exit code 1: a member, a source or a consumer has a problem, which is shown with its fix; 2: the \
-      cluster can't be read, or has no leader.
+      Exits with 1 if a member, source or consumer has a problem, which is shown with its fix. \
+      Exits with 2 if the cluster can't be read or has no leader.
 
       Example:
         configsync status
       """)
 
   @OptionGroup var form: OutputOptions
-  @Flag(help: "Show a table of the members, too.")
+  @Flag(help: "Also show a table of members.")
   var members = false
   @Option(help: "The number of events to show.")
   var events = 5

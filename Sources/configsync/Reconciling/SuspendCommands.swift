@@ -12,10 +12,10 @@ struct OperatorOptions: ParsableArguments {
   @Option(help: "The source's name in the store. Default: the store's only source.")
   var source: String?
 
-  @Option(name: [.long, .customShort("m")], help: "The reason. It is recorded.")
+  @Option(name: [.long, .customShort("m")], help: "The reason, recorded in the audit trail.")
   var reason: String
 
-  @Option(help: "The operator's name. Default: the user of --user, or of this machine.")
+  @Option(help: "The operator's name. Default: the name in --user, or the local user name.")
   var by: String?
 
   /// The source that CONFIGSYNC_SOURCE names. For 'server' the variable may hold a URL or a path,
@@ -56,16 +56,16 @@ struct OperatorOptions: ParsableArguments {
 
 struct SuspendCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "suspend", abstract: "Stop applying the commits of a source, until 'resume'.",
+    commandName: "suspend", abstract: "Stop applying a source's commits until 'resume'.",
     discussion: """
-      Every reconciler of the source obeys as soon as the command returns.
+      Takes effect for all of the source's reconcilers by the time the command returns.
 
       Example:
         configsync suspend --source acme --reason 'incident 42'
       """)
 
   @OptionGroup var who: OperatorOptions
-  @Flag(help: "Accept a source that the store does not know yet.") var new = false
+  @Flag(help: "Allow a source that does not exist in the store yet.") var new = false
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -79,7 +79,7 @@ struct SuspendCommand: AsyncParsableCommand {
 
 struct ResumeCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "resume", abstract: "Apply the commits of a suspended source again.",
+    commandName: "resume", abstract: "Resume applying a suspended source's commits.",
     discussion: """
       After a restore, the source catches up to its latest valid commit in one revision, so \
       services don't see the commits in between again.
@@ -88,11 +88,11 @@ struct ResumeCommand: AsyncParsableCommand {
         configsync resume --source acme --reason 'incident 42 is over'
       """)
 
-  @Flag(help: "After a restore, apply each commit since the backup again, bad ones included.")
+  @Flag(help: "After a restore, replay every commit since the backup, including bad ones.")
   var replay: Bool = false
 
   @OptionGroup var who: OperatorOptions
-  @Flag(help: "Accept a source that the store does not know yet.") var new = false
+  @Flag(help: "Allow a source that does not exist in the store yet.") var new = false
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -162,21 +162,22 @@ extension ConfigClient {
 
 struct RejectCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "reject", abstract: "Mark a commit so that it is skipped.",
+    commandName: "reject", abstract: "Reject a commit so that the reconciler skips it.",
     discussion: """
-      A later commit is applied, and contains the changes unless it reverts them.
+      Later commits are still applied, and include the rejected commit's changes unless they \
+      revert them.
 
-      Exit code 1: the commit was applied already.
+      Exits with 1 if the commit has already been applied.
 
       Example:
         configsync reject 4f9d0c1 --reason 'breaks the load balancer'
       """)
 
-  @Argument(help: "The commit: its whole id, or what the repository knows it by.")
+  @Argument(help: "The full commit ID, or any name that resolves to it in the repository.")
   var commit: String
   @OptionGroup var repository: RepositoryOptions
   @OptionGroup var who: OperatorOptions
-  @Flag(help: "Accept a source that the store does not know yet.") var new = false
+  @Flag(help: "Allow a source that does not exist in the store yet.") var new = false
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 

@@ -10,10 +10,10 @@ struct SyncCommand: AsyncParsableCommand {
   private static let pollInterval: Duration = .milliseconds(100)
 
   static let configuration = CommandConfiguration(
-    commandName: "sync", abstract: "Make the reconciler poll Git now, and wait for the result.",
+    commandName: "sync", abstract: "Trigger an immediate Git poll and wait for the result.",
     discussion: """
-      Exit code 0: the store holds the latest commit; 1: it does not; 2: no reconciler responded in \
-      time.
+      Exits with 0 if the latest commit is live, 1 if it is not, and 2 if no reconciler responds \
+      in time.
 
       Example:
         git push && configsync sync --source acme
@@ -21,7 +21,7 @@ struct SyncCommand: AsyncParsableCommand {
 
   @Option(help: "The source's name in the store. Default: the store's only source.")
   var source: String?
-  @Option(help: "The time to wait for the result.")
+  @Option(help: "How long to wait for the result.")
   var timeout: TimeSpan = TimeSpan(.seconds(60))
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions

@@ -5,10 +5,14 @@ import GitSource
 /// commits are what is checked.
 struct TrustOptions: ParsableArguments {
   @Option(
-    help: "A file of the SSH keys that may sign commits, as ssh-keygen(1) calls allowed signers.")
+    help: """
+      A file with the SSH keys allowed to sign commits, in the allowed signers format of \
+      ssh-keygen(1).
+      """)
   var sshSigners = environment("SSH_SIGNERS", "")
 
-  @Option(help: "A file of the OpenPGP keys that may sign commits, as 'gpg --export' writes it.")
+  @Option(
+    help: "A file with the OpenPGP keys allowed to sign commits, as written by 'gpg --export'.")
   var openpgpSigners = environment("OPENPGP_SIGNERS", "")
 
   var signers: TrustedSigners {

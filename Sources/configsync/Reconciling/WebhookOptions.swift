@@ -4,13 +4,13 @@ import GitSource
 
 /// Flags for the webhooks that tell the daemon of new commits.
 struct WebhookOptions: ParsableArguments {
-  @Option(help: "HOST:PORT that receives webhooks, at /hooks/NAME with the source's name.")
+  @Option(help: "The HOST:PORT to receive webhooks on, at /hooks/NAME, where NAME is the source.")
   var listenWebhooks: String?
 
-  @Option(help: "The sender of the webhooks: github, gitlab, gitea, bitbucket or generic.")
+  @Option(help: "The webhook sender: github, gitlab, gitea, bitbucket or generic.")
   var webhookForge = ForgeKind.generic
 
-  @Option(help: "A file with the secret of the webhooks.")
+  @Option(help: "A file with the shared secret that authenticates webhooks.")
   var webhookSecretFile: String?
 
   func validate() throws {

@@ -13,7 +13,7 @@ struct BuildCommand: AsyncParsableCommand {
   }
 
   static let configuration = CommandConfiguration(
-    commandName: "build", abstract: "Print the key space of a configuration.",
+    commandName: "build", abstract: "Compile a configuration and print its keys.",
     discussion: """
       Examples:
         configsync build my-config --prefix /production/
@@ -26,13 +26,13 @@ struct BuildCommand: AsyncParsableCommand {
   @Option(help: "A branch, tag or commit. Default: the working tree.")
   var rev: String?
 
-  @Option(name: [.long, .customShort("p")], help: "Only keys that begin with this.")
+  @Option(name: [.long, .customShort("p")], help: "Only show keys with this prefix.")
   var prefix = ""
 
-  @Option(help: "Show which files, layers and references made the value of this key.")
+  @Option(help: "Show which files, layers and references produced this key's value.")
   var explain: String?
 
-  @Flag(help: "Print the type after each value of the text output.")
+  @Flag(help: "Print each value's type in text output.")
   var types: Bool = false
 
   @Option(name: .shortAndLong, help: "text, json or env.")

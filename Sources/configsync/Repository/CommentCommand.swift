@@ -5,19 +5,20 @@ import GitSource
 struct CommentCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "comment",
-    abstract: "Keep one comment of a pull request current, from a pipeline.",
+    abstract: "Create or update a pull request comment from a CI pipeline.",
     discussion: """
-      The variables of GitHub Actions or GitLab CI name the pull request. CONFIGSYNC_FORGE_TOKEN has a \
-      token that may comment on it.
+      The pull request is detected from GitHub Actions or GitLab CI environment variables. Set \
+      CONFIGSYNC_FORGE_TOKEN to a token with permission to comment on it.
 
       Example:
         configsync plan --base HEAD^1 -o markdown > plan.md
         configsync comment plan.md
       """)
 
-  @Argument(help: "A file with the text, in Markdown.") var file: String
+  @Argument(help: "A Markdown file with the comment body.") var file: String
 
-  @Option(help: "A word that tells several comments apart. A text replaces that of its topic.")
+  @Option(
+    help: "A word that identifies the comment. A new comment replaces the one with the same topic.")
   var topic = "plan"
 
   func validate() throws {

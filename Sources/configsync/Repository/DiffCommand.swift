@@ -10,10 +10,10 @@ struct DiffCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "diff", abstract: "Show which keys differ between two commits.",
     discussion: """
-      A..B compares two commits. A alone, or A.., compares a commit with the working tree, and no \
-      argument compares HEAD with it.
+      A..B compares two commits. A or A.. compares a commit with the working tree. With no \
+      argument, HEAD is compared with the working tree.
 
-      Exit code 1: they differ, or one of them is invalid.
+      Exits with 1 if there are differences or either side is invalid.
 
       Examples:
         configsync diff main..HEAD
@@ -26,7 +26,7 @@ struct DiffCommand: AsyncParsableCommand {
   @OptionGroup var repository: RepositoryOptions
   @OptionGroup var cache: CacheOptions
 
-  @Option(name: [.long, .customShort("p")], help: "Only keys that begin with this.")
+  @Option(name: [.long, .customShort("p")], help: "Only show keys with this prefix.")
   var prefix = ""
 
   @Option(name: .shortAndLong, help: "text, json or markdown.")

@@ -10,11 +10,12 @@ import Importer
 struct ImportCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "import",
-    abstract: "Write a repository from the keys of etcd or Consul, or from files.",
+    abstract: "Create a repository from etcd keys, Consul keys or files.",
     discussion: """
-      The repository publishes the same keys and values, so its first plan changes no key. Nothing is committed.
+      The repository publishes the same keys and values, so its first plan changes no keys. \
+      Nothing is committed.
 
-      Exit code 1: something was left out, or nothing could be imported.
+      Exits with 1 if anything was skipped or nothing could be imported.
 
       Examples:
         configsync import --from http://127.0.0.1:2379 --prefix /shop/ shop-config
@@ -32,16 +33,16 @@ struct ImportCommand: AsyncParsableCommand {
       """)
   var from: String
 
-  @Option(help: "The format of a single file or pipe, if its name doesn't tell.")
+  @Option(help: "The format of a single file or pipe, if it can't be inferred from the name.")
   var syntax: Syntax?
 
   @Option(
-    help: "A path in the --from directory to import although it would be skipped. Repeatable.")
+    help: "A path in the --from directory to import even if it would be skipped. Repeatable.")
   var include: [String] = []
 
   @Option(
     name: [.long, .customShort("p")],
-    help: "The folder of the keys. '/' takes only keys with a leading slash.")
+    help: "The key prefix to import. '/' matches only keys with a leading slash.")
   var prefix = "/"
 
   @Option(help: "The source's name in the store.")
@@ -50,7 +51,7 @@ struct ImportCommand: AsyncParsableCommand {
   @Option(help: "A ciphertext format that services decrypt themselves, such as spring. Repeatable.")
   var allowCiphertext: [String] = []
 
-  @Argument(help: "The folder of the repository. It must be empty or missing.")
+  @Argument(help: "The repository directory. It must be empty or not exist.")
   var directory: String
 
   @OptionGroup var form: OutputOptions

@@ -4,15 +4,15 @@ import GitSource
 
 struct InitCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "init", abstract: "Create a configuration repository that works at once.",
+    commandName: "init", abstract: "Create a ready-to-use configuration repository.",
     discussion: """
-      Existing files stay as they are.
+      Existing files are not overwritten.
 
       Example:
         configsync init my-config
       """)
 
-  @Argument(help: "The folder. It is created if it is missing.")
+  @Argument(help: "The repository directory. Created if it does not exist.")
   var directory = "."
 
   func run() throws {

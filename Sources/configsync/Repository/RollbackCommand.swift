@@ -8,15 +8,16 @@ import Records
 
 struct RollbackCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "rollback", abstract: "Write the commit that undoes another.",
+    commandName: "rollback", abstract: "Create a commit that reverts an earlier one.",
     discussion: """
-      The new commit is reconciled like any other, and survives every later sync. If the \
-      reconciler would refuse it, nothing is written.
+      The new commit is reconciled like any other, so later syncs don't undo it. If the reconciler \
+      would refuse it, nothing is written.
 
-      A number is a revision, as 'configsync log' prints it; only then is the cluster contacted. \
-      With a URL as --repo, the command works in a temporary clone and needs --push.
+      A number is interpreted as a revision, as shown by 'configsync log'; the cluster is \
+      contacted only in that case. If --repo is a URL, the command uses a temporary clone and \
+      requires --push.
 
-      Exit code 1: it conflicts with later changes, or would be refused.
+      Exits with 1 if the rollback conflicts with later changes or would be refused.
 
       Examples:
         configsync rollback 3f2a91c
@@ -32,30 +33,33 @@ struct RollbackCommand: AsyncParsableCommand {
   @Option(help: "The Git repository: a path or a URL.")
   var repo: String = environment("REPO", ".")
 
-  @Argument(help: "The commit or revision to undo.")
+  @Argument(help: "The commit or revision to revert.")
   var commit: String?
 
-  @Option(help: "Restore the whole state of this commit or revision instead.")
+  @Option(help: "Restore the entire state at this commit or revision instead.")
   var to: String?
 
   @Option(
     help:
-      "With a URL: the branch. Default: the one the revision came from, else the default branch.")
+      """
+      The branch to use if --repo is a URL. Default: the revision's branch, or else the default \
+      branch.
+      """)
   var branch: String?
 
-  @Flag(help: "Let the commit delete more keys than 'prune' allows.")
+  @Flag(help: "Allow the commit to delete more keys than the 'prune' limit.")
   var allowPrune = false
 
-  @Flag(help: "Let the commit turn secrets into plaintext.")
+  @Flag(help: "Allow the commit to turn secrets into plaintext.")
   var allowPlaintext: Bool = false
 
   @Flag(help: "Write the commit without validating it. The reconciler still validates it.")
   var force = false
 
-  @Flag(help: "Push the commit to where the branch came from.")
+  @Flag(help: "Push the commit to the branch's remote.")
   var push = false
 
-  @OptionGroup(title: "Git credentials, instead of those of your Git configuration")
+  @OptionGroup(title: "Git credentials (override your Git configuration)")
   var git: GitCredentialOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 

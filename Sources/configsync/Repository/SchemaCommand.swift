@@ -5,11 +5,11 @@ import JSONSchema
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "schema",
-    abstract: "Print the JSON Schema of configsync.yaml, access.yaml or feature flags.",
+    abstract: "Print the JSON Schema for configsync.yaml, access.yaml or feature flags.",
     discussion: """
       Example:
         configsync schema > configsync.schema.json
-      and in configsync.yaml, on a line of its own:
+      Then add this line to configsync.yaml:
         # yaml-language-server: $schema=configsync.schema.json
       """)
 

@@ -5,12 +5,12 @@ import Foundation
 
 struct TestCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "test", abstract: "Run the repository's own tests of its policies.",
+    commandName: "test", abstract: "Run the repository's policy tests.",
     discussion: """
-      Tests are files that end in _test.jsonnet. Such a file evaluates to an object, each field of \
-      which is a test: true, or {actual: …, expected: …} with two equal values.
+      Test files end in _test.jsonnet. Each evaluates to an object whose fields are tests. A test \
+      passes if it is true, or {actual: …, expected: …} with equal values.
 
-      Exit code 1: a test fails; 2: the repository can't be read.
+      Exits with 1 if a test fails, and 2 if the repository can't be read.
 
       Example:
         configsync test my-config

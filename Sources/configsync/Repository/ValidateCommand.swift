@@ -7,14 +7,16 @@ import GitSource
 
 struct ValidateCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "validate", abstract: "Compile a configuration and report every finding.",
+    commandName: "validate",
+    abstract: "Compile a configuration and report all errors and warnings.",
     discussion: """
-      Without --rev, the working tree is read, uncommitted files too. With --rev, the commit is \
-      judged as the reconciler would judge it: after --base and the commits that follow it, or \
-      else after the last commit before it that compiles. Only then owners are checked. In CI, \
-      give the live commit as --base: the commit before may have been refused.
+      Without --rev, validates the working tree, including uncommitted files. With --rev, \
+      validates the commit as the reconciler would: on top of --base and the commits after it or, \
+      without --base, on top of the last earlier commit that compiles. Owners are checked only \
+      with --rev. In CI, pass the live commit as --base, because the previous commit may have been \
+      refused.
 
-      Exit code 1: there is an error; 2: the repository can't be read.
+      Exits with 1 if there are errors, and 2 if the repository can't be read.
 
       Examples:
         configsync validate my-config
@@ -33,16 +35,16 @@ struct ValidateCommand: AsyncParsableCommand {
   @Option(help: "A branch, tag or commit. Default: the working tree.")
   var rev: String?
 
-  @Option(help: "With --rev: the commit that is live. All commits after it are judged in order.")
+  @Option(help: "With --rev: the live commit. All commits after it are validated in order.")
   var base: String?
 
-  @Option(name: .shortAndLong, help: "text, json, sarif, junit, github or codequality (GitLab's).")
+  @Option(name: .shortAndLong, help: "text, json, sarif, junit, github or codequality (GitLab).")
   var output = Format.text
 
   @Flag(help: "Treat warnings as errors.")
   var strict = false
 
-  @Flag(help: "Validate the working tree again whenever a file changes, until interrupted.")
+  @Flag(help: "Revalidate the working tree whenever a file changes, until interrupted.")
   var watch = false
 
   @OptionGroup var trust: TrustOptions

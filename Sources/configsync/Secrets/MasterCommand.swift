@@ -5,20 +5,20 @@ import KeyServices
 struct MasterCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "master",
-    abstract: "Manage the master key, under which the cluster encrypts secrets.",
+    abstract: "Manage the master key that the cluster uses to encrypt secrets.",
     subcommands: [Keygen.self, Status.self, Rotate.self, Reset.self])
 
   struct Keygen: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Write a local master key.",
+      abstract: "Generate a local master key.",
       discussion: """
-        Every member needs this file. Keep a copy apart from the backups.
+        Every member needs this file. Store a copy separately from your backups.
 
         Example:
           configsync secret master keygen --out /etc/configsync/master.key
         """)
 
-    @Option(help: "A new file for the key.")
+    @Option(help: "The key file to create.")
     var out: String
 
     func run() throws {
@@ -30,9 +30,9 @@ struct MasterCommand: ParsableCommand {
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Check each member's master keys, and show which version wraps the data key.",
+      abstract: "Check each member's master keys and show which version wraps the data key.",
       discussion: """
-        Exit code 1: a member can't use it, or has none.
+        Exits with 1 if a member has no master key or can't use it.
 
         Example:
           configsync secret master status
@@ -114,10 +114,10 @@ struct MasterCommand: ParsableCommand {
 
   struct Rotate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Draw a new data key, and wrap it with the master keys of --encryption-config.",
+      abstract: "Generate a new data key and wrap it with the master keys in --encryption-config.",
       discussion: """
-        To replace a master key: add the new one to the file of every member and rotate; then remove the \
-        former one and rotate again. Reads and writes go on meanwhile.
+        To replace a master key, add the new key to every member's config file and rotate. Then \
+        remove the old key and rotate again. Reads and writes continue during rotation.
 
         Example:
           configsync secret master rotate
@@ -145,16 +145,16 @@ struct MasterCommand: ParsableCommand {
 
   struct Reset: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Begin anew with another master key, after the former one is lost for good.",
+      abstract: "Start over with a new master key after the previous one is permanently lost.",
       discussion: """
-        All encrypted values and held keys stay unreadable. Reconcilers write their keys again from Git; \
-        values that other clients have written are lost.
+        Existing encrypted values and private keys held by the cluster remain unreadable. \
+        Reconcilers rewrite their keys from Git; values written by other clients are lost.
 
         Example:
           configsync secret master reset --lose-encrypted-values
         """)
 
-    @Flag(help: "Confirm that the encrypted values are given up.")
+    @Flag(help: "Confirm that the encrypted values will be lost.")
     var loseEncryptedValues = false
 
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions

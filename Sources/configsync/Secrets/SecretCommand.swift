@@ -3,13 +3,14 @@ import Foundation
 
 struct SecretCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "secret", abstract: "Keep passwords and keys in the repository, sealed.",
+    commandName: "secret", abstract: "Manage sealed (encrypted) secrets in the repository.",
     discussion: """
-      Anybody can seal a value with the public keys in .configsync.pub. Only a private key opens it.
+      Anyone can seal a value with the public keys in .configsync.pub. Decrypting it requires a \
+      private key.
 
       Examples:
         configsync secret keygen --out ~/acme.key --recovery-out ~/acme-recovery.key
-        configsync secret seal production/database.yaml password
+        configsync secret seal config/production/database.yaml password
       """,
     subcommands: [
       SecretKeygenCommand.self, SecretSealCommand.self, SecretOpenCommand.self,

@@ -8,17 +8,18 @@ import Sealing
 struct SecretEditCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "edit",
-    abstract: "Edit a file with its secrets readable, and seal those that change.",
+    abstract: "Edit a file with its secrets decrypted, and reseal those that change.",
     discussion: """
-      The editor ($VISUAL, $EDITOR or vi) shows each secret as !secret "TEXT". Write new ones in the \
-      same way. Values for which you have no key stay sealed. The editor's copy lies in memory, \
-      but its own history may not: use EDITOR='vim -n -i NONE', for instance.
+      The editor ($VISUAL, $EDITOR or vi) shows each secret as !secret "TEXT". Use the same syntax \
+      to add secrets. Values that you have no key for stay sealed. The temporary copy is kept in \
+      memory, but the editor may write its own history to disk. To prevent that, use EDITOR='vim \
+      -n -i NONE', for example.
 
       Example:
-        configsync secret edit production/database.yaml --secret-key ~/acme.key
+        configsync secret edit config/production/database.yaml --secret-key ~/acme.key
       """)
 
-  @Argument(help: "The configuration file. It is created if it is missing.")
+  @Argument(help: "The configuration file. Created if it does not exist.")
   var file: String
 
   @OptionGroup var repository: RepositoryOptions

@@ -7,21 +7,21 @@ import Sealing
 struct SecretHoldCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "hold",
-    abstract: "Let the cluster hold the private keys of a source, under its master key.",
+    abstract: "Store a source's private keys in the cluster, encrypted with the master key.",
     discussion: """
-      The source's reconcilers then need no --secret-key. Keep the recovery key elsewhere.
+      The source's reconcilers then don't need --secret-key. Store the recovery key elsewhere.
 
       Example:
         configsync secret hold ~/acme.key --source acme
       """)
 
-  @Argument(help: "Files with private keys.")
+  @Argument(help: "The private key files.")
   var files: [String] = []
 
   @Option(help: "The source's name in the store.")
   var source: String
 
-  @Flag(help: "Drop the keys that the cluster has held for the source before.")
+  @Flag(help: "Remove the keys previously stored for the source.")
   var replace = false
 
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions

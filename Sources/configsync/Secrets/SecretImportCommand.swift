@@ -6,15 +6,15 @@ import Sealing
 
 struct SecretImportCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "import", abstract: "Convert files of SOPS to sealed values, in their place.",
+    commandName: "import", abstract: "Convert SOPS files to sealed values in place.",
     discussion: """
-      The files then publish the same keys. Encrypted comments are dropped.
+      The converted files publish the same keys. Encrypted comments are dropped.
 
       Example:
-        configsync secret import production/secrets.yaml --secret-key ~/.config/sops/age/keys.txt
+        configsync secret import config/production/secrets.yaml --secret-key ~/.config/sops/age/keys.txt
       """)
 
-  @Argument(help: "The files of SOPS.")
+  @Argument(help: "The SOPS files to convert.")
   var files: [String]
 
   @OptionGroup var repository: RepositoryOptions

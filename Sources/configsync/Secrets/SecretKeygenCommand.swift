@@ -9,10 +9,11 @@ import Sealing
 
 struct SecretKeygenCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "keygen", abstract: "Make the keys of a repository.",
+    commandName: "keygen", abstract: "Generate a repository's encryption keys.",
     discussion: """
-      Writes the private key to --out, and the public keys to .configsync.pub, which you commit. Each \
-      value is sealed to a recovery key, too, so that it is not lost with the first key.
+      Writes the private key to --out and the public keys to .configsync.pub, which you should \
+      commit. Each value is also sealed to a recovery key, so it can be recovered if the primary \
+      key is lost.
 
       Example:
         configsync secret keygen --out ~/acme.key --recovery-out ~/acme-recovery.key
@@ -20,25 +21,25 @@ struct SecretKeygenCommand: ParsableCommand {
 
   @OptionGroup var repository: RepositoryOptions
 
-  @Option(help: "A new file for the private key, outside of the repository.")
+  @Option(help: "The private key file to create, outside the repository.")
   var out: String
 
-  @Option(help: "A new file for a second private key, to be kept offline.")
+  @Option(help: "The file to create for the recovery private key. Store it offline.")
   var recoveryOut: String?
 
   @Option(
-    help: "The public key of a recovery key that you have: configsync1… or age1…. Repeatable.")
+    help: "The public key of an existing recovery key: configsync1… or age1…. Repeatable.")
   var recovery: [String] = []
 
-  @Flag(help: "Go without a recovery key. If the private key is lost, so are all sealed values.")
+  @Flag(help: "Don't use a recovery key. If the private key is lost, all sealed values are lost.")
   var noRecovery = false
 
-  @Flag(help: "Use X-Wing, which also resists a quantum computer, instead of X25519.")
+  @Flag(help: "Use post-quantum X-Wing keys instead of X25519.")
   var postQuantum = false
 
   @Flag(
     help:
-      "Replace the keys in .configsync.pub. 'secret rotate' then seals all values to the new ones.")
+      "Replace the keys in .configsync.pub. Then run 'secret rotate' to reseal all values.")
   var replace = false
 
   private var algorithm: SealingAlgorithm { postQuantum ? .xWing : .x25519 }

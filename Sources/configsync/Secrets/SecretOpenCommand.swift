@@ -6,18 +6,18 @@ import Foundation
 
 struct SecretOpenCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "open", abstract: "Print a secret, or a file with its secrets readable.",
+    commandName: "open", abstract: "Decrypt and print a secret or a whole file.",
     discussion: """
-      Exit code 1: a value does not open.
+      Exits with 1 if a value can't be decrypted.
 
       Example:
-        configsync secret open production/database.yaml password --secret-key ~/acme.key
+        configsync secret open config/production/database.yaml password --secret-key ~/acme.key
       """)
 
-  @Argument(help: "A file with sealed values, or a file of SOPS.")
+  @Argument(help: "A file with sealed values, or a SOPS file.")
   var file: String
 
-  @Argument(help: "The keys that lead to the value in the file. Default: the whole file.")
+  @Argument(help: "The path to the value within the file. Default: the whole file.")
   var path: String?
 
   @OptionGroup var repository: RepositoryOptions

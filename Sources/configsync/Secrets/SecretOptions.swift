@@ -5,7 +5,7 @@ import Daemon
 struct SecretKeyOptions: ParsableArguments {
   @Option(
     help:
-      "A file with private keys of configsync or age. Repeatable. SOPS_AGE_KEY_FILE counts, too.")
+      "A file with configsync or age private keys. Repeatable. SOPS_AGE_KEY_FILE is also read.")
   var secretKey: [String] = environment("SECRET_KEY", "").commaSeparated
 
   /// - Throws: an error if a file holds no key, so that a wrong name shows before a secret needs it.
@@ -20,18 +20,19 @@ struct SecretKeyOptions: ParsableArguments {
 struct SecretOptions: ParsableArguments {
   @OptionGroup var keys: SecretKeyOptions
 
-  @Option(help: "The name in configsync.yaml for which values were sealed, if --source is another.")
+  @Option(
+    help: "The name in configsync.yaml that values were sealed for, if it differs from --source.")
   var secretRepository = environment("SECRET_REPOSITORY", "")
 
-  @Option(help: "The folder whose files the repository may publish by '!from file:'.")
+  @Option(help: "The directory whose files the repository may publish with '!from file:'.")
   var secretFolder = environment("SECRET_FOLDER", "")
 
   @OptionGroup var vault: VaultOptions
 
-  @Option(help: "The time after which a daemon reads the secrets of '!from' again.")
+  @Option(help: "How often a running reconciler refreshes '!from' secrets.")
   var secretRefresh = environment("SECRET_REFRESH", TimeSpan(SecretSettings().refresh))
 
-  @Flag(help: "Write secrets in clear text to a store that can't encrypt them, such as etcd.")
+  @Flag(help: "Write secrets as plaintext to a store that can't encrypt them, such as etcd.")
   var allowUnencryptedSecrets = false
 
   var isEmpty: Bool {

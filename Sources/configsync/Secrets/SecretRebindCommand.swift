@@ -6,15 +6,16 @@ import Sealing
 
 struct SecretRebindCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "rebind", abstract: "Seal values that have moved again, for their new place.",
+    commandName: "rebind", abstract: "Reseal moved values for their new location.",
     discussion: """
-      Read what it prints before you commit: the readers of the new place get these secrets.
+      Review the output before you commit: anyone who can read the new location gets these \
+      secrets.
 
       Example:
-        configsync secret rebind production/postgres.yaml --secret-key ~/acme.key
+        configsync secret rebind config/production/postgres.yaml --secret-key ~/acme.key
       """)
 
-  @Argument(help: "The files to which values have moved.")
+  @Argument(help: "The files that the values were moved to.")
   var files: [String]
 
   @OptionGroup var repository: RepositoryOptions

@@ -7,10 +7,11 @@ import Sealing
 struct SecretRotateCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rotate",
-    abstract: "Seal all values again to the keys in .configsync.pub, in one commit.",
+    abstract: "Reseal all values to the keys in .configsync.pub, in one commit.",
     discussion: """
-      The values stay the same, so the reconciler writes none of them, and no watcher is notified. Give \
-      the reconciler the new key before you push, and keep the former one for reverts.
+      The plaintext values don't change, so the reconciler rewrites none of them and no watchers \
+      are notified. Give the reconciler the new key before you push, and keep the previous key for \
+      reverts.
 
       Example:
         configsync secret keygen --replace --out ~/new.key --recovery-out ~/new-recovery.key
@@ -20,7 +21,7 @@ struct SecretRotateCommand: AsyncParsableCommand {
   @OptionGroup var repository: RepositoryOptions
   @OptionGroup var keys: SecretKeyOptions
 
-  @Flag(help: "Change the files, and leave the commit to you.")
+  @Flag(help: "Update the files without committing them.")
   var noCommit = false
 
   func run() async throws {

@@ -11,33 +11,35 @@ extension SecretBinding.Scope: ExpressibleByArgument {}
 
 struct SecretSealCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "seal", abstract: "Seal a value, and write it into a file.",
+    commandName: "seal", abstract: "Seal a value and write it to a file.",
     discussion: """
-      Reads the value from standard input, or asks for it. A single line loses its line break. No \
-      private key is needed.
+      Reads the value from standard input, or prompts for it. The trailing newline is removed from \
+      single-line input. No private key is required.
 
       Examples:
-        configsync secret seal production/database.yaml password
-        configsync secret seal production/api.yaml tls/key < server.key
+        configsync secret seal config/production/database.yaml password
+        configsync secret seal config/production/web.yaml tls/key < server.key
       """)
 
-  @Argument(help: "The configuration file. It is created if it is missing.")
+  @Argument(help: "The configuration file. Created if it does not exist.")
   var file: String
 
-  @Argument(help: "The keys that lead to the value in the file, such as database/password.")
+  @Argument(help: "The path to the value within the file, such as database/password.")
   var path: String
 
   @OptionGroup var repository: RepositoryOptions
 
-  @Option(help: "The value's type. Default: that of the secret that it replaces, or string.")
+  @Option(help: "The value's type. Default: the type of the secret being replaced, or string.")
   var type: SecretType?
 
   @Option(
     help:
-      "The places where the value opens. Default: those of the secret that it replaces, or value.")
+      """
+      Where the value can be decrypted. Default: the scope of the secret being replaced, or value.
+      """)
   var scope: SecretBinding.Scope?
 
-  @Flag(name: .customLong("print"), help: "Print the sealed text, and leave the file as it is.")
+  @Flag(name: .customLong("print"), help: "Print the sealed value instead of modifying the file.")
   var prints = false
 
   func run() throws {

@@ -10,10 +10,11 @@ struct SecretStatusCommand: AsyncParsableCommand {
     commandName: "status",
     abstract: "List the secrets that a repository publishes, without their values.",
     discussion: """
-      With --secret-key it also checks that each one opens, as for a drill with the recovery key.
+      With --secret-key, also verifies that each secret can be decrypted, for example to test the \
+      recovery key.
 
-      Exit code 1: the configuration is invalid, a value is sealed to other keys than those in \
-      .configsync.pub, or it does not open.
+      Exits with 1 if the configuration is invalid, or if a value can't be decrypted or is sealed \
+      to keys other than those in .configsync.pub.
 
       Example:
         configsync secret status

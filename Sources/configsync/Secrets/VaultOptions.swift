@@ -10,7 +10,10 @@ struct VaultOptions: ParsableArguments {
   @Option(help: "The URL of Vault or OpenBao, for '!from vault:'.")
   var vaultAddress: String = environment("VAULT_ADDRESS", "")
 
-  @Flag(help: "Enable '!from vault:' with VAULT_ADDR, VAULT_TOKEN and Vault's other variables.")
+  @Flag(
+    help:
+      "Enable '!from vault:' using VAULT_ADDR, VAULT_TOKEN and Vault's other environment variables."
+  )
   var vaultFromEnv: Bool = false
 
   @Option(help: "The Vault namespace. Default: VAULT_NAMESPACE.")

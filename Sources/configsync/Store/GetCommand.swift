@@ -15,9 +15,9 @@ struct GetCommand: AsyncParsableCommand {
   }
 
   static let configuration = CommandConfiguration(
-    commandName: "get", abstract: "Print a key, or every key under a prefix.",
+    commandName: "get", abstract: "Print a key, or all keys under a prefix.",
     discussion: """
-      Exit code 1: there is no such key.
+      Exits with 1 if the key does not exist.
 
       Example:
         configsync get --prefix /production/ --at 42
@@ -26,27 +26,27 @@ struct GetCommand: AsyncParsableCommand {
   @Argument(help: "The key, or the prefix with --prefix.")
   var key: String
 
-  @Flag(name: [.long, .customShort("p")], help: "Every key that begins with KEY.")
+  @Flag(name: [.long, .customShort("p")], help: "Treat KEY as a prefix.")
   var prefix = false
 
-  @Option(help: "A revision of the store, or a commit that it has applied.")
+  @Option(help: "Read at this store revision or applied commit.")
   var at: String?
 
-  @Option(help: "Print at most this number of keys. 0: all.")
+  @Option(help: "The maximum number of keys to print. 0: unlimited.")
   var limit: Int64 = 0
 
-  @Flag(help: "Print the names of the keys only.")
+  @Flag(help: "Print only the key names.")
   var keysOnly = false
 
-  @Flag(help: "Also print the program's own records under /.configsync/, and type marks.")
+  @Flag(help: "Also print configsync's internal records under /.configsync/, and type marks.")
   var all = false
 
-  @Flag(help: "Read from one member without asking a majority. The answer may be old.")
+  @Flag(help: "Read from a single member without a quorum. The result may be stale.")
   var serializable = false
 
   @Option(
     name: .shortAndLong,
-    help: "text; json with whole keys and types; env or nested yaml, without the prefix."
+    help: "text, json (full keys and types), env or yaml (nested). env and yaml omit the prefix."
   )
   var output = Format.text
 

@@ -5,10 +5,9 @@ import Sidecar
 
 struct LeaseCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "lease", abstract: "Grant, show and end leases.",
-    discussion: """
-      A key with a lease is deleted when the lease ends, unless it is renewed in time.
-      """,
+    commandName: "lease", abstract: "Manage leases.",
+    discussion:
+      "A key attached to a lease is deleted when the lease expires. Renew the lease to keep it.",
     subcommands: [Grant.self, Revoke.self, List.self, Show.self, KeepAlive.self])
 
   struct Grant: AsyncParsableCommand {
@@ -18,7 +17,7 @@ struct LeaseCommand: AsyncParsableCommand {
         Example:
           configsync lease grant 60
         """)
-    @Argument(help: "The time after which it ends without a renewal.") var time: TimeSpan
+    @Argument(help: "The TTL: how long the lease lasts unless it is renewed.") var time: TimeSpan
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -33,12 +32,12 @@ struct LeaseCommand: AsyncParsableCommand {
 
   struct Revoke: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "End a lease, and delete its keys.",
+      abstract: "Revoke a lease and delete its keys.",
       discussion: """
         Example:
           configsync lease revoke 3f2a9c5e
         """)
-    @Argument(help: "The lease's id, in hexadecimal.") var id: String
+    @Argument(help: "The lease ID, in hexadecimal.") var id: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -51,7 +50,7 @@ struct LeaseCommand: AsyncParsableCommand {
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List the leases.",
+      abstract: "List all leases.",
       discussion: """
         Example:
           configsync lease list
@@ -67,14 +66,14 @@ struct LeaseCommand: AsyncParsableCommand {
 
   struct Show: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print what is left of a lease, and its keys.",
+      abstract: "Show a lease's remaining TTL and attached keys.",
       discussion: """
-        Exit code 1: there is no such lease.
+        Exits with 1 if the lease does not exist.
 
         Example:
           configsync lease show 3f2a9c5e
         """)
-    @Argument(help: "The lease's id, in hexadecimal.") var id: String
+    @Argument(help: "The lease ID, in hexadecimal.") var id: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -95,14 +94,14 @@ struct LeaseCommand: AsyncParsableCommand {
 
   struct KeepAlive: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "keep-alive", abstract: "Renew a lease for as long as this runs.",
+      commandName: "keep-alive", abstract: "Keep renewing a lease until interrupted.",
       discussion: """
-        Exit code 1: the lease has ended.
+        Exits with 1 if the lease has expired or was revoked.
 
         Example:
           configsync lease keep-alive 3f2a9c5e
         """)
-    @Argument(help: "The lease's id, in hexadecimal.") var id: String
+    @Argument(help: "The lease ID, in hexadecimal.") var id: String
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -128,23 +127,24 @@ struct LeaseCommand: AsyncParsableCommand {
 
 struct LockCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "lock", abstract: "Run a program while holding a lock.",
+    commandName: "lock", abstract: "Run a command while holding a lock.",
     usage: "configsync lock <name> [--ttl <time>] -- <program> ...",
     discussion: """
-      Waits for the lock, runs the program, and releases the lock once the program has exited. \
-      The exit code is the program's. Signals are forwarded to the program; after SIGTERM, SIGINT, \
-      SIGQUIT or SIGHUP, the lock is held until the program's child processes have exited too.
+      Acquires the lock, runs the command, and releases the lock when the process exits. Returns \
+      the process's exit code. Signals are forwarded to the process; after SIGTERM, SIGINT, \
+      SIGQUIT or SIGHUP, the lock is held until its child processes have also exited.
 
-      If the lease is revoked or can't be renewed, the program gets SIGTERM, then SIGKILL before \
-      the TTL is over, and the exit code is 1. If this command is killed, so is the program.
+      If the lease is revoked or can't be renewed, the process receives SIGTERM, then SIGKILL \
+      before the TTL expires, and configsync exits with 1. If configsync is killed, so is the \
+      process.
 
       Example:
         configsync lock nightly -- ./backup.sh
       """)
-  @Argument(help: "The lock's name.") var name: String
-  @Argument(parsing: .postTerminator, help: "The program and its arguments.")
+  @Argument(help: "The lock name.") var name: String
+  @Argument(parsing: .postTerminator, help: "The command to run and its arguments.")
   var program: [String]
-  @Option(help: "The time after which the lock is free if this command is killed.")
+  @Option(help: "How long until the lock is released if configsync is killed.")
   var ttl = TimeSpan(.seconds(10))
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 

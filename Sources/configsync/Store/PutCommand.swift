@@ -6,16 +6,17 @@ import Records
 
 struct PutCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "put", abstract: "Write one key by hand.",
+    commandName: "put", abstract: "Write a key manually.",
     discussion: """
       Example:
         configsync put /scratch/note hello
       """)
 
   @Argument var key: String
-  @Argument(help: "The value; - reads standard input.")
+  @Argument(help: "The value, or - to read it from standard input.")
   var value: String
-  @Option(help: "The id of a lease. The key is deleted when the lease ends.")
+  @Option(
+    help: "The ID of a lease to attach. The key is deleted when the lease expires or is revoked.")
   var lease: String?
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
@@ -41,16 +42,16 @@ struct PutCommand: AsyncParsableCommand {
 
 struct DelCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "del", abstract: "Delete a key, or every key under a prefix.",
+    commandName: "del", abstract: "Delete a key, or all keys under a prefix.",
     discussion: """
-      Exit code 1: there was nothing to delete.
+      Exits with 1 if there was nothing to delete.
 
       Example:
         configsync del /scratch/note
       """, aliases: ["delete"])
 
   @Argument var key: String
-  @Flag(name: [.long, .customShort("p")], help: "Every key that begins with KEY.")
+  @Flag(name: [.long, .customShort("p")], help: "Treat KEY as a prefix.")
   var prefix = false
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions

@@ -4,12 +4,13 @@ import Foundation
 
 struct TxnCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "txn", abstract: "Carry out operations at one revision, if conditions hold.",
+    commandName: "txn", abstract: "Run a conditional transaction.",
     discussion: """
-      Reads three parts with an empty line between them, as 'etcdctl txn' does: the conditions, the \
-      operations if all conditions hold, and the operations otherwise.
+      Like 'etcdctl txn', reads three sections separated by blank lines: the conditions, the \
+      operations to run if all conditions are true, and the operations to run otherwise. The \
+      operations are applied in a single revision.
 
-      Exit code 1: a condition did not hold.
+      Exits with 1 if a condition is false.
 
       Example:
         configsync txn <<'END'
@@ -48,7 +49,7 @@ struct TxnCommand: AsyncParsableCommand {
     var results: [Result]
   }
 
-  @Argument(help: "The file to read; - for standard input.")
+  @Argument(help: "The file to read, or - for standard input.")
   var file = "-"
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions

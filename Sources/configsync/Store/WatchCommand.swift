@@ -9,14 +9,14 @@ import UnixSignals
 
 struct WatchCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "watch", abstract: "Print changes as they are committed, a revision at a time.",
+    commandName: "watch", abstract: "Print changes as they are committed, one revision at a time.",
     discussion: """
-      Runs until it is interrupted, or until --count revisions have come.
+      Runs until interrupted, or until --count revisions have been received.
 
-      A program after '--' runs once for each revision, in order. Its input is the line of -o json, and \
-      CONFIGSYNC_REVISION has the revision.
+      A command after '--' runs once per revision, in order. It receives the -o json line on \
+      standard input and the revision in CONFIGSYNC_REVISION.
 
-      Exit code 1: the program has failed; 2: no change came within --timeout.
+      Exits with 1 if the command fails, and 2 if no change arrives within --timeout.
 
       Examples:
         configsync watch --prefix /production/
@@ -31,22 +31,22 @@ struct WatchCommand: AsyncParsableCommand {
   @Argument(help: "The key, or the prefix with --prefix.")
   var key: String
 
-  @Argument(help: "After '--': a program that gets each revision, and its arguments.")
+  @Argument(help: "After '--': a command to run for each revision, and its arguments.")
   var program: [String] = []
 
-  @Flag(name: [.long, .customShort("p")], help: "Every key that begins with KEY.")
+  @Flag(name: [.long, .customShort("p")], help: "Treat KEY as a prefix.")
   var prefix = false
 
   @Option(help: "The first revision to print. Default: the next one.")
   var fromRevision: Int64 = 0
 
-  @Option(help: "End after this number of revisions.")
+  @Option(help: "Exit after this many revisions.")
   var count: Int?
 
-  @Option(help: "End if no change comes within this time.")
+  @Option(help: "Exit if no change arrives within this time.")
   var timeout: TimeSpan?
 
-  @Flag(help: "Also print the program's own records under /.configsync/.")
+  @Flag(help: "Also print configsync's internal records under /.configsync/.")
   var all = false
 
   @OptionGroup var form: OutputOptions
