@@ -70,6 +70,7 @@ struct CiphertextTests {
     "Wrap it as ENC(yourEncryptedPassword) or {cipher}VALUE",
     "encrypted:true is the default setting",
     "vault:v1.15.2-enterprise-with-a-long-tag", "Salted__ is the magic of OpenSSL's enc command",
+    "urn:vault:vault-prod:123e4567-e89b-12d3-a456-426614174000",
     "AQAAAA\(digits(800))", "MIID\(digits(400))AgB\(digits(800))",
   ]) func proseAndOtherDataPass(_ text: String) {
     #expect(codes(["a.json": "{\"x\": \(EditableFile.quoted(text))}"]) == [])

@@ -28,15 +28,14 @@ package enum Inheritance {
     }
   }
 
-  /// The current environment, with U+FFFD for bytes that are not UTF-8. The private keys in
-  /// `SOPS_AGE_KEY` are left out, so that no child process inherits them.
+  /// The current environment, with U+FFFD for bytes that are not UTF-8.
   package static var environment: [String: String] {
     let pairs: [(String, String)] = assignments.compactMap { bytes in
       bytes.firstIndex(of: UInt8(ascii: "=")).map { sign in
         (text(bytes[..<sign]), text(bytes[(sign + 1)...]))
       }
     }
-    return Dictionary(pairs.filter { $0.0 != "SOPS_AGE_KEY" }) { first, _ in first }
+    return Dictionary(pairs) { first, _ in first }
   }
 
   /// Returns the bytes of a command line. Words at its end that are the last arguments of this process get

@@ -26,8 +26,11 @@ enum Editor {
     let path = folder + "/" + URL(fileURLWithPath: name).lastPathComponent
     try PrivateFile.create(path, text.exposed)
     let editor = variables["VISUAL"] ?? variables["EDITOR"] ?? "vi"
-    guard try ChildProcess(["/bin/sh", "-c", editor + " \"$1\"", "editor", path]).block() == 0
-    else {
+    var options: ChildProcess.Options = ChildProcess.Options()
+    // The editor and its plugins have no use for private keys.
+    options.environment["SOPS_AGE_KEY"] = nil
+    let words: [String] = ["/bin/sh", "-c", editor + " \"$1\"", "editor", path]
+    guard try ChildProcess(words, options: options).block() == 0 else {
       throw CommandFailure(.unknown, "the editor '\(editor)' has failed: nothing was changed")
     }
     return Plaintext(try PrivateFile.read(path).utf8)

@@ -53,11 +53,16 @@ says 0 "1 applied" configsync apply
 same "$(live)" "$expected"
 has /w/app.toml 'a = "b"'
 same "$(etcdctl get /w/tls.key -w json | jq -r '.kvs[0].value')" "$(base64 "$work/tls.key")"
-says 0 "" configsync exec --prefix /p/nothing/ -- sh -c '! env | grep AGE-SECRET'
+SOPS_AGE_KEY=unexpanded says 0 "line 1 of SOPS_AGE_KEY" configsync apply
+output=$(SOPS_AGE_KEY=unexpanded configsync apply --secret-key "$work/age.key" 2>&1)
+[[ $output != *"not compared"* ]]
+# The user's programs may run sops themselves.
+SOPS_AGE_KEY=inherited says 0 inherited configsync exec --prefix /p/nothing/ -- printenv SOPS_AGE_KEY
+SOPS_AGE_KEY=inherited says 0 inherited configsync lock deploy -- printenv SOPS_AGE_KEY
 EDITOR='! env | grep ^SOPS_AGE_KEY= #' says 0 unchanged configsync secret edit p/new.yaml
 
 encrypt w/tls.key; commit
-says 1 "after its secrets are decrypted" configsync apply
+says 1 "after its secrets are decrypted; see the setting 'allowCiphertext'" configsync apply
 git reset -q --hard HEAD^
 echo "{file: std.parseJson(importstr '../w/app.toml').data}" >p/copy.jsonnet
 says 1 secret.ciphertext configsync validate

@@ -119,7 +119,7 @@ struct CiphertextMarker: Sendable {
     .init(.ejson, "EJ[1:", digits: 32),
     .init(.dotenvx, "encrypted:", digits: 64),
     .init(.spring, "{cipher}") { $0.skipOptions() && $0.skipDigits(atLeast: 16) },
-    .init(.vaultTransit, "vault:v") { $0.skipName(until: ":") && $0.skipDigits(atLeast: 24) },
+    .init(.vaultTransit, "vault:v") { $0.skipNumber(until: ":") && $0.skipDigits(atLeast: 24) },
     .init(.openssl, "Salted__") { $0.marker == 0 && $0.isBinary },
   ]
 
@@ -187,6 +187,12 @@ private struct PayloadReader {
 
   mutating func skipName(until end: String) -> Bool {
     !skipDigits(atLeast: PayloadReader.nameBytes) && skip(end)
+  }
+
+  mutating func skipNumber(until end: String) -> Bool {
+    let start: Int = offset
+    while offset < bytes.count, (0x30...0x39).contains(bytes[offset]) { offset += 1 }
+    return offset > start && skip(end)
   }
 
   /// Skips white space and then digits, which may begin on the next line.

@@ -34,9 +34,11 @@ package struct SecretOpener {
     switch secret {
     case .sealed(let value):
       var keys = try await ownKeys()
-      if Set(keys.map(\.publicKey.id)).isDisjoint(with: value.recipients.map(\.keyID)) {
-        keys = try await clusterKeys()
+      var lacksKey: Bool {
+        Set(keys.map(\.publicKey.id)).isDisjoint(with: value.recipients.map(\.keyID))
       }
+      if lacksKey { keys = try await clusterKeys() }
+      if lacksKey { try checkEnvironmentKeys() }
       return OpenedSecret(try value.open(with: keys))
     case .sops(let file, let leaf): return OpenedSecret(try await values(of: file)[leaf])
     case .external(let reference): return try await external.read(reference)
@@ -67,12 +69,16 @@ package struct SecretOpener {
       }
     }
     if !recipients.isEmpty, let key = file.dataKey(with: try await clusterKeys()) { return key }
+    if failure == nil { try checkEnvironmentKeys() }
     throw failure
       ?? SecretFailure(
         .inaccessible,
         "the file opens with the identity of \(recipients.joined(separator: " or ")), unless it is damaged: give that by "
           + "--secret-key, SOPS_AGE_KEY_FILE or SOPS_AGE_KEY")
   }
+
+  /// Throws if `SOPS_AGE_KEY` is invalid, which is the likely cause when no key fits.
+  private func checkEnvironmentKeys() throws { _ = try settings.keysInEnvironment() }
 
   /// Returns a recipient for a message. A post-quantum one has almost 2,000 characters.
   private static func abbreviated(_ recipient: String) -> String {

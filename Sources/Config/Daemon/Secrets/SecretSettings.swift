@@ -33,10 +33,13 @@ public struct SecretSettings: Sendable {
     if let file = environment["SOPS_AGE_KEY_FILE"], !file.isEmpty {
       keys += try KeyFile.supportedKeys(in: PrivateFile.read(file), named: SecretPath.display(file))
     }
-    if let text = environment["SOPS_AGE_KEY"] {
-      keys += try KeyFile.supportedKeys(in: text, named: "SOPS_AGE_KEY")
-    }
-    return keys
+    // An invalid value, such as an unexpanded CI variable, must not disable the other keys.
+    return keys + ((try? keysInEnvironment()) ?? [])
+  }
+
+  /// Returns the keys in `SOPS_AGE_KEY`.
+  func keysInEnvironment() throws -> [PrivateSealingKey] {
+    try KeyFile.supportedKeys(in: environment["SOPS_AGE_KEY"] ?? "", named: "SOPS_AGE_KEY")
   }
 
   package static func keys(in files: [String]) throws -> [PrivateSealingKey] {

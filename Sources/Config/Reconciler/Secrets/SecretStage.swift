@@ -94,7 +94,8 @@ struct SecretStage: Sendable {
         if var error = compilation.settings.ciphertextError(
           in: plaintext.exposed, of: path, at: template.value.span)
         {
-          error.message += " after its secrets are decrypted"
+          // The warning about a live commit shows no hint, so the message names the setting.
+          error.message += " after its secrets are decrypted; see the setting 'allowCiphertext'"
           value = .failure(.init(kind: .invalid, findings: [error]))
         }
       }
