@@ -4,8 +4,11 @@
 . "$(dirname "$0")/../scenario.sh"
 
 untracked() { git status --porcelain -uall | xargs; }
+# `dev` also binds the port after --port. The test suite reserves adjacent ports unless one is in use.
+port=${ports[2]}
+for index in {2..6}; do ((ports[index] + 1 != ports[index + 1])) || port=${ports[index]}; done
 dev() { # FLAG...
-  background dev "$program" dev --members 1 --port "${ports[0]}" --listen-console none "$@"
+  background dev "$program" dev --members 1 --port "$port" --listen-console none "$@"
   logs dev applied
   stop dev
   rm "$work/dev.log"
