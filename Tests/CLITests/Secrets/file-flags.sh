@@ -18,6 +18,7 @@ sign() { # REPOSITORY KIND
 }
 
 mkdir "$work"/{inputs,runs}
+echo 'prefix: /app/' >>configsync.yaml
 echo 'replicas: 1' >app.yaml && commit
 serve
 says 0 applied apply
@@ -28,7 +29,10 @@ variant SEALED_REPO 'a: 1'
 (cd "$SEALED_REPO" && seal db.yaml password secret && commit)
 for kind in SSH PGP; do
   variant "${kind}_SIGNED_REPO" 'a: 1'
-  (cd "$work/inputs/${kind}_SIGNED_REPO" && echo 'signatures: required' >>configsync.yaml && commit && commit)
+  # Its first commits may be applied, so it is a source of its own.
+  printf 'apiVersion: configsync/v1\nname: %s\nprefix: /%s/\nsignatures: required\n' "${kind,,}" "$kind" \
+    >"$work/inputs/${kind}_SIGNED_REPO/configsync.yaml"
+  (cd "$work/inputs/${kind}_SIGNED_REPO" && commit && commit)
   sign "$work/inputs/${kind}_SIGNED_REPO" "$kind"
 done
 
@@ -43,7 +47,7 @@ printf 'apiVersion: configsync/v1\nmasterKeys: [{aws-kms: {key: alias/a, region:
 says 0 made configsync cert ca acme --dir "$CERTS"
 says 0 made configsync cert issue default --member --hosts 127.0.0.1 --dir "$CERTS"
 
-background records "$program" watch --prefix / --from-revision 1
+background records etcdctl watch --prefix / --rev 1
 python3 -B "$project/Tests/CLITests/Secrets/file_flags.py" "$program" "$project/Sources"
 
 # A reference to a file, with the secret in its place.

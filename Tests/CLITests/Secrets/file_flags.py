@@ -150,7 +150,7 @@ def flag_cases(program: Program, sources: Path, problems: list[str]) -> Iterator
             if not is_first:
                 continue
             variable = "CONFIGSYNC_" + name.upper().replace("-", "_")
-            if variable in variables:
+            if variable in variables and (command, variable) not in table.UNUSED:
                 words = program.line(command, more, name)
                 yield Case(f"{command} {variable} {form}", words, secrets, {variable: form})
     unused = (table.READ.keys() | table.WRITTEN.keys() | table.WRITTEN_KEYS.keys()) - seen

@@ -167,8 +167,10 @@ WITH_POSITIONALS: frozenset[str] = frozenset(
     ["secret open", "secret edit", "secret rebind", "secret import", "auth role grant"]
 )
 
-# The flags that a command accepts, but whose file it never reads.
-UNUSED: frozenset[tuple[str, str]] = frozenset()
+# The flags and environment variables whose file a command never reads.
+UNUSED: frozenset[tuple[str, str]] = frozenset(
+    [("flags", "CONFIGSYNC_LISTEN_CERT_FILE"), ("flags", "CONFIGSYNC_LISTEN_KEY_FILE")]
+)
 
 # The values of required arguments, by their name in the help.
 REQUIRED: dict[str, str] = {
@@ -209,9 +211,9 @@ SETTINGS: dict[tuple[str, str], list[str]] = {
         FETCHED + "{keyFile: @}}]",
         SSH_FETCHED + "{sshKeyFile: @}}]",
         SSH_FETCHED + "{knownHostsFile: @}}]",
-        "signers: {ssh: @}\nsources: [{name: acme, url: $SSH_SIGNED_REPO, signatures: required}]",
+        "signers: {ssh: @}\nsources: [{name: ssh, url: $SSH_SIGNED_REPO, signatures: required}]",
         "signers: {openpgp: @}\n"
-        "sources: [{name: acme, url: $PGP_SIGNED_REPO, signatures: required}]",
+        "sources: [{name: pgp, url: $PGP_SIGNED_REPO, signatures: required}]",
         "sources: [{name: acme, url: $SEALED_REPO, secrets: {keyFiles: [@]}}]",
         "sources: [{name: acme, url: $FILE_REPO, secrets: {folder: @}}]",
         *(FROM_VAULT + field + "}}}]" for field in VAULT_FIELDS),
