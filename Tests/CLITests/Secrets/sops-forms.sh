@@ -53,7 +53,9 @@ says 0 "1 applied" configsync apply
 same "$(live)" "$expected"
 has /w/app.toml 'a = "b"'
 same "$(etcdctl get /w/tls.key -w json | jq -r '.kvs[0].value')" "$(base64 "$work/tls.key")"
-SOPS_AGE_KEY=unexpanded says 0 "line 1 of SOPS_AGE_KEY" configsync apply
+# This warning names the prefix of age keys, so it must stay out of the log that is searched for keys.
+output=$(SOPS_AGE_KEY=unexpanded configsync apply 2>&1)
+[[ $output = *"line 1 of SOPS_AGE_KEY"* && $output != *unexpanded* ]]
 output=$(SOPS_AGE_KEY=unexpanded configsync apply --secret-key "$work/age.key" 2>&1)
 [[ $output != *"not compared"* ]]
 # The user's programs may run sops themselves.
