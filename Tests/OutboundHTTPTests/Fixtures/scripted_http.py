@@ -6,7 +6,6 @@ usage: scripted_http.py PORT [CERTIFICATE KEY [old]]
 """
 
 import base64
-import contextlib
 import select
 import socket
 import socketserver
@@ -14,8 +13,8 @@ import ssl
 import sys
 
 RESPONSES: dict[str, bytes] = {
-    "/chunked": b"HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n"
-    b"\r\n2\r\nab\r\n1\r\nc\r\n0\r\n\r\n",
+    "/chunked": b"HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\n"
+    b"Transfer-Encoding: chunked\r\n\r\n2\r\nab\r\n1\r\nc\r\n0\r\n\r\n",
     "/unsized": b"HTTP/1.0 200 OK\r\n\r\nabc",
     "/cut": b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nabc",
     "/garbage": b"SSH-2.0-OpenSSH\r\n",
@@ -29,6 +28,7 @@ class Handler(socketserver.StreamRequestHandler):
     """Serves one request. Unknown paths get the request back as the body."""
 
     def handle(self) -> None:
+        """Reads the head of a request, and responds as its target asks."""
         head = b""
         while (line := self.rfile.readline()).strip():
             head += line
@@ -61,24 +61,21 @@ class Handler(socketserver.StreamRequestHandler):
 
 
 class Server(socketserver.ThreadingTCPServer):
-    """Starts TLS on the request's thread, so that a failed handshake blocks no other."""
+    """Serves each connection on its own thread."""
 
     allow_reuse_address = True
-    context: ssl.SSLContext | None = None
-
-    def finish_request(self, request: socket.socket, client_address: tuple[str, int]) -> None:  # type: ignore[override]
-        with contextlib.suppress(OSError):
-            if self.context:
-                request = self.context.wrap_socket(request, server_side=True)
-            super().finish_request(request, client_address)
 
 
 server = Server(("127.0.0.1", int(sys.argv[1])), Handler)
 if sys.argv[2:]:
-    server.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    server.context.load_cert_chain(certfile=sys.argv[2], keyfile=sys.argv[3])
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(certfile=sys.argv[2], keyfile=sys.argv[3])
     if sys.argv[4:] == ["old"]:
-        server.context.set_ciphers("DEFAULT:@SECLEVEL=0")
-        server.context.minimum_version = ssl.TLSVersion.TLSv1
-        server.context.maximum_version = ssl.TLSVersion.TLSv1_1
+        context.set_ciphers("DEFAULT:@SECLEVEL=0")
+        context.minimum_version = ssl.TLSVersion.TLSv1
+        context.maximum_version = ssl.TLSVersion.TLSv1_1
+    # The handshake happens at the first read, so a failed one blocks no other connection.
+    server.socket = context.wrap_socket(
+        server.socket, server_side=True, do_handshake_on_connect=False
+    )
 server.serve_forever()
