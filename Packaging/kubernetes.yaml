@@ -80,7 +80,7 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: configsync, app.kubernetes.io/instance: "configsync", app.kubernetes.io/component: run}
-      annotations: {checksum/config: "646d48452ad0472ce5dcc85bd29b7fe7c2f0b7cf37b126eca7325767e2b3b38e"}
+      annotations: {"checksum/config":"646d48452ad0472ce5dcc85bd29b7fe7c2f0b7cf37b126eca7325767e2b3b38e"}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -115,7 +115,7 @@ spec:
             - {name: CONFIGSYNC_KEY, value: /etc/configsync/user/tls.key}
           ports:
             - {name: metrics, containerPort: 2381}
-          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
+          livenessProbe: {httpGet: {path: /livez, port: metrics, scheme: HTTP}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
           resources:
             requests:
               cpu: 100m

@@ -24,9 +24,9 @@ autoCompactionRetention: 720h
 # Both ports always use mutual TLS. Each secret has ca.crt, tls.crt and tls.key, as cert-manager writes them.
 # Name all four, or none: then the chart makes them, and keeps them through upgrades.
 auth:
-  # The members' certificate for each other, from an authority of its own.
+  # The members' certificate for each other, from a separate CA.
   peer: {existingSecret: ""}
-  # The members' certificate for clients, and the clients' authority.
+  # The members' certificate for clients, and the clients' CA.
   client: {existingSecret: ""}
   # The certificates of two clients. A certificate's CN is its user.
   root: {existingSecret: ""}
@@ -64,12 +64,63 @@ containerSecurityContext:
   capabilities: {drop: [ALL]}
 # With `hard`, two members never share a node.
 podAntiAffinityPreset: soft
-podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
-# Further settings of the members, like {name: CONFIGSYNC_QUOTA_BACKEND_BYTES, value: "4294967296"}.
+
+# The values from here to `sidecars` apply only to the members. `run` and `disasterRecovery.cronjob` have their own.
+# They are not evaluated as templates, so Vault Agent templates need no escaping.
+serviceAccount:
+  create: false
+  # Default: the workload's name with `create`, and otherwise the namespace's default account.
+  name: ""
+  # For IRSA: {eks.amazonaws.com/role-arn: ARN}. EKS Pod Identity needs only the account's name.
+  annotations: {}
+  # Vault's Kubernetes login and agent injector need the token. EKS mounts its own.
+  automountServiceAccountToken: false
+# Bitnami's name for the same setting. Either one mounts the token.
+automountServiceAccountToken: false
+podLabels: {}
+podAnnotations: {}
+# Additional flags, such as --oidc-groups-claim=groups.
+extraArgs: []
+# Environment variables, such as {name: CONFIGSYNC_QUOTA_BACKEND_BYTES, value: "4294967296"}.
 extraEnvVars: []
+# The names of a ConfigMap and a Secret with environment variables. `envFrom` takes any number, in Kubernetes' format.
+extraEnvVarsCM: ""
+extraEnvVarsSecret: ""
+envFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+# These run before the restore of `startFromSnapshot`. Like sidecars, they need their own securityContext.
+initContainers: []
+sidecars: []
+
+# The web console, on port 2385 of every member. Until authentication is enabled, it requires a client certificate.
+console:
+  enabled: false
+  # The URL that browsers use, and the base of the OIDC redirect URI. Default: the URL of the Ingress.
+  url: ""
+  # Serves HTTP instead of HTTPS with the members' certificate. Passwords and sessions then cross the pod network
+  # unencrypted. Without it, an Ingress controller must use HTTPS; the chart configures that for ingress-nginx.
+  insecure: false
+  # A session exists on only one member. The chart enables sticky cookies for ingress-nginx and Traefik.
+  # Other controllers need their own annotations.
+  service:
+    type: ClusterIP
+    port: 2385
+    annotations: {}
+    sessionAffinity: ClientIP
+    # Keeps the console reachable without a quorum, but also sends requests to members that are down.
+    publishNotReadyAddresses: false
+  ingress:
+    enabled: false
+    ingressClassName: ""
+    hostname: ""
+    annotations: {}
+    tls: true
+    # The Secret with the host's certificate. Default: HOSTNAME-tls.
+    existingSecret: ""
 
 disasterRecovery:
   enabled: true
@@ -77,6 +128,19 @@ disasterRecovery:
     schedule: "17 */6 * * *"
     # The number of backups to keep.
     snapshotHistoryLimit: 8
+    # As for the members. A regular sidecar would keep the job from completing: use an init container with
+    # `restartPolicy: Always` (Kubernetes 1.29 or later).
+    serviceAccount: {create: false, name: "", annotations: {}, automountServiceAccountToken: false}
+    automountServiceAccountToken: false
+    podLabels: {}
+    podAnnotations: {}
+    extraEnvVars: []
+    extraEnvVarsCM: ""
+    extraEnvVarsSecret: ""
+    envFrom: []
+    extraVolumes: []
+    extraVolumeMounts: []
+    initContainers: []
   pvc:
     existingClaim: ""
     storageClassName: ""
@@ -84,7 +148,7 @@ disasterRecovery:
     size: 24Gi
 
 # Begins a new cluster with a backup of configsync or etcd. All members must be able to mount the claim.
-# Switch it off once the cluster runs: else a member with a lost volume comes back with the backup's state.
+# Disable it once the cluster runs. Otherwise a member with a lost volume comes back with the backup's state.
 startFromSnapshot:
   enabled: false
   existingClaim: ""
@@ -101,9 +165,33 @@ metrics:
 # The reconciler. It runs if `config` has sources.
 run:
   replicaCount: 2
-  # The daemon's file without its apiVersion, like {sources: [{name: default, url: "https://…"}]}.
+  # The config file without its apiVersion, such as {sources: [{name: default, url: "https://…"}]}.
   config: {}
   # A secret with tokens and keys. The file finds them below /etc/configsync/secrets/.
   existingSecret: ""
   resources:
     requests: {cpu: 100m, memory: 256Mi}
+  # As for the members.
+  serviceAccount: {create: false, name: "", annotations: {}, automountServiceAccountToken: false}
+  automountServiceAccountToken: false
+  podLabels: {}
+  podAnnotations: {}
+  extraArgs: []
+  extraEnvVars: []
+  extraEnvVarsCM: ""
+  extraEnvVarsSecret: ""
+  envFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  initContainers: []
+  sidecars: []
+  webhooks:
+    # Created if `config.webhooks.listen` is not a loopback address. Use 0.0.0.0:9000, for example.
+    service:
+      enabled: true
+      type: ClusterIP
+      # Default: the port of `config.webhooks.listen`.
+      port: 0
+      annotations: {}
+    # Routes only /hooks. The values are those of `console.ingress`.
+    ingress: {enabled: false, ingressClassName: "", hostname: "", annotations: {}, tls: true, existingSecret: ""}

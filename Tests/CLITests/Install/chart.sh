@@ -25,3 +25,91 @@ assert made["PrometheusRule"]["spec"] == yaml.safe_load(open(sys.argv[1] + "/ale
 assert json.loads(made["ConfigMap"]["data"]["configsync.json"]) == json.load(open(sys.argv[1] + "/dashboard.json"))
 assert "configsync" in made["PodMonitor"]["spec"]["podMetricsEndpoints"][0]["relabelings"][0]["replacement"]
 END
+
+# Each workload gets its own extras, unchanged, and the Services and Ingresses lead to its ports.
+values=$project/Tests/CLITests/Install/chart-values.yaml
+certificates=(--set=auth.{peer,client,root,reconciler}.existingSecret=mine)
+template() { helm template store "$chart" -n acme "${certificates[@]}" "$@"; }
+source=(--set 'run.config.sources[0].name=default,run.config.sources[0].url=/repo')
+render "${certificates[@]}" -f "$values"
+template "${source[@]}" --set run.config.webhooks.listen=127.0.0.1:9000 >plain.yaml
+template -f "$values" --set console.insecure=true,console.ingress.tls=false,run.config.tls.certFile=/tls.crt >schemes.yaml
+"$python" - "$values" <<'END'
+import sys, yaml
+def load(file):
+    items = filter(None, yaml.safe_load_all(open(file)))
+    return {(item["kind"], item["metadata"]["name"].removeprefix("store-configsync")): item for item in items}
+def pods(made):
+    job = made["CronJob", "-backup"]["spec"]["jobTemplate"]
+    return [item["spec"]["template"] for item in (made["StatefulSet", ""], made["Deployment", "-run"], job)]
+values, full, plain, schemes = yaml.safe_load(open(sys.argv[1])), load("all.yaml"), load("plain.yaml"), load("schemes.yaml")
+
+for own, pod, base in zip((values, values["run"], values["disasterRecovery"]["cronjob"]), pods(full), pods(plain)):
+    spec, (main, *sidecars), (base_main,) = pod["spec"], pod["spec"]["containers"], base["spec"]["containers"]
+    assert pod["metadata"]["labels"] == base["metadata"]["labels"] | own["podLabels"]
+    assert own["podAnnotations"].items() <= pod["metadata"]["annotations"].items()
+    assert sidecars == own.get("sidecars", []) and spec["initContainers"][:1] == own["initContainers"]
+    assert spec["volumes"][-1:] == own["extraVolumes"]
+    assert main["volumeMounts"] == base_main["volumeMounts"] + own["extraVolumeMounts"]
+    assert main["env"] == base_main["env"] + own["extraEnvVars"]
+    named = [{"configMapRef": {"name": own["extraEnvVarsCM"]}}, {"secretRef": {"name": own["extraEnvVarsSecret"]}}]
+    assert main["envFrom"] == base_main.get("envFrom", []) + named + own["envFrom"]
+    assert main["args"][-1:] == own.get("extraArgs", base_main["args"])
+    assert base["spec"]["automountServiceAccountToken"] is False and "serviceAccountName" not in base["spec"]
+member, run, _ = pods(full)
+assert member["spec"]["initContainers"][1]["name"] == "restore" and "checksum/config" in run["metadata"]["annotations"]
+accounts = [(pod["spec"]["serviceAccountName"], pod["spec"]["automountServiceAccountToken"]) for pod in pods(full)]
+assert accounts == [("store-configsync", True), ("existing", True), ("store-configsync-backup", False)]
+assert full["ServiceAccount", ""]["metadata"]["annotations"] == values["serviceAccount"]["annotations"]
+added = {("ServiceAccount", ""), ("ServiceAccount", "-backup")}
+assert full.keys() - plain.keys() == added | {(kind, name) for kind in ("Service", "Ingress") for name in ("-console", "-webhooks")}
+for key in ("StatefulSet", ""), ("Deployment", "-run"):
+    assert full[key]["spec"] | {"template": None} == plain[key]["spec"] | {"template": None}
+
+def route(made, name):
+    """Follows an Ingress to its container port."""
+    ingress = made["Ingress", name]
+    (rule,), secrets = ingress["spec"]["rules"], [tls["secretName"] for tls in ingress["spec"].get("tls", [])]
+    (path,) = rule["http"]["paths"]
+    backend = path["backend"]["service"]
+    service = made["Service", backend["name"].removeprefix("store-configsync")]["spec"]
+    (port,) = (port for port in service["ports"] if port["name"] == backend["port"]["name"])
+    (pod,) = (pod for pod in pods(made) if service["selector"].items() <= pod["metadata"]["labels"].items())
+    targets = {target["name"]: target["containerPort"] for target in pod["spec"]["containers"][0]["ports"]}
+    protocol = ingress["metadata"]["annotations"].get("nginx.ingress.kubernetes.io/backend-protocol", "HTTP")
+    assert protocol.lower() == port["appProtocol"]
+    return rule["host"] + path["path"], secrets, protocol, port["port"], targets[port["targetPort"]]
+assert route(full, "-console") == ("config.example.com/", ["config.example.com-tls"], "HTTPS", 443, 2385)
+assert route(schemes, "-console") == ("config.example.com/", [], "HTTP", 443, 2385)
+assert route(full, "-webhooks") == ("hooks.example.com/hooks", ["wildcard"], "HTTP", 80, 9000)
+assert route(schemes, "-webhooks")[2] == pods(schemes)[1]["spec"]["containers"][0]["livenessProbe"]["httpGet"]["scheme"] == "HTTPS"
+for made, scheme in (full, "https"), (schemes, "http"):
+    flags = {f"--listen-console={scheme}://0.0.0.0:2385", f"--console-url={scheme}://config.example.com"}
+    assert flags <= set(pods(made)[0]["spec"]["containers"][0]["args"])
+console, nginx = full["Service", "-console"], full["Ingress", "-console"]["metadata"]["annotations"]
+assert console["spec"]["sessionAffinity"] == "ClientIP"
+assert console["metadata"]["annotations"] == {"owner": "console", "traefik.ingress.kubernetes.io/service.sticky.cookie": "true"}
+assert [nginx[f"nginx.ingress.kubernetes.io/{key}"] for key in ("affinity", "affinity-mode")] == ["cookie", "balanced"]
+END
+says 0 '"--console-url=https://sso.example.com"' template -f "$values" --set console.url=https://sso.example.com
+says 1 'selectors use it' template --set 'podLabels.app\.kubernetes\.io/component=run'
+says 1 'requires serviceAccount.create' template --set serviceAccount.annotations.a=b
+says 1 'requires console.enabled' template -f "$values" --set console.enabled=false
+says 1 'requires ingress.hostname' template -f "$values" --set console.ingress.hostname=
+says 1 'not loopback' template -f "$values" --set run.config.webhooks.listen=localhost:9000
+
+# `helm upgrade --reuse-values` omits the defaults of values that the previous chart lacked.
+cp -r "$chart" reused
+"$python" - reused/values.yaml <<'END'
+import sys, yaml
+values = yaml.safe_load(open(sys.argv[1]))
+added = ("serviceAccount", "automount", "podLabels", "extra", "envFrom", "initContainers", "sidecars", "console", "webhooks")
+for section in values, values["run"], values["disasterRecovery"]["cronjob"]:
+    for key in [key for key in section if key.startswith(added)]:
+        del section[key]
+del values["run"]["podAnnotations"], values["disasterRecovery"]["cronjob"]["podAnnotations"]
+with open(sys.argv[1], "w") as file:
+    yaml.safe_dump(values, file)
+END
+chart=reused template "${source[@]}" --set run.config.webhooks.listen=127.0.0.1:9000 | diff - plain.yaml
+chart=reused template -f "$values" | diff - all.yaml

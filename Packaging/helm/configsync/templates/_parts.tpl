@@ -17,7 +17,6 @@
 {{- end }}
 
 {{- define "pod" -}}
-automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- range $name, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" }}

@@ -15,10 +15,17 @@ spec:
       activeDeadlineSeconds: 3600
       template:
         metadata:
-          labels: {{ include "labels" (list . "backup") }}
+          labels: {{ include "podLabels" (list . "backup" $backups.cronjob) }}
+          {{- with $backups.cronjob.podAnnotations }}
+          annotations: {{ toJson . }}
+          {{- end }}
         spec:
+          {{- include "identity" (list $name $backups.cronjob) | nindent 10 }}
           {{- include "pod" . | nindent 10 }}
           restartPolicy: Never
+          {{- with $backups.cronjob.initContainers }}
+          initContainers: {{- include "items" . | trim | nindent 12 }}
+          {{- end }}
           containers:
             - name: backup
               {{- include "container" . | nindent 14 }}
@@ -31,14 +38,20 @@ spec:
                   configsync snapshot save "{{ $name }}-$(date -u +%Y%m%dT%H%M%S.%3NZ).snapshot"
                   printf '%s\n' {{ $name }}-[0-9]*Z.snapshot | head -n -{{ int $backups.cronjob.snapshotHistoryLimit }} | xargs -r rm
               env: {{- include "client" . | nindent 16 }}
+                {{- with $backups.cronjob.extraEnvVars }}{{ include "items" . | trim | nindent 16 }}{{ end }}
+              {{- with include "envFrom" $backups.cronjob }}
+              envFrom: {{- trim . | nindent 16 }}
+              {{- end }}
               volumeMounts:
                 - {name: snapshots, mountPath: /snapshots}
                 - {name: tmp, mountPath: /tmp}
                 - {name: root, mountPath: /etc/configsync/user}
+                {{- with $backups.cronjob.extraVolumeMounts }}{{ include "items" . | trim | nindent 16 }}{{ end }}
           volumes:
             - {name: snapshots, persistentVolumeClaim: {claimName: {{ $backups.pvc.existingClaim | default $name | quote }}}}
             - {name: tmp, emptyDir: {}}
             - {name: root, secret: {secretName: {{ include "secret" (list . "root") }}, defaultMode: 0440}}
+            {{- with $backups.cronjob.extraVolumes }}{{ include "items" . | trim | nindent 12 }}{{ end }}
 {{- if not $backups.pvc.existingClaim }}
 ---
 apiVersion: v1

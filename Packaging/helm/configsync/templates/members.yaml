@@ -29,9 +29,10 @@ spec:
     matchLabels: {{ $labels }}
   template:
     metadata:
-      labels: {{ $labels }}
+      labels: {{ include "podLabels" (list . "member" .Values) }}
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
+      {{- include "identity" (list (include "name" .) .Values) | nindent 6 }}
       {{- include "pod" . | nindent 6 }}
       affinity:
         podAntiAffinity:
@@ -44,8 +45,11 @@ spec:
             - weight: 100
               podAffinityTerm: {{ $term }}
           {{- end }}
-      {{- if $snapshot.enabled }}
+      {{- if or .Values.initContainers $snapshot.enabled }}
       initContainers:
+        {{- with .Values.initContainers }}{{ include "items" . | trim | nindent 8 }}{{ end }}
+      {{- end }}
+      {{- if $snapshot.enabled }}
         - name: restore
           {{- include "container" . | nindent 10 }}
           command:
@@ -91,19 +95,28 @@ spec:
             {{- if .Values.encryption.existingSecret }}
             - --encryption-config=/etc/configsync/encryption/encryption.yaml
             {{- end }}
+            {{- if (.Values.console).enabled }}
+            - --listen-console={{ include "consoleScheme" . }}://0.0.0.0:2385
+            {{- with include "consoleURL" . }}
+            - {{ print "--console-url=" . | quote }}
+            {{- end }}
+            {{- end }}
+            {{- with .Values.extraArgs }}{{ include "items" . | trim | nindent 12 }}{{ end }}
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             # Commands of `kubectl exec` run as the user root.
             {{- include "client" . | nindent 12 }}
-            {{- range .Values.extraEnvVars }}
-            - {{ toJson . }}
-            {{- end }}
+            {{- with .Values.extraEnvVars }}{{ include "items" . | trim | nindent 12 }}{{ end }}
           envFrom:
             - configMapRef: {name: {{ include "name" . }}}
+            {{- with include "envFrom" .Values }}{{ trim . | nindent 12 }}{{ end }}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
             - {name: metrics, containerPort: 2381}
+            {{- if (.Values.console).enabled }}
+            - {name: console, containerPort: 2385}
+            {{- end }}
           startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 300}
           livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
           readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 5, timeoutSeconds: 3}
@@ -117,6 +130,8 @@ spec:
             {{- if .Values.encryption.existingSecret }}
             - {name: encryption, mountPath: /etc/configsync/encryption}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ include "items" . | trim | nindent 12 }}{{ end }}
+        {{- with .Values.sidecars }}{{ include "items" . | trim | nindent 8 }}{{ end }}
       volumes:
         - {name: tmp, emptyDir: {}}
         {{- range list "peer" "client" "root" }}
@@ -129,6 +144,7 @@ spec:
         - name: snapshots
           persistentVolumeClaim: {claimName: {{ required "startFromSnapshot needs existingClaim" $snapshot.existingClaim | quote }}}
         {{- end }}
+        {{- with .Values.extraVolumes }}{{ include "items" . | trim | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

@@ -21,10 +21,14 @@ spec:
     matchLabels: {{ include "labels" (list . "run") }}
   template:
     metadata:
-      labels: {{ include "labels" (list . "run") }}
-      annotations: {checksum/config: {{ sha256sum $file | quote }}}
+      labels: {{ include "podLabels" (list . "run" .Values.run) }}
+      annotations: {{ merge (dict "checksum/config" (sha256sum $file)) (.Values.run.podAnnotations | default dict) | toJson }}
     spec:
+      {{- include "identity" (list $name .Values.run) | nindent 6 }}
       {{- include "pod" . | nindent 6 }}
+      {{- with .Values.run.initContainers }}
+      initContainers: {{- include "items" . | trim | nindent 8 }}
+      {{- end }}
       containers:
         - name: run
           {{- include "container" . | nindent 10 }}
@@ -34,10 +38,18 @@ spec:
             - --mirror-dir=/var/lib/configsync/mirrors
             - --listen-metrics=0.0.0.0:2381
             - --log-format=json
+            {{- with .Values.run.extraArgs }}{{ include "items" . | trim | nindent 12 }}{{ end }}
           env: {{- include "client" . | nindent 12 }}
+            {{- with .Values.run.extraEnvVars }}{{ include "items" . | trim | nindent 12 }}{{ end }}
+          {{- with include "envFrom" .Values.run }}
+          envFrom: {{- trim . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: metrics, containerPort: 2381}
-          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
+            {{- with include "webhookPort" . }}
+            - {name: webhooks, containerPort: {{ . }}}
+            {{- end }}
+          livenessProbe: {httpGet: {path: /livez, port: metrics, scheme: {{ include "runScheme" . | upper }}}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12}
           resources: {{- toYaml .Values.run.resources | nindent 12 }}
           volumeMounts:
             - {name: mirrors, mountPath: /var/lib/configsync}
@@ -47,6 +59,8 @@ spec:
             {{- if .Values.run.existingSecret }}
             - {name: secrets, mountPath: /etc/configsync/secrets}
             {{- end }}
+            {{- with .Values.run.extraVolumeMounts }}{{ include "items" . | trim | nindent 12 }}{{ end }}
+        {{- with .Values.run.sidecars }}{{ include "items" . | trim | nindent 8 }}{{ end }}
       volumes:
         - {name: mirrors, emptyDir: {}}
         - {name: tmp, emptyDir: {}}
@@ -55,4 +69,5 @@ spec:
         {{- with .Values.run.existingSecret }}
         - {name: secrets, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
         {{- end }}
+        {{- with .Values.run.extraVolumes }}{{ include "items" . | trim | nindent 8 }}{{ end }}
 {{- end }}
