@@ -41,7 +41,9 @@ seal app.yaml size canary-13
 publish
 says 1 'may quote a secret' rollout /app/
 # The file may still have a secret that the keys no longer have.
-change app.yaml 's/size:.*/size: 13/'
+sed -i 's/size:.*/size: 13/' app.yaml
+git commit -qam Declassify --trailer 'Configsync-Allow-Plaintext: true'
+apply --repo . >/dev/null
 says 1 'may quote a secret' rollout /app/
 ends render 0 TERM
 same "$(ls -A "$work/out")" app.conf

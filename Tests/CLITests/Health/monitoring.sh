@@ -27,7 +27,7 @@ for name in $(grep -ohE '\b(configsync|etcd|process)_[a-z_]+' "$alerts" "$dashbo
 done
 
 # The alerts select exactly the causes that are exported.
-exported=$(grep -oP 'cause="\K[^"]+' "$work/live" | sort -u)
+exported=$(grep -oP '^configsync_health_problems\{.*cause="\K[^"]+' "$work/live" | sort -u)
 selectors=$(grep -oP 'cause=~?"\K[^"]+' "$alerts" | tr '|' '\n')
 same "$(grep -xE "$selectors" <<<"$exported")" "$exported"
 while read -r selector; do grep -qxE "$selector" <<<"$exported"; done <<<"$selectors"
