@@ -6,6 +6,8 @@ import Testing
 
 /// Tests of daemon processes on a real history: one that is killed repeatedly, and two that
 /// compete.
+///
+/// The time limits only end a hang. The cases are CPU-bound and share two cores, so one can take ten minutes.
 struct DaemonProcessTests {
   private static let bundle = ExternalSuite.kubernetesHistory.url.path
 
@@ -155,7 +157,7 @@ struct DaemonProcessTests {
   }
 
   @Test(
-    .needs(.kubernetesHistory), .timeLimit(.minutes(10)), arguments: Store.allCases)
+    .needs(.kubernetesHistory), .timeLimit(.minutes(30)), arguments: Store.allCases)
   func aDaemonThatIsKilledAgainAndAgainAppliesEachCommitOnce(store: Store) async throws {
     let scene = try await Scene(500, in: store)
     var random = SeededRandomNumbers(seed: 500)
@@ -168,7 +170,7 @@ struct DaemonProcessTests {
   }
 
   @Test(
-    .needs(.kubernetesHistory), .timeLimit(.minutes(10)), arguments: Store.allCases)
+    .needs(.kubernetesHistory), .timeLimit(.minutes(30)), arguments: Store.allCases)
   func twoDaemonsThatFightApplyEachCommitOnce(store: Store) async throws {
     let scene = try await Scene(200, in: store)
     let daemons = try ["one", "two"].map { try scene.daemon($0) }
@@ -179,7 +181,7 @@ struct DaemonProcessTests {
   }
 
   @Test(
-    .needs(.kubernetesHistory), .timeLimit(.minutes(10)), arguments: Store.allCases)
+    .needs(.kubernetesHistory), .timeLimit(.minutes(30)), arguments: Store.allCases)
   func oneDaemonRestsUntilTheOtherDies(store: Store) async throws {
     let scene = try await Scene(60, in: store)
     let first = try scene.daemon("first", lease: 10)
