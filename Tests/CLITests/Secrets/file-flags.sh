@@ -26,7 +26,8 @@ export PLAIN_REPO=$PWD
 variant VAULT_REPO 'password: !from vault:secret/db#password'
 variant FILE_REPO 'password: !from file:token'
 variant SEALED_REPO 'a: 1'
-(cd "$SEALED_REPO" && seal db.yaml password secret && commit)
+# A commit without the secret would be applied, and the other variants would no longer descend from the live one.
+(cd "$SEALED_REPO" && seal db.yaml password secret && git commit -qa --amend --no-edit)
 for kind in SSH PGP; do
   variant "${kind}_SIGNED_REPO" 'a: 1'
   # Its first commits may be applied, so it is a source of its own.
