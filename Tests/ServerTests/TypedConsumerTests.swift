@@ -71,7 +71,7 @@ import Testing
   @Test func theRecordOfASingleKeyIsJudgedByThatKey() async throws {
     try await follow(prefixes: ["/app/", "/tls/key"]) { client, _ in
       let revision: Int64 = try await commit(puts: ["/tls/key": "a", "/app/a": "b"], to: client)
-      var rollout: Rollout = Rollout(of: revision)
+      var rollout: Adoption = Adoption(of: revision)
       while rollout.ready.count < 2 { try await rollout.look(at: "/", client) }
       #expect(rollout.readyInstances == 1 && rollout.progress == (done: 1, total: 1))
       var stale: ConsumerRecord = try #require(rollout.ready.first { $0.key == "/tls/key" })

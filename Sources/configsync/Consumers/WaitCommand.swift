@@ -41,7 +41,7 @@ struct WaitCommand: AsyncParsableCommand {
 
   /// The state after the last look, which is shown when the time is over.
   private final class Progress: Sendable {
-    let rollout = Mutex<Rollout?>(nil)
+    let rollout = Mutex<Adoption?>(nil)
     let obstacle = Mutex("the cluster has not responded")
   }
 
@@ -92,7 +92,7 @@ struct WaitCommand: AsyncParsableCommand {
   private func look(_ client: ConfigClient, _ progress: Progress) async throws -> Bool {
     do {
       var known = progress.rollout.withLock { $0 }
-      if known == nil { known = try await reached(client).map(Rollout.init) }
+      if known == nil { known = try await reached(client).map(Adoption.init) }
       guard var rollout = known else {
         progress.obstacle.withLock { $0 = "the store has not reached \(revision)" }
         return false
@@ -140,7 +140,7 @@ struct WaitCommand: AsyncParsableCommand {
     }
   }
 
-  private func show(_ rollout: Rollout) {
+  private func show(_ rollout: Adoption) {
     guard consumers != nil else { return print("the store has revision \(rollout.revision)") }
     let others = rollout.rejecting + rollout.behind
     let all = counted(rollout.progress.total, "consumer")

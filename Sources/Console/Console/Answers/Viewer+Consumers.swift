@@ -54,7 +54,7 @@ extension Viewer {
     }
     let scopes = Dictionary(grouping: records) { $0.key ?? $0.prefix }
     let concerned = Set(scopes.filter { keys.contains(where: $0.value[0].follows(key:)) }.keys)
-    let goal: Rollout.Goal = Rollout.Goal(changedAt: revision)
+    let goal: Adoption.Goal = Adoption.Goal(changedAt: revision)
     let byState = Dictionary(grouping: records.filter { concerned.contains($0.key ?? $0.prefix) }) {
       record -> ConsumerRow.State in
       switch goal.standing(of: record) {

@@ -3,14 +3,14 @@ import Testing
 
 @testable import Records
 
-struct RolloutTests {
+struct AdoptionTests {
   /// At revision 10 the prefix has 3 keys, the last of which was put at 5.
   @Test(arguments: [
     (10, 3, true), (12, 9, true), (5, 3, true), (4, 3, false), (7, 4, false), (0, 3, false),
   ])
   func anOlderRevisionCountsUnlessAKeyWasPutOrDeleted(revision: Int, keys: Int, counts: Bool) {
     let position = ConsumerRecord.Position(revision: Int64(revision), keys: keys, since: "")
-    #expect(Rollout.Goal(revision: 10, lastPut: 5, keys: 3).isReached(by: position) == counts)
+    #expect(Adoption.Goal(revision: 10, lastPut: 5, keys: 3).isReached(by: position) == counts)
   }
 
   private func consumer(
@@ -24,13 +24,13 @@ struct RolloutTests {
   }
 
   @Test func aRejectionCountsEvenIfItsRevisionPutNoKey() {
-    let goal: Rollout.Goal = Rollout.Goal(revision: 10, lastPut: 5, keys: 3)
+    let goal: Adoption.Goal = Adoption.Goal(revision: 10, lastPut: 5, keys: 3)
     #expect(goal.standing(of: consumer("a", accepted: 5, rejected: 10)) == .rejecting)
     #expect(goal.standing(of: consumer("a", accepted: 5, rejected: 11)) == .ready)
   }
 
   @Test func aConsumerThatIsLoadingNewKeysIsBehind() {
-    let goal: Rollout.Goal = Rollout.Goal(changedAt: 10)
+    let goal: Adoption.Goal = Adoption.Goal(changedAt: 10)
     #expect(goal.standing(of: consumer("a", accepted: 9)) == .behind)
     #expect(goal.standing(of: consumer("a", accepted: 9, rejected: 10)) == .rejecting)
     #expect(goal.standing(of: consumer("a", accepted: 9, rejected: 10, pending: 11)) == .behind)
@@ -38,8 +38,8 @@ struct RolloutTests {
   }
 
   @Test func aRolloutIsDecidedByARejectionOrByEnoughReadyInstances() {
-    var rollout: Rollout = Rollout(of: 10)
-    rollout.goals[ExactText("/app/")] = Rollout.Goal(changedAt: 10)
+    var rollout: Adoption = Adoption(of: 10)
+    rollout.goals[ExactText("/app/")] = Adoption.Goal(changedAt: 10)
     rollout.update(consumers: [consumer("a", accepted: 10), consumer("a", accepted: 10)])
     #expect(rollout.isDecided(minimumInstances: 1))
     #expect(!rollout.isDecided(minimumInstances: 2), "two records of one instance count once")

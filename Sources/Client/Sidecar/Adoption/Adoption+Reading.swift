@@ -3,7 +3,7 @@ package import ConfigSyncClient
 package import Records
 import StoreModel
 
-extension Rollout {
+extension Adoption {
   /// Reads the records of the consumers of a prefix, and of the prefixes below it, and sorts them anew.
   package mutating func look(at prefix: String, _ client: ConfigClient) async throws {
     let records = try await client.consumers(of: prefix)

@@ -1,7 +1,7 @@
 package import ConfigModel
 
 /// The progress of a revision among the running consumers.
-package struct Rollout: Sendable, Encodable {
+package struct Adoption: Sendable, Encodable {
   /// The state of one consumer with respect to a revision.
   package enum Standing: Sendable { case ready, rejecting, behind }
 
@@ -54,12 +54,12 @@ package struct Rollout: Sendable, Encodable {
   package init(of revision: Int64) { self.revision = revision }
 
   /// The number of ready instances. A restarted one may have two records for a while.
-  package var readyInstances: Int { Rollout.instances(of: ready).count }
+  package var readyInstances: Int { Adoption.instances(of: ready).count }
 
   /// The number of instances that have the revision under all their prefixes, and the number of all instances.
   package var progress: (done: Int, total: Int) {
-    let total: Int = Rollout.instances(of: ready + rejecting + behind).count
-    return (total - Rollout.instances(of: rejecting + behind).count, total)
+    let total: Int = Adoption.instances(of: ready + rejecting + behind).count
+    return (total - Adoption.instances(of: rejecting + behind).count, total)
   }
 
   /// Replaces the known consumers.
