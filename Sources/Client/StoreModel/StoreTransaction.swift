@@ -13,6 +13,19 @@ public struct StoreTransaction: Hashable, Sendable {
     }
   }
 
+  /// A put of a key that is deleted when its lease expires.
+  package struct LeasedPut: Hashable, Sendable {
+    package var key: [UInt8]
+    package var value: [UInt8]
+    package var lease: Int64
+
+    package init(key: [UInt8], value: [UInt8], lease: Int64) {
+      self.key = key
+      self.value = value
+      self.lease = lease
+    }
+  }
+
   public var fences: [Fence]
   public var puts: [(key: [UInt8], value: [UInt8])]
   public var deletes: [[UInt8]]
@@ -20,6 +33,10 @@ public struct StoreTransaction: Hashable, Sendable {
   public var access: AccessEdit?
   /// Further puts, whose values the store is to encrypt.
   public var secrets: [(key: [UInt8], value: Plaintext)]
+  /// Ranges to delete. None may contain a key that the transaction puts.
+  package var deletedRanges: [KeySpan] = []
+  /// Further puts, whose keys are attached to a lease.
+  package var leasedPuts: [LeasedPut] = []
 
   package init(
     fences: [Fence], puts: [(key: [UInt8], value: [UInt8])], deletes: [[UInt8]],
@@ -42,6 +59,7 @@ public struct StoreTransaction: Hashable, Sendable {
 
   public static func == (left: StoreTransaction, right: StoreTransaction) -> Bool {
     left.fences == right.fences && left.deletes == right.deletes && left.access == right.access
+      && left.deletedRanges == right.deletedRanges && left.leasedPuts == right.leasedPuts
       && left.secrets.elementsEqual(right.secrets, by: ==)
       && left.puts.elementsEqual(right.puts) { $0.key == $1.key && $0.value == $1.value }
   }

@@ -157,6 +157,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   public var changes: ChangesRecord?
   /// The summary of the source's earlier commits; nil in records of versions that did not store it.
   public var lineage: LineageRecord?
+  /// The way in which the commit came through the rollout gate; nil if it was not staged.
+  package var rollout: RolloutOutcome?
 
   public init(
     facts: CommitFacts, appliedAt: String? = nil, prefix: String, signer: String? = nil,

@@ -35,6 +35,10 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   public var hasEnded: Bool?
   /// The expiry of the instance's client certificate, in the format of RFC 3339; nil if it has none.
   public var certificateExpiry: String?
+  /// Nil if the instance can't be a canary: it is too old, or may not read candidates.
+  package var canary: CanaryProfile?
+  /// The instance's verdict on the candidate for which it is selected; nil if it is not selected.
+  package var candidate: CandidateReport?
 
   public init(instance: String, prefix: String) {
     (self.instance, self.prefix) = (instance, prefix)

@@ -102,6 +102,7 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
   case signatureInvalid = "signature.invalid"
   case signatureUnchecked = "signature.unchecked"
   case commitRejected = "commit.rejected"
+  case rolloutHeld = "rollout.held"
   case historyUnknown = "history.unknown"
   case schemaType = "schema.type"
   case schemaValue = "schema.value"

@@ -19,9 +19,10 @@ public enum ReservedKeys {
   public static func rejections(of name: String) -> String { source(name) + "rejected/" }
   public static func corrections(of name: String) -> String { source(name) + "corrections/" }
 
-  /// Returns true for the key of a record or of a type mark, which is not configuration.
+  /// Returns true for the key of a record, a type mark or a candidate, which is not configuration.
   package static func contains(_ key: [UInt8]) -> Bool {
     key.starts(with: prefix.utf8) || key.starts(with: TypeMark.prefix.utf8)
+      || key.starts(with: CandidateKeys.prefix.utf8)
   }
 
   public static func encode(_ record: some Encodable) throws -> [UInt8] {

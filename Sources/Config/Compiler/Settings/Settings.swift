@@ -41,6 +41,8 @@ public struct Settings: Sendable {
   /// The file that says who may read and write which keys.
   public static let accessFileName = "access.yaml"
 
+  /// The gate for commits that change staged folders; nil if commits are applied at once.
+  package var rollout: RolloutSettings?
   /// The source's name in the store.
   public internal(set) var name = "default"
   /// The directory that holds the namespaces, without slashes at its ends; empty for the top of the

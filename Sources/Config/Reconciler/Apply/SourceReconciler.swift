@@ -10,6 +10,7 @@ public struct SourceReconciler: Sendable {
   let clock: ReconcilerClock
   let secrets: SecretAccess
   let memory = ReconcilerMemory()
+  package var rollout: RolloutOptions = RolloutOptions()
 
   /// - Parameters:
   ///   - clock: decides when changes are frozen.

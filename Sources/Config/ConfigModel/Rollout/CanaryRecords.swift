@@ -1,0 +1,75 @@
+/// The part of a consumer's record that offers the instance as a canary.
+package struct CanaryProfile: Hashable, Sendable, Codable {
+  /// The stable name that the draw is made from: `--instance`, or else the host name. Checks match it.
+  package var name: String
+  package var draw: Draw
+  package var labels: [String: String]
+  /// The lifetime of the record's lease. A crash can stay unnoticed for this long.
+  package var leaseSeconds: Int
+
+  package init(name: String, draw: Draw, labels: [String: String], leaseSeconds: Int) {
+    self.name = name
+    self.draw = draw
+    self.labels = labels
+    self.leaseSeconds = leaseSeconds
+  }
+
+  /// Returns true if the instance has all these labels.
+  package func has(labels wanted: [String: String]) -> Bool {
+    wanted.allSatisfy { labels[$0.key] == $0.value }
+  }
+}
+
+/// A canary's verdict on a candidate.
+package struct CandidateReport: Hashable, Sendable, Codable {
+  package enum Verdict: String, Hashable, Sendable, Codable {
+    /// The instance is still putting the candidate to use.
+    case pending
+    case accepted
+    case rejected
+  }
+
+  package var source: String
+  package var attempt: Int64
+  package var commit: CommitID
+  package var verdict: Verdict
+  /// The reason for a rejection, on one line and without secrets.
+  package var reason: String?
+
+  package init(of selection: Selection, verdict: Verdict, reason: String? = nil) {
+    source = selection.source
+    attempt = selection.attempt
+    commit = selection.commit
+    self.verdict = verdict
+    self.reason = reason
+  }
+}
+
+/// The record that a canary writes before it uses a candidate, and deletes when it stops using it.
+///
+/// It has no lease, so a marker without its consumer record is evidence of a crash.
+package struct TrialMarker: Hashable, Sendable, Codable {
+  /// The end of a marker's key. The rest is the key of the consumer record.
+  package static let suffix: String = ".trial"
+
+  package var instance: String
+  package var prefix: String
+  package var source: String
+  package var attempt: Int64
+  package var commit: CommitID
+
+  package init(instance: String, prefix: String, of selection: Selection) {
+    self.instance = instance
+    self.prefix = prefix
+    source = selection.source
+    attempt = selection.attempt
+    commit = selection.commit
+  }
+}
+
+extension ReservedKeys {
+  /// Returns the key of the trial marker beside a consumer's record.
+  package static func trial(of followed: String, lease: Int64) -> String {
+    consumer(of: followed, lease: lease) + TrialMarker.suffix
+  }
+}

@@ -1,0 +1,67 @@
+/// A request to evaluate a health check for one staged folder.
+package struct CheckRequest: Hashable, Sendable {
+  package var name: String
+  package var folder: String
+  /// The `CanaryProfile.name` of selected and of unselected instances, sorted.
+  package var canaries: [String]
+  package var baseline: [String]
+
+  package init(name: String, folder: String, canaries: [String], baseline: [String]) {
+    self.name = name
+    self.folder = folder
+    self.canaries = canaries
+    self.baseline = baseline
+  }
+}
+
+/// The latest result of a health check for one staged folder.
+package struct CheckReading: Hashable, Sendable, Codable {
+  package enum Result: String, Hashable, Sendable, Codable, CaseIterable {
+    /// The check has not run in this step yet.
+    case waiting
+    case ok
+    case exceeded
+    /// The check is undefined or unreachable, or its result is empty or not a number.
+    case unknown
+    /// The query needs a baseline, and every instance is a canary.
+    case skipped
+  }
+
+  package var name: String
+  package var folder: String
+  package var result: Result
+  /// The result of the query, which is finite; nil if there is none.
+  package var value: Double?
+  package var max: Double?
+  /// The query as it was sent.
+  package var query: String?
+  /// The cause of an unknown result, on one line.
+  package var reason: String?
+  /// The number of consecutive readings that exceeded `max`.
+  package var strikes: Int = 0
+
+  package init(name: String, folder: String, result: Result) {
+    self.name = name
+    self.folder = folder
+    self.result = result
+  }
+}
+
+/// A health check that the reconciler's config file defines.
+package struct RolloutCheck: Sendable {
+  /// Time from the start of a step until the first reading.
+  package var delay: Duration
+  /// Time between two readings.
+  package var interval: Duration
+  /// Takes a reading. A failure is a reading whose result is `unknown`.
+  package var evaluate: @Sendable (CheckRequest) async -> CheckReading
+
+  package init(
+    delay: Duration, interval: Duration,
+    evaluate: @escaping @Sendable (CheckRequest) async -> CheckReading
+  ) {
+    self.delay = delay
+    self.interval = interval
+    self.evaluate = evaluate
+  }
+}

@@ -1,0 +1,144 @@
+/// The state of a source's current rollout. Every transition is a transaction that is fenced on this record.
+///
+/// It holds no value of any key, since people who must not see values may read it.
+package struct RolloutRecord: Hashable, Sendable, Codable {
+  package enum Phase: String, Hashable, Sendable, Codable, CaseIterable {
+    case baking
+    /// Health is unknown, so the bake does not advance.
+    case stalled
+    /// The step has baked, and waits for an operator.
+    case approval
+    /// All steps are done, or were skipped. The commits are applied next.
+    case passed
+    /// The candidate was withdrawn and `failure.commit` rejected.
+    case failed
+  }
+
+  /// A commit of the batch.
+  package struct Commit: Hashable, Sendable, Codable {
+    package var commit: CommitID
+    package var subject: String
+    package var author: String
+    /// The staged folders that it changes, sorted.
+    package var folders: [String]
+    /// The operators' approvals so far, in the order of the steps.
+    package var approvals: [Approval] = []
+
+    package init(commit: CommitID, subject: String, author: String, folders: [String]) {
+      self.commit = commit
+      self.subject = subject
+      self.author = author
+      self.folders = folders
+    }
+  }
+
+  /// An operator's approval of one step of one commit.
+  package struct Approval: Hashable, Sendable, Codable {
+    package var step: Int
+    package var by: String
+
+    package init(step: Int, by: String) {
+      self.step = step
+      self.by = by
+    }
+  }
+
+  /// The consumers of a followed prefix that the batch changes.
+  package struct Prefix: Hashable, Sendable, Codable {
+    package var prefix: String
+    package var commit: CommitID
+    /// The number of instances that can be canaries.
+    package var instances: Int = 0
+    /// The number of instances that can't: they are too old, or may not read candidates.
+    package var unsupported: Int = 0
+    package var selected: Int = 0
+    package var accepted: Int = 0
+    package var rejected: Int = 0
+    /// The number of canaries that crashed or disappeared while they had the candidate.
+    package var lost: Int = 0
+
+    package init(prefix: String, commit: CommitID) {
+      self.prefix = prefix
+      self.commit = commit
+    }
+  }
+
+  /// The cause of a failed rollout.
+  package struct Failure: Hashable, Sendable, Codable {
+    package enum Signal: String, Hashable, Sendable, Codable, CaseIterable {
+      case rejected
+      case crashed
+      case check
+      case inconclusive
+      case aborted
+    }
+
+    package var commit: CommitID
+    package var signal: Signal
+    /// The operator who aborted the rollout; nil for other signals.
+    package var by: String?
+
+    package init(commit: CommitID, signal: Signal, by: String? = nil) {
+      self.commit = commit
+      self.signal = signal
+      self.by = by
+    }
+  }
+
+  /// A number that differs for each start of a rollout of this source, also for the same commits.
+  package var attempt: Int64
+  /// The live commit on which the candidate is laid.
+  package var base: CommitID
+  /// The source's prefix, in the form of `CommitRecord.prefix`.
+  package var prefix: String
+  /// The batch, oldest first.
+  package var commits: [Commit]
+  /// The commits that wait behind the batch, oldest first; at most `queueLimit` are listed.
+  package var queue: [Commit] = []
+  /// The number of all commits that wait behind the batch.
+  package var queueLength: Int = 0
+  /// The settings that were in force at the start.
+  package var settings: RolloutSettings
+  package var phase: Phase = .baking
+  /// The current step, counted from 1.
+  package var step: Int = 1
+  /// Healthy time of the current step, as last saved.
+  package var healthySeconds: Int = 0
+  /// Healthy time that the current step needs: its `bake`, or the canaries' lease if that is longer.
+  package var bakeSeconds: Int = 0
+  package var stalledSeconds: Int = 0
+  /// The cause of a stall or a failure, on one line.
+  package var reason: String?
+  package var failure: Failure?
+  /// The decision by which an operator passed the rollout early.
+  package var skip: RolloutDecision?
+  /// The lease of the selections; nil until the first one is written.
+  package var lease: Int64?
+  package var prefixes: [Prefix] = []
+  package var checks: [CheckReading] = []
+  /// The time of the start, in the format of RFC 3339. It is for display only.
+  package var startedAt: String
+
+  /// The maximum number of commits in `queue`.
+  package static let queueLimit: Int = 50
+
+  package init(
+    attempt: Int64, base: CommitID, prefix: String, commits: [Commit], settings: RolloutSettings,
+    startedAt: String
+  ) {
+    self.attempt = attempt
+    self.base = base
+    self.prefix = prefix
+    self.commits = commits
+    self.settings = settings
+    self.startedAt = startedAt
+  }
+}
+
+extension ReservedKeys {
+  /// Returns the key of a source's `RolloutRecord`. It is no `RecordKey`, so earlier releases skip it.
+  package static func rollout(of name: String) -> String { source(name) + "rollout" }
+
+  /// Returns the key of a source's `RolloutDecision`.
+  package static func decision(of name: String) -> String { source(name) + "decision" }
+}

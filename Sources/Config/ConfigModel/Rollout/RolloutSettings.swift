@@ -1,0 +1,62 @@
+/// The `rollout` block of configsync.yaml or of the reconciler's config file.
+package struct RolloutSettings: Hashable, Sendable, Codable {
+  /// A stage of a rollout. Steps are cumulative: an instance stays selected in later steps.
+  package struct Step: Hashable, Sendable, Codable {
+    /// The folder whose consumers the step selects from, with a final slash; nil for the whole source.
+    package var under: String?
+    /// Labels that an instance must have.
+    package var labels: [String: String] = [:]
+    /// The share of the matching instances to select, above 0 and at most 100.
+    package var percent: Double
+    /// Healthy time that the step needs.
+    package var bakeSeconds: Int
+    /// True if an operator must approve the step after its bake.
+    package var approval: Bool = false
+
+    package init(percent: Double, bakeSeconds: Int) {
+      self.percent = percent
+      self.bakeSeconds = bakeSeconds
+    }
+  }
+
+  /// The result for a changed folder in which no step has a canary.
+  package enum WithoutConsumers: String, Hashable, Sendable, Codable, CaseIterable {
+    case hold
+    case pass
+  }
+
+  /// Patterns of the staged folders, such as `/production/*/`.
+  package var folders: [String]
+  package var steps: [Step]
+  /// Names of checks that the reconciler's config file defines.
+  package var checks: [String] = []
+  /// The share of canaries that may fail. The number is rounded down.
+  package var maxFailedPercent: Double = 1
+  /// Stalled time after which a rollout fails as inconclusive.
+  package var timeoutSeconds: Int = 3_600
+  package var withoutConsumers: WithoutConsumers = .hold
+  /// Time during which a state that was live can be restored without a bake.
+  package var revertWindowSeconds: Int = 86_400
+
+  package init(folders: [String], steps: [Step]) {
+    self.folders = folders
+    self.steps = steps
+  }
+
+  /// Returns the outermost staged folder that contains a key, with a final slash; nil if the key is not staged.
+  package func stagedFolder(of key: some Collection<UInt8>) -> String? {
+    let slash: UInt8 = UInt8(ascii: "/")
+    let names: [[UInt8]] = key.split(separator: slash, omittingEmptySubsequences: false).map(
+      Array.init)
+    let depths: [Int] = folders.compactMap { pattern in
+      let wanted = pattern.utf8.split(separator: slash, omittingEmptySubsequences: false).dropLast()
+      let matches: Bool = zip(wanted, names).allSatisfy { part, name in
+        part.elementsEqual(name) || part.elementsEqual("*".utf8) && !name.isEmpty
+      }
+      return matches && wanted.count < names.count ? wanted.count : nil
+    }
+    return depths.min().map { depth in
+      String(decoding: names.prefix(depth).flatMap { $0 + [slash] }, as: UTF8.self)
+    }
+  }
+}

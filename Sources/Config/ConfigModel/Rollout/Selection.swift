@@ -1,0 +1,70 @@
+/// An instance's place in the order in which canaries are selected.
+///
+/// It is encoded as 16 hexadecimal digits, since many JSON parsers round large integers.
+package struct Draw: Hashable, Sendable, Codable, Comparable {
+  package var value: UInt64
+
+  /// The threshold that selects every instance.
+  package static let max: Draw = Draw(.max)
+
+  package init(_ value: UInt64) { self.value = value }
+
+  package init(from decoder: any Decoder) throws {
+    let container: any SingleValueDecodingContainer = try decoder.singleValueContainer()
+    guard let value: UInt64 = UInt64(try container.decode(String.self), radix: 16) else {
+      throw DecodingError.dataCorruptedError(in: container, debugDescription: "not hexadecimal")
+    }
+    self.value = value
+  }
+
+  package func encode(to encoder: any Encoder) throws {
+    let digits: String = String(value, radix: 16)
+    var container: any SingleValueEncodingContainer = encoder.singleValueContainer()
+    try container.encode(String(repeating: "0", count: 16 - digits.count) + digits)
+  }
+
+  package static func < (left: Draw, right: Draw) -> Bool { left.value < right.value }
+}
+
+/// The rule by which the consumers of one prefix find out whether they are canaries.
+package struct Selection: Hashable, Sendable, Codable {
+  /// The instances that have all these labels, and whose draw is at most the threshold.
+  package struct Entry: Hashable, Sendable, Codable {
+    package var labels: [String: String]
+    package var threshold: Draw
+
+    package init(labels: [String: String], threshold: Draw) {
+      self.labels = labels
+      self.threshold = threshold
+    }
+  }
+
+  package var source: String
+  /// The `RolloutRecord.attempt` that the selection belongs to.
+  package var attempt: Int64
+  /// The commit that changes this prefix.
+  package var commit: CommitID
+  /// The current step, counted from 1.
+  package var step: Int
+  /// Empty if no step has reached the prefix yet. An instance that is selected under another of its
+  /// prefixes then still overlays this one, so that it never has half of a commit.
+  package var entries: [Entry]
+  /// Time without contact to the cluster after which a canary drops the candidate.
+  package var ttlSeconds: Int
+
+  package init(
+    source: String, attempt: Int64, commit: CommitID, step: Int, entries: [Entry], ttlSeconds: Int
+  ) {
+    self.source = source
+    self.attempt = attempt
+    self.commit = commit
+    self.step = step
+    self.entries = entries
+    self.ttlSeconds = ttlSeconds
+  }
+
+  /// Returns true if the instance is a canary.
+  package func selects(_ instance: CanaryProfile) -> Bool {
+    entries.contains { instance.draw <= $0.threshold && instance.has(labels: $0.labels) }
+  }
+}
