@@ -44,7 +44,7 @@ package struct RolloutSettings: Hashable, Sendable, Codable {
   }
 
   /// Returns the outermost staged folder that contains a key, with a final slash; nil if the key is not staged.
-  package func stagedFolder(of key: some Collection<UInt8>) -> String? {
+  package func stagedFolder(of key: [UInt8]) -> String? {
     let slash: UInt8 = UInt8(ascii: "/")
     let names: [[UInt8]] = key.split(separator: slash, omittingEmptySubsequences: false).map(
       Array.init)
