@@ -116,6 +116,9 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
   package var lease: Int64?
   package var prefixes: [Prefix] = []
   package var checks: [CheckReading] = []
+  /// The `ChangesRecord.clearSecrets` of all commits of the batch: empty if the store encrypts every
+  /// secret of the candidate. If it is nil, readers treat each of the candidate's values as a secret.
+  package var clearSecrets: [String]?
   /// The time of the start, in the format of RFC 3339. It is for display only.
   package var startedAt: String
 
