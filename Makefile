@@ -16,7 +16,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs production upgrade test scenario debian check demo bench soak daemon-history vault-expiry record-costs round-trip file-flags certificates sso forges kubernetes failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image installs production upgrade test scenario debian check demo bench soak daemon-history vault-expiry record-costs round-trip file-flags certificates sso forges rollouts kubernetes failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -132,6 +132,10 @@ sso: setup build
 forges: setup build
 	@for script in $$(grep -l '^#!' Tests/CLITests/Forges/*.sh); do \
 		Scripts/scenario.sh "Forges/$${script##*/}" && echo "$${script##*/} passed" || exit; done
+
+# All scenarios of staged rollouts, with their deadlines. `make test` runs three. PROGRAM=BINARY saves the build.
+rollouts: setup $(if $(PROGRAM),,build)
+	@Scripts/rollouts.sh $(abspath $(PROGRAM))
 
 # Generated certificates must get the same verdicts from etcd and from configsync. `make test` has a short form.
 certificates: setup build

@@ -303,6 +303,7 @@ targets += [
       "Install",
       "Members",
       "Recovery",
+      "Rollouts",
       "Secrets",
       "gitea.sh",
       "scenario.sh",
