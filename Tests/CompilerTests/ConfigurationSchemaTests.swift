@@ -56,6 +56,22 @@ struct ConfigurationSchemaTests {
     ("{apiVersion: configsync/v1, prune: {maxDeletePercent: 101}}", false),
     ("{apiVersion: configsync/v1, prune: {maxDeletePercent: 1.5}}", false),
     ("{apiVersion: configsync/v1, prune: {maxDelete: 1}}", false),
+    (
+      "{apiVersion: configsync/v1, rollout: {folders: [/a/], steps: [{percent: 1, bake: 0}]}}", true
+    ),
+    (
+      "{apiVersion: configsync/v1, rollout: {folders: [/a], steps: [{percent: 1%, bake: 1d}]}}",
+      true
+    ),
+    (
+      "{apiVersion: configsync/v1, rollout: {folders: [/a], steps: [{percent: 0, bake: 1s}]}}",
+      false
+    ),
+    (
+      "{apiVersion: configsync/v1, rollout: {folders: [/a], steps: [{percent: 1, bake: 5}]}}", false
+    ),
+    ("{apiVersion: configsync/v1, rollout: {folders: [/a/], steps: [{percent: 1}]}}", false),
+    ("{apiVersion: configsync/v1, rollout: {folders: [/a/], steps: []}}", false),
     ("[]", false),
   ])
   func bothJudgeAlike(content: String, isValid: Bool) throws {

@@ -43,8 +43,15 @@ public struct ConfigPath: Hashable, Comparable, Sendable, CustomStringConvertibl
   /// The folder of configsync's own records.
   public static let reserved = ConfigPath(escaped: "/.configsync")
 
-  /// True if the key belongs to configsync's own records or type marks, which no file may write.
-  public var isReserved: Bool { self == .reserved || isInside(.reserved) || isTypeMark }
+  /// True if the key belongs to configsync's own records, type marks or candidates, which no file may write.
+  public var isReserved: Bool {
+    self == .reserved || isInside(.reserved) || isTypeMark || isCandidate
+  }
+
+  /// True if the key is in the range of the rollouts' candidates.
+  package var isCandidate: Bool {
+    isBare && path.utf8.dropFirst(2).starts(with: CandidateKeys.prefix.utf8)
+  }
 
   /// True if the key is in the range of the type marks.
   package var isTypeMark: Bool {

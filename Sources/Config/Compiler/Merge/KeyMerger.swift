@@ -149,7 +149,9 @@ struct KeyMerger {
             .keyReserved, at: item.origin, key: path,
             path.isTypeMark
               ? "keys that start with '\(TypeMark.prefix)' are reserved for type marks"
-              : "keys under '\(ConfigPath.reserved)' are reserved for configsync",
+              : path.isCandidate
+                ? "keys that start with '\(CandidateKeys.prefix)' are reserved for rollouts"
+                : "keys under '\(ConfigPath.reserved)' are reserved for configsync",
             hint: "rename the key"))
       }
       while let last = beginnings.last, !path.begins(with: last.key) { beginnings.removeLast() }

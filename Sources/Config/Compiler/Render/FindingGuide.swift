@@ -69,8 +69,8 @@ public struct FindingGuide: Sendable {
     A key has both a value and keys below it.
     Rename one of them. If `/app/db` has a value, `/app/db/host` can't exist.
     key.reserved
-    A file defines a key under `/.configsync` or `.type:`, which configsync reserves for its \
-    records.
+    A file defines a key under `/.configsync`, `.type:` or `.candidate:`, which configsync \
+    reserves for its records.
     Rename the key.
     key.empty
     A map has an empty key, which can't be a path segment.

@@ -161,6 +161,7 @@ public enum ConfigurationSchema {
             }
           }
         },
+        "rollout": \#(rollout.replacing("\n", with: "\n    ")),
         "limits": {
           "type": "object",
           "additionalProperties": false,

@@ -100,7 +100,7 @@ struct SettingsReader {
   private static let known: Set<String> = [
     "apiVersion", "name", "root", "prefix", "encode", "files", "layers", "limits",
     "policies", "owners", "prune", "protect", "signatures", "freeze", "rollbacks", "nulls", "types",
-    "allowCiphertext",
+    "allowCiphertext", "rollout",
   ]
 
   var settings = Settings()
@@ -175,6 +175,10 @@ struct SettingsReader {
     case "signatures": readSignatures(value)
     case "freeze": readFreeze(value)
     case "rollbacks": readRollbacks(value)
+    case "rollout":
+      var reader: RolloutReader = RolloutReader(prefix: settings.prefix)
+      settings.rollout = reader.read(value)
+      diagnostics += reader.diagnostics
     default: unknown(member, among: SettingsReader.known)
     }
   }
