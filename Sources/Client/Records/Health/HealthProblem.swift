@@ -28,6 +28,8 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     case drifted = "source_drifted"
     case suspended = "source_suspended"
     case frozen = "source_frozen"
+    case rolloutStalled = "rollout_stalled"
+    case rolloutFailed = "rollout_failed"
 
     /// The causes without a source that a member can observe. The others take a client that probes
     /// every member.
@@ -39,7 +41,8 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     /// The causes whose problems name a source.
     package static let ofSources: [Cause] = [
       .reconcilerLost, .reconcilerStalled, .reconcilerFailing, .reconcilerCertificate,
-      .commitRefused, .stale, .stopped, .drifted, .suspended, .frozen,
+      .commitRefused, .stale, .stopped, .drifted, .suspended, .frozen, .rolloutStalled,
+      .rolloutFailed,
     ]
   }
 

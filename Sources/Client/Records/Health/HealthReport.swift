@@ -88,8 +88,12 @@ package struct HealthReport: Sendable {
     case .reconcilerStalled: return "stalled"
     case .reconcilerFailing: return "failing"
     case .commitRefused: return "refused \(source.openRefusals[0].record.facts.commit.short)"
+    case .rolloutStalled: return "rollout stalled"
+    case .rolloutFailed: return "rollout failed"
     case .some: return (source.state?.kind ?? .stale).rawValue
     case nil where source.head == nil: return "no commit"
+    case nil where source.rollout?.phase == .approval: return "awaiting approval"
+    case nil where source.rollout != nil: return "rolling out"
     case nil: return source.reconciler == nil ? "applied manually" : "in sync"
     }
   }
@@ -111,7 +115,8 @@ package struct HealthReport: Sendable {
   /// Returns the most serious cause that holds up commits. A failing standby or a certificate that is
   /// about to expire does not.
   private func blocker(of source: SourceStatus) -> HealthProblem.Cause? {
-    let holdsUp: Bool = !source.openRefusals.isEmpty || source.state != nil
+    let holdsUp: Bool =
+      !source.openRefusals.isEmpty || source.state != nil || !source.rolloutProblems.isEmpty
     guard holdsUp || state(of: source) == .stale else { return nil }
     return problems(of: source).first { $0.cause != .reconcilerCertificate }?.cause
   }

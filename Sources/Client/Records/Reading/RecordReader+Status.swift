@@ -9,12 +9,12 @@ extension RecordReader {
 
   /// Returns the status of a source; nil if it has no applied commit, refusal, state or reconciler.
   package func status(of source: String) async throws -> SourceStatus? {
-    // In key order, the head and the records of reconcilers precede the refusals; `state` and
-    // `suspension` come last.
+    // In key order, the head and the records of reconcilers precede the refusals; `rollout`,
+    // `state` and `suspension` come last.
     var front: RecordQuery = RecordQuery(prefix: ReservedKeys.head(of: source))
     front.span = KeySpan(from: front.span.start, to: Array(ReservedKeys.refusals(of: source).utf8))
     var back: RecordQuery = RecordQuery(prefix: ReservedKeys.source(source))
-    back.advance(to: Array(ReservedKeys.state(of: source).utf8))
+    back.advance(to: Array(ReservedKeys.rollout(of: source).utf8))
     let stored: [StoredRecord] = try await all(matching: front) + all(matching: back)
     var records: [SourceRecord] = decode(stored)
     var refusals: RecordQuery = RecordQuery(prefix: ReservedKeys.refusals(of: source))
@@ -34,6 +34,7 @@ extension RecordReader {
       $0.key.elementsEqual(MarkDenialRecord.key(of: source).utf8)
     }
     .flatMap { try? ReservedKeys.decode(from: $0.value) }
+    status?.readRollout(from: stored)
     return status
   }
 

@@ -51,6 +51,8 @@ package struct ClusterStatus: Sendable, Encodable {
     package var lastPoll: String?
     /// The prefix of the type marks on which the reconciler lacks `readwrite`; nil if it has that.
     package var missingGrant: String?
+    /// The current or failed rollout, whose commits are not live; nil if there is none.
+    package var rollout: RolloutStatus?
   }
 
   package struct Refusal: Sendable, Encodable {
@@ -119,7 +121,7 @@ extension ClusterStatus.Source {
       appliedAt: status.headRecord?.appliedAt,
       refused: status.openRefusals.map(ClusterStatus.Refusal.init),
       summary: report.summary(of: status), repository: status.repository, branch: status.branch,
-      lastPoll: lastPoll, missingGrant: status.markDenial?.prefix)
+      lastPoll: lastPoll, missingGrant: status.markDenial?.prefix, rollout: status.rollout)
   }
 }
 

@@ -20,6 +20,10 @@ package struct SourceStatus: Sendable {
   package private(set) var registration: RegistrationRecord?
   /// The reconciler's missing permission for type marks; nil if none is missing.
   package internal(set) var markDenial: MarkDenialRecord?
+  /// The current rollout, or the last one if it has failed; nil if there is neither.
+  package var rollout: RolloutStatus?
+  /// True if the source has a rollout record that this version can't decode.
+  package private(set) var isRolloutUnreadable: Bool = false
   private var leaseHolder: String?
   /// Commits that were refused after the head was applied and that were neither rejected by an operator
   /// nor removed from the branch, latest first.
@@ -69,6 +73,16 @@ package struct SourceStatus: Sendable {
     where record.facts.commit == head?.commit {
       headRecord = record
     }
+  }
+
+  /// Takes the rollout from those of the source's records that are no `SourceRecord`.
+  mutating func readRollout(from stored: [StoredRecord]) {
+    let key: String = ReservedKeys.rollout(of: name)
+    guard let item = stored.first(where: { $0.key.elementsEqual(key.utf8) }) else { return }
+    let record: RolloutRecord? = try? ReservedKeys.decode(from: item.value)
+    rollout = record.map { RolloutStatus(source: name, record: $0) }
+    isRolloutUnreadable = record == nil
+    if hasLostReconciler { rollout?.markUnattended() }
   }
 
   /// The URL or path that the source's reconciler polls, without credentials.
