@@ -38,6 +38,7 @@ type Commit = {
   counts?: Counts;
   folder?: string;
   revertedBy?: string;
+  rollout?: string;
   findings?: Finding[];
   findingCount?: number;
   forge?: string;
@@ -140,6 +141,59 @@ type Source = {
   lastPoll?: string;
   stateText: string;
   isHealthy: boolean;
+  rollout?: RolloutSummary;
+};
+type Staged = { commit: string; subject: string; author: string };
+type Rollout = {
+  attempt: number;
+  phase: 'baking' | 'stalled' | 'approval' | 'passed' | 'failed';
+  commits: Staged[];
+  queue: Staged[];
+  queueLength: number;
+  settings: {
+    steps: {
+      under?: string;
+      labels: Record<string, string>;
+      percent: number;
+      bakeSeconds: number;
+      approval: boolean;
+    }[];
+  };
+  step: number;
+  healthySeconds: number;
+  bakeSeconds: number;
+  skip?: { by: string; reason?: string };
+  prefixes: ({ prefix: string } & Record<
+    'instances' | 'unsupported' | 'selected' | 'accepted' | 'rejected' | 'lost',
+    number
+  >)[];
+  checks: {
+    name: string;
+    folder: string;
+    result: 'waiting' | 'ok' | 'exceeded' | 'unknown' | 'skipped';
+    value?: number;
+    max?: number;
+    query?: string;
+    reason?: string;
+    strikes: number;
+  }[];
+  startedAt: string;
+};
+type RolloutSummary = { phase: Rollout['phase']; headline: string; commit: Staged; reason?: string };
+type RolloutPage = {
+  summary?: RolloutSummary;
+  rollout?: Rollout;
+  canaries: {
+    instance: string;
+    prefix: string;
+    state: 'rejected' | 'lost' | 'silent' | 'pending' | 'accepted';
+    reason?: string;
+  }[];
+  canaryCount: number;
+  isPartial: boolean;
+  unapproved: string[];
+  secondsUntilTimeout?: number;
+  head?: Commit;
 };
 type Sync = {
   requestedAt: string;
@@ -195,6 +249,7 @@ type Answers = {
   changes: ChangeList;
   prefixes: PrefixComparison;
   source: { source: Source; sync?: Sync };
+  rollout: RolloutPage;
   keys: KeyList;
   blame: KeyList;
   key: KeyPage;

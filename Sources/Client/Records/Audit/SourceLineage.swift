@@ -35,6 +35,12 @@ package struct SourceLineage: Sendable {
     }
   }
 
+  /// Adds the secrets of a rollout's candidate. If the record does not name them, any key may be one.
+  package mutating func add(_ rollout: RolloutRecord) {
+    let named: [String] = rollout.clearSecrets ?? [ConfigPath(key: rollout.prefix).folder.inside]
+    secrets.formUnion(named.map { Array($0.utf8) })
+  }
+
   /// Returns the summary for the record of the next commit, without what that record says itself.
   ///
   /// - Parameter revision: see `LineageRecord.after`.

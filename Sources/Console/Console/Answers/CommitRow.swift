@@ -10,7 +10,7 @@ struct CommitRow: Encodable, Sendable {
     case unknown
   }
 
-  private static let subjectBytes = 240
+  static let subjectBytes = 240
 
   var result: Result
   var subject: String
@@ -28,6 +28,8 @@ struct CommitRow: Encodable, Sendable {
   var counts: ChangeCounts?
   var folder: String?
   var revertedBy: CommitID?
+  /// The way in which an applied commit came through its rollout, for people; nil if it was not staged.
+  var rollout: String?
   var findings: [RefusalRecord.Finding]?
   var findingCount: Int?
   /// The commit's page at the forge, and the address that the path of one of its files completes.
@@ -61,7 +63,9 @@ extension CommitRow {
   init(_ entry: AuditEntry) {
     self.init(result: .applied, subject: "", revision: entry.revision, source: entry.source)
     switch entry.event {
-    case .applied(let record): time = record.appliedAt
+    case .applied(let record):
+      time = record.appliedAt
+      rollout = record.rollout.map(CommitRow.text)
     case .refused(let record): (result, time) = (.refused, record.refusedAt)
     case .restored(let record):
       (result, time, author) = (.restored, record.time, "The reconciler")
@@ -75,6 +79,16 @@ extension CommitRow {
   init(waiting facts: CommitFacts, in source: String) {
     self.init(result: .waiting, subject: "", source: source)
     name(by: facts)
+  }
+
+  private static func text(of outcome: RolloutOutcome) -> String {
+    let text: String =
+      switch outcome.result {
+      case .passed: "Rollout passed" + (outcome.by.map { ", approved by \($0)" } ?? "")
+      case .skipped: "Rollout skipped" + (outcome.by.map { " by \($0)" } ?? "")
+      case .reverted: "Applied without a rollout, since it restores an earlier state"
+      }
+    return oneLine(text + (outcome.reason.map { ": \($0)" } ?? ""))
   }
 }
 

@@ -54,6 +54,8 @@ extension Viewer {
     enum State {
       case revision(Int64)
       case proposed(KeySpace)
+      /// The keys that a rollout changes.
+      case candidate([KeyBytes: CandidateValue])
     }
 
     var changes: [KeyChange]
@@ -163,6 +165,7 @@ extension Viewer {
         }
           ?? .absent
       }
+    case .candidate(let values): keys.map { values[$0]?.content ?? .absent }
     }
   }
 
@@ -195,6 +198,7 @@ extension Viewer {
         // The store would go on to encrypt the key.
         if old == .sealed { new = .sealed }
       }
+      if case .candidate = difference.to, old == .sealed, new != .absent { new = .sealed }
       var row: ChangeRow = ChangeRow(
         key: change.key.text, from: old, to: new, detail, kind: change.kind, place: place)
       row.types = types[index]

@@ -29,15 +29,25 @@ extension Viewer {
 
   /// Returns the readable records of consumers whose keys are readable, too: a reason may quote one.
   func consumerRecords() async throws -> [ConsumerRecord] {
+    consumerRecords(in: try await consumerItems(at: now))
+  }
+
+  /// Returns the readable keys of the consumers' folder.
+  func consumerItems(at revision: Int64) async throws -> [StoredItem] {
     var items: [StoredItem] = []
     for span in readable.within(KeySpan(prefix: ReservedKeys.consumers().utf8)).spans {
-      items += try await reader.items(in: span, at: now, limit: ConsoleLimits.records + 1)
+      items += try await reader.items(in: span, at: revision, limit: ConsoleLimits.records + 1)
       guard items.count <= ConsoleLimits.records else {
         throw ConsoleError(
           .unavailable, "The store has more than \(ConsoleLimits.records) consumers.")
       }
     }
-    return ConsumerRecord.all(
+    return items
+  }
+
+  /// Returns the records among the keys of the consumers' folder whose prefixes are readable.
+  func consumerRecords(in items: [StoredItem]) -> [ConsumerRecord] {
+    ConsumerRecord.all(
       in: items.sorted { $0.createRevision > $1.createRevision }.map {
         ($0.key, $0.content.bytes, $0.lease)
       }

@@ -54,12 +54,16 @@ extension Viewer {
     ]
   }
 
-  /// Returns the difference that `to` would make now: `revert:ID`, `branch:SOURCE:NAME`, or `edit:KEY` with `value`.
+  /// Returns the difference that `to` would make now: `revert:ID`, `branch:SOURCE:NAME`, `candidate:SOURCE`,
+  /// or `edit:KEY` with `value`.
   func proposed(_ query: Query) async throws -> Difference {
     guard try revision(query["from"]) == now else {
       throw ConsoleError(.malformed, "A branch can be compared only with the live keys.")
     }
     let text = try query.required("to")
+    if let match = text.wholeMatch(of: /candidate:(.+)/) {
+      return try await candidateDifference(of: String(match.1))
+    }
     if let match = text.wholeMatch(of: /branch:([^:]+):(.+)/) {
       return try await difference(.merge(branch: String(match.2)), in: String(match.1))
     }

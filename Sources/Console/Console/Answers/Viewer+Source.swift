@@ -39,7 +39,7 @@ extension Viewer {
     return SyncRow(requestedAt: request.requestedAt, by: request.by)
   }
 
-  private func source(named name: String) throws -> Ledger.Source {
+  func source(named name: String) throws -> Ledger.Source {
     guard let source = sources.first(where: { $0.name == name }) else {
       throw ConsoleError(
         .missing,

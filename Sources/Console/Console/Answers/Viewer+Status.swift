@@ -57,6 +57,7 @@ extension Viewer {
     /// The state for people, such as `in sync`.
     var stateText: String
     var isHealthy: Bool
+    var rollout: RolloutRow?
   }
 
   /// A thing that waits for a person.
@@ -164,7 +165,7 @@ extension Viewer {
       repository: readsAll(of: source.name) ? source.status.repository : nil,
       branch: source.status.branch, lastPoll: lastPoll,
       stateText: report.summary(of: source.status),
-      isHealthy: report.isWorking(source.status))
+      isHealthy: report.isWorking(source.status), rollout: source.status.rollout.map(row(of:)))
   }
 
   private func attention(for state: StateRecord, of source: Ledger.Source) async throws -> Attention

@@ -36,6 +36,7 @@ extension Viewer {
       try await markViewer.items(of: keys.map { TypeMark.key(for: $0) }, at: revision)
         .map { $0.flatMap { TypeMark(stored: $0.value) } }
     case .proposed(let space): keys.map { space[ConfigPath(key: $0.text)]?.mark }
+    case .candidate(let values): keys.map { values[$0]?.mark }
     }
   }
 }

@@ -29,6 +29,7 @@ struct Viewer: Sendable {
     )
     visible = readable.without([
       KeySpan(prefix: ReservedKeys.prefix.utf8), KeySpan(prefix: TypeMark.prefix.utf8),
+      KeySpan(prefix: CandidateKeys.prefix.utf8),
     ])
     sources = ledger.sources.filter {
       readable.covers(KeySpan(prefix: ReservedKeys.source($0.name).utf8))

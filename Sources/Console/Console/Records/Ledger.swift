@@ -84,7 +84,12 @@ struct Ledger: Sendable {
     guard let before, page.records.count < ConsoleLimits.changedRecords else { return nil }
     // Only the count shows that a record was deleted, such as that of a reconciler whose lease has expired.
     let created: Int = page.records.count { $0.createRevision > before.revision }
-    return page.count == before.count + created ? Set(page.records.compactMap(\.name?.source)) : nil
+    guard page.count == before.count + created else { return nil }
+    // The key of a rollout is no `RecordKey`, but it is part of its source's status.
+    return Set(
+      page.records.map { $0.key.dropFirst(Ledger.span.start.count) }.map { rest in
+        String(decoding: rest.prefix { $0 != UInt8(ascii: "/") }, as: UTF8.self)
+      })
   }
 
   private mutating func addSecrets(of status: SourceStatus, from records: RecordReader) async throws

@@ -145,6 +145,7 @@ final class Routes: Sendable {
     case "changes": try await viewer.changes(query)
     case "prefixes": try await viewer.prefixes(query)
     case "source": try await viewer.source(query, health.withLock { $0 })
+    case "rollout": try await viewer.rollout(query)
     case "keys": try await viewer.level(query)
     case "blame": try await viewer.blame(query)
     case "key": try await viewer.key(query)

@@ -12,6 +12,7 @@ import { home } from './pages/home.js';
 import { keys } from './pages/keys.js';
 import { prefixes } from './pages/prefixes.js';
 import { rollback } from './pages/rollback.js';
+import { rollout } from './pages/rollout.js';
 import { signin } from './pages/signin.js';
 import { source } from './pages/source.js';
 import { setClock } from './words.js';
@@ -33,6 +34,7 @@ const routes = [
   [/^\/compare$/, compare],
   [/^\/compare\/prefixes$/, prefixes],
   [/^\/sources\/([^/]+)$/, source],
+  [/^\/sources\/([^/]+)\/rollout$/, rollout],
   [/^\/cluster$/, cluster],
   [/^/, missing],
 ];

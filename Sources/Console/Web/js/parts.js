@@ -131,3 +131,40 @@ export const issueText = ({ message, detail, fix }) => [
   detail && h('p', h('bdi', detail)),
   h('p.dim', 'Fix: ', fix),
 ];
+
+/** The colour and the icon of each phase of a rollout. */
+export const phases = {
+  baking: ['blue', 'commits'],
+  passed: ['blue', 'check'],
+  stalled: ['amber', 'suspended'],
+  approval: ['amber', 'hand'],
+  failed: ['red', 'refused'],
+};
+/** @param {Staged} c */
+export const staged = (c) => [h('code', short(c.commit)), ' ', h('bdi', c.author)];
+
+/**
+ * Returns the card of a source's rollout; nothing if it has none.
+ * @param {Source} source
+ */
+export const rolloutCard = ({ name, rollout: r }) =>
+  r &&
+  h(
+    'li',
+    h('span.kind', h(`span.${phases[r.phase][0]}`, icon(phases[r.phase][1]))),
+    h(
+      'div',
+      h('h2', r.headline),
+      h('p.dim', '“', h('bdi', r.commit.subject), '” ', staged(r.commit), ` in ${name}`),
+      r.reason && h('p', h('bdi', r.reason)),
+      h('a.button.fix', { href: `#/sources/${encodeURIComponent(name)}/rollout` }, 'View rollout'),
+    ),
+  );
+
+/**
+ * Returns false for a problem that a source's rollout card already shows.
+ * @param {Issue} issue @param {Source[]} sources
+ */
+export const needsCard = ({ cause, source }, sources) =>
+  !cause.startsWith('rollout') ||
+  !sources.some(({ name, rollout }) => name === source && cause.endsWith(rollout?.phase));

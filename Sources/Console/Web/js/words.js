@@ -22,6 +22,15 @@ export function span(seconds) {
   return seconds < 86400 ? `${Math.floor(seconds / 3600)} h` : count(Math.floor(seconds / 86400), 'day');
 }
 
+/**
+ * Returns a duration without rounding it.
+ * @param {number} seconds
+ */
+export const duration = (seconds) =>
+  [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60]
+    .flatMap((n, index) => (n ? `${n} ${['h', 'min', 's'][index]}` : []))
+    .join(' ') || '0 s';
+
 let offset = 0;
 const clock = () => Date.now() + offset;
 /**

@@ -7,11 +7,8 @@
 static const unsigned char css_base_css[] = {
 #embed "../../../Console/Web/css/base.css"
 };
-static const unsigned char css_pages_css[] = {
-#embed "../../../Console/Web/css/pages.css"
-};
-static const unsigned char css_parts_css[] = {
-#embed "../../../Console/Web/css/parts.css"
+static const unsigned char css_console_css[] = {
+#embed "../../../Console/Web/css/console.css"
 };
 static const unsigned char css_tokens_css[] = {
 #embed "../../../Console/Web/css/tokens.css"
@@ -67,6 +64,9 @@ static const unsigned char js_pages_prefixes_js[] = {
 static const unsigned char js_pages_rollback_js[] = {
 #embed "../../../Console/Web/js/pages/rollback.js"
 };
+static const unsigned char js_pages_rollout_js[] = {
+#embed "../../../Console/Web/js/pages/rollout.js"
+};
 static const unsigned char js_pages_signin_js[] = {
 #embed "../../../Console/Web/js/pages/signin.js"
 };
@@ -100,8 +100,7 @@ static const unsigned char mark_svg[] = {
 
 static const struct cwebfiles_file files[] = {
     {"css/base.css", css_base_css, sizeof css_base_css},
-    {"css/pages.css", css_pages_css, sizeof css_pages_css},
-    {"css/parts.css", css_parts_css, sizeof css_parts_css},
+    {"css/console.css", css_console_css, sizeof css_console_css},
     {"css/tokens.css", css_tokens_css, sizeof css_tokens_css},
     {"icons.svg", icons_svg, sizeof icons_svg},
     {"index.html", index_html, sizeof index_html},
@@ -120,6 +119,7 @@ static const struct cwebfiles_file files[] = {
     {"js/pages/keys.js", js_pages_keys_js, sizeof js_pages_keys_js},
     {"js/pages/prefixes.js", js_pages_prefixes_js, sizeof js_pages_prefixes_js},
     {"js/pages/rollback.js", js_pages_rollback_js, sizeof js_pages_rollback_js},
+    {"js/pages/rollout.js", js_pages_rollout_js, sizeof js_pages_rollout_js},
     {"js/pages/signin.js", js_pages_signin_js, sizeof js_pages_signin_js},
     {"js/pages/source.js", js_pages_source_js, sizeof js_pages_source_js},
     {"js/parts.js", js_parts_js, sizeof js_parts_js},

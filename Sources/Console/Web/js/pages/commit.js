@@ -59,6 +59,7 @@ export async function commit({ part, live }) {
           c.commit && h('span', h('code', short(c.commit)), copyButton(c.commit, 'Copy the full commit ID')),
         ),
         times(c),
+        c.rollout && h('p.dim', h('bdi', c.rollout)),
         c.body && h('p.body', c.body),
         c.result === 'refused' &&
           h(

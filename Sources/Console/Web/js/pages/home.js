@@ -11,6 +11,8 @@ import {
   issueText,
   keyPage,
   linePage,
+  needsCard,
+  rolloutCard,
   sourceLink,
   subjectLink,
   table,
@@ -138,7 +140,10 @@ function sources(status) {
 async function draw(status) {
   const { commits } = await get('commits', { result: 'applied', limit: 7 });
   const { headline, issues, unchecked } = status.report;
-  const desk = issues.map((issue) => card(issue, status));
+  const desk = [
+    ...issues.filter((issue) => needsCard(issue, status.sources)).map((issue) => card(issue, status)),
+    ...status.sources.map(rolloutCard).filter(Boolean),
+  ];
   const applied = commits.map((c) =>
     h('li.applied', h('span.node'), h('div', subjectLink(c), h('p.small.faint', byline(c), ' ', counts(c.counts)))),
   );

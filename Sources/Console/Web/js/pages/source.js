@@ -2,7 +2,7 @@
 
 import { get, queryText, send } from '../api.js';
 import { fill, h, icon, problem } from '../dom.js';
-import { byline, commitLink, counts, issueText, keyPage, subjectLink } from '../parts.js';
+import { byline, commitLink, counts, issueText, keyPage, needsCard, rolloutCard, subjectLink } from '../parts.js';
 import { count, timeAgo } from '../words.js';
 
 /** @param {Sync} sync @param {Source} source */
@@ -52,15 +52,16 @@ async function draw(name, status) {
     get('source', { name }),
     get('commits', { source: name, limit: 7 }),
   ]);
-  const problems = status.report.issues.filter((found) => found.source === name);
+  const problems = status.report.issues.filter((found) => found.source === name && needsCard(found, [source]));
   return h(
     '.columns',
     h(
       'section',
-      problems.length > 0 &&
+      (problems.length > 0 || source.rollout) &&
         h(
           'ol.desk',
           problems.map((found) => h('li.stopped', h('span.kind', icon('refused')), h('div', issueText(found)))),
+          rolloutCard(source),
         ),
       facts(source, sync),
     ),

@@ -1,0 +1,210 @@
+import ConfigModel
+import Records
+import StoreModel
+
+extension Viewer {
+  /// A source's rollout in a list.
+  struct RolloutRow: Encodable {
+    var phase: RolloutRecord.Phase
+    var headline: String
+    /// The commit that failed or needs approval, or else the first of the batch.
+    var commit: RolloutRecord.Commit?
+    /// The cause of a stall or a failure; nil if the user may not read the whole source.
+    var reason: String?
+  }
+
+  struct CanaryRow: Encodable {
+    /// The states, in the order of the list.
+    enum State: String, CaseIterable, Encodable { case rejected, lost, silent, pending, accepted }
+
+    var instance: String
+    var prefix: String
+    var state: State
+    var reason: String?
+  }
+
+  struct RolloutPage: Encodable {
+    var summary: RolloutRow?
+    /// The record without the parts that the user may not read; nil if the source has no rollout.
+    var rollout: RolloutRecord?
+    /// The first canaries. For a failed rollout, they are those of the moment before the failure.
+    var canaries: [CanaryRow] = []
+    var canaryCount: Int = 0
+    /// True if prefixes, checks or commits are left out, for lack of permission or of room.
+    var isPartial: Bool = false
+    /// The commits that wait for an approval of the current step.
+    var unapproved: [CommitID] = []
+    /// The time after which a stalled rollout fails; nil in other phases, and without a reconciler.
+    var secondsUntilTimeout: Int?
+    /// The live commit.
+    var head: CommitRow?
+  }
+
+  private static let corruptRollout: ConsoleError = ConsoleError(
+    .impossible, "The rollout record can't be decoded. Use the same version as the reconciler.")
+
+  /// Answers `rollout?source`.
+  func rollout(_ query: Query) async throws -> RolloutPage {
+    let source: Ledger.Source = try source(named: query.required("source"))
+    var page: RolloutPage = RolloutPage(head: source.head.map(CommitRow.init))
+    guard !source.status.isRolloutUnreadable else { throw Viewer.corruptRollout }
+    guard let status = source.status.rollout else { return page }
+    let record: RolloutRecord = status.record
+    let shown: RolloutRecord = try readablePart(of: status)
+    page.rollout = shown
+    page.summary = row(of: status)
+    page.unapproved = status.unapproved.prefix(ConsoleLimits.folders).map(\.commit)
+    if record.phase == .stalled, !source.status.hasLostReconciler {
+      page.secondsUntilTimeout = max(0, record.settings.timeoutSeconds - record.stalledSeconds)
+    }
+    page.isPartial =
+      shown.prefixes.count < record.prefixes.count || shown.checks.count < record.checks.count
+      || shown.commits.count < record.commits.count
+    let canaries: [CanaryRow]? = try await unlessCompacted {
+      guard let staged = try await stagedRollout(record, of: source.name) else { return [] }
+      return try await self.canaries(of: staged)
+    }
+    page.canaryCount = canaries?.count ?? 0
+    page.canaries = try (canaries ?? []).prefix(ConsoleLimits.folders).fitting()
+    return page
+  }
+
+  func row(of status: RolloutStatus) -> RolloutRow {
+    let record: RolloutRecord = status.record
+    let commit: RolloutRecord.Commit? =
+      record.commits.first { $0.commit == record.failure?.commit } ?? status.unapproved.first
+      ?? record.commits.first
+    return RolloutRow(
+      phase: status.phase, headline: Viewer.headline(of: status), commit: commit.map(Viewer.brief),
+      reason: readsAll(of: status.source) ? status.reason.map { oneLine($0) } : nil)
+  }
+
+  /// Returns a source's record as of a revision; nil if it has none.
+  ///
+  /// - Precondition: the user may read the source's records.
+  func rolloutRecord(of source: String, at revision: Int64) async throws -> RolloutRecord? {
+    guard let item = try await storedItem(ReservedKeys.rollout(of: source), at: revision) else {
+      return nil
+    }
+    do { return try ReservedKeys.decode(from: item.content.bytes) } catch {
+      throw Viewer.corruptRollout
+    }
+  }
+
+  /// Returns a key that is not configuration; nil if it is missing or the user may not read it.
+  func storedItem(_ key: String, at revision: Int64) async throws -> StoredItem? {
+    guard readable.contains(Array(key.utf8)) else { return nil }
+    return try await reader.items(in: KeySpan(key: Array(key.utf8)), at: revision, limit: 1).first
+  }
+
+  private static func headline(of status: RolloutStatus) -> String {
+    let record: RolloutRecord = status.record
+    let step: String = "\(record.step) of \(record.settings.steps.count)"
+    switch status.phase {
+    case .baking: return "Step \(step) is baking"
+    case .stalled: return "Step \(step) is stalled"
+    case .approval: return "Step \(step) needs approval"
+    case .passed: return record.skip == nil ? "The rollout passed" : "The rollout was skipped"
+    case .failed:
+      return "Withdrawn at step \(step)" + (record.failure.map { ": \($0.label)" } ?? "")
+    }
+  }
+
+  private func readsFolder(_ folder: String) -> Bool {
+    readable.covers(KeySpan(prefix: folder.utf8))
+  }
+
+  private static func brief(_ commit: RolloutRecord.Commit) -> RolloutRecord.Commit {
+    var commit: RolloutRecord.Commit = commit
+    commit.subject = oneLine(commit.subject, bytes: CommitRow.subjectBytes)
+    commit.author = oneLine(commit.author, bytes: CommitRow.subjectBytes)
+    commit.folders = []
+    return commit
+  }
+
+  private func readablePart(of status: RolloutStatus) throws -> RolloutRecord {
+    let record: RolloutRecord = status.record
+    var shown: RolloutRecord = record
+    shown.phase = status.phase
+    // `RolloutRow` has the reason, which may quote a value.
+    shown.reason = nil
+    shown.clearSecrets = nil
+    shown.settings.folders = []
+    shown.commits = try record.commits.map(Viewer.brief).fitting()
+    shown.queue = try record.queue.map(Viewer.brief).fitting()
+    shown.prefixes = try record.prefixes.filter { readsFolder($0.prefix) }.fitting()
+    // Failing checks come first, so that a full page never leaves them out.
+    let order: [CheckReading.Result] = [.exceeded, .unknown, .waiting, .ok, .skipped]
+    let checks: [CheckReading] = order.flatMap { result in
+      record.checks.filter { $0.result == result && readsFolder($0.folder) }
+    }
+    shown.checks = try checks.map { check in
+      var check: CheckReading = check
+      // A query names instances, and an error may quote the query.
+      if !readsFolder(ReservedKeys.consumers(of: check.folder)) {
+        check.query = nil
+        check.reason = nil
+      }
+      return check
+    }.fitting()
+    return shown
+  }
+
+  /// Returns the canaries that the user may see, in the order of their states.
+  private func canaries(of staged: StagedRollout) async throws -> [CanaryRow] {
+    let items: [StoredItem] = try await consumerItems(at: staged.revision)
+    var selections: [String: Selection] = [:]
+    for prefix in staged.record.prefixes.prefix(ConsoleLimits.rows).map(\.prefix) {
+      let item: StoredItem? = try await storedItem(
+        CandidateKeys.selection(for: prefix).text, at: staged.revision)
+      // Without a selection, only the instances that have reported are listed.
+      selections[prefix] = item.flatMap { try? ReservedKeys.decode(from: $0.content.bytes) }
+    }
+    let running: [CanaryRow] = consumerRecords(in: items).compactMap { record in
+      CanaryRow(record, in: staged, selection: selections[record.prefix])
+    }
+    let rows: [CanaryRow] = running + lostCanaries(of: staged, in: items)
+    return CanaryRow.State.allCases.flatMap { state in rows.filter { $0.state == state } }
+  }
+
+  /// Returns the instances whose trial marker has outlived their record.
+  private func lostCanaries(of staged: StagedRollout, in items: [StoredItem]) -> [CanaryRow] {
+    let keys: Set<KeyBytes> = Set(items.map(\.key))
+    let suffix: KeyBytes = Array(TrialMarker.suffix.utf8)
+    return items.compactMap { item in
+      // A service may write anything into its own folder, so other values are skipped.
+      guard item.key.suffix(suffix.count).elementsEqual(suffix),
+        !keys.contains(item.key.dropLast(suffix.count)),
+        let marker: TrialMarker = try? ReservedKeys.decode(from: item.content.bytes),
+        marker.source == staged.source, marker.attempt == staged.record.attempt,
+        item.key.starts(with: (ReservedKeys.consumers(of: marker.prefix) + "@").utf8),
+        readsFolder(marker.prefix)
+      else { return nil }
+      return CanaryRow(
+        instance: oneLine(marker.instance, bytes: 200), prefix: marker.prefix, state: .lost)
+    }
+  }
+}
+
+extension Viewer.CanaryRow {
+  /// Creates the row of a consumer; nil if it is not a canary of this rollout.
+  fileprivate init?(
+    _ record: ConsumerRecord, in staged: Viewer.StagedRollout, selection: Selection?
+  ) {
+    self.init(
+      instance: oneLine(record.instance, bytes: 200), prefix: record.prefix, state: .silent)
+    guard let report = record.candidate, report.source == staged.source,
+      report.attempt == staged.record.attempt
+    else {
+      guard let profile = record.canary, selection?.selects(profile) == true else { return nil }
+      return
+    }
+    reason = report.reason.map { oneLine($0) }
+    state =
+      switch report.verdict {
+      case .pending: .pending
+      case .accepted: .accepted
+      case .rejected: .rejected
+      }
+  }
+}
