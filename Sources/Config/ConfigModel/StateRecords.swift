@@ -29,6 +29,8 @@ public struct RejectionRecord: Hashable, Sendable, Codable {
   public var reason: String
   /// The time in the format of RFC 3339.
   public var time: String
+  /// The later commit from which `rollout retry` has lifted this commit's hold; nil if it has not.
+  package var retriedFrom: CommitID?
 
   public init(by: String, reason: String, time: String) {
     self.by = by

@@ -21,6 +21,9 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     package var author: String
     /// The staged folders that it changes, sorted.
     package var folders: [String]
+    /// The `RolloutSettings.area` of its other changes, sorted; nil if there are none, or if the commit
+    /// is alone in its batch.
+    package var otherFolders: [String]?
     /// The operators' approvals so far, in the order of the steps.
     package var approvals: [Approval] = []
 
@@ -119,6 +122,11 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
   /// The `ChangesRecord.clearSecrets` of all commits of the batch: empty if the store encrypts every
   /// secret of the candidate. If it is nil, readers treat each of the candidate's values as a secret.
   package var clearSecrets: [String]?
+  /// The number of the candidate's keys, without selections. They were written together with this
+  /// record, so their revision is the one that created it.
+  package var candidateKeys: Int = 0
+  /// The override with which the rollout was started; the batch is then exempt from freezes.
+  package var freezeOverride: CommitRecord.Override?
   /// The time of the start, in the format of RFC 3339. It is for display only.
   package var startedAt: String
 
@@ -136,11 +144,45 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     self.settings = settings
     self.startedAt = startedAt
   }
+
+  /// Returns the commit of the batch that changes a key of the candidate; nil if there is none.
+  ///
+  /// - Parameter key: a live key, or a folder with its final slash for a type mark.
+  package func commit(changing key: [UInt8]) -> Commit? {
+    guard commits.count > 1 else { return commits.first }
+    let area: String = settings.area(of: key)
+    return commits.first { commit in
+      (commit.folders + (commit.otherFolders ?? [])).contains { $0.utf8.elementsEqual(area.utf8) }
+    }
+  }
+}
+
+extension RolloutSettings {
+  /// Returns the staged folder of a key, or else the folder that directly contains it. Only one commit
+  /// of a batch changes each area.
+  package func area(of key: [UInt8]) -> String {
+    let end: Int = key.lastIndex(of: UInt8(ascii: "/")).map { $0 + 1 } ?? 0
+    return stagedFolder(of: key) ?? String(decoding: key[..<end], as: UTF8.self)
+  }
+}
+
+/// A batch of commits that would go through the steps of `settings` together.
+package struct PlannedRollout: Hashable, Sendable, Codable {
+  package var commits: [RolloutRecord.Commit]
+  package var settings: RolloutSettings
+
+  package init(commits: [RolloutRecord.Commit], settings: RolloutSettings) {
+    self.commits = commits
+    self.settings = settings
+  }
 }
 
 extension ReservedKeys {
   /// Returns the key of a source's `RolloutRecord`. It is no `RecordKey`, so earlier releases skip it.
   package static func rollout(of name: String) -> String { source(name) + "rollout" }
+
+  /// Returns the key that keeps a failed `RolloutRecord` from the start of the next rollout until its hold ends.
+  package static func failedRollout(of name: String) -> String { source(name) + "rollout-failed" }
 
   /// Returns the key of a source's `RolloutDecision`.
   package static func decision(of name: String) -> String { source(name) + "decision" }

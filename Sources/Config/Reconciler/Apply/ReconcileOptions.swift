@@ -120,6 +120,10 @@ public struct ReconcileReport: Sendable {
   /// The prefix of the type marks that the reconciler may not read or write; nil if it may.
   public var deniedMarks: String?
   public var timings = ReconcileTimings()
+  /// The current or failed rollout, as the run left it; nil if there is none.
+  package var rollout: RolloutRecord?
+  /// The rollouts that a plan's commits would go through, in order.
+  var plannedRollouts: [PlannedRollout] = []
 }
 
 extension ReconcileOptions {
