@@ -213,7 +213,8 @@ targets += module(
     "GitSource",
     "Identity",
     "MetricsText",
-    "KeyServices", "Reconciler", "Sealing", "Records", "StoreModel", lifecycle, logging, nioHTTP1,
+    "KeyServices", "OutboundHTTP", "Reconciler", "Sealing", "Records", "StoreModel", lifecycle,
+    logging, nioHTTP1,
   ])
 targets += module(
   "ServerSettings", in: .member,

@@ -15,19 +15,23 @@ struct SourceRolesTests {
       ClientPermission(.readWrite, prefix("/.configsync/sources/shop/")),
       ClientPermission(.read, prefix("/.configsync/sources/")),
       ClientPermission(.readWrite, prefix(".type:/shop/")),
+      ClientPermission(.readWrite, prefix(".candidate:/shop/")),
+      ClientPermission(.readWrite, prefix("/.configsync/consumers/shop/")),
       ClientPermission(.readWrite, .key(Array("/shop".utf8))),
+      ClientPermission(.readWrite, .key(Array(".candidate:/shop".utf8))),
     ]
     #expect(try permissions(of: "reconciler-shop", in: roles) == expected)
   }
 
-  @Test func anOperatorWritesOnlySuspensionsRejectionsAndSyncRequests() throws {
+  @Test func anOperatorWritesOnlyControlRecordsAndNoCandidate() throws {
     let roles: SourceRoles = SourceRoles(source: "shop", prefix: "/")
     let written: [String] = try permissions(of: "operator-shop", in: roles)
       .filter { $0.kind != .read }.map { String(decoding: $0.key, as: UTF8.self) }
     #expect(
       written == [
         "/.configsync/sources/shop/suspension", "/.configsync/sources/shop/rejected/",
-        "/.configsync/sources/shop/ring",
+        "/.configsync/sources/shop/ring", "/.configsync/sources/shop/rollout",
+        "/.configsync/sources/shop/decision",
       ])
   }
 
@@ -45,7 +49,8 @@ struct SourceRolesTests {
     #expect(
       try permissions(of: "reader-/a/", in: roles) == [
         .init(.read, prefix("/a/")), .init(.read, prefix(".type:/a/")),
+        .init(.read, prefix(".candidate:/a/")),
       ])
-    #expect(try permissions(of: "consumer-/a/", in: roles).map(\.kind) == [.read, .read, .write])
+    #expect(try permissions(of: "consumer-/a/", in: roles).map(\.kind) == [.read, .read, .read, .write])
   }
 }

@@ -34,6 +34,7 @@ struct AccessNameTests {
       stored.roles["pay"] == [
         KeySpan(prefix: "/pay/".utf8): .write, KeySpan(prefix: ".nosecrets:/pay/".utf8): .read,
         KeySpan(prefix: ".type:/pay/".utf8): .read,
+        KeySpan(prefix: ".nosecrets:.candidate:/pay/".utf8): .read,
       ])
   }
 

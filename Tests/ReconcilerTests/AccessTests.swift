@@ -40,6 +40,7 @@ struct AccessTests {
       first.roles["pay"] == [
         KeySpan(key: Array("/pay/".utf8), rangeEnd: Array("/pay0".utf8)): .read,
         KeySpan(prefix: ".type:/pay/".utf8): .read,
+        KeySpan(prefix: ".candidate:/pay/".utf8): .read,
       ]
     )
 

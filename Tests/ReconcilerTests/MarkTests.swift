@@ -171,7 +171,9 @@ struct MarkTests {
     _ = try await start().run(ReconcileOptions())
     let marks: KeySpan = KeySpan(prefix: ".type:/pay/".utf8)
     let granted: [KeySpan: AccessPolicy.Right]? = target.state.withLock { $0.access.roles["pay"] }
-    #expect(granted?.count == 4 && granted?[marks] == .read)
+    let candidates: KeySpan = KeySpan(prefix: ".candidate:/pay/".utf8)
+    #expect(granted?.count == 5 && granted?[marks] == .read && granted?[candidates] == .read)
+    target.state.withLock { $0.access.apply(.revoke(candidates, from: "pay")) }
     target.state.withLock { $0.access.apply(.revoke(marks, from: "pay")) }
     #expect(try await start().plan(ReconcileOptions()).isEmpty)
     #expect(try await start().run(ReconcileOptions(drift: .report)).drift == DriftReport())

@@ -89,7 +89,7 @@ import Testing
       "GRPCServer",
       "GitSource",
       "Identity", "KeyServices", "Logging", "MetricsText", "NIOHTTP1", "Reconciler", "Sealing",
-      "ServiceLifecycle", "Records", "StoreModel",
+      "ServiceLifecycle", "Records", "StoreModel", "OutboundHTTP",
     ],
     "Server": [
       "OpenID", "HostSystem", "CAllocator", "Cluster", "Crypto", "Encryption", "EtcdAPI",

@@ -18,6 +18,7 @@ public struct FollowedSource: Sendable {
   private var logger: Logger
   let doorbell = Doorbell()
   let figures: SourceFigures
+  package var rollout: RolloutOptions = RolloutOptions()
 
   /// - Parameters:
   ///   - stallTimeout: time without progress after which the reconciler counts as stalled; nil for
@@ -54,7 +55,8 @@ public struct FollowedSource: Sendable {
       // A standby reconciler reads no secrets, but needs a valid token when it takes over.
       async let _: Void = keepVaultTokenValid()
       guard let source = await opened() else { return }
-      let reconciler = SourceReconciler(source, into: client, cache: cache, secrets: secrets)
+      let reconciler = SourceReconciler(
+        source, into: client, cache: cache, secrets: secrets, rollout: rollout)
       async let _: Void = labelMetrics(of: reconciler)
       var loop = ReconcileLoop(
         reconciler, options: options, interval: interval, doorbell: doorbell, lease: lease)

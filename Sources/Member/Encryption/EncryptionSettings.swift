@@ -17,7 +17,13 @@ package struct EncryptionSettings: Sendable {
 
   package init() {}
 
+  /// Returns true if a key is under an encrypted prefix, or holds the candidate value of such a key.
   package func covers(_ key: Key) -> Bool {
+    guard key.isCandidate else { return isUnderPrefix(key) }
+    return key.liveKey.map { isUnderPrefix($0) || isUnderPrefix(key) } ?? false
+  }
+
+  private func isUnderPrefix(_ key: Key) -> Bool {
     prefixes.contains { key.bytes.starts(with: $0.utf8) }
       && !key.bytes.starts(with: EncryptionSettings.records)
   }

@@ -46,7 +46,9 @@ package final class RequestEncryption {
 
   private func encrypt(_ put: PutRequest) throws -> PutRequest {
     let current = try read(RangeQuery(.single(put.key))).first
-    guard current?.isEncrypted == true || isWanted(put.key) else { return put }
+    guard try current?.isEncrypted == true || isWanted(put.key) || replacesEncrypted(put.key) else {
+      return put
+    }
     guard let keyring else { throw NeedsKeyring(key: put.key) }
     let value: [UInt8]
     switch (put.value, current) {
@@ -60,6 +62,12 @@ package final class RequestEncryption {
     var encrypted = put
     encrypted.value = .set(try keyring.encrypt(value, for: put.key, KeyIncarnation(after: current)))
     return encrypted
+  }
+
+  /// Returns true for the candidate value of an encrypted key, which that key would encrypt at promotion.
+  private func replacesEncrypted(_ key: Key) throws -> Bool {
+    guard let live: Key = key.liveKey else { return false }
+    return try read(RangeQuery(.single(live))).first?.isEncrypted == true
   }
 
   private func encrypt(_ compare: Compare) throws -> Compare {

@@ -13,6 +13,7 @@ extension ClusterOptions {
       case .addUser, .addRole, .giveRole, .grant: false
       }
     try await changeAccess(offersLockout: isRevocation) { client in
+      try await client.narrowCandidates(before: change)
       try await client.apply(ClientAccessChange(change))
     } conflicts: {
       $0.conflicts(with: change)
@@ -51,6 +52,35 @@ extension ClusterOptions {
     }
     if offersLockout, !found.isEmpty {
       printError("configsync: to end a user's access immediately: configsync auth user lock NAME")
+    }
+  }
+}
+
+extension ConfigClient {
+  /// Keeps a role's permission on candidates within its permission on the live keys, which `change`
+  /// revokes or narrows. Members do so for every client, but etcd doesn't.
+  fileprivate func narrowCandidates(before change: AccessChange) async throws {
+    let role: String
+    let mirror: KeySpan?
+    var remaining: AccessPolicy.Right?
+    switch change {
+    case .revoke(let range, let name):
+      role = name
+      mirror = range.ofCandidates
+    case .grant(let range, let right, let name) where right != .readwrite:
+      role = name
+      mirror = range.ofCandidates
+      remaining = right
+    default: return
+    }
+    guard let mirror,
+      let held = try await permissions(of: role).first(where: { KeySpan($0) == mirror }),
+      AccessPolicy.Right(held.kind) != remaining
+    else { return }
+    if let remaining, held.kind == .readWrite {
+      try await apply(ClientAccessChange(AccessChange.grant(mirror, remaining, to: role)))
+    } else {
+      try await apply(ClientAccessChange(AccessChange.revoke(mirror, from: role)))
     }
   }
 }

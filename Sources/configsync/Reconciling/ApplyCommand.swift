@@ -56,6 +56,7 @@ struct ApplyCommand: AsyncParsableCommand {
       options.freezeOverride = .init(by: cluster.operatorName, reason: duringFreeze)
     }
     let (chosen, secrets) = (options, try secrets.settings())
+    let rollout: RolloutOptions = try arguments.rollout.options(of: arguments.name)
     let printer = CommitPrinter(
       repository: source.repository, style: color.style(of: STDERR_FILENO),
       isSilent: form.output == .json)
@@ -64,7 +65,8 @@ struct ApplyCommand: AsyncParsableCommand {
       return try await source.withLatestCommits {
         let progress = ProgressLine("applying")
         defer { progress.clear() }
-        let reconciler = SourceReconciler(source, into: client, cache: cache, secrets: secrets)
+        let reconciler = SourceReconciler(
+          source, into: client, cache: cache, secrets: secrets, rollout: rollout)
         let finished = { (facts: CommitFacts, result: CommitResult) in
           progress.clear()
           printer.note(facts, result)

@@ -48,6 +48,8 @@ struct ReconcileArguments: ParsableArguments {
   @Flag(help: "Refuse unsigned commits, regardless of configsync.yaml.")
   var requireSignatures = false
 
+  @OptionGroup var rollout: RolloutArguments
+
   func validate() throws {
     if let name, !SourceName.isValid(name) {
       throw ValidationError("--source must be \(SourceName.rule)")

@@ -4,9 +4,18 @@ import ConfigModel
 struct SchemaNode: Sendable {
   /// The keywords in order, each with its value as JSON.
   private var keywords: [(name: String, json: String)]
+  /// The JSON of a schema that is defined elsewhere, instead of `keywords`.
+  private var json: String?
 
   /// The schema as indented JSON.
-  var text: String { SchemaNode.object(keywords) }
+  var text: String { json ?? SchemaNode.object(keywords) }
+
+  private init(keywords: [(name: String, json: String)]) { self.keywords = keywords }
+
+  init(json: String) {
+    keywords = []
+    self.json = json
+  }
 
   /// Returns the schema of a file that begins with `apiVersion`.
   static func file(

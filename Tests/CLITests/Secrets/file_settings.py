@@ -40,6 +40,7 @@ READ: dict[str, str] = {
     "git-cert": f"{REMOTE} --git-key $KEY",
     "git-key": f"{REMOTE} --git-cert $CERT",
     "git-password-file": REMOTE,
+    "rollout-config": "",
     "ssh-key": SSH_REMOTE,
     "ssh-known-hosts": SSH_REMOTE,
     "ssh-signers": f"{SIGNED} $SSH_SIGNED_REPO --source ssh",
@@ -186,6 +187,10 @@ STATUS = f"{SOURCE}\nstatuses: [{{source: acme, forge: gitea, api: '$CLOSED', re
 FETCHED = "sources: [{name: acme, url: '$CLOSED/r.git', credentials: "
 SSH_FETCHED = "sources: [{name: acme, url: 'ssh://git@$CLOSED_ADDRESS/r.git', credentials: "
 FROM_VAULT = "sources: [{name: acme, url: $VAULT_REPO, secrets: {vault: {address: '$CLOSED', "
+CHECKED = (
+    "sources: [{name: acme, url: $PLAIN_REPO, "
+    "checks: {a: {query: up, max: 1, prometheus: {url: '$CLOSED', "
+)
 TRANSIT = "masterKeys: [{vault: {address: '$CLOSED', key: k, "
 OIDC = "issuers: [{name: a, url: '$CLOSED', clientId: c, "
 VAULT_FIELDS = [
@@ -217,6 +222,9 @@ SETTINGS: dict[tuple[str, str], list[str]] = {
         "sources: [{name: pgp, url: $PGP_SIGNED_REPO, signatures: required}]",
         "sources: [{name: acme, url: $SEALED_REPO, secrets: {keyFiles: [@]}}]",
         "sources: [{name: acme, url: $FILE_REPO, secrets: {folder: @}}]",
+        CHECKED + "tokenFile: @}}}}]",
+        CHECKED + "user: u, passwordFile: @}}}}]",
+        CHECKED + "caFile: @}}}}]",
         *(FROM_VAULT + field + "}}}]" for field in VAULT_FIELDS),
     ],
     ("server", "encryption-config"): [

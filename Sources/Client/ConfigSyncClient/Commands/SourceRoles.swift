@@ -44,7 +44,7 @@ package struct SourceRoles: Sendable {
         try await client.giveRole(grant.role, to: user)
       }
     }
-    try await grantMarks(to: roles.subtracting(grants.map(\.role)), with: client)
+    try await grantMirrors(to: roles.subtracting(grants.map(\.role)), with: client)
     // Users who have got a role before are shown, too.
     var holders: [String: [String]] = [:]
     for user in try await client.users().sorted() {
@@ -53,19 +53,20 @@ package struct SourceRoles: Sendable {
     return holders
   }
 
-  /// Lets the readers and consumers of an earlier call read the type marks of their prefixes.
-  private func grantMarks(to roles: Set<String>, with client: ConfigClient) async throws {
+  /// Lets the readers and consumers of an earlier call read the type marks and candidates of their prefixes.
+  private func grantMirrors(to roles: Set<String>, with client: ConfigClient) async throws {
     for role in roles.sorted() {
       guard let kind = ["reader-", "consumer-"].first(where: { role.hasPrefix($0 + "/") }) else {
         continue
       }
       let prefix: [UInt8] = Array(role.utf8.dropFirst(kind.utf8.count))
-      let marks: ClientPermission = ClientPermission(.read, .prefix(TypeMark.key(for: prefix)))
       let held: [ClientPermission] = try await client.permissions(of: role)
-      guard held.contains(ClientPermission(.read, .prefix(prefix))),
-        !held.contains(where: { $0.key == marks.key && $0.end == marks.end })
-      else { continue }
-      try await client.grant(marks, to: role)
+      guard held.contains(ClientPermission(.read, .prefix(prefix))) else { continue }
+      for start in [TypeMark.key(for: prefix), CandidateKeys.change(ofKey: prefix)] {
+        let mirror: ClientPermission = ClientPermission(.read, .prefix(start))
+        if held.contains(where: { $0.key == mirror.key && $0.end == mirror.end }) { continue }
+        try await client.grant(mirror, to: role)
+      }
     }
   }
 
@@ -78,20 +79,36 @@ package struct SourceRoles: Sendable {
       .flatMap { role, users in users.filter(operatorWithoutSecrets.contains).map { ($0, role) } }
   }
 
+  private func readable(_ prefix: String) -> [ClientPermission] {
+    [prefix, TypeMark.key(for: prefix), CandidateKeys.prefix + prefix].map { all(.read, $0) }
+  }
+
+  private func all(_ kind: ClientPermission.Kind, _ prefix: String) -> ClientPermission {
+    ClientPermission(kind, .prefix(Array(prefix.utf8)))
+  }
+
+  private func one(_ key: String) -> ClientPermission {
+    ClientPermission(.readWrite, .key(Array(key.utf8)))
+  }
+
+  private var reconcilerPermissions: [ClientPermission] {
+    let ownKey: String = String(prefix.dropLast())
+    return [
+      all(.readWrite, prefix), all(.readWrite, ReservedKeys.source(source)),
+      all(.read, ReservedKeys.sources), all(.readWrite, TypeMark.key(for: prefix)),
+      all(.readWrite, CandidateKeys.prefix + prefix),
+      all(.readWrite, ReservedKeys.consumers(of: prefix)),
+    ] + (prefix == "/" ? [] : [one(ownKey), one(CandidateKeys.prefix + ownKey)])
+  }
+
   package func grants() -> [Grant] {
-    func readable(_ prefix: String) -> [ClientPermission] {
-      [all(.read, prefix), all(.read, TypeMark.key(for: prefix))]
-    }
-    func all(_ kind: ClientPermission.Kind, _ prefix: String) -> ClientPermission {
-      ClientPermission(kind, .prefix(Array(prefix.utf8)))
-    }
-    func one(_ key: String) -> ClientPermission {
-      ClientPermission(.readWrite, .key(Array(key.utf8)))
-    }
+    // Operators can't write candidates, or they could give canaries values that no commit has.
     let controls: [ClientPermission] = [
       one(ReservedKeys.suspension(of: source)),
       all(.readWrite, ReservedKeys.rejections(of: source)),
       one(ReservedKeys.ring(of: source)),
+      one(ReservedKeys.rollout(of: source)),
+      one(ReservedKeys.decision(of: source)),
     ]
     var grants = [
       Grant(role: "root", permissions: [], users: ["root"] + admin),
@@ -100,17 +117,13 @@ package struct SourceRoles: Sendable {
         role: "configsync-protected",
         permissions: [ClientPermission(.write, .prefix(Array(ReservedKeys.prefix.utf8)))],
         users: []),
-      Grant(
-        role: "reconciler-\(source)",
-        permissions: [
-          all(.readWrite, prefix), all(.readWrite, ReservedKeys.source(source)),
-          all(.read, ReservedKeys.sources), all(.readWrite, TypeMark.key(for: prefix)),
-        ] + (prefix == "/" ? [] : [one(String(prefix.dropLast()))]), users: reconciler),
+      Grant(role: "reconciler-\(source)", permissions: reconcilerPermissions, users: reconciler),
       Grant(role: "operator-\(source)", permissions: readable("/") + controls, users: `operator`),
     ]
     if !operatorWithoutSecrets.isEmpty {
       let reads: [ClientPermission] = [
         AccessNames.secretless + "/", TypeMark.key(for: "/"), ReservedKeys.prefix,
+        AccessNames.secretless + CandidateKeys.prefix + "/",
       ].map { all(.read, $0) }
       grants.append(
         Grant(role: secretlessRole, permissions: reads + controls, users: operatorWithoutSecrets))

@@ -98,7 +98,7 @@ struct AccessPlan {
   /// source has not made; nil if there is none. Another source or an administrator may rely on it.
   func takeover(after former: AccessPolicy?, in settings: Settings) -> Diagnostic? {
     // The loss of keys says more than that of their marks.
-    for change in changes.filter({ !$0.concernsMarks }) + changes.filter(\.concernsMarks) {
+    for change in changes.filter({ !$0.concernsMirrors }) + changes.filter(\.concernsMirrors) {
       let (role, loss): (String, String)
       switch change {
       case .takeRole(let name, let user): (role, loss) = (name, "the member '\(user)'")
@@ -121,13 +121,13 @@ struct AccessPlan {
 }
 
 extension AccessPolicy {
-  /// Returns the permissions of a role, as the store has them. A role may read the type marks of the keys that
-  /// it may read.
+  /// Returns the permissions of a role, as the store has them. A role may read the type marks and candidates
+  /// of the keys that it may read.
   func ranges(of role: String) -> [KeySpan: Right] {
     var ranges: [KeySpan: Right] = Dictionary(
       (roles[role] ?? []).map { (KeySpan($0.prefix), $0.access) },
       uniquingKeysWith: { $0.joined(with: $1) })
-    for marks in ranges.readableMarks { ranges[marks] = .read }
+    for mirror in ranges.readableMirrors { ranges[mirror] = .read }
     return ranges
   }
 }

@@ -13,6 +13,8 @@ struct AppliedAccess: Sendable {
     var replaced: AccessPolicy = AccessPolicy()
     /// The roles that were removed, sorted.
     var removed: [String] = []
+    /// Nil if the record predates the grants on candidates, so that the roles must be compared again.
+    var candidateGrants: Bool? = true
   }
 
   /// A policy with at most this many roles, grants and members is always written whole.
@@ -40,7 +42,7 @@ struct AppliedAccess: Sendable {
         current.roles[role] = found.replaced.roles[role]
         current.members[role] = found.replaced.members[role]
       }
-      matchedRevision = found.authRevision
+      matchedRevision = found.candidateGrants == true ? found.authRevision : nil
     }
     policy = current
   }

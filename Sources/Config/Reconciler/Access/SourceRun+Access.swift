@@ -88,7 +88,7 @@ extension SourceRun {
       actual.soundAccess = stored.revision
       return
     }
-    if !isUnfinished, plan.onlyGrantsMarks { return try await grantMarks(plan) }
+    if !isUnfinished, plan.onlyGrantsMirrors { return try await grantMirrors(plan) }
     let record = ConfigPath(escaped: ReservedKeys.access(of: actual.source))
     let drift = [DriftedKey(path: record, revision: nil)]
     report.access = plan.differences

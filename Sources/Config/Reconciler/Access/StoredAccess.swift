@@ -43,12 +43,12 @@ public struct StoredAccess: Hashable, Sendable {
   }
 
   /// The rights of each user, for people. The role `root` is left out, as are the grants
-  /// on type marks that come with those on keys.
+  /// on type marks and candidates that come with those on keys.
   private var rights: AccessRights {
     var rights = AccessRights()
     for (role, users) in members {
       var ranges: [KeySpan: AccessPolicy.Right] = roles[role] ?? [:]
-      for marks in ranges.readableMarks where ranges[marks] == .read { ranges[marks] = nil }
+      for mirror in ranges.readableMirrors where ranges[mirror] == .read { ranges[mirror] = nil }
       for user in users {
         for (range, right) in ranges { rights.add(right, on: range.text, to: user) }
       }

@@ -4,7 +4,8 @@ extension [KeySpan: AccessPolicy.Right] {
   /// The ranges of the type marks of the keys that these permissions may read, in no order. Records have no marks.
   var readableMarks: [KeySpan] {
     compactMap { range, right in
-      guard right != .write, range.end != nil, !ReservedKeys.contains(range.start) else {
+      guard right != .write, range.end != nil, !ReservedKeys.contains(range.start), !range.isMirror
+      else {
         return nil
       }
       return KeySpan(
@@ -19,27 +20,26 @@ extension [KeySpan: AccessPolicy.Right] {
 }
 
 extension AccessChange {
-  /// True if the change grants or revokes a permission on type marks.
-  var concernsMarks: Bool {
+  /// True if the change grants or revokes a permission on type marks or candidates.
+  var concernsMirrors: Bool {
     switch self {
-    case .grant(let range, _, _), .revoke(let range, _):
-      range.start.starts(with: TypeMark.prefix.utf8)
+    case .grant(let range, _, _), .revoke(let range, _): range.isMirror
     default: false
     }
   }
 }
 
 extension AccessPlan {
-  /// True if the roles only lack their grants on type marks, as after an upgrade.
-  var onlyGrantsMarks: Bool {
+  /// True if the roles only lack their grants on type marks and candidates, as after an upgrade.
+  var onlyGrantsMirrors: Bool {
     differences.isEmpty
-      && changes.allSatisfy { if case .grant = $0 { $0.concernsMarks } else { false } }
+      && changes.allSatisfy { if case .grant = $0 { $0.concernsMirrors } else { false } }
   }
 }
 
 extension SourceRun {
-  /// Adds the missing grants on type marks. That is no drift, so it is neither reported nor recorded as such.
-  mutating func grantMarks(_ plan: AccessPlan) async throws {
+  /// Adds the missing grants on type marks and candidates. That is neither reported nor recorded as drift.
+  mutating func grantMirrors(_ plan: AccessPlan) async throws {
     guard !options.plansAhead else { return }
     let transaction: StoreTransaction = StoreTransaction(
       fences: actual.fences, puts: [], deletes: [], access: try plan.edit(of: actual.source))

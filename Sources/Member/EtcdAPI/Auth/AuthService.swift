@@ -226,15 +226,25 @@ struct AuthService: Sendable {
     _ request: Etcdserverpb_AuthRoleGrantPermissionRequest, _ session: Session
   ) async throws -> Etcdserverpb_AuthRoleGrantPermissionResponse {
     try await checkMayManage(session)
-    try await change(try AuthChange(request), session)
+    try await changePermission(try AuthChange(request), session)
     return .with { $0.header = header }
   }
 
   private func revoke(
     _ request: Etcdserverpb_AuthRoleRevokePermissionRequest, _ session: Session
   ) async throws -> Etcdserverpb_AuthRoleRevokePermissionResponse {
-    try await change(AuthChange(request), session)
+    try await changePermission(AuthChange(request), session)
     return .with { $0.header = header }
+  }
+
+  /// Narrows the role's permission on candidates first, or it would outlive the one on the live keys.
+  private func changePermission(_ wanted: AuthChange, _ session: Session) async throws {
+    try base.checkVoter()
+    try await base.member.readBarrier()
+    if let first: AuthChange = base.member.store.auth.narrowingCandidates(before: wanted) {
+      try await change(first, session)
+    }
+    try await change(wanted, session)
   }
 }
 

@@ -3,7 +3,7 @@
 // it is a permission on keys that don't exist. So a route that does not mask values refuses the role.
 
 extension Permission {
-  private static let secretlessPrefix: [UInt8] = Array(".nosecrets:".utf8)
+  static let secretlessPrefix: [UInt8] = Array(".nosecrets:".utf8)
 
   /// The range that this permission opens without its secrets; nil for an ordinary permission.
   var secretlessRange: KeyRange? {

@@ -1,0 +1,39 @@
+import ConfigModel
+package import Reconciler
+
+/// The settings for a source's rollouts in the reconciler's config file.
+package struct RolloutConfig: Sendable {
+  /// The allowed values of `selectionTTL`. etcd grants no shorter lease.
+  package static let selectionTTLs: ClosedRange<Duration> = .seconds(2) ... .seconds(86_400)
+
+  var settings: RolloutSettings?
+  var checks: [String: PrometheusCheck] = [:]
+  /// Nil for the default.
+  package var selectionTTL: Duration?
+
+  package init() {}
+
+  /// The options for a reconciler.
+  package var options: RolloutOptions {
+    var options: RolloutOptions = RolloutOptions()
+    options.settings = settings
+    options.selectionTTL = selectionTTL ?? options.selectionTTL
+    options.checks = checks.mapValues { (check: PrometheusCheck) -> RolloutCheck in
+      RolloutCheck(delay: check.delay, interval: check.interval) { request in
+        await check.reading(for: request) { try await check.server.values(of: $0) }
+      }
+    }
+    return options
+  }
+
+  /// Reads the files that the checks name, so that a mistake shows at startup and not in a rollout.
+  package func checkFiles() throws(DaemonError) {
+    for (name, check) in checks.sorted(by: { $0.key < $1.key }) {
+      do {
+        try check.server.checkFiles()
+      } catch {
+        throw DaemonError("the check '\(name)' can't run: \(error)")
+      }
+    }
+  }
+}
