@@ -138,6 +138,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   public var freezeOverride: Override?
   /// The branch that the reconciler followed; nil if it is unknown.
   public var branch: String?
+  /// The source's directory in the repository; nil for the root.
+  public var directory: String?
   public var counts: Counts
   /// The store revisions that earlier applications of the same commit made, ascending. Only the
   /// newest `earlierLimit` are kept.
@@ -189,7 +191,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
 
   private enum CodingKeys: String, CodingKey {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
-      secrets, changes, lineage
+      secrets, changes, lineage, rollout, directory
   }
 
   public init(from decoder: any Decoder) throws {
@@ -200,6 +202,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     signer = try container.decodeIfPresent(String.self, forKey: .signer)
     freezeOverride = try container.decodeIfPresent(Override.self, forKey: .freezeOverride)
     branch = try container.decodeIfPresent(String.self, forKey: .branch)
+    directory = try container.decodeIfPresent(String.self, forKey: .directory)
+    rollout = try container.decodeIfPresent(RolloutOutcome.self, forKey: .rollout)
     counts = try container.decode(Counts.self, forKey: .counts)
     earlier = try container.decodeIfPresent([Int64].self, forKey: .earlier)
     credits = try container.decodeIfPresent([Credit].self, forKey: .credits)
@@ -217,6 +221,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encode(signer, forKey: .signer)
     try container.encodeIfPresent(freezeOverride, forKey: .freezeOverride)
     try container.encodeIfPresent(branch, forKey: .branch)
+    try container.encodeIfPresent(directory, forKey: .directory)
+    try container.encodeIfPresent(rollout, forKey: .rollout)
     try container.encode(counts, forKey: .counts)
     try container.encodeIfPresent(earlier, forKey: .earlier)
     try container.encodeIfPresent(credits, forKey: .credits)

@@ -4,7 +4,7 @@ public struct SourceTree: Sendable {
   public enum Kind: Hashable, Sendable { case file, symlink, submodule }
 
   public struct File: Sendable {
-    /// The path from the root of the repository, separated by `/`.
+    /// The path from the source's directory, separated by `/`.
     public var path: String
     public var kind: Kind
     /// The id of the file's content; nil if it is unknown. Files with equal ids have equal bytes.
@@ -26,6 +26,21 @@ public struct SourceTree: Sendable {
     public func bytes() throws -> [UInt8] { try load() }
   }
 
+  /// The part of a repository above a source's directory that affects the files in it.
+  package struct Enclosure: Sendable {
+    /// The directory's path from the repository root, with a trailing slash.
+    package var prefix: String
+    /// The .gitattributes files above the directory, with paths from the repository root.
+    package var attributes: [File]
+
+    package init(prefix: String, attributes: [File]) {
+      self.prefix = prefix
+      self.attributes = attributes
+    }
+  }
+
+  /// The surroundings of a directory; nil for a whole repository, or if nothing above affects the files.
+  package var enclosure: Enclosure?
   /// The files, sorted by the bytes of their paths.
   private let byPath: SortedMap<ConfigPath, File>
   /// The length of all paths together, in bytes.
@@ -102,7 +117,9 @@ extension SourceTree {
       let isThere = (byPath[change.key] == nil ? 0 : 1, change.value == nil ? 0 : 1)
       return sum + (isThere.1 - isThere.0) * change.key.text.utf8.count
     }
-    return SourceTree(byPath.applying(keys), pathBytes: pathBytes + growth)
+    var tree: SourceTree = SourceTree(byPath.applying(keys), pathBytes: pathBytes + growth)
+    tree.enclosure = enclosure
+    return tree
   }
 
   /// Returns the files that may differ between the trees, sorted by path. A file without an object

@@ -71,7 +71,8 @@ public struct ReconcilerDaemon: Sendable {
         secrets: entry.secrets, interval: entry.interval, stallTimeout: stallTimeout, logger: logger
       ) {
         try opener.open(
-          entry.url, branch: entry.branch, history: entry.history, with: entry.credentials,
+          entry.url, branch: entry.branch, directory: entry.directory, history: entry.history,
+          with: entry.credentials,
           trusting: signers)
       }
     }
@@ -148,7 +149,10 @@ public struct ReconcilerDaemon: Sendable {
       }
       var entry = WebhookEndpoint.Hook(
         source: source.name, verifier: verifier, doorbell: source.doorbell)
-      entry.checkers = checkers.filter { $0.source.name == source.name }.map(\.doorbell)
+      let names: Set<String> = file.sourcesNotified(byHookOf: source.name)
+      entry.checkers = checkers.filter { names.contains($0.source.name) }.map(\.doorbell)
+      entry.siblings = followed.filter { $0.name != source.name && names.contains($0.name) }.map(
+        \.doorbell)
       return entry
     }
     return WebhookEndpoint(hooks, now: ReconcilerClock.system.now)

@@ -15,6 +15,8 @@ public enum GitError: Error, Hashable, Sendable, CustomStringConvertible {
   case uncommittedChanges(paths: [String])
   case conflicts(commit: String, paths: [String])
   case noIdentity
+  /// The directory of a source is missing, or has no configsync.yaml.
+  case noSource(directory: String)
   case failed(operation: String, reason: String)
 
   public var description: String {
@@ -39,6 +41,9 @@ public enum GitError: Error, Hashable, Sendable, CustomStringConvertible {
     case .conflicts(let commit, let paths):
       "reverting \(commit) conflicts with later changes to \(GitError.list(paths)). Revert "
         + "the later commits first, or use rollback --to to restore an entire earlier state"
+    case .noSource(let directory):
+      "the repository has no '\(directory)/configsync.yaml'. A source's path is relative to the "
+        + "repository root, and can't go through a symbolic link or a submodule"
     case .noIdentity:
       "no Git identity is configured: set user.name and user.email with 'git config'"
     case .failed(let operation, let reason): "can't \(operation): \(reason)"

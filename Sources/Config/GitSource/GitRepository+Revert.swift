@@ -14,7 +14,7 @@ extension GitRepository {
   private static let signingDeadline = Duration.seconds(120)
 
   /// Prepares a commit that undoes one commit of the current branch, as `git revert` does. The
-  /// branch and the working tree stay as they are.
+  /// branch, the working tree and the files outside `directory` stay as they are.
   ///
   /// - Throws: `.conflicts` with the paths if later commits changed the same lines,
   ///   `.missingParent` for the first commit, and `.uncommittedChanges`.
@@ -24,7 +24,7 @@ extension GitRepository {
     try checkCleanWorkingTree()
     let head = try resolve("HEAD")
     let tree = try withRepository { repository throws(GitError) in
-      var tree = try GitRepository.revertedTree(
+      var tree = try revertedTree(
         commit, isMerge: facts.parents.count > 1, onto: head, in: repository)
       return GitRepository.hexadecimal(&tree)
     }
@@ -33,16 +33,21 @@ extension GitRepository {
       message: "Revert \"\(facts.subject)\"\n\nThis reverts commit \(commit).\n")
   }
 
-  /// Prepares a commit that gives the current branch all files of an earlier commit again.
+  /// Prepares a commit that gives the current branch an earlier commit's files in `directory` again.
   ///
   /// - Throws: `.uncommittedChanges` if the working tree has any.
   public func restoring(_ commit: CommitID) throws(GitError) -> Undoing {
     let facts = try facts(of: commit)
     try checkCleanWorkingTree()
     let head = try resolve("HEAD")
+    let tree: String = try withRepository { repository throws(GitError) in
+      if directory.isRoot { return facts.tree }
+      var tree = try restoredDirectory(of: commit, onto: head, in: repository)
+      return GitRepository.hexadecimal(&tree)
+    }
     return Undoing(
-      tree: facts.tree, parent: head,
-      changesNothing: try self.facts(of: head).tree == facts.tree,
+      tree: tree, parent: head,
+      changesNothing: try self.facts(of: head).tree == tree,
       message: "Roll back to \"\(facts.subject)\"\n\nThis restores the state of commit \(commit).\n"
     )
   }
@@ -127,18 +132,21 @@ extension GitRepository {
     }
   }
 
-  static func revertedTree(
+  func revertedTree(
     _ commit: CommitID, isMerge: Bool, onto head: CommitID, in repository: OpaquePointer
   ) throws(GitError) -> git_oid {
-    try withCommit(commit, in: repository) { undone throws(GitError) in
-      try withCommit(head, in: repository) { current throws(GitError) in
+    guard directory.isRoot else {
+      return try revertedDirectory(of: commit, onto: head, in: repository)
+    }
+    return try GitRepository.withCommit(commit, in: repository) { undone throws(GitError) in
+      try GitRepository.withCommit(head, in: repository) { current throws(GitError) in
         var index: OpaquePointer?
         try check(
           git_revert_commit(&index, repository, undone, current, isMerge ? 1 : 0, nil),
           "revert \(commit.short)")
         defer { git_index_free(index) }
         if git_index_has_conflicts(index) == 1 {
-          throw .conflicts(commit: commit.short, paths: conflicts(in: index))
+          throw .conflicts(commit: commit.short, paths: GitRepository.conflicts(in: index))
         }
         var tree = git_oid()
         try check(git_index_write_tree_to(&tree, index, repository), "write the tree")

@@ -28,7 +28,7 @@ struct RecentTree: Sendable {
 
 extension GitRepository {
   /// An entry of one tree object.
-  private struct Entry: Hashable {
+  struct Entry: Hashable {
     enum Kind { case file, symlink, submodule, folder }
     var name: String
     var id: String
@@ -70,14 +70,28 @@ extension GitRepository {
     var new: Entry?
   }
 
-  /// Returns the files of a commit. Their bytes are read on demand.
+  /// Returns the files of a commit in `directory`; none if it lacks that. Their bytes are read on demand.
   ///
   /// - Complexity: O(entries of the folders that differ from the tree that was read last); O(*n*)
   ///   in files if there is none.
   public func tree(of commit: CommitID) throws(GitError) -> SourceTree {
-    let root = try withRepository { repository throws(GitError) in
-      try GitRepository.rootTree(of: commit, in: repository)
+    let (root, attributes) = try withRepository { repository throws(GitError) in
+      (
+        try directoryTree(of: commit, in: repository),
+        try enclosingAttributes(of: commit, in: repository)
+      )
     }
+    guard let root else { return SourceTree([]) }
+    var tree: SourceTree = try tree(withID: root)
+    if !attributes.isEmpty {
+      var files: [SourceTree.File] = []
+      for (path, entry) in attributes { files.append(try file(entry, at: path)) }
+      tree.enclosure = SourceTree.Enclosure(prefix: directory.prefix, attributes: files)
+    }
+    return tree
+  }
+
+  private func tree(withID root: String) throws(GitError) -> SourceTree {
     let recent = recentTrees.withLock { $0 }
     if let known = recent.last(where: { $0.root == root }) { return known.tree }
     let tree: SourceTree
@@ -104,15 +118,20 @@ extension GitRepository {
       defer { git_odb_free(database) }
       var missing: Set<String> = []
       var budget = TreeBudget(treeLimits)
-      let root = try GitRepository.rootTree(of: commit, in: repository)
-      try GitRepository.walk(root, under: "", depth: 0, in: repository, &budget) { _, entry in
+      var entries: [Entry] = try enclosingAttributes(of: commit, in: repository).map(\.entry)
+      if let root = try directoryTree(of: commit, in: repository) {
+        try GitRepository.walk(root, under: "", depth: 0, in: repository, &budget) {
+          entries.append($1)
+        }
+      }
+      for entry in entries {
         var id = git_oid()
         git_oid_fromstr(&id, entry.id)
         // `NO_REFRESH`: libgit2 would otherwise search the disk for new packs at each missing
         // object.
         guard entry.kind != .submodule,
           git_odb_exists_ext(database, &id, GIT_ODB_LOOKUP_NO_REFRESH.rawValue) == 0
-        else { return }
+        else { continue }
         missing.insert(entry.id)
       }
       return missing
@@ -175,9 +194,8 @@ extension GitRepository {
     from old: CommitID?, to new: CommitID
   ) throws(GitError) -> [TreeChange] {
     let roots = try withRepository { repository throws(GitError) in
-      let before: String? =
-        if let old { try GitRepository.rootTree(of: old, in: repository) } else { nil }
-      return (before, try GitRepository.rootTree(of: new, in: repository))
+      let before: String? = if let old { try directoryTree(of: old, in: repository) } else { nil }
+      return (before, try directoryTree(of: new, in: repository))
     }
     return try entryChanges(from: roots.0, to: roots.1).map { change in
       TreeChange(
@@ -188,7 +206,7 @@ extension GitRepository {
 
   /// Returns the differences between two tree objects, sorted by the bytes of the path.
   private func entryChanges(
-    from old: String?, to new: String
+    from old: String?, to new: String?
   ) throws(GitError) -> [EntryChange] {
     let changes = try withRepository { repository throws(GitError) in
       var changes: [EntryChange] = []
@@ -250,7 +268,7 @@ extension GitRepository {
     }
   }
 
-  private static func rootTree(
+  static func rootTree(
     of commit: CommitID, in repository: OpaquePointer
   ) throws(GitError) -> String {
     try withCommit(commit, in: repository) { hexadecimal(git_commit_tree_id($0)) }
@@ -273,7 +291,7 @@ extension GitRepository {
     }
   }
 
-  private static func entries(
+  static func entries(
     of tree: String, in repository: OpaquePointer
   ) throws(GitError) -> [Entry] {
     var oid = git_oid()

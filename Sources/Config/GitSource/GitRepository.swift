@@ -9,6 +9,8 @@ import Synchronization
 /// fetching what a partial clone lacks run the program `git`.
 public final class GitRepository: Sendable {
   public let path: String
+  /// The directory whose files are read and rolled back. Their paths are relative to it.
+  public let directory: SourceDirectory
   let objects: GitObjects
   /// The trees that were read last, newest at the end. `tree(of:)` derives the next one from the
   /// newest.
@@ -35,11 +37,14 @@ public final class GitRepository: Sendable {
   /// Opens a repository, bare or with a working tree.
   ///
   /// - Parameter location: a path or a `file://` URL.
-  public convenience init(_ location: String) throws(GitError) {
-    try self.init(location, treeLimits: TreeLimits())
+  public convenience init(_ location: String, directory: SourceDirectory = .root) throws(GitError) {
+    try self.init(location, directory: directory, treeLimits: TreeLimits())
   }
 
-  init(_ location: String, treeLimits: TreeLimits) throws(GitError) {
+  init(_ location: String, directory: SourceDirectory = .root, treeLimits: TreeLimits)
+    throws(GitError)
+  {
+    self.directory = directory
     self.treeLimits = treeLimits
     precondition(GitRepository.library > 0, "libgit2 starts")
     var path = location

@@ -26,7 +26,13 @@ extension GitRepository {
       throw .failed(
         operation: "read the working tree", reason: "the repository is bare; specify a revision")
     }
-    let tracked = try trackedFiles()
+    // Git takes a symbolic link or a submodule on the way for a file.
+    for prefix in (directory.enclosingPrefixes + [directory.prefix]).dropFirst() {
+      guard FileStatus(path: root + prefix.dropLast())?.kind == .directory,
+        FileStatus(path: root + prefix + ".git") == nil
+      else { return SourceTree([]) }
+    }
+    let tracked = try trackedFiles().filter { directory.relative($0.path) != nil }
     var files: [SourceTree.File] = []
     for entry in tracked {
       if let file = file(at: entry.path, in: root) {
@@ -41,8 +47,16 @@ extension GitRepository {
     }
     // `ConfigPath` compares bytes, while `String` takes canonically equivalent names for equal.
     let known = Set(tracked.map { ConfigPath(escaped: $0.path) })
-    try collect(root, under: "", depth: 0, without: known, into: &files)
-    return SourceTree(files)
+    try collect(root, under: directory.prefix, depth: 0, without: known, into: &files)
+    for index in files.indices { files[index].path = directory.relative(files[index].path) ?? "" }
+    var tree: SourceTree = SourceTree(files)
+    let attributes = directory.enclosingPrefixes.compactMap {
+      file(at: $0 + ".gitattributes", in: root)
+    }
+    if !attributes.isEmpty {
+      tree.enclosure = SourceTree.Enclosure(prefix: directory.prefix, attributes: attributes)
+    }
+    return tree
   }
 
   private static func submodule(at path: String) -> SourceTree.File {

@@ -7,6 +7,9 @@ public import Records
 public protocol ConfigSource: Sendable {
   /// The name of the followed branch; nil if unknown, as for a single commit.
   var branch: String? { get }
+  /// The source's directory in the repository; nil for the root, which is the default. The history leaves
+  /// out commits that change only other directories.
+  var directory: String? { get }
   /// True if the followed branch is known to be the remote's default branch.
   var followsDefaultBranch: Bool { get }
   /// Fetches new commits. If that fails, the commits fetched before remain available.
@@ -76,6 +79,8 @@ extension ConfigTarget {
 
 extension ConfigSource {
   public var followsDefaultBranch: Bool { false }
+
+  public var directory: String? { nil }
 
   public func closeFiles() {}
 

@@ -15,6 +15,8 @@ struct MemberSourceOptions: ParsableArguments {
   @Option(name: .customLong("source"), help: .hidden)
   var formerRepo = environment("SOURCE", "")
 
+  @Option(help: SourceDirectory.help) var path: SourceDirectory = .root
+
   @Option(help: "The branch, tag or commit to follow in --repo.")
   var rev: String?
 
@@ -37,6 +39,7 @@ struct MemberSourceOptions: ParsableArguments {
     guard url.isEmpty || sourceConfig.isEmpty else {
       throw ValidationError("--repo and --source-config can't be combined")
     }
+    guard path.isRoot || !url.isEmpty else { throw ValidationError("--path requires --repo") }
     guard sourceUser.isEmpty == sourcePasswordFile.isEmpty else {
       throw ValidationError("--source-user and --source-password-file must be used together")
     }
@@ -55,7 +58,8 @@ struct MemberSourceOptions: ParsableArguments {
   func sources() throws -> DaemonFile {
     guard sourceConfig.isEmpty else { return try DaemonSettings.read(sourceConfig) }
     return url.isEmpty
-      ? DaemonFile() : DaemonFile(repository: url, branch: rev ?? formerRev, name: nil)
+      ? DaemonFile()
+      : DaemonFile(repository: url, branch: rev ?? formerRev, directory: path, name: nil)
   }
 
   private func open(in folder: String, logger: Logger) throws -> MemberReconciler.Opened {
@@ -67,7 +71,7 @@ struct MemberSourceOptions: ParsableArguments {
       return (daemon, credentials)
     }
     let opened = try opener.open(
-      url, branch: rev ?? formerRev, history: .head, with: GitCredentials(),
+      url, branch: rev ?? formerRev, directory: path, history: .head, with: GitCredentials(),
       trusting: TrustedSigners())
     var file = DaemonFile()
     file.sources = [DaemonFile.Source(name: "default", url: url)]

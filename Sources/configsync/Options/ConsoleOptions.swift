@@ -1,6 +1,7 @@
 import ArgumentParser
 import Console
 import Daemon
+import GitSource
 import Identity
 
 /// Flags for the web console.
@@ -60,9 +61,10 @@ struct ConsoleOptions: ParsableArguments {
 
 extension DaemonFile {
   /// Creates the file of one repository. With an empty name, its configsync.yaml names the source.
-  init(repository url: String, branch: String, name: String?) {
+  init(repository url: String, branch: String, directory: SourceDirectory, name: String?) {
     self.init()
     sources = [Source(name: name ?? "", url: url)]
     sources[0].branch = branch
+    sources[0].directory = directory
   }
 }

@@ -1,17 +1,31 @@
-import ArgumentParser
+public import ArgumentParser
 import CacheStorage
 import Compiler
 import ConfigModel
-import GitSource
+import Foundation
+public import GitSource
 
-/// Flag `--repo` of commands that read a local repository.
+extension SourceDirectory: ExpressibleByArgument {
+  public init?(argument: String) { self.init(argument) }
+
+  public var defaultValueDescription: String { path ?? "." }
+
+  /// The help of `--path`.
+  static var help: ArgumentHelp {
+    ArgumentHelp("The source's directory, relative to the repository root.", valueName: "directory")
+  }
+}
+
+/// Flags `--repo` and `--path` of commands that read a local repository.
 struct RepositoryOptions: ParsableArguments {
   @Option(help: "The Git repository: a path or a file:// URL.")
   var repo = environment("REPO", ".")
 
+  @Option(help: SourceDirectory.help) var path: SourceDirectory = .root
+
   func open() throws -> GitRepository {
     do {
-      return try GitRepository(repo)
+      return try GitRepository(repo, directory: path)
     } catch {
       throw CommandFailure(.unknown, error.description)
     }
@@ -28,11 +42,38 @@ struct FolderOptions: ParsableArguments {
   func open() throws -> GitRepository {
     var repository = repository
     if let folder { repository.repo = folder }
-    return try repository.open()
+    let opened: GitRepository = try repository.open()
+    if opened.directory.isRoot { noteNestedSource(at: repository.repo, in: opened) }
+    return opened
+  }
+
+  /// Points to `--path` if the user has named a source's directory, since Git then finds the whole repository.
+  private func noteNestedSource(at location: String, in repository: GitRepository) {
+    let given: String = URL(fileURLWithPath: location).resolvingSymlinksInPath().path + "/"
+    guard let root: String = repository.workingDirectory, given.hasPrefix(root), given != root,
+      FileManager.default.fileExists(atPath: given + Settings.fileName)
+    else { return }
+    let path: String = String(given.dropFirst(root.count).dropLast())
+    printError(
+      "configsync: note: reading the whole repository. For the source in this directory, pass "
+        + "--path \(printableLine(path))")
   }
 }
 
 extension GitRepository {
+  /// Returns the tree of a revision or the working tree, in which the source's directory must exist.
+  ///
+  /// - Throws: `CommandFailure` with exit code 2.
+  func sourceTree(at revision: String?) async throws -> SourceTree {
+    let tree: SourceTree = try await tree(at: revision)
+    do {
+      try requireSettings(in: tree)
+    } catch {
+      throw CommandFailure(.unknown, error.description)
+    }
+    return tree
+  }
+
   /// Returns the tree of a revision, or the working tree if the revision is nil.
   ///
   /// - Throws: `CommandFailure` with exit code 2.

@@ -40,12 +40,14 @@ final class CommitPrinter: Sendable {
   private func show(_ errors: [Diagnostic], of commit: CommitID) {
     // If the tree can't be read, the errors are printed without their source lines.
     let tree = try? repository.tree(of: commit)
-    let renderer = HumanRenderer(style) { path in
-      guard let file = tree?.file(at: path), file.byteCount <= CompilerLimits.fileBytes else {
+    let renderer = HumanRenderer(style) { [repository] path in
+      guard let path: String = repository.directory.relative(path), let file = tree?.file(at: path),
+        file.byteCount <= CompilerLimits.fileBytes
+      else {
         return nil
       }
       return try? file.bytes()
     }
-    printError(renderer.render(errors))
+    printError(renderer.render(errors.map(repository.directory.qualified)))
   }
 }

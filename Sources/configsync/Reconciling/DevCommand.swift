@@ -129,7 +129,8 @@ struct DevCommand: AsyncParsableCommand {
         "http://\(listenHost):\(port + 2 * members)", true
       )
     }
-    var file = DaemonFile(repository: path, branch: "HEAD", name: arguments.name)
+    var file = DaemonFile(
+      repository: path, branch: "HEAD", directory: repository.path, name: arguments.name)
     file.sources[0].interval = interval.duration
     var settings = try flags.settings(in: dataDir) { file }
     settings?.takesAnyPort = console.listenConsole.isEmpty

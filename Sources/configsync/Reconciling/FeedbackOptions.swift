@@ -65,10 +65,13 @@ struct FeedbackOptions: ParsableArguments {
       if let statusForge, let statusTokenFile {
         let address = try StatusAddress(
           statusForge, api: statusApi, repository: statusRepository, ofRepositoryAt: source.url)
+        // Unnamed sources of one repository must not overwrite each other's statuses.
+        let name: String =
+          source.name == "default" ? source.directory.path ?? source.name : source.name
         destinations.append(
           FeedbackDestination(
             source: source.name,
-            address: .status(address, context: FeedbackDestination.context(of: source.name)),
+            address: .status(address, context: FeedbackDestination.context(of: name)),
             secretFile: statusTokenFile))
         if let statusPullRequests { destinations[0].pullRequests = statusPullRequests }
       }

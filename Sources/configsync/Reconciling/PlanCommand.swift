@@ -115,7 +115,7 @@ struct PlanCommand: AsyncParsableCommand {
           try await SourceReconciler(
             source: source, target: NoTarget(), clock: .system, cache: cache,
             secrets: secrets.access(beside: nil)
-          ).plan(options, after: try source.repository.resolve(base))
+          ).plan(options, after: try await source.resolve(base))
         }
       }
     } catch let error as ReconcileError {

@@ -84,6 +84,10 @@ struct RunCommand: AsyncParsableCommand {
       throw ValidationError("--stall-timeout must be between 1s and 24h")
     }
     if config != nil {
+      guard repository.path.isRoot else {
+        throw ValidationError(
+          "--path can't be used with --config; set 'path' for each source in the config file")
+      }
       guard secrets.isEmpty else {
         throw ValidationError(
           "secret flags can't be used with --config; set 'secrets' for each source in the "
@@ -154,6 +158,7 @@ struct RunCommand: AsyncParsableCommand {
     var file = DaemonFile()
     var source = DaemonFile.Source(name: arguments.name ?? "default", url: repository.repo)
     source.branch = formerRev ?? rev
+    source.directory = repository.path
     source.interval = interval.duration
     source.credentials = repository.credentials
     source.requiresSignatures = arguments.requireSignatures

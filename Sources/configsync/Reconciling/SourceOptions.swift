@@ -9,6 +9,8 @@ struct SourceOptions: ParsableArguments {
   @Option(help: "The Git repository: a path, or a URL (https, ssh, git, file).")
   var repo = environment("REPO", ".")
 
+  @Option(help: SourceDirectory.help) var path: SourceDirectory = .root
+
   @OptionGroup var git: GitCredentialOptions
 
   @Option(
@@ -38,7 +40,8 @@ struct SourceOptions: ParsableArguments {
   ) throws -> GitConfigSource {
     do {
       return try opener.open(
-        repo, branch: branch, history: history, with: credentials, trusting: signers)
+        repo, branch: branch, directory: path, history: history, with: credentials,
+        trusting: signers)
     } catch {
       throw CommandFailure(.unknown, "\(error)")
     }

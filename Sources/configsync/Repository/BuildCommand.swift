@@ -3,6 +3,7 @@ import Compiler
 import ConfigModel
 import Daemon
 import Foundation
+import GitSource
 import Sidecar
 
 struct BuildCommand: AsyncParsableCommand {
@@ -48,7 +49,8 @@ struct BuildCommand: AsyncParsableCommand {
     judged.noteMissingParent()
     let (tree, compilation) = (judged.tree, judged.compilation)
     guard let keySpace = compilation.keySpace else {
-      printError(render(compilation, of: tree, color.style(of: STDERR_FILENO)))
+      printError(
+        render(compilation, of: tree, in: repository.directory, color.style(of: STDERR_FILENO)))
       throw CommandFailure(.no, "the configuration is invalid; nothing was built")
     }
     if let explain { return try show(explanationOf: explain, in: tree, compilation) }

@@ -39,6 +39,10 @@ struct DiffCommand: AsyncParsableCommand {
     let from = ends.map { String(range[..<$0.lowerBound]) } ?? range
     let to = ends.map { String(range[$0.upperBound...]) } ?? ""
     let (repository, cache) = (try repository.open(), try cache.makeCache())
+    // The old side may be from before the directory was created.
+    if !repository.directory.isRoot {
+      _ = try await repository.sourceTree(at: to.isEmpty ? nil : to)
+    }
     let (old, new) = try await ProgressLine.counting(cache) {
       (
         try await compile(from.isEmpty ? "HEAD" : from, of: repository, cache),
@@ -47,7 +51,9 @@ struct DiffCommand: AsyncParsableCommand {
     }
     // References may have copied such a value to any key.
     guard exposedFiles(new.diagnostics).isEmpty else {
-      printError(HumanRenderer(color.style(of: STDERR_FILENO)) { _ in nil }.render(new.diagnostics))
+      printError(
+        HumanRenderer(color.style(of: STDERR_FILENO)) { _ in nil }.render(
+          new.diagnostics.map(repository.directory.qualified)))
       throw CommandFailure(
         .no, "\(to.isEmpty ? "the working tree" : to) is invalid; nothing was compared")
     }
@@ -65,7 +71,9 @@ struct DiffCommand: AsyncParsableCommand {
     case .markdown: table(diff, access).printMarkdown()
     }
     if !declassified.isEmpty {
-      printError(HumanRenderer(color.style(of: STDERR_FILENO)) { _ in nil }.render(declassified))
+      printError(
+        HumanRenderer(color.style(of: STDERR_FILENO)) { _ in nil }.render(
+          declassified.map(repository.directory.qualified)))
       throw CommandFailure(.no, "")
     }
     if !diff.changes.isEmpty || !access.isEmpty { throw CommandFailure(.no, "") }
@@ -112,7 +120,8 @@ struct DiffCommand: AsyncParsableCommand {
     let tree = try await repository.tree(at: revision)
     let compilation = compileValues(tree, cache: cache)
     guard let keySpace = compilation.keySpace else {
-      printError(render(compilation, of: tree, color.style(of: STDERR_FILENO)))
+      printError(
+        render(compilation, of: tree, in: repository.directory, color.style(of: STDERR_FILENO)))
       throw CommandFailure(
         .no, "\(revision ?? "the working tree") is invalid; nothing was compared")
     }
@@ -126,7 +135,8 @@ struct DiffCommand: AsyncParsableCommand {
           key: change.key.text, old: change.old?.value, new: change.new?.value,
           place: (change.new ?? change.old).map { item in
             let origin = item.origin
-            return "\(origin.file):\(origin.start.line):\(origin.start.column)"
+            return
+              "\(repository.path.prefix)\(origin.file):\(origin.start.line):\(origin.start.column)"
           }, types: TypeChange(from: change.old, to: change.new))
       }, access: access)
   }

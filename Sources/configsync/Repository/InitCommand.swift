@@ -18,15 +18,39 @@ struct InitCommand: ParsableCommand {
   @Flag(help: "Only add the editor settings and update their schemas, in an existing repository.")
   var editor: Bool = false
 
+  @Option(
+    help: ArgumentHelp(
+      "Create the source in this directory of the repository, with its own name, prefix and CI jobs.",
+      valueName: "directory"))
+  var path: SourceDirectory = .root
+
   private var files: [(String, String)] {
     let editorFiles: [(String, String)] = InitCommand.editorSchemas + [InitCommand.editorSettings]
-    return editor ? editorFiles : InitCommand.files + editorFiles + InitCommand.pipelines
+    guard let nested: NestedStarter = NestedStarter(in: path) else {
+      return editor ? editorFiles : InitCommand.files + editorFiles + InitCommand.pipelines
+    }
+    return editor
+      ? nested.placed(editorFiles)
+      : nested.placed(InitCommand.files + editorFiles) + nested.pipelines
+  }
+
+  func validate() throws {
+    guard path.isRoot || NestedStarter(in: path) != nil else {
+      throw ValidationError(
+        "--path may only contain letters, digits and . _ - /, and must begin with a letter or digit"
+      )
+    }
   }
 
   func run() throws {
     let root = URL(fileURLWithPath: directory)
-    guard !editor || FileManager.default.fileExists(atPath: root.path + "/configsync.yaml") else {
-      throw CommandFailure(.unknown, "there is no configsync.yaml in '\(directory)'")
+    guard
+      !editor
+        || FileManager.default.fileExists(atPath: root.path + "/" + path.prefix + "configsync.yaml")
+    else {
+      throw CommandFailure(
+        .unknown, "there is no configsync.yaml in '\(directory)\(path.path.map { "/" + $0 } ?? "")'"
+      )
     }
     do {
       try FileManager.default.createDirectory(at: root, withIntermediateDirectories: true)
@@ -34,7 +58,10 @@ struct InitCommand: ParsableCommand {
       for (path, content) in files {
         let url = root.appendingPathComponent(path)
         let exists: Bool = FileManager.default.fileExists(atPath: url.path)
-        guard !exists || (editor && InitCommand.editorSchemas.contains { $0.0 == path }) else {
+        guard
+          !exists
+            || (editor && InitCommand.editorSchemas.contains { self.path.prefix + $0.0 == path })
+        else {
           print("kept     \(path)")
           continue
         }
@@ -52,6 +79,9 @@ struct InitCommand: ParsableCommand {
     }
     guard !editor else { return }
     let enter = directory == "." ? "" : "cd \(directory) && "
+    if let nested: NestedStarter = NestedStarter(in: path) {
+      return print(nested.advice(after: enter))
+    }
     print(
       """
 

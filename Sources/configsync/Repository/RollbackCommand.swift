@@ -33,6 +33,12 @@ struct RollbackCommand: AsyncParsableCommand {
   @Option(help: "The Git repository: a path or a URL.")
   var repo: String = environment("REPO", ".")
 
+  @Option(
+    help: ArgumentHelp(
+      "The source's directory, relative to the repository root. Other directories are not changed.",
+      valueName: "directory"))
+  var path: SourceDirectory = .root
+
   @Argument(help: "The commit or revision to revert.")
   var commit: String?
 
@@ -85,7 +91,7 @@ struct RollbackCommand: AsyncParsableCommand {
       throw CommandFailure(
         .unknown, "--branch requires --repo to be a URL; in a clone, check out the branch instead")
     }
-    let repository: GitRepository = try GitRepository(repo)
+    let repository: GitRepository = try GitRepository(repo, directory: path)
     let applied: AppliedCommit? = try await appliedCommit(in: repository)
     guard let written = try await write(applied, in: repository) else { return }
     try repository.advance(to: written)
@@ -108,7 +114,8 @@ struct RollbackCommand: AsyncParsableCommand {
         .unknown, "--push is required when --repo is a URL, because the clone is temporary")
     }
     let credentials: GitCredentials? = git.credentials == GitCredentials() ? nil : git.credentials
-    let clone: TemporaryClone = try await TemporaryClone(of: repo, with: credentials)
+    let clone: TemporaryClone = try await TemporaryClone(
+      of: repo, with: credentials, directory: path)
     let applied: AppliedCommit? = try await appliedCommit(in: clone.repository)
     try await clone.checkOut(branch ?? applied?.record.branch ?? "HEAD")
     guard let written = try await write(applied, in: clone.repository) else { return }
@@ -136,6 +143,12 @@ struct RollbackCommand: AsyncParsableCommand {
         throw CommandFailure(
           .unknown,
           "no commit was applied at revision \(revision); 'configsync log' lists the revisions")
+      }
+      guard found.record.directory == path.path else {
+        throw CommandFailure(
+          .unknown,
+          "revision \(revision) belongs to source '\(printableLine(found.source))'; pass --path "
+            + printableLine(found.record.directory ?? "."))
       }
       return found
     }
@@ -194,7 +207,7 @@ struct RollbackCommand: AsyncParsableCommand {
     throw CommandFailure(
       .no,
       "nothing was written, because the reconciler would refuse this rollback: "
-        + "\(printableLine(first.span.file)): \(printableLine(first.message)) "
+        + "\(printableLine(path.prefix + first.span.file)): \(printableLine(first.message)) "
         + "[\(first.code.rawValue)]\(more). \(advice(refusal.remedy, target: target))")
   }
 
@@ -205,7 +218,8 @@ struct RollbackCommand: AsyncParsableCommand {
     case .exemptRollbacks:
       "This rule limits the change, not its result. To exempt rollbacks from such rules, commit "
         + "'rollbacks: exempt' to configsync.yaml, then run "
-        + "'configsync rollback \(to == nil ? "" : "--to ")\(target.short)'"
+        + "'configsync rollback \(to == nil ? "" : "--to ")\(target.short)"
+        + "\(path.path.map { " --path \($0)" } ?? "")'"
     case .restoreRecentValues(let commits):
       "'rollbacks: exempt' only covers values that were live in the last \(commits) commits. "
         + "Make the change in smaller steps, or change the policy in the same commit"

@@ -2,6 +2,7 @@ import ArgumentParser
 import Compiler
 import ConfigModel
 import Foundation
+import GitSource
 
 struct TestCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -46,7 +47,12 @@ struct TestCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let results = PolicyTests.run(try await folder.open().tree(at: rev))
+    let repository: GitRepository = try folder.open()
+    var results: [PolicyTestResult] = PolicyTests.run(try await repository.sourceTree(at: rev))
+    for index in results.indices {
+      results[index].file = repository.directory.prefix + results[index].file
+      results[index].failure = results[index].failure.map(repository.directory.qualified)
+    }
     let failures = results.compactMap(\.failure)
     if let finding = failures.first(where: { $0.code == .jsonnetUnavailable }) {
       throw CommandFailure(.unknown, finding.message)

@@ -73,16 +73,20 @@ struct ValidateCommand: AsyncParsableCommand {
     let review = TreeReview(
       of: judged.tree, judged.compilation.settings, judged.compilation.keySpace)
     let compilation = reviewed(judged.compilation, review)
+    var qualified: Compilation = compilation
+    qualified.diagnostics = compilation.diagnostics.map(repository.directory.qualified)
     switch output {
-    case .json: try printJSON(JSONReport(compilation))
-    case .sarif: try printJSON(SARIFReport(compilation.diagnostics))
-    case .codequality: try printJSON(CodeQualityReport(compilation.diagnostics))
-    case .junit: print(JUnitReport.render(compilation.diagnostics), terminator: "")
+    case .json: try printJSON(JSONReport(qualified))
+    case .sarif: try printJSON(SARIFReport(qualified.diagnostics))
+    case .codequality: try printJSON(CodeQualityReport(qualified.diagnostics))
+    case .junit: print(JUnitReport.render(qualified.diagnostics), terminator: "")
     case .github:
-      print(GitHubReport.render(compilation.diagnostics), terminator: "")
+      print(GitHubReport.render(qualified.diagnostics), terminator: "")
       print(summary(of: compilation, review))
     case .text:
-      print(render(compilation, of: judged.tree, color.style()), terminator: "")
+      print(
+        render(compilation, of: judged.tree, in: repository.directory, color.style()),
+        terminator: "")
       print(summary(of: compilation, review))
       if compilation.fileCount == 0, !compilation.diagnostics.hasErrors,
         judged.tree.file(at: Settings.fileName) == nil
@@ -133,7 +137,7 @@ struct ValidateCommand: AsyncParsableCommand {
 
   private func watchForever() async throws -> Never {
     var known: WorkingTreeState?
-    guard let folder = try folder.open().workingDirectory else {
+    guard let folder = try folder.open().checkoutDirectory else {
       throw CommandFailure(.unknown, "can't watch a bare repository")
     }
     while true {
@@ -182,14 +186,16 @@ private struct WorkingTreeState: Equatable {
 
 /// Returns the findings of a compilation as text, with the source lines that they are about.
 func render(
-  _ compilation: Compilation, of tree: SourceTree, _ style: HumanRenderer.Style
+  _ compilation: Compilation, of tree: SourceTree, in directory: SourceDirectory,
+  _ style: HumanRenderer.Style
 ) -> String {
   let renderer = HumanRenderer(style) { path in
-    guard let file = tree.file(at: path), file.kind == .file,
+    guard let path: String = directory.relative(path), let file = tree.file(at: path),
+      file.kind == .file,
       file.byteCount <= CompilerLimits.fileBytes
     else { return nil }
     // An unreadable file has a finding of its own, which needs no source line.
     return try? file.bytes()
   }
-  return renderer.render(compilation.diagnostics)
+  return renderer.render(compilation.diagnostics.map(directory.qualified))
 }

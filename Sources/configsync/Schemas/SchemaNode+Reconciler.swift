@@ -61,6 +61,7 @@ extension SchemaNode {
     [
       ("name", .string("The source's name in the store.", pattern: "^[A-Za-z0-9._-]+$")),
       ("url", .string("The repository's path or URL.")),
+      ("path", .string("The source's directory in the repository. Default: the root.")),
       ("branch", .string("The branch, tag or commit to follow. Default: HEAD.")),
       ("interval", .duration("How often to poll.")),
       ("drift", drift),

@@ -2,6 +2,7 @@ import ArgumentParser
 import Compiler
 import ConfigModel
 import Daemon
+import GitSource
 import HostSystem
 import Sealing
 
@@ -38,7 +39,7 @@ struct SecretStatusCommand: AsyncParsableCommand {
     let folder = try SealingFolder(repository.open())
     let compilation = compileValues(folder.tree)
     guard let keySpace = compilation.keySpace else {
-      printError(render(compilation, of: folder.tree, .plain))
+      printError(render(compilation, of: folder.tree, in: repository.path, .plain))
       throw CommandFailure(.no, "the configuration is invalid")
     }
     var opener = keys.secretKey.isEmpty ? nil : SecretOpener(try keys.settings())

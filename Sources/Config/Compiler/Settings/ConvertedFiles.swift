@@ -31,7 +31,8 @@ final class ConvertedFiles: Sendable {
   ///
   /// - Complexity: O(*f* + *p*) in the folders above the file and the patterns of these folders.
   func filter(of path: String) -> String? {
-    known.withLock { known in
+    let path: String = (tree.enclosure?.prefix ?? "") + path
+    return known.withLock { known in
       if known.rules[""] == nil { readRules(of: "", into: &known) }
       var folder = path.utf8[...]
       // Git's order: the innermost .gitattributes wins, and within it the last line that matches.
@@ -49,9 +50,18 @@ final class ConvertedFiles: Sendable {
     }
   }
 
+  /// - Parameter folder: a path from the repository root.
+  private func attributes(in folder: String) -> SourceTree.File? {
+    let path: String = folder + ".gitattributes"
+    guard let enclosure = tree.enclosure else { return tree.file(at: path) }
+    let depth: Int = enclosure.prefix.utf8.count
+    guard folder.utf8.count >= depth else { return enclosure.attributes.first { $0.path == path } }
+    return tree.file(at: String(decoding: path.utf8.dropFirst(depth), as: UTF8.self))
+  }
+
   private func readRules(of folder: String, into known: inout Known) {
     known.rules[folder] = []
-    guard let file = tree.file(at: folder + ".gitattributes"), file.kind == .file,
+    guard let file = attributes(in: folder), file.kind == .file,
       file.byteCount <= ConvertedFiles.fileBytes,
       // An unreadable .gitattributes counts as empty. A repository that has lost it has most likely
       // lost the files beside it, too, and those are reported.

@@ -10,6 +10,7 @@ public struct GitConfigSource: ConfigSource {
   private let revision: String
   private let mirror: GitMirror?
   private let verifier: SignatureVerifier
+  private let history: DirectoryHistory
 
   /// - Parameters:
   ///   - branch: the branch, tag or commit to follow; `HEAD` is the branch that is checked out.
@@ -22,6 +23,7 @@ public struct GitConfigSource: ConfigSource {
     // As in a mirror, a tag never replaces a followed branch, nor a branch a followed tag.
     revision = repository.reference(named: branch) ?? branch
     mirror = nil
+    history = DirectoryHistory(of: repository)
     verifier = SignatureVerifier(repository, trusting: signers)
   }
 
@@ -30,6 +32,7 @@ public struct GitConfigSource: ConfigSource {
     repository = mirror.repository
     revision = "HEAD"
     self.mirror = mirror
+    history = DirectoryHistory(of: repository)
     verifier = SignatureVerifier(repository, trusting: signers)
   }
 
@@ -38,6 +41,8 @@ public struct GitConfigSource: ConfigSource {
   public var branch: String? {
     if let mirror { mirror.branch } else { repository.branchName(of: revision) }
   }
+
+  public var directory: String? { repository.directory.path }
 
   public var followsDefaultBranch: Bool {
     mirror == nil ? branch != nil && branch == repository.defaultBranch : branch == "HEAD"
@@ -60,6 +65,20 @@ public struct GitConfigSource: ConfigSource {
   }
 
   public func tip() async throws -> CommitID {
+    let latest: CommitID = try await latestCommit()
+    guard let directory else { return latest }
+    let tip: CommitID = try await nearest(to: latest)
+    try repository.requireSettings(in: try await tree(of: tip))
+    // Another clone would skip this commit if it belongs to another directory.
+    guard try !repository.shallowCommits().contains(tip) else {
+      throw GitError.failed(
+        operation: "find the latest commit of '\(directory)'",
+        reason: "the clone is shallow; run 'git fetch --unshallow'")
+    }
+    return tip
+  }
+
+  private func latestCommit() async throws -> CommitID {
     guard let mirror else { return try repository.resolve(revision) }
     guard let tip = try mirror.tip() else {
       throw await mirror.failure
@@ -87,11 +106,23 @@ public struct GitConfigSource: ConfigSource {
     return try body()
   }
 
+  /// Returns the commit that a revision names or, if that changes only other directories, the source's
+  /// latest commit before it.
   public func resolve(_ revision: String) async throws -> CommitID {
-    try await whole {
+    let named: CommitID = try await whole {
       try repository.resolve(revision)
     } unless: { _, _ in
       true
+    }
+    return try await nearest(to: named)
+  }
+
+  private func nearest(to commit: CommitID) async throws -> CommitID {
+    guard directory != nil else { return commit }
+    return try await whole {
+      try history.nearest(to: commit)
+    } unless: { nearest, cut in
+      !cut.contains(nearest)
     }
   }
 
@@ -108,9 +139,9 @@ public struct GitConfigSource: ConfigSource {
   public func facts(of commit: CommitID) async throws -> CommitFacts {
     // Newer versions of libgit2 return no parents for a commit whose parents are missing.
     try await whole {
-      try repository.facts(of: commit)
-    } unless: { _, cut in
-      !cut.contains(commit)
+      try history.facts(of: commit)
+    } unless: { facts, cut in
+      !cut.contains(commit) && (directory == nil || !facts.parents.contains(where: cut.contains))
     }
   }
 
@@ -126,7 +157,14 @@ public struct GitConfigSource: ConfigSource {
   public func firstParents(
     from tip: CommitID, until end: CommitID?, limit: Int
   ) async throws -> [CommitID] {
-    try await whole {
+    guard directory == nil else {
+      return try await whole {
+        try history.firstParents(from: tip, until: end, limit: limit)
+      } unless: { found, _ in
+        !found.isCut
+      }.commits
+    }
+    return try await whole {
       try repository.firstParents(from: tip, until: end, limit: limit)
     } unless: { commits, cut in
       commits.count == limit || !commits.contains(where: cut.contains)
@@ -146,7 +184,7 @@ public struct GitConfigSource: ConfigSource {
   ) async throws -> [CommitID] {
     // Signature checks use this list, so no commit may be missing.
     try await whole {
-      try repository.commits(reachableFrom: tip, butNotFrom: end)
+      try history.commits(reachableFrom: tip, butNotFrom: end)
     } unless: { _, _ in
       false
     }

@@ -31,7 +31,8 @@ public struct SourceOpener: Sendable {
   ///     newest commits.
   /// - Throws: `GitError` if the repository can't be opened.
   public func open(
-    _ url: String, branch: String, history: HistoryMode, with credentials: GitCredentials,
+    _ url: String, branch: String, directory: SourceDirectory = .root, history: HistoryMode,
+    with credentials: GitCredentials,
     trusting signers: TrustedSigners
   ) throws -> GitConfigSource {
     let warn = warn
@@ -41,14 +42,15 @@ public struct SourceOpener: Sendable {
           + "'refs/tags/\(branch)'")
     }
     guard let remote = try GitRemote(url) else {
-      let repository = try GitRepository(url)
+      let repository = try GitRepository(url, directory: directory)
       if repository.isBranchAndTag(branch) { warnOfSharedName() }
       return GitConfigSource(repository, branch: branch, trusting: signers)
     }
     var limits = GitMirror.Limits()
     limits.deadline = deadline
     let mirror = try GitMirror(
-      of: remote, following: branch, with: credentials, in: mirrorFolder, limits: limits,
+      of: remote, following: branch, with: credentials, in: mirrorFolder, directory: directory,
+      limits: limits,
       depth: history == .head ? ReconcileOptions.firstSyncCommits + 1 : nil,
       reportSharedName: warnOfSharedName, warn: warn)
     return GitConfigSource(mirror, trusting: signers)

@@ -27,11 +27,13 @@ package struct JudgedTree {
       // Git would commit the files that a sparse checkout leaves out.
       if repository.isSparse { try await repository.fill(head.map { [$0] } ?? []) }
       let tree = try repository.workingTree()
+      try repository.requireSettings(in: tree)
+      let commits: DirectoryHistory = DirectoryHistory(of: repository)
       var earlier = [head]
       var history = CommitHistory(by: nil) { ago in
         while earlier.count < ago {
           earlier.append(
-            try earlier[earlier.count - 1].flatMap { try repository.facts(of: $0).parents.first })
+            try earlier[earlier.count - 1].flatMap { try commits.facts(of: $0).parents.first })
         }
         return try earlier[ago - 1].map { try repository.tree(of: $0) }
       }
@@ -56,10 +58,19 @@ package struct JudgedTree {
     trusting signers: TrustedSigners = .init(), _ cache: CompileCache
   ) async throws {
     do {
-      let tip = try repository.resolve(revision)
+      let source: GitConfigSource = GitConfigSource(repository, trusting: signers)
+      let tip: CommitID = try await source.resolve(revision)
       try await repository.fill([tip])
       let tree = try repository.tree(of: tip)
-      let live = try base.map { try repository.resolve($0) }
+      try repository.requireSettings(in: tree)
+      let live: CommitID? = if let base { try await source.resolve(base) } else { nil }
+      if let live, !repository.directory.isRoot, try repository.isAncestor(tip, of: live) {
+        // The new commits belong to other directories.
+        var compilation: Compilation = compileValues(tree, cache: cache)
+        if compilation.diagnostics.hasErrors { compilation.keySpace = nil }
+        try self.init(tree, compilation)
+        return
+      }
       let cut = try repository.shallowCommits()
       if let live, !cut.isEmpty, try !repository.isAncestor(live, of: tip) {
         throw CheckoutError(
@@ -73,8 +84,7 @@ package struct JudgedTree {
         lacksParent = compilation.keySpace != nil
         return
       }
-      let review = CommitReview(
-        of: GitConfigSource(repository, trusting: signers), cache: cache, cut: cut)
+      let review = CommitReview(of: source, cache: cache, cut: cut)
       try self.init(tree, try await review.judge(tip, after: live))
     } catch let error as GitError {
       guard case .unknownRevision = error, (try? repository.shallowCommits().isEmpty) == false
@@ -131,7 +141,7 @@ package struct JudgedTree {
   /// Returns the newest commit; nil if there is none yet.
   private static func head(of repository: GitRepository) throws -> CommitID? {
     do {
-      return try repository.resolve()
+      return try DirectoryHistory(of: repository).nearest(to: repository.resolve())
     } catch GitError.unbornBranch {
       return nil
     }

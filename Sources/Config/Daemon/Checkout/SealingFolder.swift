@@ -15,12 +15,13 @@ package struct SealingFolder {
 
   package init(_ repository: GitRepository) throws {
     self.repository = repository
-    guard let folder = repository.workingDirectory else {
+    guard let folder = repository.checkoutDirectory else {
       throw CheckoutError(
         .unknown, "the repository is bare: seal secrets in a clone with a working tree")
     }
     top = URL(fileURLWithPath: folder).resolvingSymlinksInPath()
     tree = try repository.workingTree()
+    try repository.requireSettings(in: tree)
     guard let settings = readSettings(tree) else {
       throw CheckoutError(
         .invalid, "configsync.yaml is invalid: run 'configsync validate' for details")
@@ -41,6 +42,8 @@ package struct SealingFolder {
 
   /// Returns the path of a file from the top of the repository; nil if it lies outside.
   package func inside(_ file: URL) -> String? {
+    let top: URL =
+      repository.workingDirectory.map { URL(fileURLWithPath: $0).resolvingSymlinksInPath() } ?? top
     let folder = file.deletingLastPathComponent().resolvingSymlinksInPath()
     let names = folder.appendingPathComponent(file.lastPathComponent).resolvingSymlinksInPath()
       .pathComponents
@@ -48,11 +51,13 @@ package struct SealingFolder {
       ? names.dropFirst(top.pathComponents.count).joined(separator: "/") : nil
   }
 
-  /// Returns the path of a file that the user names from the current folder, or else from the repository's top.
+  /// Returns the path of a file that the user names from the current folder, or else from the source's
+  /// directory. The result is relative to that directory.
   package func path(of name: String) throws -> String {
+    let relative: (URL) -> String? = { inside($0).flatMap(repository.directory.relative) }
     guard
-      let path = inside(URL(fileURLWithPath: name))
-        ?? (name.hasPrefix("/") ? nil : inside(top.appendingPathComponent(name)))
+      let path = relative(URL(fileURLWithPath: name))
+        ?? (name.hasPrefix("/") ? nil : relative(top.appendingPathComponent(name)))
     else { throw CheckoutError(.unknown, "'\(name)' is not in the repository \(top.path)") }
     return path
   }

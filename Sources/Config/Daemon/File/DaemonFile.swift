@@ -11,6 +11,7 @@ public struct DaemonFile: Sendable {
     /// Path or URL of the Git repository.
     public var url: String
     public var branch = "HEAD"
+    public var directory: SourceDirectory = .root
     public var credentials = GitCredentials()
     public var interval = Duration.seconds(30)
     public var history = HistoryMode.head
@@ -49,4 +50,12 @@ public struct DaemonFile: Sendable {
   public var pullRequests: [FeedbackDestination] = []
 
   public init() {}
+
+  /// Returns the names of a source and of the sources in other directories of its repository, so that
+  /// one webhook serves them all.
+  func sourcesNotified(byHookOf name: String) -> Set<String> {
+    guard let own: Source = sources.first(where: { $0.name == name }) else { return [name] }
+    return Set(
+      sources.filter { $0.url == own.url && $0.directory != own.directory }.map(\.name) + [name])
+  }
 }

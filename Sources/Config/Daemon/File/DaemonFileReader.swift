@@ -122,6 +122,7 @@ public struct DaemonFileReader: SettingsFileReader {
           invalid(member.value.span, error.description)
         }
       case "branch": source.branch = text(member.value, "branch") ?? "HEAD"
+      case "path": source.directory = directory(member.value)
       case "interval": source.interval = interval(member.value) ?? source.interval
       case "drift": source.drift = self.drift(member.value) ?? drift
       case "history": source.history = history(member.value)
@@ -133,12 +134,19 @@ public struct DaemonFileReader: SettingsFileReader {
         unknown(
           member,
           among: [
-            "branch", "credentials", "drift", "history", "interval", "name", "proxy",
+            "branch", "credentials", "drift", "history", "interval", "name", "path", "proxy",
             "secrets", "signatures", "url",
           ])
       }
     }
     file.sources.append(source)
+  }
+
+  private mutating func directory(_ value: ConfigValue) -> SourceDirectory {
+    guard let path: String = text(value, "path") else { return .root }
+    if let directory: SourceDirectory = SourceDirectory(path) { return directory }
+    invalid(value.span, "path must be \(SourceDirectory.rule)")
+    return .root
   }
 
   private mutating func proxy(_ value: ConfigValue) -> String? {

@@ -39,10 +39,23 @@ struct MergeCheck: Sendable {
     guard let merge = try await clone.trialMerge(of: facts, into: tip, message: message) else {
       return CommitStatus(.failure, context: context, description: "conflicts with the base branch")
     }
-    let review = CommitReview(
-      of: GitConfigSource(clone.repository, trusting: signers), cache: cache)
+    let source: GitConfigSource = GitConfigSource(clone.repository, trusting: signers)
+    if let directory: String = source.directory {
+      let isSkipped: Bool = try await source.resolve(merge.text) != merge
+      let isUnchanged: Bool = try clone.repository.changes(from: tip, to: merge).isEmpty
+      // A required check must pass, or it would block the pull requests of other directories.
+      if isSkipped || (isUnchanged && trailers.isEmpty) {
+        return CommitStatus(.success, context: context, description: "no changes in \(directory)")
+      }
+      guard try clone.repository.tree(of: merge).file(at: Settings.fileName) != nil else {
+        return CommitStatus(
+          .failure, context: context, description: "\(directory)/configsync.yaml is missing")
+      }
+    }
+    let review = CommitReview(of: source, cache: cache)
     let diagnostics: [Diagnostic] = try await review.judge(merge, after: live).diagnostics
     var errors: [Diagnostic] = diagnostics.filter { $0.severity == .error }
+      .map(clone.repository.directory.qualified)
     // These requirements depend on the real merge commit, which doesn't exist yet.
     var conditions: [String] = []
     // The console's commits have no owner; the person who merges them takes responsibility.

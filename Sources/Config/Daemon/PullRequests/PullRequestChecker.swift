@@ -161,7 +161,8 @@ actor PullRequestChecker {
     let opened: MergeCheck =
       try check
       ?? MergeCheck(
-        clone: BranchClone(of: source.url, with: source.credentials, in: directory),
+        clone: BranchClone(
+          of: source.url, with: source.credentials, in: directory, directory: source.directory),
         context: context, signers: signers, requiresSignatures: source.requiresSignatures)
     check = opened
     return opened

@@ -23,6 +23,8 @@ public final class WebhookEndpoint: Sendable {
     public var doorbell: Doorbell
     /// The doorbells of the source's pull request checkers.
     var checkers: [Doorbell] = []
+    /// The doorbells of the sources in other directories of the same repository.
+    var siblings: [Doorbell] = []
 
     public init(source: String, verifier: WebhookVerifier, doorbell: Doorbell) {
       self.source = source
@@ -82,7 +84,7 @@ public final class WebhookEndpoint: Sendable {
       return state.remember(id, at: now) ? .accepted : .repeated
     }
     guard answer == .accepted else { return answer }
-    for doorbell in [known.doorbell] + known.checkers { doorbell.ring(.source) }
+    for doorbell in [known.doorbell] + known.siblings + known.checkers { doorbell.ring(.source) }
     return .accepted
   }
 }

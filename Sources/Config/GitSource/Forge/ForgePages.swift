@@ -5,14 +5,17 @@ import Foundation
 package struct ForgePages: Sendable {
   private let home: String
   private let kind: ForgeKind
+  private let directory: SourceDirectory
 
   /// Returns nil if the URL is of no forge. Without a kind the paths are GitHub's, which GitLab redirects.
-  package init?(ofRepositoryAt url: String, _ kind: ForgeKind?) {
+  package init?(ofRepositoryAt url: String, _ kind: ForgeKind?, directory: SourceDirectory = .root)
+  {
     guard let remote = try? GitRemote(url), let host = StatusAddress.host(of: remote) else {
       return nil
     }
     home = "https://\(host)/\(StatusAddress.path(in: url))" + (kind == .gitlab ? "/-" : "")
     self.kind = kind ?? .github
+    self.directory = directory
   }
 
   package func page(of commit: CommitID) -> String { "\(home)/commit/\(commit)" }
@@ -20,5 +23,6 @@ package struct ForgePages: Sendable {
   /// Returns the address that a file's path completes.
   package func files(of commit: CommitID) -> String {
     "\(home)/\(kind == .gitea ? "src/commit" : "blob")/\(commit)/"
+      + (directory.prefix.addingPercentEncoding(withAllowedCharacters: .urlPathAllowed) ?? "")
   }
 }

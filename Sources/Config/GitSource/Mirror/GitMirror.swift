@@ -72,6 +72,7 @@ public actor GitMirror {
   /// - Parameters:
   ///   - revision: a branch or tag, a whole commit id, or `HEAD` for the remote's default branch.
   ///   - folder: the folder of all mirrors; created if it is missing.
+  ///   - directory: the source's directory. Each has its own mirror, so that no source waits for another.
   ///   - depth: the number of newest commits that the first fetch gets; nil for all. `deepen`
   ///     fetches the older ones.
   ///   - reportSharedName: called by the first fetch if the remote has both a branch and a tag of
@@ -81,7 +82,8 @@ public actor GitMirror {
   ///   process uses the mirror.
   public init(
     of remote: GitRemote, following revision: String = "HEAD", with credentials: GitCredentials,
-    in folder: String, limits: Limits = Limits(), depth: Int? = nil,
+    in folder: String, directory: SourceDirectory = .root, limits: Limits = Limits(),
+    depth: Int? = nil,
     reportSharedName: @escaping @Sendable () -> Void = {},
     warn: @escaping @Sendable (String) -> Void = { _ in }
   ) throws(GitError) {
@@ -98,11 +100,13 @@ public actor GitMirror {
       case .name(let name): name.hasPrefix("refs/heads/") ? String(name.dropFirst(11)) : name
       case .commit: nil
       }
-    let path = folder + "/" + GitMirror.fileName(for: "\(remote.url)\n\(revision)")
+    let identity: String = [remote.url, revision, directory.path].compactMap(\.self).joined(
+      separator: "\n")
+    let path = folder + "/" + GitMirror.fileName(for: identity)
     try GitMirror.makeDirectory(path)
     self.folder = path
     lock = try FolderLock(path + "/configsync.lock")
-    repository = try GitRepository.bare(at: path + "/repository.git")
+    repository = try GitRepository.bare(at: path + "/repository.git", directory: directory)
   }
 
   /// Creates the directory of a mirror or clone, which a work tree around it ignores.

@@ -6,15 +6,17 @@ extension GitRepository {
   /// Opens the bare repository at `path`, and creates it first if it is missing.
   ///
   /// A corrupt `HEAD` or `config` is written again, since neither holds any state of a mirror.
-  static func bare(at path: String) throws(GitError) -> GitRepository {
-    if let repository = try? initializeBare(at: path) { return repository }
+  static func bare(at path: String, directory: SourceDirectory = .root) throws(GitError)
+    -> GitRepository
+  {
+    if let repository = try? initializeBare(at: path, directory) { return repository }
     // If a removal fails, the second attempt reports the cause.
     for name in ["HEAD", "config", "config.lock"] {
       try? FileManager.default.removeItem(atPath: path + "/" + name)
     }
-    if let repository = try? initializeBare(at: path) { return repository }
+    if let repository = try? initializeBare(at: path, directory) { return repository }
     try? FileManager.default.removeItem(atPath: path)
-    return try initializeBare(at: path)
+    return try initializeBare(at: path, directory)
   }
 
   /// Replaces the files of this bare repository with those of another, which is moved.
@@ -30,7 +32,9 @@ extension GitRepository {
     }
   }
 
-  private static func initializeBare(at path: String) throws(GitError) -> GitRepository {
+  private static func initializeBare(at path: String, _ directory: SourceDirectory) throws(GitError)
+    -> GitRepository
+  {
     var options = git_repository_init_options()
     git_repository_init_options_init(&options, UInt32(GIT_REPOSITORY_INIT_OPTIONS_VERSION))
     options.flags = GIT_REPOSITORY_INIT_MKPATH.rawValue | GIT_REPOSITORY_INIT_BARE.rawValue
@@ -38,7 +42,7 @@ extension GitRepository {
     var repository: OpaquePointer?
     try check(git_repository_init_ext(&repository, path, &options), "create a mirror in '\(path)'")
     git_repository_free(repository)
-    return try GitRepository(path)
+    return try GitRepository(path, directory: directory)
   }
 
   /// Returns whether the repository has the commit. Its ancestors may still be missing.

@@ -18,18 +18,22 @@ package final class BranchClone: Sendable {
   private let integrity = Mutex(IntegritySchedule())
 
   /// - Parameter credentials: nil for those of the user's own Git configuration.
-  package init(of location: String, with credentials: GitCredentials?, in folder: String) throws {
+  package init(
+    of location: String, with credentials: GitCredentials?, in folder: String,
+    directory: SourceDirectory = .root
+  ) throws {
     let remote: GitRemote? = try GitRemote(location)
     guard let remote, let credentials else {
       url = try remote?.url ?? GitRepository(location).path
       mirror = nil
       try GitMirror.makeDirectory(folder)
-      repository = try GitRepository.bare(at: folder + "/repository.git")
+      repository = try GitRepository.bare(at: folder + "/repository.git", directory: directory)
       return
     }
     var limits = GitMirror.Limits()
     limits.deadline = BranchClone.deadline
-    let mirror = try GitMirror(of: remote, with: credentials, in: folder, limits: limits)
+    let mirror = try GitMirror(
+      of: remote, with: credentials, in: folder, directory: directory, limits: limits)
     (url, self.mirror, repository) = (remote.url, mirror, mirror.repository)
   }
 

@@ -26,7 +26,8 @@ extension GitRepository {
         switch step {
         case .write(let bytes, let path):
           return try write(
-            GitRepository.tree(of: first, with: bytes, at: path, in: repository), [first])
+            GitRepository.tree(of: first, with: bytes, at: directory.prefix + path, in: repository),
+            [first])
         case .merge(let other):
           return try GitRepository.withCommit(other, in: repository) { second throws(GitError) in
             try write(GitRepository.merged(first, second, in: repository), [first, second])
@@ -37,7 +38,7 @@ extension GitRepository {
           }
           guard parents > 0 else { throw .missingParent(commit: other.short) }
           return try write(
-            GitRepository.revertedTree(other, isMerge: parents > 1, onto: parent, in: repository),
+            revertedTree(other, isMerge: parents > 1, onto: parent, in: repository),
             [first])
         }
       }

@@ -9,9 +9,12 @@ package final class TemporaryClone {
   package var repository: GitRepository { clone.repository }
 
   /// - Parameter credentials: nil for those of the user's own Git configuration.
-  package init(of url: String, with credentials: GitCredentials?) async throws {
+  package init(
+    of url: String, with credentials: GitCredentials?, directory: SourceDirectory = .root
+  ) async throws {
     scratch = try ScratchFolder()
-    clone = try BranchClone(of: url, with: credentials, in: scratch.path + "/clone")
+    clone = try BranchClone(
+      of: url, with: credentials, in: scratch.path + "/clone", directory: directory)
     _ = try await clone.git([
       "fetch", "--quiet", "--no-recurse-submodules", "--", clone.url,
       "+refs/heads/*:refs/heads/*", "+refs/tags/*:refs/tags/*",

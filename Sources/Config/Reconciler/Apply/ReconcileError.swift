@@ -15,6 +15,8 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
   case unnamed(String, others: [String])
   /// The store's source follows another branch than the one that was read.
   case otherBranch(source: String, follows: String, branch: String?)
+  /// The live commit was read from another directory of the repository; nil stands for the root.
+  case otherDirectory(source: String, live: String?, given: String?)
   /// The newest commit gives the source another name than before.
   case renamed(from: String, to: String)
   /// A record that the program keeps in the store can't be decoded.
@@ -40,7 +42,8 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
   /// True if the answer is a definite no; false if no answer could be found.
   public var isRefusal: Bool {
     switch self {
-    case .rewritten, .ahead, .lostHead, .unnamed, .renamed, .otherBranch, .fenced, .overlaps,
+    case .rewritten, .ahead, .lostHead, .unnamed, .renamed, .otherBranch, .otherDirectory, .fenced,
+      .overlaps,
       .alreadyApplied, .stale, .reconciled:
       true
     case .target(let failure): failure.kind == .refused
@@ -71,6 +74,10 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
       "source '\(source)' follows the branch '\(follows)', but the current branch is "
         + "\(branch.map { "'\($0)'" } ?? "none"). Nothing was changed. To switch branches, pass "
         + "--source \(source) until a commit from the new branch is applied"
+    case .otherDirectory(let source, let live, let given):
+      "source '\(source)' has the path '\(live ?? ".")', not '\(given ?? ".")'. Nothing was changed. "
+        + "Pass --path \(live ?? "."), or name another source with --source. To move the source, "
+        + "apply the commit that moves it with --accept-rewrite --accept-lost-head"
     case .renamed(let old, let new):
       "the latest commit renames the source from '\(old)' to '\(new)'. Nothing was changed. "
         + "A source keeps its name in the store: pass that name with --source"
@@ -122,7 +129,8 @@ extension ReconcileError {
   /// True if a retry can't succeed before an operator has decided or corrected something.
   var needsDecision: Bool {
     switch self {
-    case .rewritten, .ahead, .lostHead, .unnamed, .renamed, .otherBranch, .record, .overlaps,
+    case .rewritten, .ahead, .lostHead, .unnamed, .renamed, .otherBranch, .otherDirectory, .record,
+      .overlaps,
       .unknownCommit,
       .noSigners:
       true

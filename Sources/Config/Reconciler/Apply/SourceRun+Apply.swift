@@ -25,6 +25,7 @@ extension SourceRun {
       facts, at: now, signedBy: verdict.signer, over: freeze,
       branch: source.branch ?? actual.branch, prefix: verdict.compilation.settings.prefix,
       credits: plan.credits(by: verdict.authorship, in: desired), access: access)
+    record.directory = source.directory
     if let earlier { record.add(applications: earlier) }
     if !options.plansAhead { record.lineage = try await lineage(of: record) }
     let written: (revision: Int64, rest: [MarkEdit])

@@ -7,6 +7,11 @@ extension SourceRun {
   ///   that the store holds, unless the options accept that.
   func commits() async throws -> [CommitID] {
     guard let head = actual.head else { return try await firstCommits() }
+    if let mismatch: ReconcileError = directoryMismatch {
+      // The live commit's settings are in the other directory, so they can't be enforced.
+      guard options.acceptsRewrite, options.acceptsLostHead, tip != head else { throw mismatch }
+      return [tip]
+    }
     if let commits = try await source.commits(after: head, to: tip) { return commits }
     guard options.acceptsRewrite else {
       throw try await isAhead(head)
@@ -16,6 +21,13 @@ extension SourceRun {
       throw ReconcileError.lostHead(head)
     }
     return [tip]
+  }
+
+  /// The error if the live commit was read from another directory than this run reads; otherwise nil.
+  var directoryMismatch: ReconcileError? {
+    guard let record: CommitRecord = actual.headRecord, record.directory != source.directory
+    else { return nil }
+    return .otherDirectory(source: actual.source, live: record.directory, given: source.directory)
   }
 
   /// Commits that are searched from the store's head back to the tip of the branch.

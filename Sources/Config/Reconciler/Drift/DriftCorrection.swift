@@ -40,6 +40,7 @@ extension SourceRun {
   ///
   /// - Throws: `ReconcileError.uncompiled` if that commit no longer compiles.
   mutating func correctDrift() async throws -> DriftReport {
+    if let mismatch: ReconcileError = directoryMismatch { throw mismatch }
     // The source may lack the store's commit, because it was not pushed yet or the branch was
     // rewritten. Then there is nothing to compare the keys with.
     guard let head = actual.head, let facts = try? await source.facts(of: head) else {

@@ -46,7 +46,7 @@ struct SignatureCheck: Sendable {
     let undone: Set<Int> = try await undoneSteps(among: entries)
     var findings: [Diagnostic] = []
     for (index, entry) in entries.enumerated() where !undone.contains(index) {
-      let repair: String = SignatureCheck.repair(of: pending.stepToRepair(entry.step))
+      let repair: String = self.repair(of: pending.stepToRepair(entry.step))
       findings += entry.unvouched.prefix(CompilerLimits.signatureFindings).compactMap {
         $0.diagnostic(repair: repair)
       }
@@ -65,7 +65,7 @@ struct SignatureCheck: Sendable {
     return answer
   }
 
-  private static func repair(of step: PendingCommits.Step) -> String {
+  private func repair(of step: PendingCommits.Step) -> String {
     guard let base = step.base else {
       return "If it is already on the branch, push a signed commit"
     }
@@ -74,7 +74,7 @@ struct SignatureCheck: Sendable {
       if let parent = facts.parents.firstIndex(of: base) {
         "git revert " + (facts.parents.count > 1 ? "-m \(parent + 1) " : "") + facts.commit.short
       } else {
-        "git restore --source \(base.short) --staged --worktree :/"
+        "git restore --source \(base.short) --staged --worktree :/\(source.directory ?? "")"
       }
     return "If it is already on the branch, review 'git diff \(base.short) \(facts.commit.short)', "
       + "then push a signed commit that reverts it ('\(undo)') or has the trailer "

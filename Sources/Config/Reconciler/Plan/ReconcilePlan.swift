@@ -93,8 +93,11 @@ extension SourceReconciler {
     }
     var first = Reconciler.plan(keySpace, for: base, on: actual)
     first.add(SecretWrites(values: values, record: opened.record { _ in true }), on: actual)
+    var record: CommitRecord = first.record(
+      facts, signedBy: nil, prefix: compilation.settings.prefix)
+    record.directory = source.directory
     let transaction = try first.transaction(
-      first.record(facts, signedBy: nil, prefix: compilation.settings.prefix),
+      record,
       access: policy == nil ? nil : access, on: actual)
     _ = try await store.commit(transaction)
     store.settle()

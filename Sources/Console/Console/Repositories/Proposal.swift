@@ -32,6 +32,8 @@ struct Proposal: Sendable {
   /// The first commits that would come with it.
   let commits: [CommitFacts]
   let advice: MergeAdvice
+  /// True if the followed branch has commits of this source that are not live.
+  private let hasPendingCommits: Bool
 
   /// - Parameter source: the reconciler's settings, which may require signatures.
   init(
@@ -41,14 +43,17 @@ struct Proposal: Sendable {
     self.order = order
     let commit = try Proposal.write(order, in: repository, cache)
     let tree = try repository.tree(of: commit)
-    var review: CommitReview = CommitReview(of: GitConfigSource(repository), cache: cache)
+    let history: GitConfigSource = GitConfigSource(repository)
+    let judged: CommitID = try await history.resolve(commit.text)
+    hasPendingCommits = try await history.resolve(order.tip.text) != order.head
+    var review: CommitReview = CommitReview(of: history, cache: cache)
     review.requiresSignatures = source.requiresSignatures
     let findings: [Diagnostic] =
-      commit == order.head ? [] : try await review.judge(commit, after: order.head).diagnostics
+      judged == order.head ? [] : try await review.judge(judged, after: order.head).diagnostics
     verdict = RefusalRecord(
       facts: try repository.facts(of: commit), diagnostics: findings, in: tree)
-    commits = try repository.commits(
-      reachableFrom: order.merged ?? order.tip, butNotFrom: order.head
+    commits = try await history.commits(
+      reachableFrom: history.resolve((order.merged ?? order.tip).text), butNotFrom: order.head
     )
     .prefix(ConsoleLimits.branchCommits).map(repository.facts)
     let compiled: Compilation = compileValues(try repository.tree(of: order.head), cache: cache)
@@ -72,7 +77,7 @@ struct Proposal: Sendable {
       "The target branch has commits that are not live. If they were refused, revert or approve them first."
     let paragraphs: [String?] = [
       "Requested by `\(name)` in the configsync console.", verdict.facts.body,
-      advice.markdown(for: provider, branch: branch), order.tip == order.head ? nil : pending,
+      advice.markdown(for: provider, branch: branch), hasPendingCommits ? pending : nil,
     ]
     return paragraphs.compactMap(\.self).joined(separator: "\n\n")
   }

@@ -35,7 +35,7 @@ actor SourceRepository {
     forge = file.pullRequests.first { $0.source == source.name }
     let kinds = (file.pullRequests + file.statuses).filter { $0.source == source.name }.compactMap(
       \.api?.kind)
-    pages = ForgePages(ofRepositoryAt: source.url, kinds.first)
+    pages = ForgePages(ofRepositoryAt: source.url, kinds.first, directory: source.directory)
   }
 
   nonisolated var known: Known { last.withLock { $0 } }
@@ -140,8 +140,13 @@ actor SourceRepository {
   private func fetch(_ clone: BranchClone) async throws -> CommitID {
     let (tip, branches) = try await clone.fetch(following: source.branch)
     let followed = try await clone.branch(named: source.branch)
-    let recent = try clone.repository.firstParents(from: tip, limit: ConsoleLimits.branchCommits)
-      .map(clone.repository.facts)
+    let history: GitConfigSource = GitConfigSource(clone.repository)
+    var recent: [CommitFacts] = []
+    for commit in try await history.firstParents(
+      from: tip, until: nil, limit: ConsoleLimits.branchCommits)
+    {
+      recent.append(try await history.facts(of: commit))
+    }
     let name = source.name.isEmpty ? readSettings(try clone.repository.tree(of: tip))?.name : nil
     last.withLock {
       $0 = Known(
@@ -161,7 +166,9 @@ actor SourceRepository {
     var credentials = source.credentials
     // The reconciler's token need not allow a push.
     if let forge, source.url.hasPrefix("https://") { credentials.passwordFile = forge.secretFile }
-    let opened = try clone ?? BranchClone(of: source.url, with: credentials, in: folder)
+    let opened =
+      try clone
+      ?? BranchClone(of: source.url, with: credentials, in: folder, directory: source.directory)
     clone = opened
     defer { opened.repository.closeFiles() }
     return try await work(opened)
