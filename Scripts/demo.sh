@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The main job, end to end, on this machine: ends non-zero if any step is not as it should be.
+# Demonstrates configsync end to end on this machine. Exits with a non-zero code if any step fails.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 program=$PWD/.build/debug/configsync
@@ -11,7 +11,7 @@ cleanup() {
   for pid in "${pids[@]}"; do kill "$pid" 2>/dev/null || true; done
   for pid in "${pids[@]}"; do wait "$pid" 2>/dev/null || true; done
   if [ $status -ne 0 ]; then
-    echo "demo failed; the members' logs:" >&2
+    echo "demo failed; the last lines of each log:" >&2
     tail -n 5 "$work"/*.log >&2 || true
   fi
   rm -rf "$work"
@@ -20,13 +20,13 @@ trap cleanup EXIT
 
 step() { printf '\n\033[1m== %s\033[0m\n' "$*"; }
 fail() { echo "demo: $*" >&2; exit 1; }
-# Repeats a command until it succeeds, for 20 seconds at most.
+# Repeats a command until it succeeds, for at most 100 attempts.
 eventually() {
   for _ in $(seq 100); do
     if "$@" >/dev/null 2>&1; then return 0; fi
     sleep 0.2
   done
-  fail "this never succeeded: $*"
+  fail "timed out waiting for: $*"
 }
 
 free_ports() {
@@ -50,12 +50,12 @@ start_member() { # NAME CLIENT_PORT PEER_PORT
   pids[$1]=$!
 }
 
-# Lets the next commands show the certificate of a user.
+# Makes the following commands authenticate with a user's certificate.
 act_as() { # USER
   export CONFIGSYNC_CACERT=$certs/ca.pem CONFIGSYNC_CERT=$certs/$1.pem CONFIGSYNC_KEY=$certs/$1.key
 }
 
-step "A configuration repository"
+step "Create and validate a configuration repository"
 repo=$work/shop
 checkout=$repo/config/production/checkout.yaml
 cp -r fixtures/shop "$repo"
@@ -66,7 +66,7 @@ git -C "$repo" add -A
 git -C "$repo" commit -qm "First configuration"
 "$program" validate --repo "$repo"
 
-step "Certificates for three members and four users"
+step "Issue certificates for three members and four users"
 mkdir "$certs"
 "$program" cert ca shop --dir "$certs"
 for name in one two three; do
@@ -74,7 +74,7 @@ for name in one two three; do
 done
 for name in ada reconciler checkout search; do "$program" cert issue "$name" --dir "$certs"; done
 
-step "A cluster of three processes, which takes mutual TLS alone"
+step "Start a three-member cluster that requires mutual TLS"
 act_as ada
 start_member one "$c1" "$p1"
 start_member two "$c2" "$p2"
@@ -83,32 +83,32 @@ eventually "$program" check
 "$program" apply --repo "$repo"
 "$program" status
 
-step "A service reads its own keys, and not those of another"
+step "Enable RBAC: each service can read only its own keys"
 "$program" auth init --source shop --admin spiffe://shop/user/ada \
   --reconciler spiffe://shop/user/reconciler \
-  --reader spiffe://shop/user/checkout=/production/checkout/ \
+  --consumer spiffe://shop/user/checkout=/production/checkout/ \
   --reader spiffe://shop/user/search=/production/search/
 "$program" auth enable
 act_as checkout
 "$program" get --prefix /production/checkout/
 act_as search
-if "$program" get --prefix /production/checkout/; then fail "a service reads another's keys"; fi
+if "$program" get --prefix /production/checkout/; then fail "a service could read another service's keys"; fi
 act_as reconciler
-if "$program" auth disable; then fail "the reconciler switches permissions off"; fi
+if "$program" auth disable; then fail "the reconciler could disable authentication"; fi
 
-step "A commit of several changes reaches a watcher as one revision"
+step "A commit that changes several keys reaches a watcher as one revision"
 "$program" watch --prefix /production/ --count 1 >"$work/watch.out" &
 pids[watch]=$!
 sleep 2
 sed -i 's/replicas: 3/replicas: 5/; s/level: warning/level: info/' "$checkout"
-git -C "$repo" commit -qam "More replicas, more log"
+git -C "$repo" commit -qam "Add replicas and raise the log level"
 "$program" apply --repo "$repo"
 wait "${pids[watch]}" || fail "the watcher failed"
 unset 'pids[watch]'
 cat "$work/watch.out"
 grep -q '^revision 3: 2 changes, applied ' "$work/watch.out" || fail "the watcher did not get one revision"
 
-step "The leader is killed, and the next commit applies all the same"
+step "Kill the leader: the next commit is still applied"
 leader=$("$program" status -o json | jq -r '.members[] | select(.isLeader) | .endpoint')
 case $leader in
   *:$c1) killed=one port=$c1 peer=$p1 ;;
@@ -129,22 +129,67 @@ echo "applied: /production/checkout/replicas = 6"
 start_member "$killed" "$port" "$peer"
 eventually "$program" get --endpoints "https://127.0.0.1:$port" /production/checkout/replicas
 
-step "A broken file is refused whole, with its place"
+step "An invalid commit is refused, with the file and line of the error"
 sed -i 's/replicas: 6/replicas: 7/; s/level: info/level: "info/' "$checkout"
-git -C "$repo" commit -qam "A quote is not closed"
-if "$program" apply --repo "$repo"; then fail "a broken commit was applied"; fi
-if "$program" status; then fail "status hides the refusal"; fi
+git -C "$repo" commit -qam "Forget a closing quote"
+if "$program" apply --repo "$repo"; then fail "an invalid commit was applied"; fi
+if "$program" status; then fail "status does not report the refusal"; fi
 [ "$("$program" get /production/checkout/replicas)" = 6 ] || fail "a refused commit changed the store"
 
-step "The revert applies"
+step "Revert the invalid commit"
 "$program" rollback --repo "$repo" HEAD
 "$program" apply --repo "$repo"
 "$program" status
 
-step "Who did what"
+step "Enable staged rollouts, and start ten instances of a service"
+tee -a "$repo/configsync.yaml" <<'YAML'
+rollout:
+  folders: ["/production/*/"]
+  steps:
+    - {percent: 1, bake: 1m}
+    - {percent: 50, bake: 1m}
+YAML
+git -C "$repo" commit -qam "Stage changes to production"
+"$program" apply --repo "$repo"
+# Each instance logs the values that it is offered, and can't work with more than seven replicas.
+cat >"$work/check" <<'CHECK'
+replicas=$(jq .replicas "$CONFIGSYNC_FILE")
+echo "$replicas" >>"$1"
+[ "$replicas" -le 7 ] || { echo "$replicas replicas exceed the database's connection limit"; exit 1; }
+CHECK
+act_as checkout
+for name in checkout-{01..10}; do
+  "$program" render --prefix /production/checkout/ --instance "$name" --out "$work/$name.json" \
+    --check "sh '$work/check' '$work/$name.seen'" >>"$work/$name.log" 2>&1 &
+  pids[$name]=$!
+done
+act_as ada
+"$program" wait --revision "$(git -C "$repo" rev-parse HEAD)" --consumers /production/checkout/ --at-least 10
+
+step "A valid but harmful commit reaches one of ten instances, and is withdrawn automatically"
+sed -i 's/replicas: 6/replicas: 8/' "$checkout"
+git -C "$repo" commit -qam "Eight replicas for the sale"
+act_as reconciler
+if "$program" apply --repo "$repo"; then fail "the harmful commit went live"; fi
+act_as ada
+if "$program" rollout status; then fail "rollout status does not report the failure"; fi
+echo
+for name in checkout-{01..10}; do
+  if grep -qx 8 "$work/$name.seen"; then verdict="rejected the commit"; else verdict="never saw the commit"; fi
+  echo "$name $verdict, and runs with $(jq .replicas "$work/$name.json") replicas"
+done
+[ "$(grep -lx 8 "$work"/*.seen | wc -l)" = 1 ] || fail "the commit did not reach exactly one instance"
+[ "$("$program" get /production/checkout/replicas)" = 6 ] || fail "the withdrawn commit changed the live keys"
+
+step "Revert the withdrawn commit"
+git -C "$repo" revert --no-edit HEAD
+"$program" apply --repo "$repo"
+"$program" rollout status
+
+step "Show who changed what"
 "$program" log
 "$program" blame /production/
 "$program" history /production/checkout/replicas
 
 echo
-echo "demo: everything as it should be"
+echo "demo: all steps succeeded"
