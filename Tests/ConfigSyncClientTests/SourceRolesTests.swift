@@ -51,6 +51,7 @@ struct SourceRolesTests {
         .init(.read, prefix("/a/")), .init(.read, prefix(".type:/a/")),
         .init(.read, prefix(".candidate:/a/")),
       ])
-    #expect(try permissions(of: "consumer-/a/", in: roles).map(\.kind) == [.read, .read, .read, .write])
+    #expect(
+      try permissions(of: "consumer-/a/", in: roles).map(\.kind) == [.read, .read, .read, .write])
   }
 }

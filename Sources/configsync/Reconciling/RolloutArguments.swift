@@ -36,7 +36,6 @@ struct RolloutArguments: ParsableArguments {
           source.map { "'\(rolloutConfig)' has no source '\($0)'" }
             ?? "'\(rolloutConfig)' has several sources; choose one with --source")
       }
-      config = entries[0].rollout
     }
     config.selectionTTL = selectionTtl?.duration ?? config.selectionTTL
     return config
