@@ -41,7 +41,7 @@ def commit(subject: str, script: str, file: str = FILE, author: str = "Ada") -> 
 
 def run_offered(page: Page, start: str) -> None:
     """Runs the first command on the page that starts with a string."""
-    shell(page.locator(".command code", has_text=start).first.inner_text())
+    shell(page.locator(".command code", has_text=start).first.text_content() or "false")
 
 
 def rejected(page: Page) -> None:
@@ -50,7 +50,7 @@ def rejected(page: Page) -> None:
     inspect(page, "rollout-none")
     commit("Switch to the new protocol", "s/^version:.*/version: rejected-v2/")
     shows(page, "Withdrawn at step 1 of 3: rejected by a canary", "1 of 10 instances")
-    expect(page.locator(".consumers tbody tr")).to_have_count(1)
+    expect(page.locator(".canaries")).to_contain_text(["Rejectedapi-1."])
     expect(page.locator(".change .key")).to_have_text(["version"])
     inspect(page, "rollout-failed")
     run_offered(page, "git revert")
@@ -84,7 +84,7 @@ def unhealthy(page: Page) -> None:
     inspect(page, "rollout-stalled")
     Metrics.value = "0.08"
     shows(page, "Withdrawn at step 2 of 3: a check failed", "0.08 (max 0.01)")
-    expect(page.locator(".consumers tbody tr")).to_have_count(3)
+    expect(page.locator(".canaries")).to_contain_text(["Acceptedapi-1."])
     inspect(page, "rollout-failed-check")
     Metrics.value = "0.002"
     run_offered(page, "configsync rollout retry")

@@ -134,7 +134,7 @@ export const issueText = ({ message, detail, fix }) => [
 
 /** The colour and the icon of each phase of a rollout. */
 export const phases = {
-  baking: ['blue', 'commits'],
+  baking: ['blue', 'clock'],
   passed: ['blue', 'check'],
   stalled: ['amber', 'suspended'],
   approval: ['amber', 'hand'],

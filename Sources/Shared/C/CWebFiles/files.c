@@ -4,9 +4,6 @@
 
 #pragma clang diagnostic ignored "-Wc23-extensions"
 
-static const unsigned char css_base_css[] = {
-#embed "../../../Console/Web/css/base.css"
-};
 static const unsigned char css_console_css[] = {
 #embed "../../../Console/Web/css/console.css"
 };
@@ -99,7 +96,6 @@ static const unsigned char mark_svg[] = {
 };
 
 static const struct cwebfiles_file files[] = {
-    {"css/base.css", css_base_css, sizeof css_base_css},
     {"css/console.css", css_console_css, sizeof css_console_css},
     {"css/tokens.css", css_tokens_css, sizeof css_tokens_css},
     {"icons.svg", icons_svg, sizeof icons_svg},

@@ -3,19 +3,19 @@
 import { get } from '../api.js';
 import { difference } from '../diff.js';
 import { command, fill, h, icon } from '../dom.js';
-import { commitLink, issueText, keyPage, needsCard, phases, sourceLink, staged, subjectLink, table } from '../parts.js';
+import { commitLink, issueText, keyPage, needsCard, phases, sourceLink, staged, subjectLink } from '../parts.js';
 import { count, duration, number, short, timeAgo } from '../words.js';
 
 /** @type {Record<string, string[]>} */
 const verdicts = {
   accepted: ['running', 'check', 'Accepted'],
-  pending: ['running', 'commits', 'Reloading'],
+  pending: ['running', 'clock', 'Reloading'],
   silent: ['stale', 'suspended', 'No response'],
   rejected: ['refused', 'refused', 'Rejected'],
   lost: ['refused', 'refused', 'Crashed or lost'],
   ok: ['running', 'check', 'OK'],
-  waiting: ['running', 'commits', 'No reading yet'],
-  skipped: ['running', 'commits', 'Skipped: no baseline'],
+  waiting: ['running', 'clock', 'No reading yet'],
+  skipped: ['running', 'fold', 'Skipped: no baseline'],
   unknown: ['stale', 'suspended', 'No data'],
   exceeded: ['refused', 'refused', 'Exceeded'],
 };
@@ -39,58 +39,69 @@ const steps = (r) =>
       const bake = (isCurrent && r.bakeSeconds) || step.bakeSeconds;
       const baked = isDone ? bake : isCurrent ? Math.min(bake, r.healthySeconds) : 0;
       const [color, image] = isCurrent ? phases[r.phase] : [];
+      const plan = [duration(bake), step.approval && ', then approval'];
+      const time = `${duration(baked)} of `;
+      const state = {
+        baking: ['Healthy for ', time, plan],
+        stalled: ['Stalled after ', time, plan],
+        approval: 'Baked, waiting for approval',
+        failed: ['Failed after ', time, duration(bake)],
+        passed: '',
+      }[r.phase];
       return h(
         'li',
         { class: color, 'aria-current': isCurrent && 'step' },
         h('progress', { max: bake || 1, value: isDone ? bake || 1 : baked, 'aria-hidden': 'true' }),
-        h('strong', (image || isDone) && icon(image ?? 'check'), ` Step ${index + 1}: ${step.percent}%`),
-        h('code', [step.under, ...Object.entries(step.labels).map((label) => label.join('='))].join(' ').trim()),
-        h(
-          'span',
-          isDone ? 'Passed' : isCurrent ? `Healthy for ${duration(baked)} of ${duration(bake)}` : duration(bake),
-          step.approval && !isDone && ', then approval',
-        ),
+        h('strong', icon(image ?? (isDone ? 'check' : 'clock')), ` Step ${index + 1}: ${step.percent}%`),
+        h('span', isDone ? 'Passed' : isCurrent ? state : plan),
+        h('code.faint', [step.under, ...Object.entries(step.labels).map((label) => label.join('='))].join(' ').trim()),
       );
     }),
   );
 
+/**
+ * Returns the consumers of a prefix. Canaries with the same state and reason share a line.
+ * @type {(p: Rollout['prefixes'][number], list: RolloutPage['canaries']) => Child}
+ */
+function fleet(p, list) {
+  /** @type {Map<string, typeof list>} */
+  const groups = new Map();
+  for (const one of list.filter(({ prefix }) => prefix === p.prefix))
+    groups.set(one.state + one.reason, [...(groups.get(one.state + one.reason) ?? []), one]);
+  return h(
+    '.fleet',
+    h(
+      'p',
+      h('strong', `${number(p.selected)} of ${count(p.instances, 'instance')}`),
+      ' following ',
+      h('a', { href: keyPage(p.prefix) }, h('code', p.prefix)),
+      `: ${number(p.accepted)} accepted`,
+      p.rejected > 0 && `, ${number(p.rejected)} rejected`,
+      p.lost > 0 && `, ${number(p.lost)} lost`,
+    ),
+    p.unsupported > 0 && h('p.dim', `${number(p.unsupported)} more can't be canaries: too old, or without permission.`),
+    [...groups.values()].map((same) =>
+      h(
+        '.canaries',
+        verdict(same[0].state),
+        h('div', h('code', same.map((one) => one.instance).join(', ')), same[0].reason && h('p.dim', same[0].reason)),
+      ),
+    ),
+  );
+}
+
 /** @param {RolloutPage} page */
 const canaries = ({ rollout: r, canaries: list, canaryCount }) =>
   section(
-    'Canaries',
-    r.prefixes.map((p) =>
-      h(
-        'p.lead',
-        h('strong', `${number(p.selected)} of ${count(p.instances, 'instance')}`),
-        ' of ',
-        h('a', { href: keyPage(p.prefix) }, h('code', p.prefix)),
-        `: ${number(p.accepted)} accepted`,
-        p.rejected > 0 && `, ${number(p.rejected)} rejected`,
-        p.lost > 0 && `, ${number(p.lost)} lost`,
-        p.unsupported > 0 && `. ${number(p.unsupported)} more can't be selected: too old, or missing permissions`,
-      ),
-    ),
-    list.length > 0
-      ? table(
-          'consumers',
-          ['Instance', 'Prefix', 'State'],
-          list.map((one) =>
-            h(
-              'tr',
-              h('th', { scope: 'row' }, one.instance),
-              h('td', h('code', one.prefix)),
-              h('td', verdict(one.state), one.reason && h('p.dim', one.reason)),
-            ),
-          ),
-        )
-      : h('p.dim', 'No canaries that you can view.'),
-    canaryCount > list.length && h('p.dim', `${number(canaryCount - list.length)} more are not shown.`),
+    r.phase === 'failed' ? 'Canaries before the withdrawal' : 'Canaries',
+    r.prefixes.length > 0 ? r.prefixes.map((p) => fleet(p, list)) : h('p.dim', 'None that you can view.'),
+    canaryCount > list.length && h('p.dim', `${number(canaryCount - list.length)} more are not named.`),
   );
 
 /** @param {Rollout['checks'][number]} c */
 const check = (c) =>
   h(
-    'figure.finding',
+    '.fleet',
     h(
       'p.meta',
       h('strong', c.name),
@@ -108,20 +119,24 @@ function actions({ rollout: r, summary, unapproved }, name) {
   const id = short(summary.commit.commit);
   if (r.phase === 'failed')
     return [
-      h('p', 'Later commits are held. Push a fix, or revert the commit:'),
+      h('p', 'The live keys never changed. Later commits are held until you push a fix or a revert:'),
       command`git revert ${id}`,
-      h('p', 'After a false alarm:'),
-      command`configsync rollout retry --source ${name} --reason TEXT`,
+      h(
+        'details.act',
+        h('summary', 'Retry after a false alarm'),
+        command`configsync rollout retry --source ${name} --reason TEXT`,
+      ),
     ];
   return [
-    r.phase === 'approval' && [
-      h('p', 'Approve this step:'),
-      unapproved.map((commit) => command`configsync rollout promote ${short(commit)} --source ${name}`),
-    ],
-    h('p', 'Withdraw the commit:'),
-    command`configsync rollout abort ${id} --source ${name} --reason TEXT`,
-    h('p', 'Apply it to all instances now:'),
-    command`configsync rollout promote ${id} --source ${name} --skip --reason TEXT`,
+    unapproved.map((commit) => command`configsync rollout promote ${short(commit)} --source ${name}`),
+    h(
+      'details.act',
+      h('summary', 'Abort or skip'),
+      h('p', 'To withdraw the commit:'),
+      command`configsync rollout abort ${id} --source ${name} --reason TEXT`,
+      h('p', 'To apply it to all instances now:'),
+      command`configsync rollout promote ${id} --source ${name} --skip --reason TEXT`,
+    ),
   ];
 }
 
@@ -154,6 +169,7 @@ function draw(page, name, status) {
         !r && head.rollout && `. ${head.rollout}`,
       ),
     page.isPartial && h('p.dim', 'Some prefixes are not shown: you lack permission, or there are too many.'),
+    r && r.phase !== 'passed' && actions(page, name),
   );
   return [
     header,
@@ -169,9 +185,8 @@ function draw(page, name, status) {
         h('div', canaries(page), r.checks.length > 0 && section('Checks', r.checks.map(check))),
         h(
           'div',
-          r.phase !== 'passed' && section('Commands', actions(page, name)),
           r.commits.length > 1 && section(`${count(r.commits.length, 'commit')} in this batch`, commits(r.commits)),
-          r.queueLength > 0 && section(`${count(r.queueLength, 'commit')} waiting`, commits(r.queue)),
+          section(`${r.queueLength ? count(r.queueLength, 'commit') : 'No commits'} waiting`, commits(r.queue)),
         ),
       ),
     ],
