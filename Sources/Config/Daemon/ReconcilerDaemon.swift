@@ -63,7 +63,8 @@ public struct ReconcilerDaemon: Sendable {
       var logger = logger
       logger[metadataKey: "source"] = "\(entry.name)"
       let signers = file.signers
-      return FollowedSource(
+      try entry.rollout.checkFiles()
+      var followed: FollowedSource = FollowedSource(
         name: entry.name, cache: try cache(entry.name),
         options: ReconcileOptions(
           name: entry.name, history: entry.history, requiresSignatures: entry.requiresSignatures,
@@ -75,6 +76,8 @@ public struct ReconcilerDaemon: Sendable {
           with: entry.credentials,
           trusting: signers)
       }
+      followed.rollout = entry.rollout.options
+      return followed
     }
     try self.init(
       file, followed, mirrorFolder: opener.mirrorFolder, metricsAddress: metricsAddress,

@@ -56,7 +56,7 @@ struct ApplyCommand: AsyncParsableCommand {
       options.freezeOverride = .init(by: cluster.operatorName, reason: duringFreeze)
     }
     let (chosen, secrets) = (options, try secrets.settings())
-    let rollout: RolloutOptions = try arguments.rollout.options(of: arguments.name)
+    let rollout: Reconciler.RolloutOptions = try arguments.rollout.options(of: arguments.name)
     let printer = CommitPrinter(
       repository: source.repository, style: color.style(of: STDERR_FILENO),
       isSilent: form.output == .json)

@@ -114,10 +114,11 @@ struct DevCommand: AsyncParsableCommand {
   private func daemon(of source: GitConfigSource, logger: Logger) throws -> ReconcilerDaemon {
     var file: DaemonFile = DaemonFile()
     file.sources = [DaemonFile.Source(name: "default", url: source.repository.path)]
-    let followed: FollowedSource = FollowedSource(
+    var followed: FollowedSource = FollowedSource(
       name: "default", cache: CompileCache(), options: arguments.options(),
       secrets: try secrets.settings(), interval: interval.duration, logger: logger
     ) { source }
+    followed.rollout = try arguments.rollout.options(of: arguments.name)
     return try ReconcilerDaemon(file, [followed], logger: logger)
   }
 

@@ -36,13 +36,14 @@ struct RolloutArguments: ParsableArguments {
           source.map { "'\(rolloutConfig)' has no source '\($0)'" }
             ?? "'\(rolloutConfig)' has several sources; choose one with --source")
       }
+      config = entries[0].rollout
     }
     config.selectionTTL = selectionTtl?.duration ?? config.selectionTTL
     return config
   }
 
   /// Returns the options of a reconciler that runs rollouts.
-  func options(of source: String?) throws -> RolloutOptions {
+  func options(of source: String?) throws -> Reconciler.RolloutOptions {
     let config: RolloutConfig = try config(of: source)
     do {
       try config.checkFiles()

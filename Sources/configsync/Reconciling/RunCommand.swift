@@ -84,6 +84,10 @@ struct RunCommand: AsyncParsableCommand {
       throw ValidationError("--stall-timeout must be between 1s and 24h")
     }
     if config != nil {
+      guard arguments.rollout.isEmpty else {
+        throw ValidationError(
+          "rollout flags can't be used with --config; set them for each source in the config file")
+      }
       guard repository.path.isRoot else {
         throw ValidationError(
           "--path can't be used with --config; set 'path' for each source in the config file")
@@ -136,11 +140,12 @@ struct RunCommand: AsyncParsableCommand {
       let file = try single()
       let opened = try repository.open(
         branch: formerRev ?? rev, history: arguments.history, trusting: trust.signers)
-      let followed = FollowedSource(
+      var followed = FollowedSource(
         name: file.sources[0].name, cache: try cache.makeCache(), options: arguments.options(),
         secrets: try secrets.settings(), interval: interval.duration,
         stallTimeout: stallTimeout.duration, logger: logger
       ) { opened }
+      followed.rollout = try arguments.rollout.options(of: arguments.name)
       return try ReconcilerDaemon(
         file, [followed], mirrorFolder: repository.mirrorFolder, metricsAddress: metricsAddress,
         logger: logger)

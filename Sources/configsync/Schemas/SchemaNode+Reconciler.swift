@@ -74,7 +74,7 @@ extension SchemaNode {
       ("signatures", .choice("Requires signed commits.", ["required"])),
       ("proxy", .string("A proxy URL, or '' for none.", pattern: "^((https?|socks5h?)://[^@]*)?$")),
       ("credentials", credentials), ("secrets", secrets),
-    ])
+    ] + rolloutFields)
 
   private static let credentials: SchemaNode = .map(
     "The credentials for fetching.",

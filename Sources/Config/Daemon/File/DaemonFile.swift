@@ -18,6 +18,7 @@ public struct DaemonFile: Sendable {
     public var requiresSignatures = false
     public var drift = DriftMode.correct
     public var secrets = SecretSettings()
+    package var rollout: RolloutConfig = RolloutConfig()
 
     public init(name: String, url: String) {
       self.name = name

@@ -130,15 +130,17 @@ public struct DaemonFileReader: SettingsFileReader {
       case "credentials": readCredentials(member.value, &source.credentials)
       case "secrets": source.secrets = secrets(member.value)
       case "proxy": source.credentials.proxy = proxy(member.value)
+      case "checks", "rollout", "selectionTTL": break
       default:
         unknown(
           member,
           among: [
-            "branch", "credentials", "drift", "history", "interval", "name", "path", "proxy",
-            "secrets", "signatures", "url",
+            "branch", "checks", "credentials", "drift", "history", "interval", "name", "path",
+            "proxy", "rollout", "secrets", "selectionTTL", "signatures", "url",
           ])
       }
     }
+    source.rollout = rolloutConfig(of: value)
     file.sources.append(source)
   }
 
