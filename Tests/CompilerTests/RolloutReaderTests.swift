@@ -87,6 +87,18 @@ struct RolloutReaderTests {
     #expect(result.diagnostics.map(\.message) == ["no step selects canaries for '/b/'"])
   }
 
+  @Test func warnsOfAPatternWithoutKeys() throws {
+    let files: [String: String] = [
+      Settings.fileName:
+        "apiVersion: configsync/v1\nrollout: {folders: [/, /a/, /a/*/, /b/*/], \(Self.step)}",
+      "a/api.yaml": "x: 1",
+    ]
+    let tree: SourceTree = SourceTree(contents: files.mapValues { Array($0.utf8) })
+    let review: TreeReview = TreeReview(
+      of: tree, try #require(readSettings(tree)), compile(tree).keySpace)
+    #expect(review.warnings.map(\.message) == ["no key matches '/b/*/', so it stages nothing"])
+  }
+
   @Test func theKeysOfCandidatesAreReserved() {
     #expect(ConfigPath(key: ".candidate:/a/b").isReserved)
     #expect(!ConfigPath(key: "/.candidate:/a/b").isReserved)

@@ -11,6 +11,7 @@ package struct RolloutReader: SettingsFileReader {
   ]
 
   package var diagnostics: [Diagnostic] = []
+  private(set) var folders: [(pattern: String, span: SourceSpan)] = []
   private let prefix: ConfigPath?
 
   /// - Parameter prefix: the source's prefix; nil if it is unknown.
@@ -22,7 +23,6 @@ package struct RolloutReader: SettingsFileReader {
   /// Returns the settings; nil if they have an error.
   package mutating func read(_ value: ConfigValue) -> RolloutSettings? {
     var settings: RolloutSettings = RolloutSettings(folders: [], steps: [])
-    var folders: [(pattern: String, span: SourceSpan)] = []
     var steps: [(step: RolloutSettings.Step, span: SourceSpan)] = []
     for member in members(of: value, "rollout", required: ["folders", "steps"]) {
       switch member.key {
@@ -41,7 +41,7 @@ package struct RolloutReader: SettingsFileReader {
       }
     }
     guard !diagnostics.hasErrors else { return nil }
-    checkCoverage(of: folders, by: steps)
+    checkCoverage(by: steps)
     settings.folders = folders.map(\.pattern)
     settings.steps = steps.map(\.step)
     return diagnostics.hasErrors ? nil : settings
@@ -124,10 +124,7 @@ package struct RolloutReader: SettingsFileReader {
   }
 
   /// Reports steps that can never select a canary, and staged prefixes that no step reaches.
-  private mutating func checkCoverage(
-    of folders: [(pattern: String, span: SourceSpan)],
-    by steps: [(step: RolloutSettings.Step, span: SourceSpan)]
-  ) {
+  private mutating func checkCoverage(by steps: [(step: RolloutSettings.Step, span: SourceSpan)]) {
     func reaches(_ step: RolloutSettings.Step, _ pattern: String) -> Bool {
       step.under.map { RolloutReader.overlaps(pattern: pattern, prefix: $0) } ?? true
     }

@@ -43,6 +43,8 @@ public struct Settings: Sendable {
 
   /// The gate for commits that change staged folders; nil if commits are applied at once.
   package var rollout: RolloutSettings?
+  /// The patterns of `rollout.folders`, with their places.
+  var stagedPatterns: [(pattern: String, span: SourceSpan)] = []
   /// The source's name in the store.
   public internal(set) var name = "default"
   /// The directory that holds the namespaces, without slashes at its ends; empty for the top of the
@@ -178,6 +180,7 @@ struct SettingsReader {
     case "rollout":
       var reader: RolloutReader = RolloutReader(prefix: settings.prefix)
       settings.rollout = reader.read(value)
+      settings.stagedPatterns = reader.folders
       diagnostics += reader.diagnostics
     default: unknown(member, among: SettingsReader.known)
     }

@@ -27,6 +27,7 @@ public struct TreeReview: Sendable {
     }
     warnings = unused.sorted().map { TreeReview.warning(of: settings.files[$0], settings.root) }
     warnings += keySpace.map { AccessReview.warnings(settings, $0) } ?? []
+    warnings += keySpace.map { TreeReview.unusedStagedPatterns(settings, $0) } ?? []
     warnings += tree.files.compactMap(AccessReview.misplaced)
     unpublished = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }
       .map { (kind: $0.key, count: $0.value) }
@@ -46,6 +47,24 @@ public struct TreeReview: Sendable {
           ?? (root.isEmpty
             ? "'*' does not match a slash: use '**/*.yaml' to match files in every directory"
             : "paths are relative to the root, '\(root)'"))
+  }
+
+  /// Returns a warning for each staged pattern without keys under its part before the first wildcard.
+  /// After a typo there, commits would reach every instance at once.
+  private static func unusedStagedPatterns(_ settings: Settings, _ keySpace: KeySpace)
+    -> [Diagnostic]
+  {
+    settings.stagedPatterns.compactMap { (pattern: String, span: SourceSpan) -> Diagnostic? in
+      let fixed: String = ConfigPath.segments(of: pattern).prefix { $0 != "*" }
+        .joined(separator: "/")
+      let path: ConfigPath = ConfigPath(key: fixed).folder
+      guard !fixed.isEmpty,
+        keySpace.items.first(from: path.appending(escaped: ""))?.key.isInside(path) != true
+      else { return nil }
+      return Diagnostic(
+        .configUnused, .warning, at: span, "no key matches '\(pattern)', so it stages nothing",
+        hint: "write the full key, including the source's prefix")
+    }
   }
 
   /// Returns false for Jsonnet libraries and tests of policies, which are never published.
