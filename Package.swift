@@ -256,7 +256,7 @@ targets += module(
   "Simulator", in: .tests,
   [
     "BinaryCoding", "Cluster", "ConfigModel", "Raft", "RaftLog", "Reconciler", "Store",
-    "StoreModel", logging,
+    "Records", "StoreModel", logging,
   ])
 
 // Layer 5: run.

@@ -126,7 +126,7 @@ import Testing
     ],
     "Simulator": [
       "BinaryCoding", "Cluster", "ConfigModel", "Foundation", "Logging", "Raft", "RaftLog",
-      "Reconciler", "Store", "StoreModel",
+      "Reconciler", "Records", "Store", "StoreModel",
     ],
     "simulate": ["ArgumentParser", "Foundation", "Simulator"],
     "TestSupport": ["Foundation", "Testing"],
