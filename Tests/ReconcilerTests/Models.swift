@@ -112,6 +112,9 @@ final class ModelTarget: ConfigTarget {
     var markRight: AccessPolicy.Right? = .readwrite
     /// The store's `--max-txn-ops`.
     var maximumOperations: Int = .max
+    /// The leases that have not expired.
+    var leases: Set<Int64> = []
+    var lastLease: Int64 = 0
     var watchers: [(prefix: [UInt8], told: @Sendable (Int64, [[UInt8]]) -> Void)] = []
   }
   let state = Mutex(State())
@@ -150,9 +153,32 @@ final class ModelTarget: ConfigTarget {
     try await forever()
   }
 
+  func grantLease(seconds: Int64) -> Int64 {
+    state.withLock { state in
+      state.lastLease += 1
+      state.leases.insert(state.lastLease)
+      return state.lastLease
+    }
+  }
+
+  func renewLease(_ id: Int64) -> Bool { state.withLock { $0.leases.contains(id) } }
+
+  /// Ends a lease, and deletes its keys.
+  func expireLease(_ id: Int64) {
+    state.withLock { state in
+      state.revision += 1
+      state.leases.remove(id)
+      state.items = state.items.filter { $0.value.lease != id }
+    }
+  }
+
   /// Refuses a transaction for its size and then for its permissions, as etcd does.
   private func check(_ transaction: StoreTransaction) throws {
-    let keys: [[UInt8]] = transaction.puts.map(\.key) + transaction.deletes
+    let keys: [[UInt8]] =
+      transaction.puts.map(\.key) + transaction.deletes + transaction.leasedPuts.map(\.key)
+    guard transaction.leasedPuts.allSatisfy({ renewLease($0.lease) }) else {
+      throw StoreFailure.refused("requested lease not found", cause: .leaseNotFound)
+    }
     guard keys.count <= state.withLock(\.maximumOperations) else {
       throw StoreFailure.refused("too many operations", cause: .tooManyOperations)
     }
@@ -180,6 +206,15 @@ final class ModelTarget: ConfigTarget {
       state.transactions.append(transaction)
       let (puts, deletes) = isInterrupted ? ([], []) : (edit?.puts ?? [], edit?.deletes ?? [])
       for key in transaction.deletes + deletes { state.items[key] = nil }
+      for span in transaction.deletedRanges {
+        state.items = state.items.filter { !span.contains($0.key) }
+      }
+      for put in transaction.leasedPuts {
+        state.items[put.key] = StoredItem(
+          key: put.key, value: put.value,
+          createRevision: state.items[put.key]?.createRevision ?? state.revision,
+          modRevision: state.revision, lease: put.lease)
+      }
       for put in transaction.puts + puts {
         let created = state.items[put.key]?.createRevision ?? state.revision
         state.items[put.key] = StoredItem(

@@ -77,6 +77,8 @@ public struct ClientTransaction: Hashable, Sendable {
   public var fences: [(key: [UInt8], revision: Int64)]
   public var puts: [(key: [UInt8], value: [UInt8])]
   public var deletes: [[UInt8]]
+  var deletedRanges: [KeySpan] = []
+  var leasedPuts: [StoreTransaction.LeasedPut] = []
 
   public init(
     fences: [(key: [UInt8], revision: Int64)], puts: [(key: [UInt8], value: [UInt8])],
@@ -90,6 +92,7 @@ public struct ClientTransaction: Hashable, Sendable {
   public static func == (left: ClientTransaction, right: ClientTransaction) -> Bool {
     left.fences.elementsEqual(right.fences) { $0.key == $1.key && $0.revision == $1.revision }
       && left.deletes == right.deletes
+      && left.deletedRanges == right.deletedRanges && left.leasedPuts == right.leasedPuts
       && left.puts.elementsEqual(right.puts) { $0.key == $1.key && $0.value == $1.value }
   }
 

@@ -22,6 +22,8 @@ extension ClientTransaction {
       fences: transaction.fences.map { ($0.key, $0.modRevision) },
       puts: transaction.puts + transaction.secrets.map { ($0, $1.exposed) },
       deletes: transaction.deletes)
+    deletedRanges = transaction.deletedRanges
+    leasedPuts = transaction.leasedPuts
   }
 }
 

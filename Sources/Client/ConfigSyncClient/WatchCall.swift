@@ -224,5 +224,18 @@ extension Etcdserverpb_TxnRequest {
       operation.requestDeleteRange.key = Data(key)
       return operation
     }
+    success += transaction.deletedRanges.map { span in
+      var operation: Etcdserverpb_RequestOp = Etcdserverpb_RequestOp()
+      operation.requestDeleteRange.key = Data(span.wireKey)
+      operation.requestDeleteRange.rangeEnd = Data(span.wireEnd)
+      return operation
+    }
+    success += transaction.leasedPuts.map { put in
+      var operation: Etcdserverpb_RequestOp = Etcdserverpb_RequestOp()
+      operation.requestPut.key = Data(put.key)
+      operation.requestPut.value = Data(put.value)
+      operation.requestPut.lease = put.lease
+      return operation
+    }
   }
 }

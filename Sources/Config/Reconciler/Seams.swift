@@ -48,6 +48,10 @@ public protocol ConfigTarget: Sendable {
   /// Returns some of the records of sources. The default reads their whole range.
   func records(matching query: RecordQuery) async throws -> RecordPage
   func commit(_ transaction: StoreTransaction) async throws -> CommitOutcome
+  /// Grants a lease for `StoreTransaction.leasedPuts`, and returns its id. The default refuses.
+  func grantLease(seconds: Int64) async throws -> Int64
+  /// Restarts the time of a lease; returns false if it has expired. The default refuses.
+  func renewLease(_ id: Int64) async throws -> Bool
   /// Returns the users and roles; nil if the revision of the permissions is still `revision`.
   func access(unlessAt revision: UInt64?) async throws -> StoredAccess?
   /// Returns at least the permissions of `roles` and the roles of `users`, for those that exist. The default
@@ -73,6 +77,14 @@ extension ConfigTarget {
   }
 
   public func restrictsAccess() async -> Bool { false }
+
+  public func grantLease(seconds: Int64) async throws -> Int64 {
+    throw StoreFailure.refused("the store has no leases", cause: .unsupported)
+  }
+
+  public func renewLease(_ id: Int64) async throws -> Bool {
+    throw StoreFailure.refused("the store has no leases", cause: .unsupported)
+  }
 
   public func restoredRevision() async throws -> Int64? { nil }
 }

@@ -4,15 +4,18 @@ import Daemon
 import Foundation
 import GitSource
 import Reconciler
+import Records
 
 struct ApplyCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "apply", abstract: "Reconcile a repository into the store once.",
     discussion: """
-      Each commit is applied as one transaction, in first-parent order.
+      Each commit is applied as one transaction, in first-parent order. For a staged commit, the \
+      command runs until its rollout has ended.
 
-      Exits with 1 if the latest commit was refused (the store keeps the last valid one), if \
-      changes are held back by a suspension or freeze, or if drift remains uncorrected.
+      Exits with 1 if the latest commit was refused (the store keeps the last valid one), if a \
+      rollout fails, if changes are held back by a suspension or freeze, or if drift remains \
+      uncorrected.
 
       Examples:
         configsync apply --repo my-config --history full
@@ -72,10 +75,16 @@ struct ApplyCommand: AsyncParsableCommand {
           printer.note(facts, result)
           progress.advance()
         }
-        guard let plan else {
-          return try await reconciler.run(chosen, began: progress.begin, finished: finished)
-        }
-        return try await reconciler.apply(plan, chosen, began: progress.begin, finished: finished)
+        let first: ReconcileReport =
+          if let plan {
+            try await reconciler.apply(plan, chosen, began: progress.begin, finished: finished)
+          } else {
+            try await reconciler.run(chosen, began: progress.begin, finished: finished)
+          }
+        progress.clear()
+        return try await reconciler.finishRollouts(
+          after: first, chosen, on: ContinuousClock(), progress: printer.note(rolloutOf:_:),
+          finished: printer.note(_:_:))
       }
     }
     try form.show(ApplyAnswer(report, printer.results)) { show(report) }
@@ -124,6 +133,10 @@ struct ApplyCommand: AsyncParsableCommand {
         .no,
         "changes are frozen until \(freeze.endText) (freeze window '\(freeze.window)' in "
           + "configsync.yaml); new commits are applied after that")
+    }
+    if let rollout: RolloutRecord = report.rollout, report.head != report.tip {
+      throw CommandFailure(
+        .no, printableLine(RolloutStatus(source: report.source, record: rollout).description()))
     }
     let isOpen = !report.drift.reported.isEmpty || !report.drift.contested.isEmpty
     if report.tipFindings != nil || isOpen { throw CommandFailure(.no, "") }

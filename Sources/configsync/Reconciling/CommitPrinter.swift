@@ -2,6 +2,7 @@ import Compiler
 import ConfigModel
 import GitSource
 import Reconciler
+import Records
 import Synchronization
 
 /// Prints the result of each commit as it comes, or keeps a summary of each for JSON output.
@@ -10,6 +11,9 @@ final class CommitPrinter: Sendable {
   private let style: HumanRenderer.Style
   private let isSilent: Bool
   private let collected = Mutex<[ApplyAnswer.Commit]>([])
+  /// The refusals that were reported. Each run during a rollout repeats them.
+  private let refusals: Mutex<[CommitID: [Diagnostic]]> = Mutex([:])
+  private let lastProgress: Mutex<String?> = Mutex(nil)
   var results: [ApplyAnswer.Commit] { collected.withLock { $0 } }
 
   /// - Parameter isSilent: true if the results are printed later, as JSON.
@@ -19,7 +23,23 @@ final class CommitPrinter: Sendable {
     self.isSilent = isSilent
   }
 
+  /// Reports the progress of a rollout on standard error, if it has changed.
+  func note(rolloutOf source: String, _ record: RolloutRecord) {
+    guard record.phase != .passed, record.phase != .failed else { return }
+    let commits: String = record.commits.map(\.commit.short).joined(separator: ", ")
+    let line: String =
+      "rolling out  \(commits)  " + RolloutStatus(source: source, record: record).description()
+    if lastProgress.withLock({ exchange(&$0, with: line) }) != line {
+      printError(printableLine(line))
+    }
+  }
+
   func note(_ facts: CommitFacts, _ result: CommitResult) {
+    if case .refused(let findings) = result,
+      refusals.withLock({ $0.updateValue(findings, forKey: facts.commit) }) == findings
+    {
+      return
+    }
     if isSilent { return collected.withLock { $0.append(ApplyAnswer.Commit(facts, result)) } }
     let (commit, author) = (facts.commit.short, printableLine(facts.author.name))
     let subject = printableLine(facts.subject)

@@ -145,6 +145,21 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     self.startedAt = startedAt
   }
 
+  /// The commits of the batch that lack an approval which the current step requires: those that change a staged
+  /// folder in the step's scope.
+  package var unapproved: [Commit] {
+    guard step >= 1, let current = settings.steps.dropFirst(step - 1).first, current.approval else {
+      return []
+    }
+    let under: String = current.under ?? ""
+    return commits.filter { commit in
+      !commit.approvals.contains { $0.step == step }
+        && commit.folders.contains {
+          $0.utf8.starts(with: under.utf8) || under.utf8.starts(with: $0.utf8)
+        }
+    }
+  }
+
   /// Returns the commit of the batch that changes a key of the candidate; nil if there is none.
   ///
   /// - Parameter key: a live key, or a folder with its final slash for a type mark.

@@ -31,6 +31,14 @@ public struct EtcdConfigTarget: ConfigTarget {
     try await EtcdConfigTarget.translating { try await client.restoredRevision() }
   }
 
+  public func grantLease(seconds: Int64) async throws -> Int64 {
+    try await EtcdConfigTarget.translating { try await client.grantLease(seconds: seconds).id }
+  }
+
+  public func renewLease(_ id: Int64) async throws -> Bool {
+    try await EtcdConfigTarget.translating { try await client.renewLease(id) != nil }
+  }
+
   public func commit(_ transaction: StoreTransaction) async throws -> CommitOutcome {
     do {
       return try await EtcdConfigTarget.translating {

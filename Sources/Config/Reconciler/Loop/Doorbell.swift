@@ -9,6 +9,8 @@ public final class Doorbell: Sendable {
     case passedOn
     /// Another client may have changed keys of the source.
     case keys
+    /// A rollout has ended, or an operator has decided about it. That needs no fetch.
+    case rollout
   }
 
   private struct State {

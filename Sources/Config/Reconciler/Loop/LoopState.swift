@@ -267,7 +267,9 @@ struct LoopState {
     if !reasons.isDisjoint(with: [.source, .passedOn]) {
       return beginTurn(fetches: true, after: LoopState.settling, moment)
     }
-    if isOver || isTimeUp { return beginTurn(fetches: isOver, moment) }
+    if isOver || isTimeUp || reasons.contains(.rollout) {
+      return beginTurn(fetches: isOver, moment)
+    }
     // The reconciler's own changes ring, too.
     if keysHaveChanged, !isSettlingKeys {
       isSettlingKeys = true

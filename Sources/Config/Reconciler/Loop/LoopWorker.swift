@@ -8,6 +8,7 @@ struct LoopWorker {
   let doorbell: Doorbell
   let listener: StoreListener
   let monitor: StallMonitor?
+  let rollouts: RolloutSupervisor
   let willRun: (@Sendable (_ source: String) async -> Void)?
   /// Nil if this reconciler always works.
   var election: Election?
@@ -79,6 +80,8 @@ struct LoopWorker {
     options.staleness = run.staleness
     options.confirmedHead = run.confirmedHead
     var tip = run.opening?.tip
+    // A rollout is monitored even if the repository can't be read.
+    if let name: String = options.name { rollouts.follow(source: name) }
     do {
       if tip == nil { tip = try? await reconciler.source.tip() }
       let opening = if let known = run.opening { known } else { try await reconciler.open(options) }
@@ -86,11 +89,15 @@ struct LoopWorker {
       listener.follow(source: opening.name)
       monitor?.follow(source: opening.name)
       await election?.announce(opening.name)
-      if let willRun, await isOwnSource(opening) { await willRun(opening.name) }
+      if let willRun, await isOwnSource(opening) {
+        rollouts.follow(source: opening.name)
+        await willRun(opening.name)
+      }
       let report = try await reconciler.run(options, from: opening, finished: finished)
       listener.changes.forget(own: report.revisions)
       if report.lookedForDrift { listener.changes.forget(changes) }
       listener.follow(prefix: report.prefix)
+      rollouts.follow(source: opening.name)
       return .ran(report)
     } catch is CancellationError {
       return nil

@@ -34,6 +34,10 @@ public struct ReconcileLoop: Sendable {
   package var watchdog: Watchdog?
   /// Is awaited before each run, with the name of the source, once this reconciler is known to belong to it.
   package var willRun: (@Sendable (_ source: String) async -> Void)?
+  /// Gets the error when the monitoring of a rollout starts to fail.
+  package var monitoringFailed: @Sendable (any Error) -> Void = { _ in }
+  /// Draws the factor near 1 that spreads the fetches of many reconcilers.
+  package var spread: @Sendable () -> Double = { Double.random(in: 0.9...1.1) }
 
   /// - Parameter lease: decides which of several reconcilers works; nil if this one always works.
   public init(
@@ -62,15 +66,17 @@ public struct ReconcileLoop: Sendable {
     let monitor: StallMonitor? = watchdog.map {
       StallMonitor(watchdog: $0, lease: lease, source: options.name)
     }
+    let rollouts: RolloutSupervisor = RolloutSupervisor(reconciler, ringing: doorbell)
     var worker = LoopWorker(
       reconciler: reconciler, options: options, doorbell: doorbell, listener: listener,
-      monitor: monitor, willRun: willRun,
+      monitor: monitor, rollouts: rollouts, willRun: willRun,
       election: lease.map { Election($0, reconciler, options) }, finished: finished)
     await withTaskGroup(of: Void.self) { group in
       group.addTask { [reconciler] in
         await listener.watchKeys(on: clock) { reconciler.mayPublish($0) }
       }
       group.addTask { await listener.watchRings(on: clock, responder: responder) }
+      group.addTask { await rollouts.run(on: clock, failed: monitoringFailed) }
       if let monitor, let watchdog {
         group.addTask { await monitor.run(on: clock) { ended(.stalled($0, tip: nil)) } }
         await watchdog.monitoring { await drive(&worker, responder, on: clock, ended: ended) }
@@ -90,9 +96,12 @@ public struct ReconcileLoop: Sendable {
     var event = LoopState.Event.started
     while !Task.isCancelled {
       let moment = LoopState.Moment(
-        now: reconciler.clock.uptime(), spread: Double.random(in: 0.9...1.1))
+        now: reconciler.clock.uptime(), spread: spread())
       let step = state.step(event, at: moment)
-      for outcome in step.outcomes { ended(outcome) }
+      for outcome in step.outcomes {
+        if case .resting = outcome { worker.rollouts.follow(source: nil) }
+        ended(outcome)
+      }
       await responder.observe(step)
       guard let next = await worker.perform(step.action, on: clock) else { break }
       event = next

@@ -68,14 +68,19 @@ final class PlanningTarget: ConfigTarget {
     for fence in transaction.fences {
       guard try await item(fence.key)?.modRevision ?? 0 == fence.modRevision else { return .fenced }
     }
+    var deletes: [[UInt8]] = transaction.deletes
+    for span in transaction.deletedRanges {
+      deletes += try await records(matching: RecordQuery(keysIn: span)).records.map(\.key)
+    }
+    let leased: [(key: [UInt8], value: [UInt8])] = transaction.leasedPuts.map { ($0.key, $0.value) }
     return state.withLock { state in
       state.revision += 1
       let edit = transaction.access
       for change in edit?.changes ?? [] { state.access?.planned.apply(change) }
-      for key in transaction.deletes + (edit?.deletes ?? []) {
+      for key in deletes + (edit?.deletes ?? []) {
         state.written.updateValue(nil, forKey: key)
       }
-      var puts = (transaction.puts + (edit?.puts ?? [])).map {
+      var puts = (transaction.puts + leased + (edit?.puts ?? [])).map {
         (key: $0, value: $1, secrecy: StoredItem.Secrecy.plain)
       }
       puts += transaction.secrets.map { ($0, [], $1 == .unknown ? .locked : .encrypted($1)) }

@@ -28,3 +28,12 @@ extension StoredRecord {
       modRevision: item.modRevision)
   }
 }
+
+extension RecordQuery {
+  /// Creates a query for the keys of a range, without their values.
+  init(keysIn span: KeySpan) {
+    self.init(prefix: "")
+    self.span = span
+    content = .keys
+  }
+}

@@ -1,0 +1,180 @@
+import ConfigModel
+
+/// The signal that fails a rollout.
+struct RolloutFault {
+  var failure: RolloutRecord.Failure
+  var reason: String
+
+  init(_ signal: RolloutRecord.Failure.Signal, of commit: CommitID, _ reason: String) {
+    failure = RolloutRecord.Failure(commit: commit, signal: signal)
+    self.reason = reason
+  }
+}
+
+/// A reason why a rollout is not known to be healthy.
+struct RolloutDoubt {
+  var reason: String
+  /// The commit that it concerns; nil for the whole batch.
+  var commit: CommitID?
+  /// Time for which it is normal. After that, the rollout is reported as stalled.
+  var grace: Duration = .zero
+}
+
+extension CanaryCensus {
+  /// The counts for the record.
+  var counts: [RolloutRecord.Prefix] {
+    groups.compactMap { group in
+      guard let commit: CommitID = group.commit, !group.instances.isEmpty || !group.lost.isEmpty
+      else { return nil }
+      var counts: RolloutRecord.Prefix = RolloutRecord.Prefix(prefix: group.prefix, commit: commit)
+      counts.instances = group.instances.count { $0.profile != nil }
+      counts.unsupported = group.instances.count - counts.instances
+      counts.selected = group.instances.count(where: \.isSelected)
+      counts.accepted = group.instances.count(where: \.hasAccepted)
+      counts.rejected = group.instances.count(where: \.hasRejected)
+      counts.lost = group.lost.count
+      return counts
+    }
+  }
+
+  /// The longest lease of a canary.
+  var leaseSeconds: Int {
+    groups.flatMap(\.instances).filter(\.isSelected).map(\.leaseSeconds).max() ?? 0
+  }
+
+  /// A fault for each prefix with more failed canaries than `maxFailed` allows.
+  ///
+  /// Each prefix has its own allowance, so that the canaries of a large service can't outvote those of a small one.
+  var faults: [RolloutFault] {
+    groups.compactMap { group in
+      guard let commit: CommitID = group.commit, allowance(of: group) < 0 else { return nil }
+      let rejecting: [Instance] = group.instances.filter(\.hasRejected)
+      let failed: Int = rejecting.count + group.lost.count
+      let more: String = failed > 1 ? " (\(failed) canaries failed)" : ""
+      guard let first: Instance = rejecting.first else {
+        let name: String = quoted(group.lost.first ?? "")
+        return RolloutFault(
+          .crashed, of: commit,
+          "canary \(name) of \(group.prefix) crashed or lost contact with the cluster\(more)")
+      }
+      let cause: String = first.report?.reason.map { ": " + quoted($0) } ?? ""
+      return RolloutFault(
+        .rejected, of: commit,
+        "canary \(quoted(first.record.instance)) of \(group.prefix) rejected the candidate\(more)"
+          + cause)
+    }
+  }
+
+  /// The reasons why the consumers don't show that the step is healthy.
+  var doubts: [RolloutDoubt] {
+    var doubts: [RolloutDoubt] = rollout.commits.flatMap { commit in
+      commit.folders.compactMap { folder in
+        gap(in: folder).map { RolloutDoubt(reason: $0, commit: commit.commit) }
+      }
+    }
+    if rollout.bakeSeconds > 0, !hasCanary {
+      doubts.append(RolloutDoubt(reason: "all canaries of step \(rollout.step) have exited"))
+    }
+    return doubts + groups.compactMap(silence(in:))
+  }
+
+  /// Returns the reasons why the step can't end although its bake is over.
+  ///
+  /// - Parameter isProven: returns true if a canary has run the candidate for as long as its lease lasts.
+  func doubtsAfterBake(isProven: (Instance) -> Bool) -> [RolloutDoubt] {
+    let grace: Duration = .seconds(leaseSeconds) + MonitorLimits.responseGrace
+    return groups.compactMap { group in
+      let canaries: [Instance] = group.instances.filter { $0.isSelected && !$0.hasRejected }
+      let alive: [Instance] = canaries.filter {
+        $0.hasAccepted && (rollout.bakeSeconds == 0 || $0.report?.bakedStep == rollout.step)
+      }
+      if canaries.count - alive.count > allowance(of: group) {
+        return RolloutDoubt(
+          reason: "\(canaries.count - alive.count) of \(canaries.count) canaries of "
+            + "\(group.prefix) have not responded since the bake ended",
+          commit: group.commit, grace: grace)
+      }
+      // Half is enough, since a large fleet always has instances that have just started.
+      guard alive.count(where: isProven) * 2 < canaries.count else { return nil }
+      return RolloutDoubt(
+        reason: "the canaries of \(group.prefix) have not run the candidate long enough",
+        commit: group.commit, grace: grace)
+    }
+  }
+
+  /// Returns a request of each check for each staged folder that has a selected instance.
+  ///
+  /// Only instances that run the candidate are named as canaries. A name that a canary shares is no baseline.
+  var checkRequests: [CheckRequest] {
+    guard !rollout.settings.checks.isEmpty else { return [] }
+    return rollout.commits.flatMap(\.folders).flatMap { folder -> [CheckRequest] in
+      let instances: [Instance] = instances(of: folder)
+      let selected: Set<String> = Set(instances.filter(\.isSelected).compactMap(\.profile?.name))
+      guard !selected.isEmpty else { return [] }
+      let canaries: Set<String> = Set(instances.filter(\.hasAccepted).compactMap(\.profile?.name))
+      let baseline: Set<String> = Set(instances.compactMap(\.record.canary?.name))
+        .subtracting(selected)
+      return rollout.settings.checks.map {
+        CheckRequest(
+          name: $0, folder: folder, canaries: canaries.sorted(), baseline: baseline.sorted())
+      }
+    }
+  }
+
+  private func instances(of folder: String) -> [Instance] {
+    groups.flatMap { $0.instances.filter { $0.folders.contains(folder) } }
+  }
+
+  /// Returns the number of further canaries that may fail; negative if too many have.
+  private func allowance(of group: Group) -> Int {
+    let canaries: Int = group.instances.count { $0.isSelected || $0.hasRejected } + group.lost.count
+    return CanaryCensus.share(rollout.settings.maxFailedPercent, of: canaries, rounded: .down)
+      - group.instances.count(where: \.hasRejected) - group.lost.count
+  }
+
+  /// Returns the reason why no step has a canary for a staged folder; nil if one has, or if none is needed.
+  private func gap(in folder: String) -> String? {
+    let instances: [Instance] = instances(of: folder)
+    guard !instances.contains(where: { reachable.contains($0.lease) }) else { return nil }
+    let start: String = "no canary for \(folder): "
+    if instances.contains(where: { $0.record.canary != nil && torn.contains($0.lease) }) {
+      return start + "its consumers also follow the changes of another commit of the batch"
+    }
+    guard rollout.settings.withoutConsumers == .hold else { return nil }
+    if instances.isEmpty { return start + "no running consumer follows its changed keys" }
+    if instances.allSatisfy({ $0.profile == nil }) {
+      return start + "its consumers are too old for rollouts, or may not read "
+        + CandidateKeys.prefix + folder
+    }
+    return start + "no step's 'under' and 'labels' match its consumers"
+  }
+
+  /// A silent canary may have failed, so it uses up the same allowance. At least one canary must accept.
+  private func silence(in group: Group) -> RolloutDoubt? {
+    let canaries: [Instance] = group.instances.filter(\.isSelected)
+    let silent: [Instance] = canaries.filter { !$0.hasAccepted && !$0.hasRejected }
+    guard !canaries.isEmpty,
+      silent.count > allowance(of: group) || !canaries.contains(where: \.hasAccepted)
+    else { return nil }
+    var doubt: RolloutDoubt = RolloutDoubt(
+      reason: "no canary of \(group.prefix) has accepted the candidate", commit: group.commit,
+      grace: MonitorLimits.responseGrace)
+    guard let first: Instance = silent.first else { return doubt }
+    let cause: String = first.record.rejected == nil ? "" : ", which rejects the live keys"
+    doubt.reason =
+      "\(silent.count) of \(canaries.count) canaries of \(group.prefix) have not accepted the "
+      + "candidate, such as \(quoted(first.record.instance))\(cause)"
+    if silent.allSatisfy({ $0.report?.verdict == .pending }) {
+      doubt.grace = MonitorLimits.pendingGrace
+    }
+    return doubt
+  }
+
+  private func quoted(_ text: String) -> String { oneLine(text, bytes: MonitorLimits.quotedBytes) }
+}
+
+extension CanaryCensus.Instance {
+  var leaseSeconds: Int {
+    min(MonitorLimits.longestLeaseSeconds, max(1, profile?.leaseSeconds ?? 1))
+  }
+}

@@ -1,0 +1,232 @@
+import ConfigModel
+import StoreModel
+
+/// The consumers of a batch at one step: which are selected, and what they report.
+///
+/// An instance is identified by its lease, which the records of all its prefixes share.
+struct CanaryCensus {
+  /// A running consumer of a changed prefix.
+  struct Instance {
+    var lease: Int64
+    var record: ConsumerRecord
+    /// The staged folders whose changes it sees under this prefix.
+    var folders: Set<String>
+    /// Nil if the instance can't be a canary.
+    var profile: CanaryProfile?
+    /// The instance's report on this attempt and commit.
+    var report: CandidateReport?
+    var isSelected: Bool = false
+
+    var hasAccepted: Bool { isSelected && report?.verdict == .accepted }
+
+    /// False for an instance that also rejects the live keys, which says nothing about the candidate.
+    var hasRejected: Bool {
+      report?.verdict == .rejected && record.accepted != nil && record.rejected == nil
+    }
+  }
+
+  /// A followed prefix that the batch changes.
+  struct Group {
+    var prefix: String
+    /// Nil if the prefix would show several commits.
+    var commit: CommitID?
+    var isStaged: Bool
+    var instances: [Instance] = []
+    /// The names of the canaries whose marker has outlived their record, sorted.
+    var lost: [String] = []
+    /// The entry of each step so far that applies to the prefix.
+    var entries: [(step: Int, entry: Selection.Entry)] = []
+  }
+
+  /// The groups, sorted by prefix.
+  private(set) var groups: [Group] = []
+  /// True if the current step selects an instance.
+  private(set) var hasCanary: Bool = false
+  /// True if the current step selects an instance that no earlier step does.
+  private(set) var addsCanary: Bool = false
+  /// The instances that would see several commits, and are therefore never selected.
+  private(set) var torn: Set<Int64> = []
+  /// The instances that some step of the rollout can select.
+  private(set) var reachable: Set<Int64> = []
+  let rollout: RolloutRecord
+  private let source: String
+
+  /// - Parameter items: the consumer records and markers of the source's prefix, all of one revision.
+  init(of rollout: RolloutRecord, source: String, candidate: CandidateIndex, items: [StoredItem]) {
+    self.rollout = rollout
+    self.source = source
+    var consumers: [[UInt8]: [(lease: Int64, record: ConsumerRecord)]] = [:]
+    for item in items {
+      for record in ConsumerRecord.all(in: [(item.key, item.value, item.lease)])
+      where record.hasEnded != true {
+        consumers[Array(record.prefix.utf8), default: []].append((item.lease, record))
+      }
+    }
+    let lost: [[UInt8]: [TrialMarker]] = orphanedMarkers(in: items)
+    let prefixes: Set<[UInt8]> = Set(consumers.keys).union(candidate.selections.keys)
+      .union(lost.keys)
+    var commits: [Int64: Set<CommitID?>] = [:]
+    for prefix in prefixes.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+      guard var group: Group = group(of: prefix, consumers[prefix] ?? [], candidate) else {
+        continue
+      }
+      group.lost = Set(lost[prefix, default: []].map(\.instance)).sorted()
+      groups.append(group)
+      for consumer in consumers[prefix] ?? [] {
+        commits[consumer.lease, default: []].insert(group.commit)
+      }
+    }
+    torn = Set(commits.filter { $0.value.count > 1 || $0.value.contains(nil) }.keys)
+    select(after: candidate.selections)
+  }
+
+  /// Returns the selection of each group.
+  ///
+  /// A prefix that would show several commits gets an empty selection of the base commit. Its consumers then
+  /// decline the selections of their other prefixes, too.
+  func selections(ttl: Duration, bakedStep: Int?) -> [(prefix: String, selection: Selection)] {
+    groups.map { group in
+      var selection: Selection = Selection(
+        source: source, attempt: rollout.attempt, commit: group.commit ?? rollout.base,
+        step: rollout.step, entries: group.entries.map(\.entry),
+        ttlSeconds: Int(ttl.components.seconds))
+      selection.bakedStep = bakedStep
+      return (group.prefix, selection)
+    }
+  }
+
+  // MARK: - Reading
+
+  private func orphanedMarkers(in items: [StoredItem]) -> [[UInt8]: [TrialMarker]] {
+    let keys: Set<[UInt8]> = Set(items.map(\.key))
+    var markers: [[UInt8]: [TrialMarker]] = [:]
+    for item in items {
+      guard let marker: TrialMarker = TrialMarker(key: item.key, value: item.value),
+        marker.source == source, marker.attempt == rollout.attempt,
+        !keys.contains(item.key.dropLast(TrialMarker.suffix.utf8.count))
+      else { continue }
+      markers[Array(marker.prefix.utf8), default: []].append(marker)
+    }
+    return markers
+  }
+
+  /// Returns nil if the prefix is outside the source, or if the batch does not change it.
+  private func group(
+    of prefix: [UInt8], _ consumers: [(lease: Int64, record: ConsumerRecord)],
+    _ candidate: CandidateIndex
+  ) -> Group? {
+    let key: [UInt8] = Array(CandidateKeys.prefix.utf8) + prefix
+    guard CandidateKey(key) == .selection(folder: prefix),
+      rollout.candidateSpans.contains(where: { $0.contains(key) })
+    else { return nil }
+    let changed: Set<CandidateIndex.Area> = candidate.changedAreas(
+      under: prefix,
+      includesOwnKey: candidate.selections[prefix] != nil
+        || consumers.contains { $0.record.key != nil })
+    guard !changed.isEmpty else { return nil }
+    let commits: Set<CommitID?> = Set(changed.map(\.commit))
+    var group: Group = Group(
+      prefix: String(decoding: prefix, as: UTF8.self),
+      commit: commits.count == 1 ? commits.first ?? nil : nil,
+      isStaged: changed.contains { $0.folder != nil })
+    for (lease, record) in consumers {
+      let seen: Set<CandidateIndex.Area> = candidate.changedAreas(
+        under: prefix, includesOwnKey: record.key != nil)
+      guard !seen.isEmpty else { continue }
+      let isCurrent: Bool =
+        record.candidate?.source == source && record.candidate?.attempt == rollout.attempt
+        && record.candidate?.commit == group.commit
+      group.instances.append(
+        Instance(
+          lease: lease, record: record, folders: Set(seen.compactMap(\.folder)),
+          profile: record.canary, report: isCurrent ? record.candidate : nil))
+    }
+    return group
+  }
+
+  // MARK: - Selecting
+
+  private mutating func select(after stored: [[UInt8]: Selection]) {
+    var earlier: Set<Int64> = []
+    var current: Set<Int64> = []
+    for index in groups.indices {
+      for position in groups[index].instances.indices
+      where torn.contains(groups[index].instances[position].lease) {
+        groups[index].instances[position].profile = nil
+      }
+      let group: Group = groups[index]
+      guard group.isStaged, group.commit != nil else { continue }
+      let selection: Selection? = stored[Array(group.prefix.utf8)]
+      var former: ArraySlice<Selection.Entry> =
+        selection?.attempt == rollout.attempt ? selection?.entries[...] ?? [] : []
+      for (number, step) in zip(1..., rollout.settings.steps)
+      where group.prefix.utf8.starts(with: (step.under ?? "").utf8) {
+        let matching: [(lease: Int64, draw: Draw)] = group.instances.compactMap { instance in
+          instance.profile.flatMap { $0.has(labels: step.labels) ? (instance.lease, $0.draw) : nil }
+        }
+        reachable.formUnion(matching.map(\.lease))
+        guard number <= rollout.step else { continue }
+        let threshold: Draw = CanaryCensus.threshold(
+          for: step.percent, of: matching.map(\.draw), former: former.popFirst()?.threshold)
+        groups[index].entries.append(
+          (number, Selection.Entry(labels: step.labels, threshold: threshold)))
+        let selected: [Int64] = matching.filter { $0.draw <= threshold }.map(\.lease)
+        if number == rollout.step {
+          current.formUnion(selected)
+        } else {
+          earlier.formUnion(selected)
+        }
+      }
+    }
+    hasCanary = !current.isEmpty
+    addsCanary = !current.isSubset(of: earlier)
+    let selected: Set<Int64> = earlier.union(current)
+    for index in groups.indices {
+      for position in groups[index].instances.indices {
+        groups[index].instances[position].isSelected = selected.contains(
+          groups[index].instances[position].lease)
+      }
+    }
+  }
+
+  /// Returns the threshold that selects a share of the draws, rounded up.
+  ///
+  /// The former threshold stays while it selects enough instances, and at most a tenth more (but at least one).
+  /// So a canary that restarts causes no second switch, and a fleet that grows does not widen the step.
+  static func threshold(for percent: Double, of draws: [Draw], former: Draw?) -> Draw {
+    guard percent < 100 else { return .max }
+    guard !draws.isEmpty else { return former ?? Draw(0) }
+    let wanted: Int = max(1, share(percent, of: draws.count, rounded: .up))
+    if let former {
+      let surplus: Int = draws.count { $0 <= former } - wanted
+      if (0...max(1, wanted / 10)).contains(surplus) { return former }
+    }
+    return draws.sorted()[wanted - 1]
+  }
+
+  /// Returns a percentage of a count. It is exact for percentages with up to four decimals.
+  static func share(_ percent: Double, of count: Int, rounded rule: FloatingPointRoundingRule)
+    -> Int
+  {
+    let millionths: Double = (min(100, max(0, percent)) * 10_000).rounded()
+    return Int((millionths * Double(count) / 1_000_000).rounded(rule))
+  }
+}
+
+extension TrialMarker {
+  /// Reads a marker; nil for any other key. A service may write into its own folder, so a marker for another
+  /// prefix does not count.
+  init?(key: [UInt8], value: [UInt8]) {
+    guard TrialMarker.isKey(key), let marker: TrialMarker = try? ReservedKeys.decode(from: value)
+    else { return nil }
+    let start: [UInt8] = Array((ReservedKeys.consumers(of: marker.prefix) + "@").utf8)
+    guard key.starts(with: start), !key.dropFirst(start.count).contains(UInt8(ascii: "/")) else {
+      return nil
+    }
+    self = marker
+  }
+
+  static func isKey(_ key: [UInt8]) -> Bool {
+    key.suffix(suffix.utf8.count).elementsEqual(suffix.utf8)
+  }
+}

@@ -1,0 +1,52 @@
+import ConfigModel
+import Records
+
+/// The keys and selections of a stored candidate, without its values.
+struct CandidateIndex: Sendable {
+  /// The origin of a change.
+  struct Area: Hashable, Sendable {
+    /// The staged folder; nil for an unstaged key.
+    var folder: String?
+    /// Nil if the record does not name the commit.
+    var commit: CommitID?
+  }
+
+  /// The revision of each key that holds a change.
+  private(set) var changes: [[UInt8]: Int64] = [:]
+  /// The readable selections, by the followed prefix.
+  var selections: [[UInt8]: Selection] = [:]
+  /// The areas of the changes at or below each key and folder.
+  private var areas: [[UInt8]: Set<Area>] = [:]
+
+  /// - Parameter records: the keys of the candidate. Only selections need their values.
+  init(_ records: [StoredRecord], of rollout: RolloutRecord) {
+    for record in records {
+      switch CandidateKey(record.key) {
+      case .change(let key), .folderMark(let key):
+        changes[record.key] = record.modRevision
+        let area: Area = Area(
+          folder: rollout.settings.stagedFolder(of: key),
+          commit: rollout.commit(changing: key)?.commit)
+        for end in 0...key.count where end == 0 || end == key.count || key[end - 1] == .slash {
+          areas[Array(key[..<end]), default: []].insert(area)
+        }
+      case .selection(let prefix):
+        // An unreadable selection is overwritten like a missing one.
+        selections[prefix] = try? ReservedKeys.decode(Selection.self, from: record.value)
+      case nil: break
+      }
+    }
+  }
+
+  /// Returns the areas of the changes that a consumer of a prefix sees.
+  ///
+  /// - Parameter includesOwnKey: true if the consumer also follows the key that is named like the prefix.
+  func changedAreas(under prefix: [UInt8], includesOwnKey: Bool) -> Set<Area> {
+    let inside: Set<Area> = areas[prefix] ?? []
+    return includesOwnKey ? inside.union(areas[prefix.dropLast()] ?? []) : inside
+  }
+}
+
+extension UInt8 {
+  fileprivate static let slash: UInt8 = UInt8(ascii: "/")
+}

@@ -1,0 +1,37 @@
+/// Intervals and sizes of the monitoring of rollouts.
+enum MonitorLimits {
+  /// Longest time between two polls during a rollout. Watches start a poll earlier.
+  static let pollInterval: Duration = .seconds(5)
+  /// Time between two polls without a rollout, in case a watch has missed its start.
+  static let idleInterval: Duration = .seconds(300)
+  /// Shortest time between two polls.
+  static let shortestPause: Duration = .milliseconds(25)
+  /// Pause after a failed poll or watch, and while a signal is expected soon.
+  static let retryPause: Duration = .seconds(1)
+  /// Longest time between two polls that still counts. After a longer one, nobody knows what happened.
+  static let longestGap: Duration = .seconds(15)
+  /// Longest time for which the progress of a bake or a stall stays unsaved.
+  static let saveInterval: Duration = .seconds(30)
+  /// Shortest time between two writes that only update counts and readings.
+  static let updateInterval: Duration = .seconds(1)
+  /// Time that canaries have to respond before the rollout is reported as stalled.
+  static let responseGrace: Duration = .seconds(15)
+  /// The same time for canaries that are still applying the candidate.
+  static let pendingGrace: Duration = .seconds(60)
+  /// Time after which a check that has not responded counts as unknown, and is requested again.
+  static let checkTimeout: Duration = .seconds(60)
+  /// Consecutive readings above `max` that fail a rollout.
+  static let strikes: Int = 3
+  /// Checks that are evaluated at the same time. The others wait.
+  static let concurrentChecks: Int = 16
+  /// Selections or markers in one transaction, which stays below etcd's default of 128 operations.
+  static let keysPerTransaction: Int = 100
+  /// The longest lease of a canary that lengthens a bake.
+  static let longestLeaseSeconds: Int = 3_600
+  /// Time after a rollout in which markers that arrive late are still deleted.
+  static let sweepPeriod: Duration = .seconds(30)
+  /// Consecutive failed attempts to reach the store after which `apply` gives up on a rollout.
+  static let foregroundAttempts: Int = 30
+  /// Length of a consumer's name or reason in a record.
+  static let quotedBytes: Int = 300
+}

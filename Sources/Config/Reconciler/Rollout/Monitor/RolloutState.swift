@@ -1,0 +1,299 @@
+import ConfigModel
+import StoreModel
+
+/// The decisions about a running rollout, as a value: it turns observations of the store into transactions.
+/// `RolloutMonitor` reads the store and commits them.
+///
+/// It never assumes that a transaction was applied. The next observation shows that.
+struct RolloutState: Sendable {
+  /// The store's content at one poll.
+  struct Observation: Sendable {
+    var rollout: StoredRollout
+    /// An approval that has no answer yet.
+    var approval: PendingApproval?
+    var candidate: CandidateIndex
+    /// The consumer records and markers, all of one revision.
+    var consumers: [StoredItem]
+    /// The error, if the reconciler may not read the consumers.
+    var denial: String?
+    /// The lease for the selections; nil if the record's lease has expired.
+    var lease: Int64?
+    /// Monotonic times before and after the reads.
+    var start: Duration
+    var end: Duration
+    /// The time in the format of RFC 3339. It is only written into records.
+    var time: String
+  }
+
+  struct Step: Sendable {
+    var transaction: StoreTransaction?
+    var queries: [CheckQuery] = []
+    /// Longest time until the next observation.
+    var pause: Duration = .zero
+  }
+
+  /// The part of a rollout that has a bake time of its own.
+  private struct Stage: Equatable {
+    var attempt: Int64
+    var step: Int
+    var isBaked: Bool
+  }
+
+  private let ttl: Duration
+  private var stage: Stage?
+  /// The candidate's keys and revisions when this attempt was first observed.
+  private var changes: [[UInt8]: Int64] = [:]
+  private var checks: CheckSchedule
+  private var healthy: Stopwatch = Stopwatch()
+  /// Time since the rollout was last known to be healthy.
+  private var stalled: Stopwatch = Stopwatch()
+  /// The time at which the bake was first seen to be over.
+  private var bakedAt: Duration?
+  /// The time since which each canary is known to run the candidate, by its lease.
+  private var acceptedSince: [Int64: Duration] = [:]
+  private var lastWrite: Duration?
+
+  init(_ options: RolloutOptions) {
+    ttl = options.selectionTTL
+    checks = CheckSchedule(options.checks)
+  }
+
+  mutating func take(_ reading: CheckReading, for query: CheckQuery) {
+    checks.take(reading, for: query)
+  }
+
+  /// Notes that the store could not be read. The time until the next observation does not count.
+  mutating func interrupt() {
+    healthy.stop()
+    stalled.stop()
+  }
+
+  /// Decides about a rollout that has neither passed nor failed.
+  mutating func step(_ seen: Observation) throws -> Step {
+    let stored: RolloutRecord = seen.rollout.record
+    adopt(stored, seen.candidate)
+    guard seen.lease != nil, !seen.rollout.isSuspended, seen.rollout.head == stored.base,
+      seen.candidate.changes == changes
+    else { return Step(transaction: seen.rollout.withdrawing()) }
+    let census: CanaryCensus = seen.census(of: stored)
+    checks.expect(census.checkRequests)
+    var next: RolloutRecord = stored
+    next.prefixes = census.counts
+    next.checks = checks.readings
+    let faults: [RolloutFault] = census.faults + checks.faults(of: stored)
+    for commit in stored.commits {
+      if let fault = faults.first(where: { $0.failure.commit == commit.commit }) {
+        return try fail(next, because: fault, seen)
+      }
+    }
+    let answer: PendingApproval? = seen.approval?.answered(in: &next)
+    if stored.lease == nil || stored.bakeSeconds == 0 && census.addsCanary {
+      return try enter(step: stored.step, of: next, answer, seen)
+    }
+    if stored.bakeSeconds > 0 { next.bakeSeconds = max(stored.bakeSeconds, census.leaseSeconds) }
+    let doubt: RolloutDoubt? = measure(&next, census, seen)
+    if next.phase == .stalled, let doubt, stalled.total >= .seconds(next.settings.timeoutSeconds) {
+      let reason: String = "inconclusive after \(next.stalledSeconds)s: \(doubt.reason)"
+      let commit: CommitID = doubt.commit ?? stored.commits[0].commit
+      return try fail(next, because: RolloutFault(.inconclusive, of: commit, reason), seen)
+    }
+    let selections: [StoreTransaction.LeasedPut] = try outdatedSelections(next, census, seen)
+    guard doubt == nil, selections.isEmpty, let bakedAt, checks.hasReadings(since: bakedAt) else {
+      return try proceed(with: next, selections, answer, doubt, seen)
+    }
+    if !next.unapproved.isEmpty {
+      next.phase = .approval
+      return try proceed(with: next, [], answer, nil, seen)
+    }
+    guard next.step == next.settings.steps.count else {
+      return try enter(step: next.step + 1, of: next, answer, seen)
+    }
+    next.phase = .passed
+    return Step(transaction: try write(next, [], answer, seen))
+  }
+
+  // MARK: - Time
+
+  /// Continues from the record. Saved time and this monitor's own count are both lower bounds of the true healthy
+  /// time, so the greater one holds. They are never added.
+  private mutating func adopt(_ record: RolloutRecord, _ candidate: CandidateIndex) {
+    let current: Stage = Stage(
+      attempt: record.attempt, step: record.step,
+      isBaked: record.lease != nil && record.bakeSeconds > 0)
+    if current.attempt != stage?.attempt {
+      changes = candidate.changes
+      acceptedSince = [:]
+    }
+    if current != stage || .seconds(record.healthySeconds) > healthy.total {
+      healthy = Stopwatch(total: .seconds(record.healthySeconds))
+    }
+    guard current != stage else { return }
+    stage = current
+    stalled = Stopwatch(total: .seconds(record.stalledSeconds))
+    bakedAt = nil
+    checks.restart(from: record.checks)
+  }
+
+  /// Counts the time since the last observation, and sets the record's times, phase and reason.
+  ///
+  /// - Returns: the most urgent reason why the rollout is not known to be healthy; nil if it is.
+  private mutating func measure(
+    _ record: inout RolloutRecord, _ census: CanaryCensus, _ seen: Observation
+  ) -> RolloutDoubt? {
+    let accepting: [Int64] = census.groups.flatMap(\.instances).filter(\.hasAccepted).map(\.lease)
+    acceptedSince = Dictionary(accepting.map { ($0, acceptedSince[$0] ?? seen.end) }) { $1 }
+    var doubts: [RolloutDoubt] =
+      seen.doubts + census.doubts
+      + checks.doubts(about: record, healthy: healthy.total, at: seen.end)
+    if doubts.isEmpty { healthy.run(from: seen.start, to: seen.end) } else { healthy.stop() }
+    bakedAt = healthy.total >= .seconds(record.bakeSeconds) ? bakedAt ?? seen.end : nil
+    if bakedAt != nil, doubts.isEmpty {
+      doubts = census.doubtsAfterBake { canary in
+        seen.start - acceptedSince[canary.lease, default: seen.end] >= .seconds(canary.leaseSeconds)
+      }
+    }
+    let doubt: RolloutDoubt? = doubts.min { $0.grace < $1.grace }
+    if doubt == nil { stalled = Stopwatch() } else { stalled.run(from: seen.start, to: seen.end) }
+    if let doubt, record.phase == .stalled || stalled.total >= doubt.grace {
+      record.phase = .stalled
+    } else if record.phase != .approval || record.unapproved.isEmpty || bakedAt == nil {
+      record.phase = .baking
+    }
+    record.healthySeconds = min(record.bakeSeconds, healthy.seconds)
+    record.stalledSeconds = record.phase == .stalled ? stalled.seconds : 0
+    record.reason = record.phase == .stalled ? doubt.map { oneLine($0.reason) } : nil
+    return doubt
+  }
+
+  // MARK: - Transitions
+
+  private func fail(
+    _ record: RolloutRecord, because fault: RolloutFault, _ seen: Observation
+  ) throws -> Step {
+    var rollout: StoredRollout = seen.rollout
+    rollout.record = record
+    return Step(
+      transaction: try rollout.failing(
+        fault.failure, reason: oneLine(fault.reason), time: seen.time))
+  }
+
+  /// Starts a step, or the bake of a step that had no canary of its own so far.
+  private mutating func enter(
+    step: Int, of record: RolloutRecord, _ answer: PendingApproval?, _ seen: Observation
+  ) throws -> Step {
+    var next: RolloutRecord = record
+    next.step = step
+    next.phase = .baking
+    next.reason = nil
+    next.lease = seen.lease
+    next.healthySeconds = 0
+    next.stalledSeconds = 0
+    next.bakeSeconds = 0
+    let census: CanaryCensus = seen.census(of: next)
+    next.prefixes = census.counts
+    if census.addsCanary {
+      next.bakeSeconds = max(next.settings.steps[step - 1].bakeSeconds, census.leaseSeconds)
+      next.checks = census.checkRequests.map {
+        CheckReading(name: $0.name, folder: $0.folder, result: .waiting)
+      }
+    }
+    return Step(transaction: try write(next, outdatedSelections(next, census, seen), answer, seen))
+  }
+
+  /// Stays in the step, and saves the record if that is due.
+  private mutating func proceed(
+    with next: RolloutRecord, _ selections: [StoreTransaction.LeasedPut],
+    _ answer: PendingApproval?, _ doubt: RolloutDoubt?, _ seen: Observation
+  ) throws -> Step {
+    let stored: RolloutRecord = seen.rollout.record
+    let due = checks.start(healthy: healthy.total, bakedAt: bakedAt, at: seen.end)
+    var step: Step = Step(queries: due.queries, pause: due.pause)
+    var untimed: RolloutRecord = next
+    untimed.healthySeconds = stored.healthySeconds
+    untimed.stalledSeconds = stored.stalledSeconds
+    // A short bake is saved more often, so that its progress is visible and survives a failover.
+    let total: Int = next.phase == .stalled ? next.settings.timeoutSeconds : next.bakeSeconds
+    let saveInterval: Duration = min(
+      MonitorLimits.saveInterval, max(MonitorLimits.updateInterval, .seconds(total) / 20))
+    let interval: Duration = untimed == stored ? saveInterval : MonitorLimits.updateInterval
+    let isDue: Bool = lastWrite.map { seen.end - $0 >= interval } ?? true
+    if next.phase != stored.phase || !selections.isEmpty || answer != nil || next != stored && isDue
+    {
+      step.transaction = try write(next, selections, answer, seen)
+    } else if next != stored {
+      step.pause = min(step.pause, interval)
+    }
+    if !selections.isEmpty {
+      step.pause = .zero
+    } else if next.phase == .stalled {
+      step.pause = min(step.pause, saveInterval)
+    } else if doubt != nil {
+      step.pause = min(step.pause, MonitorLimits.retryPause)
+    } else if bakedAt == nil {
+      step.pause = min(step.pause, saveInterval, .seconds(next.bakeSeconds) - healthy.total)
+    }
+    return step
+  }
+
+  /// Returns the selections that differ from the stored ones. Empty ones come first, since an instance needs
+  /// those of all its prefixes.
+  private func outdatedSelections(
+    _ record: RolloutRecord, _ census: CanaryCensus, _ seen: Observation
+  ) throws -> [StoreTransaction.LeasedPut] {
+    guard let lease: Int64 = seen.lease else { return [] }
+    let isBaked: Bool = record.bakeSeconds > 0 && record.healthySeconds >= record.bakeSeconds
+    let outdated = census.selections(ttl: ttl, bakedStep: isBaked ? record.step : nil)
+      .filter { seen.candidate.selections[Array($0.prefix.utf8)] != $0.selection }
+      .sorted { $0.selection.entries.count < $1.selection.entries.count }
+    return try outdated.prefix(MonitorLimits.keysPerTransaction).map {
+      StoreTransaction.LeasedPut(
+        key: CandidateKeys.selection(for: $0.prefix), value: try ReservedKeys.encode($0.selection),
+        lease: lease)
+    }
+  }
+
+  private mutating func write(
+    _ record: RolloutRecord, _ selections: [StoreTransaction.LeasedPut], _ answer: PendingApproval?,
+    _ seen: Observation
+  ) throws -> StoreTransaction {
+    lastWrite = seen.end
+    var transaction: StoreTransaction = try seen.rollout.replacing(with: record)
+    transaction.leasedPuts = selections
+    try answer?.add(to: &transaction)
+    return transaction
+  }
+}
+
+extension RolloutState.Observation {
+  fileprivate func census(of record: RolloutRecord) -> CanaryCensus {
+    CanaryCensus(of: record, source: rollout.source, candidate: candidate, items: consumers)
+  }
+
+  /// The reasons why the observation is incomplete. `withoutConsumers: pass` does not excuse them.
+  fileprivate var doubts: [RolloutDoubt] {
+    if let denial { return [RolloutDoubt(reason: "can't read the consumer records: \(denial)")] }
+    guard candidate.changes.count != rollout.record.candidateKeys else { return [] }
+    return [RolloutDoubt(reason: "another client has changed the candidate")]
+  }
+}
+
+/// A sum of the intervals at both ends of which a condition was observed.
+private struct Stopwatch: Sendable {
+  var total: Duration = .zero
+  /// The time up to which `total` counts; nil if the condition did not hold at the last observation.
+  var countedUntil: Duration?
+
+  var seconds: Int { Int(total.components.seconds) }
+
+  /// Notes that the condition held at some time between `start` and `end`.
+  mutating func run(from start: Duration, to end: Duration) {
+    guard let last: Duration = countedUntil, start - last <= MonitorLimits.longestGap else {
+      countedUntil = end
+      return
+    }
+    total += max(.zero, start - last)
+    countedUntil = max(last, start)
+  }
+
+  mutating func stop() { countedUntil = nil }
+}

@@ -1,0 +1,119 @@
+package import ConfigModel
+package import StoreModel
+
+/// A source's rollout record, with the revisions on which its transitions are fenced.
+package struct StoredRollout: Hashable, Sendable {
+  package var source: String
+  package var record: RolloutRecord
+  package var revision: Int64
+  /// The live commit; nil if the source has none.
+  package var head: CommitID?
+  package var headRevision: Int64
+  package var isSuspended: Bool
+  package var suspensionRevision: Int64
+
+  package var fences: [StoreTransaction.Fence] {
+    [
+      StoreTransaction.Fence(key: key, modRevision: revision),
+      StoreTransaction.Fence(
+        key: Array(ReservedKeys.head(of: source).utf8), modRevision: headRevision),
+      StoreTransaction.Fence(
+        key: Array(ReservedKeys.suspension(of: source).utf8), modRevision: suspensionRevision),
+    ]
+  }
+
+  private var key: [UInt8] { Array(ReservedKeys.rollout(of: source).utf8) }
+
+  /// Returns the transaction that replaces the record.
+  package func replacing(with next: RolloutRecord) throws -> StoreTransaction {
+    StoreTransaction(fences: fences, puts: [(key, try ReservedKeys.encode(next))], deletes: [])
+  }
+
+  /// Returns the transaction that withdraws the candidate, rejects the failed commit, and marks the record as
+  /// failed.
+  ///
+  /// The commit must be one of the batch that is not live. While a passed batch is applied, those are the
+  /// commits after `head`.
+  ///
+  /// - Parameter time: the current time in the format of RFC 3339.
+  package func failing(
+    _ failure: RolloutRecord.Failure, reason: String, time: String
+  ) throws -> StoreTransaction {
+    let rejection: RejectionRecord = RejectionRecord(
+      by: failure.by ?? "the rollout", reason: reason, time: time)
+    var transaction: StoreTransaction = try replacing(with: record.failed(failure, reason: reason))
+    transaction.puts.append(
+      (
+        Array((ReservedKeys.rejections(of: source) + failure.commit.text).utf8),
+        try ReservedKeys.encode(rejection)
+      ))
+    transaction.deletedRanges = record.candidateSpans
+    return transaction
+  }
+
+  /// Returns the transaction that deletes the candidate and the record, and rejects no commit.
+  package func withdrawing() -> StoreTransaction {
+    var transaction: StoreTransaction = StoreTransaction(fences: fences, puts: [], deletes: [key])
+    transaction.deletedRanges = record.candidateSpans
+    return transaction
+  }
+}
+
+extension StoredRollout {
+  /// Reads a source's rollout; nil if it has none, which takes one request.
+  ///
+  /// - Throws: `StoreFailure`, or `ReconcileError.record` if a record is corrupt.
+  package static func read(
+    of source: String, from target: any ConfigTarget
+  ) async throws -> StoredRollout? {
+    let key: String = ReservedKeys.rollout(of: source)
+    guard let item: StoredItem = try await target.item(Array(key.utf8)) else { return nil }
+    guard let record: RolloutRecord = try? ReservedKeys.decode(from: item.value),
+      !record.commits.isEmpty, record.step >= 1, record.step <= record.settings.steps.count
+    else { throw ReconcileError.record(key: key) }
+    let head: StoredItem? = try await target.item(Array(ReservedKeys.head(of: source).utf8))
+    let suspension: StoredItem? = try await target.item(
+      Array(ReservedKeys.suspension(of: source).utf8))
+    // A corrupt suspension stops the source, too.
+    let isSuspended: Bool? = suspension.map {
+      (try? ReservedKeys.decode(SuspensionRecord.self, from: $0.value))?.isSuspended ?? true
+    }
+    return StoredRollout(
+      source: source, record: record, revision: item.modRevision,
+      head: head.flatMap { CommitID(String(decoding: $0.value, as: UTF8.self)) },
+      headRevision: head?.modRevision ?? 0, isSuspended: isSuspended ?? false,
+      suspensionRevision: suspension?.modRevision ?? 0)
+  }
+}
+
+extension RolloutRecord {
+  /// The ranges that hold the candidate and its selections.
+  package var candidateSpans: [KeySpan] {
+    CandidateKeys.spans(of: ConfigPath(key: prefix).folder)
+  }
+
+  /// Returns the record after a failure.
+  func failed(_ failure: Failure, reason: String) -> RolloutRecord {
+    var failed: RolloutRecord = self
+    failed.phase = .failed
+    failed.failure = failure
+    failed.reason = oneLine(reason)
+    failed.lease = nil
+    return failed
+  }
+}
+
+extension CandidateKeys {
+  /// Returns the ranges of the candidate of a source with this prefix.
+  ///
+  /// A source of keys without a leading slash has two, since the candidates of all other sources are
+  /// between them.
+  package static func spans(of folder: ConfigPath) -> [KeySpan] {
+    let whole: KeySpan = KeySpan(prefix: (prefix + folder.inside).utf8)
+    guard folder == .bareRoot else { return [whole] }
+    let others: KeySpan = KeySpan(prefix: (prefix + "/").utf8)
+    return [
+      KeySpan(from: whole.start, to: others.start), KeySpan(from: others.end ?? [], to: whole.end),
+    ]
+  }
+}
