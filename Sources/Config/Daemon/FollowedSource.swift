@@ -61,6 +61,9 @@ public struct FollowedSource: Sendable {
       var loop = ReconcileLoop(
         reconciler, options: options, interval: interval, doorbell: doorbell, lease: lease)
       loop.watchdog = figures.watchdog
+      loop.monitoringFailed = {
+        logger.warning("failed to monitor the rollout; retrying", metadata: ["error": "\($0)"])
+      }
       loop.willRun = { await presence.activate(source: $0, branch: source.branch) }
       await loop.run(logger: logger, announcer: announcer, figures: figures)
     }

@@ -91,16 +91,7 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
 
   /// The commits of the batch that the current step still needs an approval for.
   package var unapproved: [RolloutRecord.Commit] {
-    guard record.phase == .approval, record.settings.steps.indices.contains(record.step - 1) else {
-      return []
-    }
-    let under: String = record.settings.steps[record.step - 1].under ?? "/"
-    return record.commits.filter { commit in
-      !commit.approvals.contains { $0.step == record.step }
-        && commit.folders.contains {
-          $0.utf8.starts(with: under.utf8) || under.utf8.starts(with: $0.utf8)
-        }
-    }
+    record.phase == .approval ? record.unapproved : []
   }
 
   /// Returns the problem that the rollout is for its source; nil unless it is stalled or has failed.
