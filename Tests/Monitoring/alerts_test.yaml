@@ -193,6 +193,38 @@ tests:
       - {expr: *firing, eval_time: 45s, exp_samples: []}
       - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="ConsumerRejected"}', value: 1}]}
       - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a rollout bakes, stalls for two minutes, and awaits approval for hours
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-run",instance="r"}', values: '1x1000'}
+      - {series: 'configsync_rollout_phase{job="configsync-run",instance="r",source="app",phase="baking"}', values: '1x39 0x7 1x39 0x900'}
+      - {series: 'configsync_rollout_phase{job="configsync-run",instance="r",source="app",phase="stalled"}', values: '0x39 1x7 0x940'}
+      - {series: 'configsync_rollout_phase{job="configsync-run",instance="r",source="app",phase="approval"}', values: '0x87 1x900'}
+      - {series: 'configsync_health_problems{job="configsync-run",instance="r",source="app",cause="rollout_stalled"}', values: '0x39 1x7 0x940'}
+      - {series: 'configsync_health_problems{job="configsync-run",instance="r",source="app",cause="rollout_failed"}', values: '0x1000'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m, exp_samples: []}
+      - {expr: *firing, eval_time: 11m45s, exp_samples: []}
+      - {expr: *firing, eval_time: 20m, exp_samples: []}
+      - {expr: *firing, eval_time: 4h, exp_samples: []}
+  - name: a rollout stays stalled
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-run",instance="r"}', values: '1x1000'}
+      - {series: 'configsync_health_problems{job="configsync-run",instance="r",source="app",cause="rollout_stalled"}', values: '0x3 1x39 0x7'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m45s, exp_samples: []}
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="RolloutStalled"}', value: 1}]}
+      - {expr: *firing, eval_time: 11m, exp_samples: []}
+  - name: a rollout fails
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-run",instance="r"}', values: '1x1000'}
+      - {series: 'configsync_health_problems{job="configsync-run",instance="r",source="app",cause="rollout_failed"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="RolloutFailed"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
   - name: the database nears its quota
     interval: 15s
     input_series:

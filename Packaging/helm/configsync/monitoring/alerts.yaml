@@ -11,7 +11,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is down, or can't be scraped."
-          description: Start the process, or look in its log for the reason why it exited.
+          description: Check the process's log to find out why it exited, and restart it.
       - alert: AllProcessesDown
         expr: |
           count by (cluster, namespace, job) (count_over_time(up{job=~".*configsync.*"}[1h]))
@@ -19,15 +19,15 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: All processes of the job {{ $labels.job }} are down or gone.
-          description: Commits don't reach services, which keep their current values. Start the processes.
+          summary: All processes in job {{ $labels.job }} are down or missing from service discovery.
+          description: New commits can't reach services, which keep their current values. Restart the processes.
       - alert: MetricsMissing
         expr: absent(up{job=~".*configsync.*"}) and on () absent(configsync_health_problems)
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: Prometheus scrapes no member and no reconciler.
-          description: An outage would go unnoticed. Check the scrape configuration and the service discovery.
+          summary: Prometheus is not scraping any member or reconciler.
+          description: An outage would go unnoticed. Check the scrape configuration and service discovery.
       - alert: NoLeader
         expr: |
           etcd_server_has_leader{job=~".*configsync.*"} == 0
@@ -56,13 +56,13 @@ groups:
         expr: configsync_member_fenced == 1
         labels: {severity: critical}
         annotations:
-          summary: Member {{ $labels.instance }} is fenced and serves no clients.
+          summary: Member {{ $labels.instance }} is fenced and is not serving clients.
           description: Keep a copy of its data directory, then replace the member.
       - alert: QuotaFull
         expr: max by (cluster, namespace) (configsync_health_problems{cause="quota_full"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: The database has exceeded its quota, so the cluster refuses writes.
+          summary: The database has exceeded its quota, so the cluster is rejecting writes.
           description: Compact the history or raise the quota, then run 'configsync alarm disarm'.
       - alert: MemberUnhealthy
         expr: configsync_health_problems{cause=~"member_alarm|records_unreadable"} > 0
@@ -70,7 +70,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Member {{ $labels.instance }} can't use its master key or read its records ({{ $labels.cause }}).
-          description: Run 'configsync status', and read the member's log.
+          description: Run 'configsync status' and check the member's log.
       - alert: CertificateExpiring
         expr: |
           max by (cluster, namespace, source, cause) (
@@ -78,14 +78,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A certificate has expired, or expires within 14 days ({{ $labels.cause }}).
-          description: Run 'configsync status' to see whose it is. New files are loaded without a restart.
+          description: Run 'configsync status' to see which certificate to renew. Renewed certificates are loaded without a restart.
       - alert: ReconcilerLost
         expr: max by (cluster, namespace, source) (configsync_health_problems{cause="reconciler_lost"}) > 0
         for: 15s
         labels: {severity: critical}
         annotations:
           summary: Source {{ $labels.source }} has no active reconciler.
-          description: Start 'configsync run', or run 'configsync source retire' if the source needs none any more.
+          description: Start 'configsync run', or run 'configsync source retire' if the source no longer needs a reconciler.
       - alert: SourceNeedsAttention
         expr: |
           max by (cluster, namespace, source) (
@@ -95,7 +95,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A reconciler of source {{ $labels.source }} can't reach Git or the store, is stalled, or has stopped.
-          description: Run 'configsync status', and read the reconciler's log.
+          description: Run 'configsync status' and check the reconciler's log.
       - alert: CommitRefused
         expr: max by (cluster, namespace, source) (configsync_health_problems{cause="commit_refused"}) > 0
         labels: {severity: warning}
@@ -107,7 +107,7 @@ groups:
         for: 15s
         labels: {severity: warning}
         annotations:
-          summary: Keys of source {{ $labels.source }} differ from its commit.
+          summary: Keys in source {{ $labels.source }} have drifted from the live commit.
           description: Commit the new values, or revert them with 'configsync apply'.
       - alert: SourcePaused
         expr: |
@@ -116,13 +116,26 @@ groups:
         labels: {severity: info}
         annotations:
           summary: Commits of source {{ $labels.source }} are on hold ({{ $labels.cause }}).
-          description: Run 'configsync resume' once the reason is gone, or wait for the freeze to end.
+          description: Run 'configsync resume' when the suspension is no longer needed, or wait for the freeze to end.
+      - alert: RolloutFailed
+        expr: max by (cluster, namespace, source) (configsync_health_problems{cause="rollout_failed"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A rollout of source {{ $labels.source }} failed, and later commits are on hold.
+          description: Run 'configsync rollout status' to see the reason, then revert the commit or run 'configsync rollout retry'.
+      - alert: RolloutStalled
+        expr: max by (cluster, namespace, source) (configsync_health_problems{cause="rollout_stalled"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A rollout of source {{ $labels.source }} is stalled because the health of its canaries is unknown.
+          description: Run 'configsync rollout status' to see which canary or check is not responding.
       - alert: ConsumerRejected
         expr: max by (cluster, namespace) (configsync_health_problems{cause="consumer_rejected"}) > 0
         for: 15s
         labels: {severity: warning}
         annotations:
-          summary: A consumer has rejected the latest keys, and keeps its previous ones.
+          summary: A consumer has rejected the latest configuration and is still using the previous one.
           description: Run 'configsync status' to see the reason, and push a fix or run 'configsync rollback'.
       - alert: DatabaseNearQuota
         expr: |
@@ -130,7 +143,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The database of member {{ $labels.instance }} uses more than 80% of its quota.
+          summary: The database on member {{ $labels.instance }} is using more than 80% of its quota.
           description: Shorten --auto-compaction-retention, or raise --quota-backend-bytes.
       - alert: ManyElections
         expr: increase(etcd_server_leader_changes_seen_total{job=~".*configsync.*"}[15m]) > 3
@@ -145,5 +158,5 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The disk of member {{ $labels.instance }} takes more than 100 ms to sync.
-          description: Every write waits for it. Move the data directory to a faster disk.
+          summary: The 99th percentile of fsync latency on member {{ $labels.instance }} is above 100 ms.
+          description: Slow fsyncs delay every write. Move the data directory to a faster disk.
