@@ -31,7 +31,9 @@ struct ConfigSync: AsyncParsableCommand {
       CommandGroup(
         name: "Apply commits",
         subcommands: [
-          PlanCommand.self, ApplyCommand.self, RunCommand.self, SyncCommand.self, DevCommand.self,
+          PlanCommand.self, ApplyCommand.self, RunCommand.self, SyncCommand.self,
+          RolloutCommand.self,
+          DevCommand.self,
         ]),
       CommandGroup(
         name: "Deliver to services",

@@ -65,7 +65,9 @@ public struct FollowedSource: Sendable {
         logger.warning("failed to monitor the rollout; retrying", metadata: ["error": "\($0)"])
       }
       loop.willRun = { await presence.activate(source: $0, branch: source.branch) }
-      await loop.run(logger: logger, announcer: announcer, figures: figures)
+      await loop.run(
+        logger: logger, announcer: announcer, figures: figures,
+        watcher: RolloutWatcher(client: client, logger: logger))
     }
   }
 

@@ -1,6 +1,7 @@
 import ConfigModel
 public import Logging
 public import Reconciler
+import Records
 import ServiceLifecycle
 import Synchronization
 import TextCoding
@@ -11,8 +12,16 @@ extension ReconcileLoop {
   public func run(
     logger: Logger, announcer: Announcer? = nil, figures: SourceFigures? = nil
   ) async {
+    await run(logger: logger, announcer: announcer, figures: figures, watcher: nil)
+  }
+
+  /// - Parameter watcher: follows the source's rollouts; nil to report none.
+  func run(
+    logger: Logger, announcer: Announcer?, figures: SourceFigures?, watcher: RolloutWatcher?
+  ) async {
     let log = ReconcileLog(logger, announcer, figures)
     await cancelWhenGracefulShutdown {
+      async let _: Void = log.followRollouts(with: watcher)
       await run(on: ContinuousClock(), finished: log.tell, ended: log.tell)
     }
   }
@@ -33,14 +42,25 @@ private final class ReconcileLog: Sendable {
   private let rests = Mutex<String?>(nil)
   /// Set once the log has said that this resting reconciler can't read its source.
   private let isBlind = Mutex(false)
+  /// Yields the source's name in the store after each run.
+  private let names = AsyncStream.makeStream(of: String.self, bufferingPolicy: .bufferingNewest(1))
 
   init(_ logger: Logger, _ announcer: Announcer?, _ figures: SourceFigures?) {
     self.logger = logger
     self.figures = figures
     journal = EventJournal { event in
-      logger.log(event)
+      if !event.isStatusOnly { logger.log(event) }
       announcer?.announce(event)
       figures?.note(event)
+    }
+  }
+
+  /// Reports rollouts from the first run on, until the task is cancelled.
+  func followRollouts(with watcher: RolloutWatcher?) async {
+    guard let watcher, let source = await names.stream.first(where: { _ in true }) else { return }
+    await watcher.run(source: source) { [self] rollouts in
+      figures?.note(rollouts)
+      journal.note(rollout: rollouts.current)
     }
   }
 
@@ -62,6 +82,7 @@ private final class ReconcileLog: Sendable {
     case .failed(let error, let pause):
       logger.warning(
         "reconciliation failed", metadata: ["error": "\(error)", "retry": "\(pause.roundedText)"])
+    case .finished(let report) where report.rollout != nil: break
     case .finished(let report):
       logger.debug(Self.synced, metadata: ["head": "\(report.head?.short ?? "none")"])
     case .resting(let holder):
@@ -87,6 +108,7 @@ private final class ReconcileLog: Sendable {
     }
     figures?.note(outcome)
     journal.note(outcome)
+    if case .finished(let report) = outcome { names.continuation.yield(report.source) }
   }
 
   private static func milliseconds(_ duration: Duration) -> String {
@@ -126,6 +148,8 @@ extension Logger {
     case .refreshed:
       facts["keys"] = ReconcileLog.list(event.keys)
       notice("refreshed secrets", metadata: facts)
+    case .running where event.rollout != nil:
+      info("reconciling; a commit has not passed its rollout", metadata: facts)
     case .running: info(ReconcileLog.synced, metadata: facts)
     case .suspended: notice("suspended", metadata: facts.merging(event))
     case .frozen: notice("changes are frozen", metadata: facts.merging(event))
@@ -138,8 +162,20 @@ extension Logger {
       warning("drift detected", metadata: facts.merging(event))
     case .stopped:
       error("reconciliation stopped; operator action is required", metadata: facts.merging(event))
+    case .staged, .advanced, .stalled, .approval, .aborted: logRollout(event, facts)
     // `ReconcileLog` has already logged each failure.
     case .failing: break
+    }
+  }
+
+  private func logRollout(_ event: SourceEvent, _ facts: Logger.Metadata) {
+    let facts: Logger.Metadata = facts.merging(["state": "\(event.message)"]) { $1 }
+    switch event.kind {
+    case .staged: notice("staged a commit", metadata: facts)
+    case .stalled: warning("the rollout is stalled", metadata: facts)
+    case .approval: notice("the rollout is awaiting approval", metadata: facts)
+    case .aborted: error("the rollout failed", metadata: facts)
+    default: notice("the rollout advanced", metadata: facts)
     }
   }
 

@@ -33,7 +33,12 @@ struct LogCommand: AsyncParsableCommand {
         return [String(commit.revision)] + printed.cells
           + ["+\(counts.puts) -\(counts.deletes)", printableLine(printed.subject ?? "")]
       }
-      printTable(rows, coloring: 1, color.style())
+      // Most staged commits pass, so only the exceptions get a line.
+      let details: [[String]] = shown.map { commit in
+        guard let rollout = commit.record.rollout, rollout.result != .passed else { return [] }
+        return ["    " + printableLine(rollout.summary)]
+      }
+      printTable(rows, coloring: 1, color.style(), details: details)
       if let rest { print(rest) }
     }
   }

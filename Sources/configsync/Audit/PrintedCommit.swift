@@ -17,6 +17,8 @@ struct PrintedCommit: Encodable {
   var subject: String?
   /// The user who has made the change, if no commit did and the cluster knows.
   var user: String?
+  /// The way in which a staged commit went live; nil for other commits.
+  var rollout: RolloutOutcome?
 
   init(revision: Int64, _ applied: AppliedCommit?, by user: String? = nil) {
     if applied == nil { self.user = user }
@@ -29,6 +31,7 @@ struct PrintedCommit: Encodable {
     authoredAt = time.map(utc)
     appliedAt = applied?.record.appliedAt.map(utc)
     subject = applied?.record.facts.subject
+    rollout = applied?.record.rollout
   }
 
   /// Commit, author and time for a table. A change that no commit made is "by hand".

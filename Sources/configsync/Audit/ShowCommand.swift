@@ -61,6 +61,7 @@ struct ShowCommand: AsyncParsableCommand {
       } else {
         print("revision \(shown.change.revision)  \(shown.change.cells.joined(separator: "  "))")
         if let subject = shown.change.subject { print("    \(printableLine(subject))") }
+        if let rollout = shown.change.rollout { print("    \(printableLine(rollout.summary))") }
       }
       for line in found.changes.flatMap(\.lines) { print("  " + line) }
       for change in shown.access { print("  \(printableLine(change.text))") }

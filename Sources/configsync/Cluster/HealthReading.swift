@@ -13,8 +13,9 @@ extension ConfigClient {
   func healthReport(of cluster: ClusterHealth) async throws -> HealthReport {
     var reading: HealthReport.Reading = .skipped
     do {
+      let sources: [SourceStatus] = try await records(cluster.consistency).statuses()
       reading = .read(
-        sources: try await records(cluster.consistency).statuses(),
+        sources: cluster.hasLeader ? try await markingUnattendedRollouts(in: sources) : sources,
         consumers: try await readableConsumers(cluster.consistency))
     } catch let error as ClientError where !cluster.isHealthy {
       reading = .failed(reason: error.description)

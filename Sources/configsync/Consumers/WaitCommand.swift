@@ -12,7 +12,10 @@ struct WaitCommand: AsyncParsableCommand {
     commandName: "wait",
     abstract: "Wait for a revision or commit to reach the store and its consumers.",
     discussion: """
-      Exits with 1 if the commit was refused or a consumer rejected its keys, and 2 on timeout.
+      A staged commit counts only once it is promoted, so allow for its bake time in --timeout.
+
+      Exits with 1 if the commit was refused, its rollout failed, or a consumer rejected its keys. \
+      Exits with 2 on timeout.
 
       Example:
         configsync wait --revision "$(git rev-parse HEAD)" --consumers /production/ --at-least 3
@@ -26,6 +29,9 @@ struct WaitCommand: AsyncParsableCommand {
       """
   )
   var revision: String
+
+  @Option(help: "Only wait for this source. Default: every source in the commit's repository.")
+  var source: String?
 
   @Option(help: "Also wait for all running consumers of this prefix and of prefixes under it.")
   var consumers: String?
@@ -43,6 +49,8 @@ struct WaitCommand: AsyncParsableCommand {
   private final class Progress: Sendable {
     let rollout = Mutex<Adoption?>(nil)
     let obstacle = Mutex("the cluster has not responded")
+    /// The last state of the commit's rollout that was printed.
+    let stage: Mutex<String?> = Mutex(nil)
   }
 
   private var mayBeCommit: Bool { revision.count >= 7 && revision.allSatisfy(\.isHexDigit) }
@@ -58,6 +66,9 @@ struct WaitCommand: AsyncParsableCommand {
     }
     guard atLeast.map({ $0 >= 0 && consumers != nil }) ?? true else {
       throw ValidationError("--at-least must be a number of consumers, and needs --consumers")
+    }
+    guard source.map(SourceName.isValid) ?? true else {
+      throw ValidationError("--source must be \(SourceName.rule)")
     }
   }
 
@@ -92,11 +103,8 @@ struct WaitCommand: AsyncParsableCommand {
   private func look(_ client: ConfigClient, _ progress: Progress) async throws -> Bool {
     do {
       var known = progress.rollout.withLock { $0 }
-      if known == nil { known = try await reached(client).map(Adoption.init) }
-      guard var rollout = known else {
-        progress.obstacle.withLock { $0 = "the store has not reached \(revision)" }
-        return false
-      }
+      if known == nil { known = try await reached(client, progress).map(Adoption.init) }
+      guard var rollout = known else { return false }
       if let consumers { try await rollout.look(at: consumers, client) }
       progress.rollout.withLock { [rollout] in $0 = rollout }
       let wanted = consumers == nil ? 0 : atLeast ?? 1
@@ -119,9 +127,26 @@ struct WaitCommand: AsyncParsableCommand {
   }
 
   /// Returns the revision; nil if the store does not have it yet.
-  private func reached(_ client: ConfigClient) async throws -> Int64? {
+  private func reached(_ client: ConfigClient, _ progress: Progress) async throws -> Int64? {
     let commit: Substring = revision.prefix(9)
-    switch mayBeCommit ? try await client.records().fate(ofCommit: revision) : .pending {
+    switch mayBeCommit ? try await client.records().fate(ofCommit: revision, in: source) : .pending
+    {
+    case .staged(let rollout):
+      let id: CommitID? = rollout.record.commits.map(\.commit).first {
+        $0.text.hasPrefix(revision.lowercased())
+      }
+      note("\(commit) is staged, not live: \(rollout.description(of: id))", progress)
+      return nil
+    case .undecided(let other):
+      note(
+        "source \(other) follows the same repository and has not applied \(commit). If the commit "
+          + "doesn't change that source, select one with --source", progress)
+      return nil
+    case .queued:
+      note("\(commit) is queued behind the rollout of an earlier commit", progress)
+      return nil
+    case .rolloutFailed(let rollout):
+      throw CommandFailure(.no, printableLine("\(commit) is not live: \(rollout.description())"))
     case .live(let applied): return applied
     case .superseded(let applied):
       printError("configsync: the store has later commits than \(commit)")
@@ -134,10 +159,21 @@ struct WaitCommand: AsyncParsableCommand {
       throw CommandFailure(
         .no, "the store has a later commit, and its source is stopped: \(printableLine(reason))")
     case .pending:
+      progress.obstacle.withLock { $0 = "the store has not reached \(revision)" }
       guard let number = Int64(revision), String(number) == revision else { return nil }
       let now: Int64 = try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision
       return number <= now ? number : nil
     }
+  }
+
+  /// Prints the state of the commit's rollout if it has changed.
+  private func note(_ stage: String, _ progress: Progress) {
+    progress.obstacle.withLock { $0 = stage }
+    let isNew: Bool = progress.stage.withLock { last in
+      defer { last = stage }
+      return last != stage
+    }
+    if isNew { printError("configsync: \(printableLine(stage))") }
   }
 
   private func show(_ rollout: Adoption) {

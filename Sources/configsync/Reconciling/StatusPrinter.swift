@@ -26,6 +26,13 @@ struct StatusPrinter {
       print()
       print("no source has been applied yet: run 'configsync apply' or 'configsync run'")
     }
+    for rollout in status.sources.compactMap(\.rollout) where !rollout.isUnhealthy {
+      let commits: String = rollout.record.commits.map(\.commit.short).joined(separator: ", ")
+      print()
+      print(
+        printableLine(
+          "\(rollout.source) has staged \(commits), not live yet: \(rollout.headline())"))
+    }
     for source in status.sources { printEarlierRefusals(of: source) }
     for source in status.sources {
       guard let prefix = source.missingGrant else { continue }

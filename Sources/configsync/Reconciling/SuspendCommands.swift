@@ -28,22 +28,33 @@ struct OperatorOptions: ParsableArguments {
   ///
   /// - Parameter isNew: true if the source may be unknown, as before its first commit.
   fileprivate func source(in client: ConfigClient, isNew: Bool) async throws -> String {
-    let named: String? = source ?? OperatorOptions.environmentSource
-    if isNew { return named ?? "default" }
-    guard let named else { return try await client.defaultSource() }
-    try await client.checkSource(
-      named, or: "nothing was changed; use --new for a source that does not exist yet")
+    if isNew { return source ?? OperatorOptions.environmentSource ?? "default" }
+    return try await OperatorOptions.existingSource(
+      named: source, in: client,
+      or: "nothing was changed; use --new for a source that does not exist yet")
+  }
+
+  /// Returns the source of the flag or the environment, or else the store's only one.
+  ///
+  /// - Parameter advice: the end of the error for an unknown source.
+  static func existingSource(
+    named flag: String?, in client: ConfigClient, or advice: String = "nothing was changed"
+  ) async throws -> String {
+    guard let named = flag ?? environmentSource else { return try await client.defaultSource() }
+    try await client.checkSource(named, or: advice)
     return named
   }
 
-  func validate() throws {
-    guard !reason.trimmingCharacters(in: .whitespaces).isEmpty else {
+  func validate() throws { try OperatorOptions.validate(source: source, reason: reason, by: by) }
+
+  static func validate(source: String?, reason: String?, by: String?) throws {
+    guard reason?.trimmingCharacters(in: .whitespaces).isEmpty != true else {
       throw ValidationError("--reason must not be empty")
     }
     guard (source ?? OperatorOptions.environmentSource).map(SourceName.isValid) ?? true else {
       throw ValidationError("--source must be \(SourceName.rule)")
     }
-    guard reason.utf8.count <= 4096, (by ?? "").utf8.count <= 256 else {
+    guard (reason ?? "").utf8.count <= 4096, (by ?? "").utf8.count <= 256 else {
       throw ValidationError("--reason is limited to 4096 bytes, and --by to 256")
     }
   }
@@ -168,7 +179,7 @@ struct RejectCommand: AsyncParsableCommand {
     commandName: "reject", abstract: "Reject a commit so that the reconciler skips it.",
     discussion: """
       Later commits are still applied, and include the rejected commit's changes unless they \
-      revert them.
+      revert them. If the commit is staged, its rollout fails as with 'rollout abort'.
 
       Exits with 1 if the commit has already been applied.
 
@@ -196,14 +207,17 @@ struct RejectCommand: AsyncParsableCommand {
       }
     }
     let name: String = who.name(cluster)
-    let source: String = try await cluster.withClient { client in
+    let (source, wasStaged): (String, Bool) = try await cluster.withClient { client in
       let source: String = try await who.source(in: client, isNew: new)
-      try await SourceOperator(EtcdConfigTarget(client), clock: .system)
+      let wasStaged: Bool = try await SourceOperator(EtcdConfigTarget(client), clock: .system)
         .reject(id, of: source, by: name, reason: who.reason)
-      return source
+      return (source, wasStaged)
     }
     try form.show(["source": source, "commit": id.text, "by": name]) {
       print("commit \(id.short) is rejected, and source \(source) will skip it")
+      if wasStaged {
+        print("its rollout is aborted; later commits are held until one reverts or fixes it")
+      }
     }
   }
 }

@@ -116,7 +116,7 @@ package struct HealthReport: Sendable {
   /// about to expire does not.
   private func blocker(of source: SourceStatus) -> HealthProblem.Cause? {
     let holdsUp: Bool =
-      !source.openRefusals.isEmpty || source.state != nil || !source.rolloutProblems.isEmpty
+      !source.openRefusals.isEmpty || source.state != nil || !source.rollouts.problems.isEmpty
     guard holdsUp || state(of: source) == .stale else { return nil }
     return problems(of: source).first { $0.cause != .reconcilerCertificate }?.cause
   }

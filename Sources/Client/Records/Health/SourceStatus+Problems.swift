@@ -7,21 +7,10 @@ extension SourceStatus {
   package func problems(now: Int64) -> [HealthProblem] {
     var problems: [HealthProblem] = []
     if hasLostReconciler { problems.append(lostReconciler) }
-    problems += rolloutProblems
+    problems += rollouts.problems
     if let refusal = openRefusals.first { problems.append(problem(of: refusal)) }
     if let found = state?.problem(of: name) { problems.append(found) }
     return problems + reconcilers.flatMap { $0.problems(of: name, in: state?.kind, now: now) }
-  }
-
-  /// The problems of the source's rollouts. A record that can't be read counts as a stall.
-  package var rolloutProblems: [HealthProblem] {
-    guard isRolloutUnreadable else { return [rollout?.problem].compactMap(\.self) }
-    return [
-      HealthProblem(
-        cause: .rolloutStalled, source: name,
-        message: "the rollout record of source \(name) can't be decoded",
-        fix: "use the same version of configsync as the reconciler, and check the reconciler's log")
-    ]
   }
 
   private var lostReconciler: HealthProblem {

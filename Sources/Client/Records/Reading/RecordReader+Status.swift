@@ -34,7 +34,8 @@ extension RecordReader {
       $0.key.elementsEqual(MarkDenialRecord.key(of: source).utf8)
     }
     .flatMap { try? ReservedKeys.decode(from: $0.value) }
-    status?.readRollout(from: stored)
+    status?.add(
+      SourceRollouts(of: source, from: stored), refusals: refused.compactMap(RefusedCommit.init))
     return status
   }
 

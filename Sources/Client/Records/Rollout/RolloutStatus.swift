@@ -115,7 +115,16 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
         + "rollout retry --source \(source) --reason TEXT'")
   }
 
-  private func needsApproval(_ commit: CommitID?) -> Bool {
+  /// Returns the number of instances that have been selected for a commit, or with nil for the batch.
+  package func canaries(of commit: CommitID?) -> Int {
+    guard phase != .failed else { return 0 }
+    return record.prefixes.filter { commit == nil || $0.commit == commit }.reduce(0) {
+      $0 + $1.selected
+    }
+  }
+
+  /// Returns false if the step waits only for the approval of other commits.
+  package func needsApproval(_ commit: CommitID?) -> Bool {
     let waiting: [RolloutRecord.Commit] = unapproved
     return commit == nil || waiting.isEmpty || waiting.contains { $0.commit == commit }
   }

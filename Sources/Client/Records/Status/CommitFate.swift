@@ -14,33 +14,113 @@ package enum CommitFate: Hashable, Sendable {
   case removed
   /// The store has a later commit and the source is stopped, so the branch may have been rewritten.
   case stopped(reason: String)
+  /// The commit is in the batch of a rollout. Only canaries have it.
+  case staged(RolloutStatus)
+  /// The commit waits behind a rollout.
+  case queued
+  /// One source has applied the commit. Another one, in the same repository, has no record of it: the
+  /// commit doesn't change that source, or has not reached it yet.
+  case undecided(source: String)
+  /// The commit's rollout has failed.
+  case rolloutFailed(RolloutStatus)
+
+  fileprivate var isFailure: Bool {
+    switch self {
+    case .refused, .rolloutFailed: true
+    default: false
+    }
+  }
+}
+
+extension RolloutStatus {
+  /// Returns nil if the rollout says nothing about the commit whose id begins with `prefix`.
+  fileprivate func fate(ofCommit prefix: String) -> CommitFate? {
+    if phase == .failed {
+      return record.failure?.commit.text.hasPrefix(prefix) == true ? .rolloutFailed(self) : nil
+    }
+    if record.commits.contains(where: { $0.commit.text.hasPrefix(prefix) }) { return .staged(self) }
+    return record.queue.contains { $0.commit.text.hasPrefix(prefix) } ? .queued : nil
+  }
 }
 
 extension RecordReader {
-  /// Returns the fate of the commit whose id begins with `prefix`.
+  /// The records of one source about a commit.
+  private struct Trace: Sendable {
+    var source: String
+    var applied: StoredRecord?
+    var fate: CommitFate = .pending
+  }
+
+  /// Returns the fate of the commit whose id begins with `prefix`. If several sources follow its
+  /// branch, it is live only once all of them have applied it.
   ///
-  /// - Complexity: three requests per source while the commit is pending. If it is superseded, a few
+  /// - Parameter source: nil for all sources.
+  /// - Complexity: four requests per source while the commit is pending. If it is superseded, a few
   ///   more for each later rewrite of the branch.
-  package func fate(ofCommit prefix: String) async throws -> CommitFate {
+  package func fate(ofCommit prefix: String, in source: String? = nil) async throws -> CommitFate {
     let prefix: String = prefix.lowercased()
-    let found: [StoredRecord] = try await collectFromSources { source in
-      let directories: [String] = [
-        ReservedKeys.commits(of: source), ReservedKeys.refusals(of: source),
-        ReservedKeys.rejections(of: source),
-      ]
-      for directory in directories {
-        var query: RecordQuery = RecordQuery(prefix: directory + prefix)
-        query.content = .keys
-        let keys: [StoredRecord] = try await all(matching: query)
-        if !keys.isEmpty { return keys }
+    let names: [String] = if let source { [source] } else { try await sources() }
+    let traces: [Trace] = try await collect(from: names) { [try await trace(of: prefix, in: $0)] }
+    let applied: StoredRecord? = traces.compactMap(\.applied).max {
+      $0.modRevision < $1.modRevision
+    }
+    var others: [CommitFate] = []
+    for trace in traces where trace.applied == nil {
+      if let applied, trace.fate == .pending || trace.fate == .refused {
+        // An unrelated source never sees the commit, or has refused it for a reason of its own.
+        guard try await isSibling(trace, of: applied) else { continue }
+        others.append(trace.fate == .pending ? .undecided(source: trace.source) : trace.fate)
+      } else if trace.fate != .pending {
+        others.append(trace.fate)
       }
-      return []
     }
-    let applied: StoredRecord? = found.filter { $0.name?.kind == .commits }
-      .max { $0.modRevision < $1.modRevision }
-    guard let applied, let name = applied.name, let id = CommitID(name.item) else {
-      return found.contains { $0.name != nil } ? .refused : .pending
+    if let found = others.first(where: \.isFailure) ?? others.first { return found }
+    guard let applied else { return .pending }
+    return try await fate(of: applied)
+  }
+
+  /// Returns the keys of the records that begin with `prefix`.
+  func keys(startingWith prefix: String) async throws -> [StoredRecord] {
+    var query: RecordQuery = RecordQuery(prefix: prefix)
+    query.content = .keys
+    return try await all(matching: query).filter { $0.name != nil }
+  }
+
+  private func trace(of prefix: String, in source: String) async throws -> Trace {
+    // The rollout is read first: its record is removed only after its commits have theirs.
+    let rollouts: SourceRollouts = try await rollouts(of: source)
+    let applied: [StoredRecord] = try await keys(
+      startingWith: ReservedKeys.commits(of: source) + prefix)
+    if let latest = applied.max(by: { $0.modRevision < $1.modRevision }) {
+      return Trace(source: source, applied: latest)
     }
+    let staged: CommitFate? = rollouts.all.compactMap { $0.fate(ofCommit: prefix) }.first
+    if let staged, staged != .queued { return Trace(source: source, fate: staged) }
+    // A queued commit may have a refusal from an earlier hold.
+    if staged == nil,
+      try await !keys(startingWith: ReservedKeys.refusals(of: source) + prefix).isEmpty
+    {
+      return Trace(source: source, fate: .refused)
+    }
+    guard try await !keys(startingWith: ReservedKeys.rejections(of: source) + prefix).isEmpty else {
+      return Trace(source: source, fate: staged ?? .pending)
+    }
+    return Trace(source: source, fate: .refused)
+  }
+
+  /// Returns true if a source follows another directory of the branch from which a commit was applied.
+  private func isSibling(_ trace: Trace, of applied: StoredRecord) async throws -> Bool {
+    guard let source = applied.name?.source, let first = try await status(of: source),
+      let second = try await status(of: trace.source), second.headRecord != nil,
+      first.headRecord?.directory != second.headRecord?.directory, first.branch == second.branch
+    else { return false }
+    return trace.fate == .refused
+      || second.registration.map { $0.retirement == nil && $0.repository == first.repository }
+        == true
+  }
+
+  private func fate(of applied: StoredRecord) async throws -> CommitFate {
+    guard let name = applied.name, let id = CommitID(name.item) else { return .pending }
     let revision: Int64 = applied.modRevision
     guard let status = try await status(of: name.source), let head = status.head, head.commit != id
     else { return .live(revision: revision) }

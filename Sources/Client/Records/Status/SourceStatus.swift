@@ -20,10 +20,7 @@ package struct SourceStatus: Sendable {
   package private(set) var registration: RegistrationRecord?
   /// The reconciler's missing permission for type marks; nil if none is missing.
   package internal(set) var markDenial: MarkDenialRecord?
-  /// The current rollout, or the last one if it has failed; nil if there is neither.
-  package var rollout: RolloutStatus?
-  /// True if the source has a rollout record that this version can't decode.
-  package private(set) var isRolloutUnreadable: Bool = false
+  package var rollouts: SourceRollouts
   private var leaseHolder: String?
   /// Commits that were refused after the head was applied and that were neither rejected by an operator
   /// nor removed from the branch, latest first.
@@ -34,6 +31,7 @@ package struct SourceStatus: Sendable {
   /// - Returns: nil if the source has no applied commit, refusal, state or reconciler.
   package init?(name: String, records: [SourceRecord]) {
     self.name = name
+    rollouts = SourceRollouts(of: name)
     var suspension: SuspensionRecord?
     var rejected: Set<CommitID> = []
     for record in records {
@@ -75,14 +73,18 @@ package struct SourceStatus: Sendable {
     }
   }
 
-  /// Takes the rollout from those of the source's records that are no `SourceRecord`.
-  mutating func readRollout(from stored: [StoredRecord]) {
-    let key: String = ReservedKeys.rollout(of: name)
-    guard let item = stored.first(where: { $0.key.elementsEqual(key.utf8) }) else { return }
-    let record: RolloutRecord? = try? ReservedKeys.decode(from: item.value)
-    rollout = record.map { RolloutStatus(source: name, record: $0) }
-    isRolloutUnreadable = record == nil
-    if hasLostReconciler { rollout?.markUnattended() }
+  /// The rollout in progress, or the last one if it has failed; nil if there is neither.
+  package var rollout: RolloutStatus? { rollouts.current }
+
+  /// True if the source has a rollout record that this version can't decode.
+  package var isRolloutUnreadable: Bool { rollouts.unreadableKey != nil }
+
+  /// Adds the rollouts, and closes the refusals that a staged or queued commit fixes.
+  mutating func add(_ found: SourceRollouts, refusals: [RefusedCommit]) {
+    rollouts = found
+    if hasLostReconciler { rollouts.current?.markUnattended() }
+    guard let open: Set<CommitID> = rollout?.unresolved(among: refusals) else { return }
+    openRefusals.removeAll { !open.contains($0.record.facts.commit) }
   }
 
   /// The URL or path that the source's reconciler polls, without credentials.

@@ -9,7 +9,8 @@ package struct SyncRecord: Hashable, Sendable, Codable {
       case synced
       /// The latest commit failed validation.
       case refused
-      /// The latest commit is valid or unchecked, but was rejected, or held by a suspension or freeze.
+      /// The latest commit is valid or unchecked, but was rejected, or held by a suspension, a freeze
+      /// or a rollout.
       case held
       /// The repository can't be fetched, or the reconciler failed.
       case failed

@@ -1,6 +1,7 @@
 import ConfigModel
 public import GitSource
 import Reconciler
+import Records
 
 /// A destination of events, with the file of its secret.
 public struct FeedbackDestination: Hashable, Sendable {
@@ -80,8 +81,8 @@ extension SourceEvent {
     let state: CommitStatus.State? =
       switch kind {
       case .applied, .running: .success
-      case .refused: .failure
-      case .suspended, .frozen: .pending
+      case .refused, .aborted: .failure
+      case .suspended, .frozen, .staged, .advanced, .stalled, .approval: .pending
       case .stopped, .superseded: .error
       case .corrected, .refreshed, .stale, .drifted, .failing: nil
       }
@@ -111,16 +112,21 @@ extension SourceEvent {
       (author.name, author.email) = (oneLine(facts.author.name), oneLine(facts.author.email))
       return author
     }
+    let staged: RolloutRecord.Commit? = rollout?.record.commits.first { $0.commit == commit }
     return try ReservedKeys.encode(
       WebhookBody(
         event: kind.rawValue, source: source, time: time, delivery: delivery, message: message,
-        commit: commit?.text, subject: facts.map { oneLine($0.subject) }, author: author,
+        commit: commit?.text, subject: (facts?.subject ?? staged?.subject).map { oneLine($0) },
+        author: author,
         revision: revision,
         puts: kind == .applied ? puts : nil, deletes: kind == .applied ? deletes : nil,
         findings: kind == .refused ? refusal?.findings : nil,
         findingCount: kind == .refused ? refusal?.findingCount : nil,
         keys: keys.isEmpty ? nil : keys.prefix(WebhookBody.keyLimit).map(\.text),
-        keyCount: keys.isEmpty ? nil : keys.count))
+        keyCount: keys.isEmpty ? nil : keys.count,
+        step: kind == .running ? nil : rollout?.record.step,
+        steps: kind == .running ? nil : rollout?.record.settings.steps.count,
+        signal: kind == .aborted ? rollout?.record.failure?.signal : nil))
   }
 }
 
@@ -146,4 +152,7 @@ private struct WebhookBody: Encodable {
   var findingCount: Int?
   var keys: [String]?
   var keyCount: Int?
+  var step: Int?
+  var steps: Int?
+  var signal: RolloutRecord.Failure.Signal?
 }

@@ -66,6 +66,7 @@ public struct Announcer: Sendable {
       case .status(_, let context):
         guard let (status, commit) = event.status(context: context) else { continue }
         queue.add(Announcement(source: source, content: .status(status, commit)))
+      case .webhook where event.isStatusOnly: continue
       case .webhook:
         let time = timestamp(secondsSince1970: now())
         // The body has only texts and numbers, so encoding it can't fail.

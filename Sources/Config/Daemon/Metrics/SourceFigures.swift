@@ -23,6 +23,7 @@ public final class SourceFigures: Sendable {
     var failedFetches = 0
     var timings = ReconcileTimings()
     var causes: Set<HealthProblem.Cause> = []
+    var rollouts: RolloutFigures = RolloutFigures()
   }
 
   /// Detects that the source's reconciler has stopped making progress.
@@ -54,6 +55,7 @@ public final class SourceFigures: Sendable {
   var current: State {
     var current: State = state.withLock { $0 }
     current.causes = presence.causes(in: current.kind.flatMap { .init(rawValue: $0.rawValue) })
+    if current.isActive { current.causes.formUnion(current.rollouts.causes) }
     if current.kind != .stopped,
       !current.causes.isDisjoint(with: [.reconcilerFailing, .reconcilerStalled])
     {
@@ -106,6 +108,10 @@ public final class SourceFigures: Sendable {
     }
   }
 
+  func note(_ rollouts: SourceRollouts) {
+    state.withLock { state in state.rollouts.note(rollouts, isActive: state.isActive) }
+  }
+
   public func note(_ event: SourceEvent) {
     state.withLock { state in
       switch event.kind {
@@ -114,7 +120,7 @@ public final class SourceFigures: Sendable {
         state.revision = event.revision ?? state.revision
       case .refused: state.refused += 1
       case .corrected: state.corrected += event.keys.count
-      case .superseded: break
+      case .superseded, .staged, .advanced, .stalled, .approval, .aborted: break
       default: state.kind = event.kind
       }
     }
@@ -160,8 +166,9 @@ public struct ReconcilerMetrics: Sendable {
 
   public var text: String {
     guard !sources.isEmpty else { return "" }
-    let states = sources.map { ($0.name, $0.current) }
-    return (health(states) + work(states) + announcements).map(\.text).joined()
+    let states: States = sources.map { ($0.name, $0.current) }
+    let rollouts: [MetricFamily] = RolloutFigures.families(of: states)
+    return (health(states) + work(states) + rollouts + announcements).map(\.text).joined()
   }
 
   private typealias States = [(name: String, state: SourceFigures.State)]

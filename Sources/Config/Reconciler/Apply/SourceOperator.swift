@@ -62,13 +62,16 @@ public struct SourceOperator: Sendable {
     }
   }
 
-  /// Marks a commit so that reconcilers skip it.
+  /// Marks a commit so that reconcilers skip it. If it is staged, its rollout fails.
   ///
+  /// - Returns: true if the commit was staged.
   /// - Throws: `ReconcileError.alreadyApplied` if the commit was applied, even if a later one
   ///   replaced it.
+  @discardableResult
   public func reject(
     _ commit: CommitID, of name: String, by: String, reason: String
-  ) async throws {
+  ) async throws -> Bool {
+    if try await abort(commit, of: name, by: by, reason: reason) { return true }
     let applied = Array((ReservedKeys.commits(of: name) + commit.text).utf8)
     let record = RejectionRecord(by: by, reason: reason, time: now)
     let key = ReservedKeys.rejections(of: name) + commit.text
@@ -77,6 +80,7 @@ public struct SourceOperator: Sendable {
     guard try await write(record, to: key, unless: applied) else {
       throw ReconcileError.alreadyApplied(commit)
     }
+    return false
   }
 
   /// Writes a record, unless the key `absent` exists.

@@ -1,4 +1,5 @@
 public import ConfigModel
+package import Records
 import Synchronization
 
 /// A filter that turns the repeated outcomes of a loop into events, each reported once.
@@ -16,12 +17,19 @@ public final class EventJournal: Sendable {
     var held: [CommitID] = []
     /// True while another reconciler is active, which reports the events.
     var isResting = false
+    /// True once a run has shown that this reconciler is the active one.
+    var isActive: Bool = false
+    var rollouts: RolloutNews = RolloutNews()
+    /// True if the last `running` event came during a rollout, so that none has said "in sync" yet.
+    var owesSync: Bool = false
   }
 
   /// Limit of `held`; beyond it, the oldest commits are dropped.
   private static let mostHeld = 1000
 
   private let state = Mutex(State())
+  /// Held while the events of rollouts and commits are passed on, so that no result overtakes them.
+  private let order: Mutex<Void> = Mutex(())
   private let tell: @Sendable (SourceEvent) -> Void
 
   /// - Parameter tell: gets each event, in order. It must not block.
@@ -48,8 +56,39 @@ public final class EventJournal: Sendable {
       guard state.withLock({ $0.refused.add(facts.commit, message) }) else { return }
     }
     (event.commit, event.facts) = (facts.commit, facts)
-    state.withLock { $0.held.removeAll { $0 == facts.commit } }
-    tell(event)
+    order.withLock { _ in
+      state.withLock { state in
+        state.held.removeAll { $0 == facts.commit }
+        state.rollouts.settle(facts.commit, isApplied: event.kind == .applied)
+      }
+      tell(event)
+    }
+  }
+
+  /// Reports the changes in a new version of the source's rollout record.
+  ///
+  /// - Parameter rollout: nil if the source has no record.
+  package func note(rollout: RolloutStatus?) {
+    state.withLock { $0.rollouts.latest = rollout }
+    reportRollout()
+  }
+
+  private func reportRollout() {
+    order.withLock { _ in
+      let events: [SourceEvent] = state.withLock { state in
+        guard state.isActive else { return [] }
+        let events: [SourceEvent] = state.rollouts.takeEvents()
+        for event in events {
+          guard let commit = event.commit else { continue }
+          state.held.removeAll { $0 == commit }
+          if event.kind != .aborted {
+            state.held = state.held.suffix(EventJournal.mostHeld - 1) + [commit]
+          }
+        }
+        return events
+      }
+      events.forEach(tell)
+    }
   }
 
   /// Reports the outcome of a turn of the loop if it is news.
@@ -64,6 +103,10 @@ public final class EventJournal: Sendable {
       state.withLock { state in
         guard holder != nil else { return }
         (state.last, state.isResting) = (nil, true)
+        state.isActive = false
+        state.rollouts.startOver()
+        // The active reconciler reports the results of the commits that this one has seen staged.
+        state.held = state.held.filter { !state.rollouts.includes($0) }
       }
     case .stale(let error):
       // Stored only; the next run reports it.
@@ -84,7 +127,8 @@ public final class EventJournal: Sendable {
   }
 
   private func note(_ report: ReconcileReport) {
-    state.withLock { $0.isResting = false }
+    state.withLock { ($0.isResting, $0.isActive) = (false, true) }
+    reportRollout()
     if let revision = report.drift.revisions.last {
       let keys = report.drift.corrected.map(\.path)
       let what = keys.count == 1 ? "a key" : "\(keys.count) keys"
@@ -113,11 +157,17 @@ public final class EventJournal: Sendable {
     }
     switch now.kind {
     case .running, .drifted:
-      releaseHeld(report.head)
+      if report.rollout == nil { releaseHeld(report.head) }
       if let drift { return note(.drifted, drift.message, commit: nil, keys: drift.keys) }
       // Each applied commit was reported already.
       let isTold = report.applied > 0 || report.head == nil
-      note(.running, isTold ? "in sync" : "in the store", commit: isTold ? nil : report.head)
+      let rollout: RolloutStatus? = report.rollout.map {
+        RolloutStatus(source: report.source, record: $0)
+      }
+      let message: String = rollout == nil ? "in sync" : "a commit has not passed its rollout"
+      note(
+        .running, isTold ? message : "in the store", commit: isTold ? nil : report.head,
+        rollout: rollout)
     default:
       note(
         SourceEvent.Kind(now.kind), now.message,
@@ -139,7 +189,8 @@ public final class EventJournal: Sendable {
   }
 
   private func note(
-    _ kind: SourceEvent.Kind, _ message: String, commit: CommitID?, keys: [ConfigPath] = []
+    _ kind: SourceEvent.Kind, _ message: String, commit: CommitID?, keys: [ConfigPath] = [],
+    rollout: RolloutStatus? = nil
   ) {
     let news = state.withLock { state -> (isNews: Bool, commit: CommitID?) in
       // The reason for a refusal must stay visible: a later state of the source does not name that
@@ -149,12 +200,14 @@ public final class EventJournal: Sendable {
       if let last = state.last, last.kind == kind {
         switch kind {
         // The wording of these messages changes from one attempt to the next.
-        case .running, .stale, .failing: return (false, nil)
+        case .stale, .failing: return (false, nil)
+        case .running: if !state.owesSync || rollout != nil { return (false, nil) }
         // The message also names revisions, which are no news.
         case .drifted: if last.keys == keys { return (false, nil) }
         default: if last.message == message, last.commit == commit { return (false, nil) }
         }
       }
+      state.owesSync = rollout != nil
       if kind != .running, let commit, !state.held.contains(commit) {
         state.held = state.held.suffix(EventJournal.mostHeld - 1) + [commit]
       }
@@ -163,6 +216,7 @@ public final class EventJournal: Sendable {
     guard news.isNews else { return }
     var event = SourceEvent(kind, oneLine(message), commit: news.commit)
     event.keys = keys
+    event.rollout = rollout
     tell(event)
   }
 

@@ -1,4 +1,5 @@
 public import ConfigModel
+package import Records
 
 /// An event of a source, reported once.
 public struct SourceEvent: Sendable {
@@ -25,6 +26,16 @@ public struct SourceEvent: Sendable {
     case stopped
     /// An attempt has failed; the reconciler tries again.
     case failing
+    /// A commit's rollout has started. The commit is not live.
+    case staged
+    /// A rollout has entered its next step, or has resumed after a stall.
+    case advanced
+    /// A rollout can't advance, because the health of its canaries is unknown.
+    case stalled
+    /// A step has baked, and waits for an operator.
+    case approval
+    /// A rollout has failed, or an operator has aborted it.
+    case aborted
   }
 
   public var kind: Kind
@@ -45,6 +56,10 @@ public struct SourceEvent: Sendable {
   public var keys: [ConfigPath] = []
   /// The changes by which users and roles were restored, for people.
   public var restoredAccess: [String] = []
+  /// The rollout that the event is about. For `running`, the one that keeps the store behind the branch.
+  package var rollout: RolloutStatus?
+  /// True if the event only updates the commit's status at the Git provider.
+  package var isStatusOnly: Bool = false
 
   init(_ kind: Kind, _ message: String, commit: CommitID? = nil) {
     self.kind = kind

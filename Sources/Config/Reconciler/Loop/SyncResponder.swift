@@ -82,6 +82,18 @@ extension SyncRecord.Result {
     applied = report.applied
     if report.head == report.tip {
       outcome = .synced
+    } else if let record = report.rollout,
+      report.tipFindings == nil || record.failure?.commit == report.tip
+    {
+      outcome = .held
+      let rollout: RolloutStatus = RolloutStatus(source: report.source, record: record)
+      let isListed: Bool = record.commits.contains { $0.commit == report.tip }
+      // Users who can't read the source's keys may see this text, so it has no failure's reason.
+      reason =
+        record.phase == .failed
+        ? rollout.headline()
+        : isListed
+          ? "it is staged (\(rollout.headline(of: report.tip)))" : "it is queued behind a rollout"
     } else if report.tipFindings != nil {
       outcome = .refused
     } else {

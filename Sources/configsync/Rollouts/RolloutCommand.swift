@@ -1,0 +1,69 @@
+import ArgumentParser
+import Compiler
+import ConfigModel
+import ConfigSyncClient
+import Records
+
+struct RolloutCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "rollout", abstract: "Inspect, promote, abort and retry staged rollouts.",
+    subcommands: [Status.self, Promote.self, Abort.self, Retry.self])
+
+  struct Status: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Show each rollout's step, canaries, checks and queue.",
+      discussion: """
+        Exits with 1 if a rollout is stalled or has failed. Exit code 0 doesn't mean that a commit \
+        is live: use 'configsync wait' for that.
+
+        Example:
+          configsync rollout status --source acme
+        """)
+
+    @Option(help: "Only show this source's rollout.")
+    var source: String?
+    @OptionGroup var form: OutputOptions
+    @OptionGroup var color: ColorOptions
+    @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+    func run() async throws {
+      let sources: [SourceStatus] = try await cluster.withReadingClient { [source] client in
+        if let source {
+          try await client.checkSource(
+            source, or: "run 'configsync source list' to see all sources")
+        }
+        let all: [SourceStatus] = try await client.records().statuses()
+        return try await client.markingUnattendedRollouts(
+          in: all.filter { source == nil || $0.name == source })
+      }
+      let rollouts: [RolloutStatus] = sources.flatMap(\.rollouts.all)
+      let unreadable: SourceStatus? = sources.first(where: \.isRolloutUnreadable)
+      if let problem = unreadable?.rollouts.problems.first {
+        throw CommandFailure(.unknown, printableLine("\(problem.message): \(problem.fix)"))
+      }
+      try form.show(["rollouts": rollouts]) {
+        if rollouts.isEmpty { print("no rollout is in progress") }
+        for (index, rollout) in rollouts.enumerated() {
+          if index > 0 { print() }
+          RolloutPrinter(rollout: rollout, style: color.style()).show()
+        }
+      }
+      if rollouts.contains(where: \.isUnhealthy) { throw CommandFailure(.no, "") }
+    }
+  }
+}
+
+extension ConfigClient {
+  /// Marks the rollouts whose lease has expired as stalled. An interrupted `apply` leaves one behind,
+  /// and no reconciler is missed then.
+  func markingUnattendedRollouts(in sources: [SourceStatus]) async throws -> [SourceStatus] {
+    var sources: [SourceStatus] = sources
+    for (index, source) in sources.enumerated() where source.reconciler == nil {
+      guard let rollout = source.rollout, !rollout.isUnhealthy, let lease = rollout.record.lease,
+        try await secondsSinceRenewal(ofLease: lease) == nil
+      else { continue }
+      sources[index].rollouts.current?.markUnattended()
+    }
+    return sources
+  }
+}
