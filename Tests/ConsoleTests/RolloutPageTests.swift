@@ -138,6 +138,13 @@ struct RolloutPageTests {
     await #expect(throws: ConsoleError.self) { try await diff(reading: ["/pay/", ".candidate:"]) }
   }
 
+  @Test mutating func aSourceOfBareKeysDoesNotShowTheCandidatesOfOthers() async throws {
+    record.prefix = ""
+    store.write([".candidate:traefik/rule": Array("+a".utf8)])
+    try save()
+    #expect(try await diff() == [#"traefik/rule [null,"a"]"#])
+  }
+
   @Test func otherPagesDoNotShowTheKeysOfACandidate() async throws {
     let viewer: Viewer = try await viewer()
     let items: [StoredItem] = try await viewer.items(in: .all, at: viewer.now, limit: 100)

@@ -59,6 +59,7 @@ extension Viewer {
     // The record and the values are of one revision, so the record names all their secrets.
     var secrets: SourceLineage = SourceLineage()
     secrets.add(staged.record)
+    let folder: ConfigPath = ConfigPath(key: staged.record.prefix).folder
     var values: [KeyBytes: CandidateValue] = [:]
     for part in readable.within(span).spans {
       let items: [StoredItem] = try await reader.items(
@@ -70,6 +71,8 @@ extension Viewer {
         guard case .change(let key) = CandidateKey(item.key), visible.contains(key) else {
           continue
         }
+        // The range of a source without a leading slash contains the candidates of all others.
+        guard ConfigPath(key: key.text).isInside(folder) else { continue }
         let isSecret: Bool =
           secrets.hasSecret(at: key) || ledger.hasSecret(at: key) || reader.encrypts(key)
         values[key] =
