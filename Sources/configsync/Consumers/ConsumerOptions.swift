@@ -16,8 +16,23 @@ struct ConsumerOptions: ParsableArguments {
   @Flag(help: "Allow a prefix that has no keys.")
   var allowEmpty = false
 
-  @Option(help: "The name of this instance in 'status'. Default: HOST:PID.")
+  @Option(
+    help: """
+      The name of this instance in 'status'. Staged rollouts select canaries by its hash, or by that \
+      of the host name. Default: HOST:PID.
+      """)
   var instance = environment("INSTANCE", "")
+
+  @Option(
+    help: ArgumentHelp(
+      "A label by which staged rollouts select this instance, such as zone=a. Repeatable.",
+      valueName: "key=value"))
+  var label: [String] = []
+
+  @Option(
+    name: .customLong("record-ttl"),
+    help: "How long the record of a crashed instance stays in the store. Default: 30s.")
+  var recordTTL: TimeSpan?
 
   @Flag(
     help: "Don't report this instance to the store. It is then invisible to 'status' and 'wait'.")
@@ -37,6 +52,31 @@ struct ConsumerOptions: ParsableArguments {
     guard !prefix.contains("") else {
       throw ValidationError("--prefix is empty: use '/' for all keys")
     }
+    guard !noRecord || (label.isEmpty && recordTTL == nil) else {
+      throw ValidationError("--label and --record-ttl can't be combined with --no-record")
+    }
+    guard recordTTL.map({ ConsumerOptions.recordTTLs.contains($0.duration) }) != false else {
+      throw ValidationError("--record-ttl must be between 2s and 1h")
+    }
+    _ = try labels()
+  }
+
+  /// etcd grants no shorter lease. A step of a rollout bakes for at least as long as the lease.
+  private static let recordTTLs: ClosedRange<Duration> = .seconds(2) ... .seconds(3600)
+
+  private func labels() throws -> [String: String] {
+    var labels: [String: String] = [:]
+    for text in label {
+      let parts: [Substring] = text.split(separator: "=", maxSplits: 1)
+      // An unset variable in a script must not silently keep the instance out of a step.
+      guard parts.count == 2, !text.hasPrefix("=") else {
+        throw ValidationError("--label '\(oneLine(text))' must be KEY=VALUE, such as zone=a")
+      }
+      guard labels.updateValue(String(parts[1]), forKey: String(parts[0])) == nil else {
+        throw ValidationError("--label '\(oneLine(String(parts[0])))' is given more than once")
+      }
+    }
+    return labels
   }
 
   func settings(_ cluster: ClusterOptions, _ logger: Logger) throws -> ConsumerSettings {
@@ -59,6 +99,8 @@ struct ConsumerOptions: ParsableArguments {
     (settings.credentials, settings.tls) = (try cluster.credentials(), cluster.tls)
     (settings.secrets, settings.logger) = (secret, logger)
     if noRecord || !instance.isEmpty { settings.instance = noRecord ? nil : instance }
+    settings.labels = try labels()
+    if let recordTTL { settings.recordLifetime = recordTTL.duration }
     return settings
   }
 

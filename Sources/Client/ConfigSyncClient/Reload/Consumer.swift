@@ -14,20 +14,24 @@ package final class Consumer: Sendable {
   package typealias Use = @Sendable (ConfigKeys, ConfigOrigin) async throws -> Void
 
   private let settings: ConsumerSettings
-  private let use: Use
-  private let monitor: ConsumerMonitor
+  let kind: ConsumerKind
+  let use: Use
+  let monitor: ConsumerMonitor
   private let publisher: RecordPublisher?
   private let cache: CacheFile?
-  private let state: NIOLockedValueBox<ConsumerState>
-  private let waiting = NIOLockedValueBox<[ConfigKeys]>([])
+  let state: NIOLockedValueBox<ConsumerState>
+  let trial: NIOLockedValueBox<TrialState>
+  private let waiting = NIOLockedValueBox<[PrefixReader.Reading]>([])
   private let hasHadSecrets = Atomic(false)
   private let hasRun = Atomic(false)
   private let wakes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
   package init(
-    _ settings: ConsumerSettings, alert: @escaping @Sendable (ConfigAlert) -> Void = { _ in },
-    use: @escaping Use
+    _ settings: ConsumerSettings, kind: ConsumerKind = .value,
+    alert: @escaping @Sendable (ConfigAlert) -> Void = { _ in }, use: @escaping Use
   ) {
+    self.kind = kind
+    trial = NIOLockedValueBox(TrialState(profile: settings.canaryProfile))
     let prefix = ConfigKeys.folder(settings.prefix)
     let instance = oneLine(settings.instance ?? "", bytes: ConsumerLimits.reasonBytes)
     (self.settings, self.use) = (settings, use)
@@ -62,6 +66,7 @@ package final class Consumer: Sendable {
         }
       }
     }
+    await restoreLiveFiles()
     await publisher?.withdraw(shared)
   }
 
@@ -88,10 +93,18 @@ package final class Consumer: Sendable {
   }
 
   /// Keeps the record in the store until the task is cancelled. It may be called once.
-  package func publishRecords(_ client: ConfigClient) async { await publisher?.run(client) }
+  package func publishRecords(_ client: ConfigClient) async {
+    await publisher?.run(client) { marker in
+      self.trial.withLockedValue { $0.canary?.confirm(marker: marker) }
+      self.wakes.continuation.yield()
+    }
+  }
 
   /// Removes the record, even if the task is cancelled.
   package func withdraw() async { await publisher?.withdraw(nil) }
+
+  /// Removes the record but not the trial markers, which tells the reconciler that the candidate has caused a crash.
+  package func reportCrash() async { await publisher?.withdraw(nil, markers: .kept) }
 
   /// Sends the last record of an instance that exits because of its rejection. It stays until its lease expires.
   package func leaveRejection(_ client: ConfigClient) async {
@@ -99,6 +112,7 @@ package final class Consumer: Sendable {
     publish { record in
       record.hasEnded = true
       record.accepted = nil
+      record.candidate = nil
     }
     await publisher?.sendOnce(client)
   }
@@ -115,39 +129,56 @@ package final class Consumer: Sendable {
       }
       // `start` may have rejected keys, which are retried even while the cluster can't be reached.
       wake.yield()
-      var scheduled: ContinuousClock.Instant?
+      var scheduled: [ContinuousClock.Instant] = []
       for await _ in wakes {
-        while let keys = await next() { await receive(keys) }
-        if !Task.isCancelled, let keys = state.withLockedValue({ $0.keysToRetry(at: .now) }) {
-          let before = state.withLockedValue { $0.record }
-          await offer(keys)
-          if before != state.withLockedValue({ $0.record }) { publish() }
+        await catchUp()
+        let times: [ContinuousClock.Instant] = [
+          state.withLockedValue { $0.retryTime }, trial.withLockedValue { $0.wakeTime },
+        ].compactMap { $0 }
+        for time in times where !scheduled.contains(time) {
+          group.addTask { if (try? await Task.sleep(until: time)) != nil { wake.yield() } }
         }
-        guard let time = state.withLockedValue({ $0.retryTime }), time != scheduled else {
-          continue
-        }
-        scheduled = time
-        group.addTask { if (try? await Task.sleep(until: time)) != nil { wake.yield() } }
+        scheduled = times
       }
+    }
+  }
+
+  /// Offers the keys that wait, the candidate, and a retry that is due.
+  private func catchUp() async {
+    while let reading = await next() {
+      trial.withLockedValue { $0.observe(reading) }
+      if hasCandidate { publish() } else { await receive(reading.keys) }
+    }
+    guard !Task.isCancelled else { return }
+    await advanceTrial()
+    if !Task.isCancelled, !hasCandidate,
+      let keys = state.withLockedValue({ $0.keysToRetry(at: .now) })
+    {
+      let before: RecordPublisher.Publication = publication
+      await offer(keys)
+      if before != publication { publish() }
     }
   }
 
   private func note(_ event: PrefixFollower.Event) {
     switch event {
-    case .keys(let keys):
-      waiting.withLockedValue { $0 = $0.suffix(ConsumerLimits.waitingRevisions - 1) + [keys] }
+    case .keys(let reading):
+      interruptIfWithdrawn(by: reading)
+      waiting.withLockedValue { $0 = $0.suffix(ConsumerLimits.waitingRevisions - 1) + [reading] }
+    case .interrupted: trial.withLockedValue { $0.disconnect(at: .now) }
     case .failing(let reason): monitor.raise(.disconnected(reason: reason))
     case .recovered: monitor.recovered()
     }
   }
 
   /// Returns the next keys that wait, or after a quiet period the newest; nil if there are none, or the task is cancelled.
-  private func next() async -> ConfigKeys? {
+  private func next() async -> PrefixReader.Reading? {
     guard var keys = waiting.withLockedValue({ $0.isEmpty ? nil : $0.removeFirst() }) else {
       return nil
     }
-    let isInUse = state.withLockedValue { $0.record.accepted != nil }
-    for _ in 0..<ConsumerLimits.quietPeriods where isInUse && settings.quietPeriod > .zero {
+    // The withdrawal of a candidate must not wait.
+    let mayWait: Bool = state.withLockedValue { $0.record.accepted != nil } && !hasCandidate
+    for _ in 0..<ConsumerLimits.quietPeriods where mayWait && settings.quietPeriod > .zero {
       guard (try? await Task.sleep(for: settings.quietPeriod)) != nil,
         let newer = waiting.withLockedValue({ exchange(&$0, with: []).last })
       else { break }
@@ -173,10 +204,13 @@ package final class Consumer: Sendable {
     }
   }
 
-  @discardableResult private func offer(_ keys: ConfigKeys) async -> ConfigRejection? {
+  /// Offers live keys, and returns the reason if they are rejected.
+  @discardableResult func offer(_ keys: ConfigKeys) async -> ConfigRejection? {
     let keys = marked(keys)
+    // After a promotion or a rejection of the candidate, the service may have these values already.
+    let isUnchanged: Bool = trial.withLockedValue { $0.canary?.given != nil } && isInUse(keys)
     do {
-      try await use(keys, .cluster)
+      try await isUnchanged ? deliver(keys) : use(keys, .cluster)
     } catch ConsumerDecision.postpone(let pause) {
       state.withLockedValue { state in
         state.retryTime = pause.map { .now + $0 }
@@ -184,14 +218,15 @@ package final class Consumer: Sendable {
       }
       return nil
     } catch ConsumerDecision.reject(let rejection, let pause) {
-      return reject(keys, because: rejection, retryAfter: pause)
+      return await reject(keys, because: rejection, retryAfter: pause)
     } catch {
       // An error that a cancellation has caused says nothing about the keys.
       guard !Task.isCancelled else { return ConfigRejection(error, about: keys) }
-      return reject(keys, because: error, retryAfter: settings.retryPause)
+      return await reject(keys, because: error, retryAfter: settings.retryPause)
     }
     state.withLockedValue { $0.accept(keys, at: now) }
-    monitor.applied(keys, from: .cluster)
+    trial.withLockedValue { $0.accept(keys) }
+    if !isUnchanged { monitor.applied(keys, from: .cluster) }
     guard let cache else { return nil }
     do {
       try await onFileThread { try cache.write(keys, secrets: self.settings.secrets) }
@@ -203,13 +238,15 @@ package final class Consumer: Sendable {
 
   private func reject(
     _ keys: ConfigKeys, because error: any Error, retryAfter pause: Duration?
-  ) -> ConfigRejection {
+  ) async -> ConfigRejection {
     let reason: ConfigRejection = ConfigRejection(error, about: keys)
     let isNew: Bool = state.withLockedValue { state in
       state.retryTime = pause.map { .now + $0 }
       return state.reject(keys, because: "\(reason)", at: now)
     }
     if isNew { monitor.raise(.rejected(revision: keys.revision, reason: reason, cause: error)) }
+    await fallBackFromCandidate()
+    trial.withLockedValue { $0.canary?.noteLive(.rejected) }
     return reason
   }
 
@@ -222,6 +259,7 @@ package final class Consumer: Sendable {
         })
       do { try await use(keys, .cache) } catch { throw ConfigRejection(error, about: keys) }
       state.withLockedValue { $0.fallBack(to: keys, at: now) }
+      trial.withLockedValue { $0.start(fromCache: keys) }
       if !(cause is ConfigRejection) { monitor.raise(.disconnected(reason: "\(cause)")) }
       monitor.applied(keys, from: .cache)
       publish()
@@ -230,7 +268,7 @@ package final class Consumer: Sendable {
     }
   }
 
-  private func marked(_ keys: ConfigKeys) -> ConfigKeys {
+  func marked(_ keys: ConfigKeys) -> ConfigKeys {
     var keys = keys
     keys.isBesideSecrets =
       hasHadSecrets.logicalOr(keys.hasSecrets || !settings.secrets.isEmpty, ordering: .relaxed)
@@ -238,11 +276,16 @@ package final class Consumer: Sendable {
     return keys
   }
 
-  private func publish(_ amend: (inout ConsumerRecord) -> Void = { _ in }) {
-    var record = state.withLockedValue { $0.record }
-    amend(&record)
-    publisher?.publish(record)
+  var publication: RecordPublisher.Publication {
+    let record: ConsumerRecord = state.withLockedValue { $0.record }
+    return trial.withLockedValue { $0.publication(of: record) }
   }
 
-  private var now: String { Date().formatted(.iso8601) }
+  func publish(_ amend: (inout ConsumerRecord) -> Void = { _ in }) {
+    var publication: RecordPublisher.Publication = publication
+    amend(&publication.record)
+    publisher?.publish(publication)
+  }
+
+  var now: String { Date().formatted(.iso8601) }
 }

@@ -21,7 +21,20 @@ struct ConsumerMonitor: Sendable {
   }
 
   func applied(_ keys: ConfigKeys, from origin: ConfigOrigin) {
-    log(.info, "configuration applied", ["revision": "\(keys.revision)", "from": "\(origin)"])
+    applied(keys, facts: ["from": "\(origin)"])
+  }
+
+  func applied(_ keys: ConfigKeys, ofCandidate commit: CommitID?) {
+    applied(keys, facts: ["from": "candidate", "commit": commit.map { "\($0)" } ?? ""])
+  }
+
+  /// - Parameter isLive: true if the live keys have the values of the candidate.
+  func leftCandidate(isLive: Bool) {
+    log(.info, isLive ? "the candidate is now live" : "returning to the live keys", [:])
+  }
+
+  private func applied(_ keys: ConfigKeys, facts: Logger.Metadata) {
+    log(.info, "configuration applied", facts.merging(["revision": "\(keys.revision)"]) { $1 })
     count("reloads")
     Gauge(label: "configsync_client_revision", dimensions: [("prefix", prefix)]).record(
       keys.revision)
@@ -29,10 +42,13 @@ struct ConsumerMonitor: Sendable {
 
   func recovered() { log(.notice, "resumed watching the configuration", [:]) }
 
-  func raise(_ trouble: ConfigAlert) {
+  /// - Parameter candidate: the commit of a rejected candidate; nil for live keys.
+  func raise(_ trouble: ConfigAlert, about candidate: CommitID? = nil) {
     switch trouble {
     case .rejected(let revision, let reason, _):
-      log(.error, "configuration rejected", ["revision": "\(revision)", "reason": "\(reason)"])
+      var facts: Logger.Metadata = ["revision": "\(revision)", "reason": "\(reason)"]
+      facts["candidate"] = candidate.map { "\($0)" }
+      log(.error, "configuration rejected", facts)
       count("rejections")
     case .disconnected(let reason):
       log(.warning, "can't watch the configuration", ["reason": "\(reason)"])

@@ -1,4 +1,5 @@
 import ConfigModel
+import Crypto
 import Foundation
 import HostSystem
 public import Identity
@@ -40,7 +41,14 @@ public struct ConsumerSettings: Sendable {
   /// Limit for one request to one endpoint.
   public var timeout = Duration.seconds(10)
   /// The name of this instance in `configsync status`; nil if it is to write no record into the store.
+  ///
+  /// The name also decides how early a staged rollout selects the instance, so it should survive a restart. With the
+  /// default, only the host name counts. An instance without a record is never a canary.
   public var instance: String? = ConsumerSettings.hostAndProcess
+  /// Labels by which the steps of a staged rollout select this instance, such as `["zone": "a"]`.
+  public var labels: [String: String] = [:]
+  /// False if the instance reads its keys only once, and so can't be a canary.
+  package var followsChanges: Bool = true
   /// Time after which the record of an instance that has crashed disappears.
   public var recordLifetime = Duration.seconds(30)
   public var cache: Cache?
@@ -64,12 +72,28 @@ public struct ConsumerSettings: Sendable {
     }
   }
 
+  var leaseSeconds: Int64 { max(1, recordLifetime.components.seconds) }
+
+  /// The facts by which a rollout selects the instance; nil if it is never a canary.
+  var canaryProfile: CanaryProfile? {
+    guard let instance, followsChanges else { return nil }
+    let name: String = instance == Self.hostAndProcess ? Self.host : instance
+    let draw: UInt64 = SHA256.hash(data: Data(name.utf8)).prefix(8).reduce(0) {
+      $0 << 8 | UInt64($1)
+    }
+    return CanaryProfile(
+      name: oneLine(name, bytes: ConsumerLimits.reasonBytes), draw: Draw(draw), labels: labels,
+      leaseSeconds: Int(leaseSeconds))
+  }
+
+  private static var hostAndProcess: String { "\(host):\(getpid())" }
+
   /// `ProcessInfo.hostName` would ask the name service, which may be down with the cluster.
-  private static var hostAndProcess: String {
+  private static var host: String {
     var name = [CChar](repeating: 0, count: 256)
     gethostname(&name, name.count - 1)
     let host = name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }
-    return "\(String(decoding: host, as: UTF8.self)):\(getpid())"
+    return String(decoding: host, as: UTF8.self)
   }
 
   /// Runs `body` with `client`, or with a client of these settings if it is nil.
@@ -100,6 +124,10 @@ enum ConsumerLimits {
   static let failuresUntilAlert = 3
   /// Pause after the store has denied the permission to write the record.
   static let deniedPause = Duration.seconds(15)
+  /// Pause between attempts to read the selections, while the user lacks the permission.
+  static let candidateAccessPause: Duration = .seconds(300)
+  /// Trial markers of earlier leases that are still to be deleted. Older ones are left to the reconciler.
+  static let obsoleteMarkers: Int = 32
   /// Time after which the record shows a revision that is still being put to use.
   static let slowUse = Duration.milliseconds(100)
   /// Time for each endpoint to remove the record at the end. After it, the record ends with its lease.

@@ -19,9 +19,12 @@ struct ConsumerState {
   /// Makes the next call of `keysToRetry` return the latest keys, if there are any.
   mutating func requestRefresh() { needsRefresh = newest != nil }
 
+  /// Returns true once for each request to refresh.
+  mutating func takeRefresh() -> Bool { exchange(&needsRefresh, with: false) }
+
   /// Returns rejected or postponed keys once `retryTime` has been reached, and the latest keys after a request to refresh.
   mutating func keysToRetry(at now: ContinuousClock.Instant) -> ConfigKeys? {
-    if exchange(&needsRefresh, with: false) { return newest }
+    if takeRefresh() { return newest }
     guard let retryTime, now >= retryTime else { return nil }
     return record.pending == nil ? rejected : newest
   }
@@ -52,6 +55,11 @@ struct ConsumerState {
     let time: String = isRepeated ? record.accepted?.since ?? time : time
     (record.accepted, record.rejected, record.reason) = (keys.position(since: time), nil, nil)
     record.pending = nil
+  }
+
+  /// Notes the live keys of a candidate that the service uses. A change to them has reached it with the candidate.
+  mutating func accept(belowCandidate live: ConfigKeys, at time: String) {
+    if receive(live) || record.pending != nil { accept(live, at: time) }
   }
 
   /// Notes that the service will decide on the newest keys later.

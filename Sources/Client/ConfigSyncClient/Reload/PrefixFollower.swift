@@ -11,7 +11,9 @@ import Synchronization
 struct PrefixFollower: Sendable {
   enum Event: Sendable {
     /// The keys have changed, or were read anew.
-    case keys(ConfigKeys)
+    case keys(PrefixReader.Reading)
+    /// An attempt to read or watch has failed.
+    case interrupted
     /// Several attempts in a row have failed. It comes once until `recovered`.
     case failing(reason: String)
     case recovered
@@ -22,8 +24,12 @@ struct PrefixFollower: Sendable {
 
   private var reader: PrefixReader { PrefixReader(client: client, settings: settings) }
 
-  /// Reads the keys by a linearizable read, so that they are never older than those before.
-  func load() async throws -> ConfigKeys { try await reader.load().keys }
+  /// Reads the live keys by a linearizable read, so that they are never older than those before.
+  func load() async throws -> ConfigKeys {
+    var settings: ConsumerSettings = settings
+    settings.followsChanges = false
+    return try await PrefixReader(client: client, settings: settings).load().keys
+  }
 
   /// Follows the keys until the task is cancelled.
   func run(_ tell: @escaping @Sendable (Event) -> Void) async {
@@ -31,9 +37,11 @@ struct PrefixFollower: Sendable {
     while !Task.isCancelled {
       do {
         let reading: PrefixReader.Reading = try await reader.load()
-        tell(.keys(reading.keys))
+        tell(.keys(reading))
         try await follow(reading) { changed in
-          tell(.keys(changed))
+          var updated: PrefixReader.Reading = reading
+          updated.keys = changed
+          tell(.keys(updated))
         } created: {
           let before: Int = backoff.withLock { $0.failures }
           backoff.withLock { $0.reset() }
@@ -41,6 +49,7 @@ struct PrefixFollower: Sendable {
         }
       } catch {
         guard !Task.isCancelled else { return }
+        tell(.interrupted)
         let delay: Duration = backoff.withLock { $0.next() }
         let count: Int = backoff.withLock { $0.failures }
         if count == ConsumerLimits.failuresUntilAlert { tell(.failing(reason: "\(error)")) }
@@ -53,13 +62,16 @@ struct PrefixFollower: Sendable {
   /// Watches all ranges, and returns when the keys must be read again.
   ///
   /// Separate watches have no common order. So events are applied only if all values are in one folder; any other
-  /// change, including one of a mark, is left to `load`.
+  /// change, including one of a mark and any change at a canary, is left to `load`.
   private func follow(
     _ loaded: PrefixReader.Reading, changed: @escaping @Sendable (ConfigKeys) -> Void,
     created: @escaping @Sendable () -> Void
   ) async throws {
-    let ranges: [ClientRange] = loaded.valueRanges + loaded.markRanges
-    let isOneFolder: Bool = loaded.valueRanges == [.prefix(Array(loaded.keys.prefix.utf8))]
+    let ranges: [ClientRange] =
+      loaded.valueRanges + loaded.markRanges + (loaded.staged?.ranges ?? [])
+    let isOneFolder: Bool =
+      loaded.valueRanges == [.prefix(Array(loaded.keys.prefix.utf8))]
+      && loaded.staged?.isSelected != true
     let current: NIOLockedValueBox<ConfigKeys> = NIOLockedValueBox(loaded.keys)
     let pending: NIOLockedValueBox<Int> = NIOLockedValueBox(ranges.count)
     let createdOne: @Sendable () -> Void = {
@@ -84,6 +96,9 @@ struct PrefixFollower: Sendable {
             return true
           }
         }
+      }
+      if loaded.staged == nil, settings.canaryProfile != nil {
+        group.addTask { await reader.waitForCandidateAccess() }
       }
       defer { group.cancelAll() }
       try await group.next()

@@ -8,6 +8,8 @@ struct PrefixReader: Sendable {
     var keys: ConfigKeys
     var valueRanges: [ClientRange] = []
     var markRanges: [ClientRange] = []
+    /// Nil if the instance can't be a canary.
+    var staged: StagedKeys?
   }
 
   let client: ConfigClient
@@ -39,6 +41,7 @@ struct PrefixReader: Sendable {
     guard whole.keys.others.allSatisfy({ $0.cluster == whole.keys.cluster }) else {
       throw ClientError(.unreachable, "the endpoints belong to different clusters")
     }
+    whole.staged = try await readStaged(beside: readings)
     return whole
   }
 
@@ -135,7 +138,7 @@ struct PrefixReader: Sendable {
       item.value, isSecret: item.secrecy != .plain || isSecret(name: name, below: folder))
   }
 
-  private func ifPermitted(_ range: ClientRange, at revision: Int64) async throws
+  func ifPermitted(_ range: ClientRange, at revision: Int64) async throws
     -> ClientRangeResult?
   {
     do {

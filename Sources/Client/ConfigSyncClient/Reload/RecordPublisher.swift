@@ -8,8 +8,23 @@ import StoreModel
 
 /// Keeps the record of a consumer in the store, under a lease. Its failures never hold up a reload.
 final class RecordPublisher: Sendable {
+  /// The keys that the store must have for an instance.
+  struct Publication: Equatable, Sendable {
+    var record: ConsumerRecord
+    /// The prefixes whose records carry `record.candidate`.
+    var reported: [String]
+    var marker: CanaryState.Trial?
+    /// The condition for writing the markers; nil to leave them as they are.
+    var fence: StoreTransaction.Fence?
+  }
+
+  /// The treatment of trial markers when the record is removed.
+  enum Markers { case deleted, kept }
+
   private struct State {
-    var record: ConsumerRecord?
+    var publication: Publication?
+    /// The keys of all trial markers that may be in the store, under this lease or an earlier one.
+    var markerKeys: [[UInt8]] = []
     var lease: Int64?
     var isUnsent = false
     var isRenewalDue = false
@@ -25,16 +40,18 @@ final class RecordPublisher: Sendable {
 
   init(_ settings: ConsumerSettings) { self.settings = settings }
 
-  private var leaseSeconds: Int64 { max(1, settings.recordLifetime.components.seconds) }
+  private var leaseSeconds: Int64 { settings.leaseSeconds }
 
   /// Replaces the record that is to be sent.
-  func publish(_ record: ConsumerRecord) {
-    state.withLockedValue { ($0.record, $0.isUnsent) = (record, true) }
+  func publish(_ publication: Publication) {
+    state.withLockedValue { ($0.publication, $0.isUnsent) = (publication, true) }
     wakes.continuation.yield()
   }
 
   /// Sends records and renews the lease until the task is cancelled.
-  func run(_ client: ConfigClient) async {
+  ///
+  /// - Parameter marked: is called each time that the markers of a trial have been written.
+  func run(_ client: ConfigClient, marked: (CanaryState.Trial) -> Void) async {
     async let _ = every(.seconds(leaseSeconds) / 3) {
       self.state.withLockedValue { state in
         (state.isRenewalDue, state.isUnsent) = (true, state.isUnsent || state.isInDoubt)
@@ -48,7 +65,7 @@ final class RecordPublisher: Sendable {
     for await _ in wakes.stream {
       expiryWarning.check(expiry: client.certificateExpiry, logger: settings.logger)
       do {
-        try await send(client)
+        if let trial: CanaryState.Trial = try await send(client) { marked(trial) }
         backoff.reset()
         hasWarned = false
       } catch {
@@ -70,25 +87,37 @@ final class RecordPublisher: Sendable {
   /// Sends the record of a consumer that does not run. It stays until its lease ends.
   func sendOnce(_ client: ConfigClient) async {
     // With a new lease the record has another key, which a put that is still in flight can't overwrite.
-    let previous: Int64? = state.withLockedValue { $0.lease.take() }
-    do { try await send(client) } catch { warn(error) }
+    let previous: Int64? = state.withLockedValue { state in
+      state.publication?.marker = nil
+      return state.lease.take()
+    }
+    do { _ = try await send(client) } catch { warn(error) }
     // If this fails, the previous record expires.
     if let previous { try? await client.revokeLease(previous) }
   }
 
   /// Removes the record, even if the task is cancelled.
-  func withdraw(_ client: ConfigClient?) async {
+  func withdraw(_ client: ConfigClient?, markers: Markers = .deleted) async {
     guard let lease = state.withLockedValue({ $0.lease }) else { return }
+    let keys: [[UInt8]] = markers == .kept ? [] : state.withLockedValue { $0.markerKeys }
+    let deletion: ClientTransaction = ClientTransaction(fences: [], puts: [], deletes: keys)
     var settings = settings
     settings.timeout = ConsumerLimits.farewell
     // A task of its own does not inherit the cancellation. If it fails, the record ends with its lease.
     _ = await Task { [settings] in
-      try await settings.withClient(client) { try await $0.revokeLease(lease) }
+      try await settings.withClient(client) { client in
+        // A marker without its record would count as a crash.
+        if !keys.isEmpty { _ = try await client.commit(deletion) }
+        try await client.revokeLease(lease)
+        // A write that was in flight may have put a marker again. Without the lease, no later one can.
+        if !keys.isEmpty { _ = try await client.commit(deletion) }
+      }
     }
     .result
   }
 
-  private func send(_ client: ConfigClient) async throws {
+  /// - Returns: the trial whose markers were written.
+  private func send(_ client: ConfigClient) async throws -> CanaryState.Trial? {
     var due = state.withLockedValue { state in
       // A renewed certificate changes the record.
       let expiry: Date? = client.certificateExpiry
@@ -97,8 +126,8 @@ final class RecordPublisher: Sendable {
       defer { (state.isUnsent, state.isRenewalDue) = (false, false) }
       return state
     }
-    guard var record = due.record else { return }
-    record.certificateExpiry = due.certificateExpiry?.formatted(.iso8601)
+    guard var publication: Publication = due.publication else { return nil }
+    publication.record.certificateExpiry = due.certificateExpiry?.formatted(.iso8601)
     do {
       if let lease = due.lease, due.isRenewalDue, try await client.renewLease(lease) == nil {
         due.lease = nil
@@ -108,23 +137,70 @@ final class RecordPublisher: Sendable {
           try await client.grantLease(seconds: leaseSeconds).id
         }
       state.withLockedValue { $0.lease = lease }
-      guard due.isUnsent || due.lease == nil else { return }
-      for record in recordsByPrefix(record) {
-        let key = ReservedKeys.consumer(of: record.prefix, lease: lease)
-        _ = try await client.put(Array(key.utf8), ReservedKeys.encode(record), lease: lease)
-      }
+      guard due.isUnsent || due.lease == nil else { return nil }
+      return try await write(publication, lease: lease, client: client)
     } catch {
       state.withLockedValue { ($0.isUnsent, $0.isRenewalDue, $0.isInDoubt) = (true, true, true) }
       throw error
     }
   }
 
+  /// Writes the records. Markers change in the same transaction, so none appears without its record.
+  ///
+  /// - Returns: the trial whose markers were written.
+  private func write(_ publication: Publication, lease: Int64, client: ConfigClient) async throws
+    -> CanaryState.Trial?
+  {
+    let records: [StoreTransaction.LeasedPut] = try recordsByPrefix(publication).map { record in
+      StoreTransaction.LeasedPut(
+        key: Array(ReservedKeys.consumer(of: record.prefix, lease: lease).utf8),
+        value: try ReservedKeys.encode(record), lease: lease)
+    }
+    if var transaction: ClientTransaction = try markerChanges(for: publication, lease: lease) {
+      transaction.leasedPuts = records
+      if try await client.commit(transaction) != nil {
+        state.withLockedValue { $0.markerKeys = transaction.puts.map(\.key) }
+        return publication.marker
+      }
+    }
+    for record in records { _ = try await client.put(record.key, record.value, lease: lease) }
+    return nil
+  }
+
+  /// Returns the puts and deletions of markers; nil if there are none.
+  ///
+  /// A put is fenced on the selection, so that it can't follow the reconciler's cleanup.
+  private func markerChanges(for publication: Publication, lease: Int64) throws
+    -> ClientTransaction?
+  {
+    var transaction: ClientTransaction = ClientTransaction(fences: [], puts: [], deletes: [])
+    if let trial: CanaryState.Trial = publication.marker {
+      guard let fence: StoreTransaction.Fence = publication.fence else { return nil }
+      transaction.fences = [(fence.key, fence.modRevision)]
+      for prefix in trial.prefixes {
+        let marker: TrialMarker = TrialMarker(
+          instance: publication.record.instance, prefix: prefix, of: trial.selection)
+        let key: [UInt8] = Array(ReservedKeys.trial(of: prefix, lease: lease).utf8)
+        transaction.puts.append((key, try ReservedKeys.encode(marker)))
+      }
+    }
+    let keys: [[UInt8]] = transaction.puts.map(\.key)
+    transaction.deletes = state.withLockedValue { state in
+      let obsolete: [[UInt8]] = state.markerKeys.filter { !keys.contains($0) }
+      state.markerKeys = obsolete.suffix(ConsumerLimits.obsoleteMarkers) + keys
+      return obsolete
+    }
+    return keys.isEmpty && transaction.deletes.isEmpty ? nil : transaction
+  }
+
   /// Returns a record for each prefix, so that `wait` finds the instance under any of them.
-  private func recordsByPrefix(_ first: ConsumerRecord) -> [ConsumerRecord] {
-    settings.scopes.enumerated().map { index, scope in
+  private func recordsByPrefix(_ publication: Publication) -> [ConsumerRecord] {
+    let first: ConsumerRecord = publication.record
+    return settings.scopes.enumerated().map { index, scope in
       var record: ConsumerRecord = first
       record.prefix = scope.folder
       record.key = scope.key
+      if !publication.reported.contains(scope.folder) { record.candidate = nil }
       guard index > 0 else { return record }
       record.firstPrefix = first.prefix
       record.accepted?.keys = first.accepted?.otherKeys.dropFirst(index - 1).first ?? 0

@@ -39,6 +39,8 @@ public struct ConfigKeys: Hashable, Sendable {
   package var isValue: Bool = false
   /// True if the marks could not be read, so that all types are guessed.
   package var lacksMarks: Bool = false
+  /// True if a rollout's candidate is laid over the live keys of `revision`.
+  package var isCandidate: Bool = false
 
   /// Creates keys without a store, as for a test of a service.
   ///
@@ -98,7 +100,8 @@ public struct ConfigKeys: Hashable, Sendable {
 
   /// Returns the name of a key below the prefix; nil for the program's own records, and for a key that is no text.
   package func name(of key: [UInt8]) -> ExactText? {
-    guard !key.starts(with: ReservedKeys.prefix.utf8), !key.starts(with: TypeMark.prefix.utf8)
+    guard !key.starts(with: ReservedKeys.prefix.utf8), !key.starts(with: TypeMark.prefix.utf8),
+      !key.starts(with: CandidateKeys.prefix.utf8)
     else { return nil }
     return String(validating: key.dropFirst(prefix.utf8.count), as: UTF8.self).map { ExactText($0) }
   }

@@ -1,4 +1,5 @@
 package import ConfigSyncClient
+import HostProcess
 import Logging
 
 /// The `exec` command: a consumer that gives its keys to a program, and accepts them once that is ready.
@@ -10,6 +11,8 @@ package actor ProgramConsumer {
   private let gate: RestartGate?
   private let file: RenderedFile?
   private var state: ReloadState
+  /// True if the keys that were offered last are a candidate.
+  private var isTryingCandidate: Bool = false
   private var namesWarnedOf: [String] = []
 
   private init(_ settings: ProgramSettings, following keys: ConsumerSettings, client: ConfigClient)
@@ -37,7 +40,11 @@ package actor ProgramConsumer {
   ) async throws -> Int32 {
     try await keys.withClient(nil) { client in
       let program: ProgramConsumer = ProgramConsumer(settings, following: keys, client: client)
-      let consumer: Consumer = Consumer(keys) { found, origin in
+      let kind: ConsumerKind = .program(
+        withdrawn: { program.supervisor.abandonCandidate() },
+        // If the live keys could not be applied, a program that has failed on the candidate is still down.
+        returned: { program.supervisor.end() })
+      let consumer: Consumer = Consumer(keys, kind: kind) { found, origin in
         try validate(found)
         try await program.use(found, from: origin)
       }
@@ -51,13 +58,21 @@ package actor ProgramConsumer {
       status = try await supervise(consumer, exited: exited)
     } catch {
       await gate?.close()
-      await (state.hasStarted ? consumer.withdraw() : consumer.leaveRejection(client))
+      if isTryingCandidate, error is ProgramError {
+        await consumer.reportCrash()
+      } else {
+        await (state.hasStarted ? consumer.withdraw() : consumer.leaveRejection(client))
+      }
       throw error
     }
     let wasToldToStop: Bool = await supervisor.wasToldToStop
     let hasFailed: Bool = state.isFailing && settings.followsChanges && !wasToldToStop
     async let closed: Void? = gate?.close()
-    await (hasFailed ? consumer.leaveRejection(client) : consumer.withdraw())
+    if await !supervisor.hasHadStopSignal, state.blamesCandidate(forExit: status) {
+      await consumer.reportCrash()
+    } else {
+      await (hasFailed ? consumer.leaveRejection(client) : consumer.withdraw())
+    }
     await closed
     return status
   }
@@ -108,14 +123,17 @@ package actor ProgramConsumer {
     let variables: Variables = try Variables(merged, naming: settings.naming, holding: .bytes)
     let environment: ProgramVariables = try variables.environment()
     warnOfLostCase(in: merged)
+    isTryingCandidate = keys.isCandidate
+    guard !keys.isCandidate else { return try await use(candidate: variables, of: keys) }
     let plan: ReloadState.Plan = state.plan(for: variables, from: origin)
     guard plan != .refuse else {
       throw ConfigRejection("the program already failed with the same keys")
     }
-    if plan == .reload { try await gate?.enter(for: keys) }
+    if plan == .reload { try await waitForTurn(with: variables, of: keys) }
     do {
       try await file?.replace(by: variables.scriptBytes, of: keys)
       guard plan != .keep else {
+        state.keep(live: variables)
         await gate?.accept(keys, resumes: false)
         return
       }
@@ -134,6 +152,48 @@ package actor ProgramConsumer {
       await gate?.accept(keys, resumes: origin == .cluster && plan != .reload)
     }
     await gate?.leave()
+  }
+
+  /// Returns if the program is ready with a candidate. Otherwise the consumer offers the live keys next.
+  private func use(candidate variables: Variables, of keys: ConfigKeys) async throws {
+    let plan: ReloadState.Plan = state.plan(for: variables, from: .cluster)
+    // The program has exited on the live keys, and `exec` is about to exit.
+    guard plan != .refuse else { throw ConsumerDecision.postpone(retryAfter: nil) }
+    if plan == .reload { try await waitForTurn(with: variables, of: keys) }
+    var outcome: ReloadState.Outcome = .accept
+    do {
+      try await file?.replace(by: variables.scriptBytes, of: keys)
+      if plan != .keep {
+        let result: TrialResult = await supervisor.apply(candidate: try variables.environment())
+        outcome = state.note(result, ofCandidate: variables)
+      }
+    } catch {
+      await gate?.leave()
+      throw error
+    }
+    await gate?.leave()
+    switch outcome {
+    case .accept: return
+    case .fail(let reason): throw ConfigRejection(reason)
+    case .complete, .refuse, .undecided:
+      throw ConsumerDecision.postpone(retryAfter: ExecLimits.pausedPollPause)
+    }
+  }
+
+  /// Takes a slot if restarts are staggered.
+  private func waitForTurn(with variables: Variables, of keys: ConfigKeys) async throws {
+    guard let gate else { return }
+    guard keys.isCandidate || state.isWayBack(variables) else {
+      return try await gate.enter(for: keys)
+    }
+    do {
+      try await gate.enterWithoutPauses()
+    } catch is ClientError {
+      // Leaving a candidate must not depend on the cluster.
+      if keys.isCandidate {
+        throw ConsumerDecision.postpone(retryAfter: ExecLimits.pausedPollPause)
+      }
+    }
   }
 
   /// Returns if the keys are accepted.

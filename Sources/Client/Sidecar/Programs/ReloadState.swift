@@ -1,4 +1,5 @@
 import ConfigSyncClient
+import Foundation
 
 /// The decisions of `exec` about keys: how to apply them, and whether a trial accepts them.
 /// `ProgramConsumer` carries them out.
@@ -40,6 +41,8 @@ struct ReloadState {
 
   /// True if the last trial has failed.
   private(set) var isFailing: Bool = false
+  /// True if the program was last started or signaled with a candidate that has not been promoted.
+  private(set) var hasCandidate: Bool = false
   private let settings: ProgramSettings
   private var condition: Condition = .notStarted
   private var current: Variables?
@@ -55,6 +58,7 @@ struct ReloadState {
     let isCurrent: Bool = current.map(variables.hasValues) ?? false
     switch condition {
     case .notStarted: return .launch
+    case .exited where hasCandidate: return .launch
     case .ready: return isCurrent ? .keep : .reload
     case .notReady where origin == .cluster: return isCurrent ? .recheck : .launch
     case .notReady, .exited: return settings.fallsBack && !isCurrent ? .launch : .refuse
@@ -69,6 +73,10 @@ struct ReloadState {
     let outcome: Outcome
     switch result {
     case .refused: return .refuse
+    case .abandoned:
+      condition = .notReady
+      current = nil
+      return .undecided
     case .interrupted:
       if condition == .notStarted { condition = .exited }
       return .undecided
@@ -86,8 +94,41 @@ struct ReloadState {
         ? .complete : .fail(reason: "the program exited with code \(status) before it was ready")
     }
     current = variables
+    hasCandidate = false
     isFailing = outcome != .accept && outcome != .complete
     return outcome
+  }
+
+  /// Notes the result of a trial with a candidate, which never becomes the target of a fallback.
+  mutating func note(_ result: TrialResult, ofCandidate variables: Variables) -> Outcome {
+    let wasRunning: Bool = condition == .ready || condition == .notReady
+    let good: Variables? = lastGood
+    var outcome: Outcome = note(result, of: variables)
+    // A program that was running on the live keys is no job, so its exit is a failure.
+    if outcome == .complete, wasRunning {
+      outcome = .fail(reason: "the program exited with code 0 before it was ready")
+    }
+    lastGood = good
+    isFailing = false
+    hasCandidate = hasCandidate || (result != .refused && result != .interrupted)
+    return outcome
+  }
+
+  /// Notes that the program is ready with variables that are live, as after the promotion of its candidate.
+  mutating func keep(live variables: Variables) {
+    lastGood = variables
+    hasCandidate = false
+  }
+
+  /// Returns true if the program has a candidate, and these are the last live variables that it was ready with.
+  func isWayBack(_ variables: Variables) -> Bool {
+    hasCandidate && lastGood.map(variables.hasValues) == true
+  }
+
+  /// Returns true if an exit that no signal to `exec` has asked for counts against the candidate.
+  func blamesCandidate(forExit status: Int32) -> Bool {
+    guard hasCandidate, ![SIGINT, SIGTERM].contains(status - 128) else { return false }
+    return status != 0 || settings.readiness.check != nil || settings.stagger != nil
   }
 
   /// Notes that the consumer has finished its start, with or without its cache.

@@ -34,12 +34,22 @@ actor Supervisor {
   }
 
   var wasToldToStop: Bool { state.wasToldToStop }
+  var hasHadStopSignal: Bool { state.hasHadStopSignal }
 
   /// Starts, restarts or signals the program, and waits for the result. Calls must not overlap.
   func apply(_ variables: ProgramVariables) async -> TrialResult {
     self.variables = variables
     return await ask(.apply(variables))
   }
+
+  /// Does what `apply` does, but returns early after `abandonCandidate`.
+  func apply(candidate variables: ProgramVariables) async -> TrialResult {
+    self.variables = variables
+    return await ask(.applyCandidate(variables))
+  }
+
+  /// Ends the trial of a candidate, if one is in progress.
+  nonisolated func abandonCandidate() { events.continuation.yield(.abandon) }
 
   /// Runs the readiness check once more.
   func recheck() async -> TrialResult { await ask(.recheck) }
@@ -99,6 +109,8 @@ actor Supervisor {
       child?.send(signal)
       return { [child, settings] in await child?.kill(after: settings.stopTimeout) }
     case .probe(let trial, let attempts):
+      // The probe of an abandoned candidate may still be running.
+      probe?.cancel()
       probe = Task { [settings, variables] in
         do {
           let failure: String? = try await settings.readiness.wait(attempts, variables: variables)

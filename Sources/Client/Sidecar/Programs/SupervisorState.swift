@@ -22,6 +22,8 @@ enum TrialResult: Sendable, Equatable {
   case refused
   /// The supervisor is exiting for a reason that says nothing about the variables.
   case interrupted
+  /// The candidate was withdrawn before the program was ready. The program may be running with it, or down.
+  case abandoned
 }
 
 /// The life cycle of the program of `exec`, as a value. `Supervisor` carries out the actions.
@@ -31,6 +33,10 @@ enum TrialResult: Sendable, Equatable {
 struct SupervisorState {
   enum Event: Sendable {
     case apply(ProgramVariables)
+    /// Like `apply`, but `abandon` ends the trial early. Unless the program gets ready, an `apply` or `end` follows.
+    case applyCandidate(ProgramVariables)
+    /// The candidate was withdrawn. It has no effect on the trial of live keys.
+    case abandon
     /// Asks for one more readiness check of the running program.
     case recheck
     /// No further `apply` follows the program's exit.
@@ -63,12 +69,18 @@ struct SupervisorState {
     case down(status: Int32)
   }
 
+  private enum Candidate { case inTrial, abandoned, awaitingReplacement }
+
+  /// True once the program has got a signal that usually stops a program.
+  private(set) var hasHadStopSignal: Bool = false
   /// True once a signal has told the program to exit.
   private(set) var wasToldToStop: Bool = false
   private let reload: ProgramReload
   private var phase: Phase = .notStarted
   /// The variables for the start that follows the current program's exit.
   private var next: ProgramVariables?
+  /// Nil unless the latest variables are a candidate with which the program has not become ready.
+  private var candidate: Candidate?
   private var trials: Int = 0
   /// The signals that the program has got from outside during the trial; nil outside of a trial.
   private var trialSignals: Set<Int32>?
@@ -79,14 +91,24 @@ struct SupervisorState {
 
   mutating func step(_ event: Event) -> [Action] {
     switch event {
-    case .apply(let variables): return apply(variables)
-    case .recheck: return phase == .running ? [beginTrial(.one)] : [.answer(.interrupted)]
+    case .apply(let variables):
+      candidate = nil
+      return apply(variables)
+    case .applyCandidate(let variables):
+      candidate = .inTrial
+      return apply(variables)
+    case .abandon: return abandon()
+    case .recheck:
+      candidate = nil
+      return phase == .running ? [beginTrial(.one)] : [.answer(.interrupted)]
     case .end:
+      candidate = nil
       guard phase != .running, phase != .notStarted else { return [] }
       isEnding = true
       return finishIfDown()
     case .probed(let trial, let failure):
       guard trial == trials, trialSignals.take() != nil else { return [] }
+      candidate = candidate != nil && failure != nil ? .awaitingReplacement : nil
       guard let failure else { return [.answer(.ready)] }
       return [.answer(isEnding ? .interrupted : .notReady(reason: failure))]
     case .exited(let status): return exited(status: status)
@@ -94,7 +116,8 @@ struct SupervisorState {
       guard case .cleaningUp(let status) = phase else { return [] }
       phase = .down(status: status)
       guard let variables: ProgramVariables = next.take() else { return finishIfDown() }
-      return isEnding ? [.answer(.interrupted)] + finishIfDown() : start(variables)
+      guard !isEnding else { return [.answer(.interrupted)] + finishIfDown() }
+      return candidate == .abandoned ? [.answer(.abandoned)] : start(variables)
     case .signal(let signal): return receive(signal)
     }
   }
@@ -116,6 +139,17 @@ struct SupervisorState {
     }
   }
 
+  private mutating func abandon() -> [Action] {
+    guard candidate == .inTrial, !isEnding else { return [] }
+    guard trialSignals.take() != nil else {
+      // The previous program is still stopping, so the candidate never starts.
+      if next != nil { candidate = .abandoned }
+      return []
+    }
+    candidate = .awaitingReplacement
+    return [.answer(.abandoned)]
+  }
+
   private mutating func start(_ variables: ProgramVariables) -> [Action] {
     phase = .running
     return [.start(variables), beginTrial(.untilTimeout)]
@@ -128,7 +162,7 @@ struct SupervisorState {
   }
 
   private mutating func exited(status: Int32) -> [Action] {
-    let isRestart: Bool = phase == .stopping
+    let isRestart: Bool = phase == .stopping || candidate == .awaitingReplacement
     phase = .cleaningUp(status: status)
     guard let signals: Set<Int32> = trialSignals.take() else {
       isEnding = isEnding || !isRestart
@@ -145,6 +179,7 @@ struct SupervisorState {
       return signal.requestsStop ? [.finish(status: 128 + signal.number)] : []
     }
     trialSignals?.insert(signal.number)
+    if [SIGTERM, SIGINT, SIGQUIT].contains(signal.number) { hasHadStopSignal = true }
     // An interactive program survives Ctrl-C, and is still restarted afterwards.
     if signal.number == SIGTERM || (signal.number == SIGINT && !signal.isTyped)
       || ([SIGINT, SIGQUIT].contains(signal.number) && phase != .running)

@@ -110,7 +110,7 @@ package final class RenderService: Sendable {
 
   private func makeConsumer() -> Consumer {
     let settings: ConsumerSettings = job.withLock { $0.settings(from: self.settings) }
-    return Consumer(settings) { keys, _ in try await self.use(keys) }
+    return Consumer(settings, kind: .files) { keys, _ in try await self.use(keys) }
   }
 
   private func lockDirectories(of job: RenderJob) async throws {

@@ -43,6 +43,14 @@ actor RestartGate {
     }
   }
 
+  /// Takes a slot for a restart with a candidate, or back from one. Pauses are about live keys, and don't apply.
+  ///
+  /// - Throws: `ConsumerDecision` if all slots are taken; `ClientError`.
+  func enterWithoutPauses() async throws {
+    try await takeSlot(pauses: [])
+    lastNotice = nil
+  }
+
   /// Pauses the rollout of the keys that the slot was taken for.
   func pause() {
     state.fail()
@@ -86,6 +94,12 @@ actor RestartGate {
     try await checkPauses(relevant)
     // The record must stop showing a rejection before the restart begins.
     if exchange(&hasRejected, with: false) { throw ConsumerDecision.postpone(retryAfter: .zero) }
+    try await takeSlot(pauses: relevant)
+    // The previous holder may have failed since the first check.
+    try await checkPauses(relevant)
+  }
+
+  private func takeSlot(pauses relevant: [Int64]) async throws {
     let slots: [Int64] = (0..<settings.slots).map {
       ConfigClient.leaseID(named: ["exec", settings.group, "slot", String($0)])
     }
@@ -95,8 +109,7 @@ actor RestartGate {
       let sentAt: ContinuousClock.Instant = .now
       guard try await client.grantLease(id: slot, seconds: ExecLimits.slotSeconds) else { continue }
       state.acquire(slot: slot, pauses: relevant, sentAt: sentAt)
-      // The previous holder may have failed since the first check.
-      return try await checkPauses(relevant)
+      return
     }
     notice("waiting for a restart slot", reason: "other instances are restarting")
     throw ConsumerDecision.postpone(

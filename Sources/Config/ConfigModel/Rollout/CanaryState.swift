@@ -31,7 +31,8 @@ package struct CanaryState: Sendable {
     /// The followed prefixes that the candidate changes. The record of each has a marker and the report.
     package var prefixes: [String]
 
-    fileprivate func matches(_ other: Selection?) -> Bool {
+    /// Returns true if a selection belongs to this trial.
+    package func matches(_ other: Selection?) -> Bool {
       selection.source == other?.source && selection.attempt == other?.attempt
         && selection.commit == other?.commit
     }

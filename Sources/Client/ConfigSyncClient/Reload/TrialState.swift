@@ -1,0 +1,100 @@
+import ConfigModel
+import StoreModel
+
+/// The keys that go with the decisions of a `CanaryState`.
+struct TrialState: Sendable {
+  /// Nil if the instance is never a canary.
+  var canary: CanaryState?
+  /// The time at which a postponed candidate is offered again; nil for never.
+  var retryTime: ContinuousClock.Instant?
+  /// The candidate that was offered last; nil once the live keys are offered again.
+  private(set) var offered: ConfigKeys?
+  /// The keys that the service has accepted last, and the last ones without a candidate.
+  private(set) var accepted: ConfigKeys?
+  private(set) var acceptedLive: ConfigKeys?
+  /// The latest reading of the store.
+  private(set) var reading: PrefixReader.Reading?
+  private let start: ContinuousClock.Instant = .now
+
+  init(profile: CanaryProfile?) { canary = profile.map(CanaryState.init) }
+
+  /// The keys that the service must have; nil if those are the live keys.
+  var candidate: ConfigKeys? {
+    guard let reading, let overlay: [String] = canary?.overlay, !overlay.isEmpty else { return nil }
+    return reading.staged?.overlay(overlay, on: reading.keys)
+  }
+
+  /// The time at which the candidate needs attention without an event of the store.
+  var wakeTime: ContinuousClock.Instant? {
+    [retryTime, canary?.deadline.map { start + $0 }].compactMap { $0 }.min()
+  }
+
+  /// Notes a reading of the store.
+  mutating func observe(_ latest: PrefixReader.Reading) {
+    reading = latest
+    canary?.observe(latest.staged?.prefixes ?? [])
+  }
+
+  mutating func disconnect(at now: ContinuousClock.Instant) { canary?.disconnect(at: now - start) }
+
+  mutating func expire(at now: ContinuousClock.Instant) { canary?.expire(at: now - start) }
+
+  /// Returns true if the service must see a candidate: it has other values than the last, or its retry is due.
+  func isDue(_ keys: ConfigKeys, at now: ContinuousClock.Instant) -> Bool {
+    offered?.hasValues(of: keys) != true || retryTime.map { now >= $0 } == true
+  }
+
+  /// Notes that the service is about to get a candidate.
+  mutating func begin(_ keys: ConfigKeys) {
+    canary?.begin()
+    offered = keys
+    retryTime = nil
+  }
+
+  /// Notes that the service is about to get the live keys again.
+  mutating func leave() {
+    offered = nil
+    retryTime = nil
+  }
+
+  /// Notes that the service uses these keys, which may be live or a candidate.
+  mutating func accept(_ keys: ConfigKeys) {
+    accepted = keys
+    if keys.isCandidate {
+      canary?.accept()
+    } else {
+      acceptedLive = keys
+      canary?.noteLive(.accepted)
+    }
+  }
+
+  /// Notes that the service has started with the keys of its cache.
+  mutating func start(fromCache keys: ConfigKeys) {
+    accepted = keys
+    acceptedLive = keys
+  }
+
+  /// Notes that the service uses its last live keys again.
+  mutating func fallBack() { accepted = acceptedLive }
+
+  /// Returns the record and the markers that the store must have.
+  func publication(of live: ConsumerRecord) -> RecordPublisher.Publication {
+    var record: ConsumerRecord = live
+    // Until the first reading the instance counts as a possible canary, so that a rollout waits for it.
+    let isDenied: Bool = reading.map { $0.staged?.prefixes.isEmpty != false } ?? false
+    record.canary = isDenied ? nil : canary?.profile
+    record.candidate = canary?.report
+    return RecordPublisher.Publication(
+      record: record, reported: canary?.trial?.prefixes ?? [], marker: canary?.marker,
+      fence: markerFence)
+  }
+
+  /// The condition for writing the markers; nil if their selection is gone.
+  private var markerFence: StoreTransaction.Fence? {
+    guard let marker: CanaryState.Trial = canary?.marker, marker.matches(canary?.trial?.selection),
+      let prefix: String = marker.prefixes.first,
+      let revision: Int64 = reading?.staged?.selectionRevisions[prefix]
+    else { return nil }
+    return StoreTransaction.Fence(key: CandidateKeys.selection(for: prefix), modRevision: revision)
+  }
+}
