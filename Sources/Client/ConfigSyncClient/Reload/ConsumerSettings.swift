@@ -124,8 +124,8 @@ enum ConsumerLimits {
   static let failuresUntilAlert = 3
   /// Pause after the store has denied the permission to write the record.
   static let deniedPause = Duration.seconds(15)
-  /// Pause between attempts to read the selections, while the user lacks the permission.
-  static let candidateAccessPause: Duration = .seconds(300)
+  /// Delays between attempts to read the selections, while the user lacks the permission.
+  static let candidateAccess: Backoff = Backoff(initial: .seconds(30), maximum: .seconds(1800))
   /// Trial markers of earlier leases that are still to be deleted. Older ones are left to the reconciler.
   static let obsoleteMarkers: Int = 32
   /// Time after which the record shows a revision that is still being put to use.

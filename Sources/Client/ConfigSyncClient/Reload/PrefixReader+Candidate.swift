@@ -1,4 +1,6 @@
 import ConfigModel
+import HostSystem
+import StoreModel
 
 /// The selections and candidate keys of a consumer's prefixes, at the revision of its live keys.
 struct StagedKeys: Sendable {
@@ -68,7 +70,8 @@ extension PrefixReader {
     let ranges: [ClientRange] = settings.scopes.map {
       .key(CandidateKeys.selection(for: $0.folder))
     }
-    while (try? await Task.sleep(for: ConsumerLimits.candidateAccessPause)) != nil {
+    var backoff: Backoff = ConsumerLimits.candidateAccess
+    while (try? await backoff.wait()) != nil {
       var readable: Int = 0
       // The watches report a cluster that fails.
       for range in ranges where (try? await client.range(range)) != nil { readable += 1 }
