@@ -47,7 +47,7 @@ same "$(jq .version "$work/api-2.json")" '"1.10"'
 eventually serves "${ports[2]}" green
 serves "${ports[3]}" red
 same "$(jq -sR 'split("\n")[1] | fromjson | .items' "$work/flags-a.cache")" "$cached"
-says 0 '"v1"' configsync render --prefix /production/api/ --format json --out - --label zone=a
+says 0 '"v1"' configsync render --prefix /production/api/ --format json --label zone=a
 
 # A repair restores the candidate, and an exit the live keys.
 rm "$work/api-2.json"
