@@ -35,9 +35,15 @@ struct TrialState: Sendable {
     canary?.observe(latest.staged?.prefixes ?? [])
   }
 
-  mutating func disconnect(at now: ContinuousClock.Instant) { canary?.disconnect(at: now - start) }
+  mutating func disconnect(at now: ContinuousClock.Instant) {
+    let elapsed: Duration = now - start
+    canary?.disconnect(at: elapsed)
+  }
 
-  mutating func expire(at now: ContinuousClock.Instant) { canary?.expire(at: now - start) }
+  mutating func expire(at now: ContinuousClock.Instant) {
+    let elapsed: Duration = now - start
+    canary?.expire(at: elapsed)
+  }
 
   /// Returns true if the service must see a candidate: it has other values than the last, or its retry is due.
   func isDue(_ keys: ConfigKeys, at now: ContinuousClock.Instant) -> Bool {
