@@ -17,8 +17,9 @@ package struct SimulationResult: Sendable {
   package var coverage: [String: Int]
 }
 
-/// Simulation of one seed. It begins with random walks of the Raft core alone. Then members run
-/// under faults while clients use them. Finally the faults end, and the records are checked.
+/// Simulation of one seed. It begins with random walks of the Raft core alone, and with rollouts on
+/// a model of the store. Then members run under faults while clients use them. Finally the faults
+/// end, and the records are checked.
 package struct Simulation {
   /// Maximum virtual time, in microseconds, until a cluster is at rest after the faults.
   fileprivate static let rest: VirtualTime = 120_000_000
@@ -36,6 +37,12 @@ package struct Simulation {
     try? FileManager.default.removeItem(atPath: folder)
     let world = World(options, folder: folder)
     walk(world)
+    if options.hasModelRollouts, world.failure == nil {
+      let rollouts: SimulationResult = runRollouts()
+      world.mix(rollouts.trace)
+      for (event, times) in rollouts.coverage { world.checks.count(event, times: times) }
+      if let failure: String = rollouts.failure { world.fail("on the model, \(failure)") }
+    }
     if let failure = world.failure {
       return SimulationResult(
         failure: failure, trace: world.trace, events: 0, simulatedSeconds: 0, answered: 0,
@@ -62,6 +69,17 @@ package struct Simulation {
     return run.result()
   }
 
+  /// Runs only the seed's rollouts on a model of the store.
+  ///
+  /// - Parameter log: gets a line for each revision, reload and fault.
+  package func runRollouts(log: ((String) -> Void)? = nil) -> SimulationResult {
+    let world: World = World(options, folder: "")
+    RolloutWorkload.runOnModel(world, log: log)
+    return SimulationResult(
+      failure: world.failure, trace: world.trace, events: world.events,
+      simulatedSeconds: Int(world.now / 1_000_000), answered: 0, coverage: world.checks.coverage)
+  }
+
   private func walk(_ world: World) {
     for number in stride(from: 1, through: options.walks, by: 1) {
       var walk = RandomWalk(seed: options.seed, number: number)
@@ -82,6 +100,7 @@ private struct Run {
   private let leases = LeaseHistory()
   private var watchers: [WatchWorkload] = []
   private var reconciler: ReconcilerWorkload?
+  private var rollouts: RolloutWorkload?
   private let faults: FaultSchedule
 
   init(_ world: World) {
@@ -132,6 +151,15 @@ private struct Run {
         await losses.run()
       }
     }
+    beginReconcilers()
+  }
+
+  private mutating func beginReconcilers() {
+    if world.options.hasRollouts {
+      let workload: RolloutWorkload = RolloutWorkload(onMembersOf: world)
+      rollouts = workload
+      Task(executorPreference: world.executor) { await workload.run() }
+    }
     guard world.options.hasReconciler else { return }
     let workload = ReconcilerWorkload(world)
     reconciler = workload
@@ -161,6 +189,8 @@ private struct Run {
   /// must have been kept.
   func settle(within pause: VirtualTime) {
     world.heal()
+    // The workload has a time limit of its own.
+    if let rollouts { wait(until: .max, "the rollouts never end") { rollouts.isDone } }
     let deadline = world.now + pause
     guard wait(until: deadline, "no rest after the faults", { world.isAtRest }) else { return }
     askEveryone(until: deadline)

@@ -68,6 +68,11 @@ package struct SimulationOptions: Hashable, Sendable {
   /// Number of random walks of the Raft core before the cluster starts. If events are limited there
   /// are none, since the limit is for failures of the cluster.
   package var walks: Int
+  /// True if rollouts run on a model of the store before the cluster starts. As for walks, they
+  /// don't if events are limited.
+  package var hasModelRollouts: Bool
+  /// True if rollouts also run on the cluster. That takes several times as long as the rest of a seed.
+  package var hasRollouts: Bool
 
   package init(
     seed: UInt64, with: Set<Fault> = [], without: Set<Fault> = [], eventLimit: Int = .max
@@ -114,6 +119,8 @@ package struct SimulationOptions: Hashable, Sendable {
     compactEveryMilliseconds = random.happens(permille: 500) ? random.spread(100, 3000) : 0
     self.eventLimit = eventLimit
     walks = eventLimit == .max ? RandomWalk.walksPerSeed : 0
+    hasModelRollouts = eventLimit == .max
+    hasRollouts = !hasReconciler && seed % 50 == 0
     faults.formUnion(with)
     faults.subtract(without)
     // A smaller cluster does not survive the loss of a disk.
@@ -134,7 +141,8 @@ package struct SimulationOptions: Hashable, Sendable {
     let classes = Fault.allCases.filter(has).map(\.rawValue).joined(separator: ",")
     let numbers = [
       ("founders", founders), ("clients", clients), ("watchers", watchers),
-      ("reconciler", hasReconciler ? 1 : 0), ("keys", keys), ("seconds", seconds),
+      ("reconciler", hasReconciler ? 1 : 0), ("rollouts", hasRollouts ? 1 : 0),
+      ("keys", keys), ("seconds", seconds),
       ("think-ms", thinkMilliseconds), ("loss", lossPermille), ("dup", duplicatePermille),
       ("delay-us", delayMicroseconds), ("spike", spikePermille), ("spike-ms", spikeMilliseconds),
       ("cap", messagesPerLink), ("cut-every-ms", partitionEveryMilliseconds),

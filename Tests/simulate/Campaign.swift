@@ -255,6 +255,11 @@ struct Shrinking {
       // smaller.
       return (reason.text, "simulate walk --first \(seed) --number \(walk)")
     }
+    if reason.text.contains(": on the model, ") {
+      let flags: Substring =
+        command(without, .max).split(separator: "--twice 0").dropFirst().first ?? ""
+      return (reason.text, "simulate rollouts --first \(seed) --seeds 1 --log" + flags)
+    }
     for fault in Fault.allCases where !without.contains(fault) {
       guard SimulationOptions(seed: seed, with: with, without: without).faults.contains(fault)
       else { continue }

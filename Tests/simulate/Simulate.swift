@@ -15,7 +15,8 @@ struct Simulate: ParsableCommand {
         simulate --seeds 2000
         simulate --first 4711 --seeds 1 --without crashes,loss --events 1200
       """,
-    subcommands: [Seeds.self, Walk.self, Search.self, Worker.self], defaultSubcommand: Seeds.self)
+    subcommands: [Seeds.self, Walk.self, Rollouts.self, Search.self, Worker.self],
+    defaultSubcommand: Seeds.self)
 }
 
 /// Arguments that choose the seeds, and can leave out some of their faults and events.

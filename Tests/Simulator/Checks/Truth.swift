@@ -24,6 +24,8 @@ final class Truth: @unchecked Sendable {
   private(set) var leases = LeaseTruth()
   private(set) var membership: PlacedMembership?
   private(set) var last = LogIndex.zero
+  /// Called with each change when the first member has applied it.
+  var observe: ((Change) -> Void)?
 
   init(_ world: World) { self.world = world }
 
@@ -92,6 +94,7 @@ final class Truth: @unchecked Sendable {
       require(known.events == change.events, "\(id) has other events at \(outcome.revision)")
     } else {
       changes[outcome.revision] = change
+      observe?(change)
     }
   }
 

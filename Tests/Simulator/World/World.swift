@@ -100,6 +100,9 @@ final class World: @unchecked Sendable {
     trace ^= trace >> 29
   }
 
+  /// Drops all future events, and with them all that they refer to.
+  func discardEvents() { queue = EventQueue() }
+
   func fail(_ reason: String) {
     if failure == nil { failure = "at \(now) µs, event \(events): \(reason)" }
   }
