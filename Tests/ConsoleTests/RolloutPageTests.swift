@@ -154,6 +154,7 @@ struct RolloutPageTests {
   @Test mutating func thePageLeavesOutUnreadablePrefixesAndTheReason() async throws {
     record.phase = .stalled
     record.reason = "quotes a value"
+    record.commits[0].otherFolders = ["/pay/cards/"]
     try save()
     try addInstance(1, .accepted)
     let query: Query = try Query("source=app")

@@ -115,22 +115,25 @@ extension Viewer {
   }
 
   private static func brief(_ commit: RolloutRecord.Commit) -> RolloutRecord.Commit {
-    var commit: RolloutRecord.Commit = commit
-    commit.subject = oneLine(commit.subject, bytes: CommitRow.subjectBytes)
-    commit.author = oneLine(commit.author, bytes: CommitRow.subjectBytes)
-    commit.folders = []
-    return commit
+    RolloutRecord.Commit(
+      commit: commit.commit, subject: oneLine(commit.subject, bytes: CommitRow.subjectBytes),
+      author: oneLine(commit.author, bytes: CommitRow.subjectBytes), folders: [])
   }
 
   private func readablePart(of status: RolloutStatus) throws -> RolloutRecord {
     let record: RolloutRecord = status.record
-    var shown: RolloutRecord = record
+    // Only the fields that the page needs are copied, since others name keys or quote values.
+    var shown: RolloutRecord = RolloutRecord(
+      attempt: record.attempt, base: record.base, prefix: record.prefix,
+      commits: try record.commits.map(Viewer.brief).fitting(),
+      settings: RolloutSettings(folders: [], steps: record.settings.steps),
+      startedAt: record.startedAt)
     shown.phase = status.phase
-    // `RolloutRow` has the reason, which may quote a value.
-    shown.reason = nil
-    shown.clearSecrets = nil
-    shown.settings.folders = []
-    shown.commits = try record.commits.map(Viewer.brief).fitting()
+    shown.step = record.step
+    shown.healthySeconds = record.healthySeconds
+    shown.bakeSeconds = record.bakeSeconds
+    shown.skip = record.skip
+    shown.queueLength = record.queueLength
     shown.queue = try record.queue.map(Viewer.brief).fitting()
     shown.prefixes = try record.prefixes.filter { readsFolder($0.prefix) }.fitting()
     // Failing checks come first, so that a full page never leaves them out.
