@@ -52,6 +52,30 @@ extension GitRepository {
     )
   }
 
+  /// Prepares a commit that undoes one commit, and all commits after `live`.
+  ///
+  /// - Throws: as `undoing(_:)`.
+  package func undoing(_ commit: CommitID, andAllAfter live: CommitID) throws(GitError) -> Undoing {
+    var undoing: Undoing = try restoring(live)
+    let facts: CommitFacts = try facts(of: commit)
+    guard !facts.parents.isEmpty else { throw .missingParent(commit: commit.short) }
+    if try isAncestor(commit, of: live) {
+      let head: CommitID = undoing.parent
+      undoing.tree = try withRepository { repository throws(GitError) in
+        var tree: git_oid =
+          directory.isRoot
+          ? try revertedTree(commit, isMerge: facts.parents.count > 1, onto: live, in: repository)
+          : try revertedDirectory(of: commit, from: live, onto: head, in: repository)
+        return GitRepository.hexadecimal(&tree)
+      }
+      undoing.changesNothing = try self.facts(of: head).tree == undoing.tree
+    }
+    undoing.message =
+      "Revert \"\(facts.subject)\" and all waiting commits\n\n"
+      + "This reverts commit \(commit),\nand the commits after \(live).\n"
+    return undoing
+  }
+
   /// Returns true if tracked files differ from the newest commit.
   public func hasUncommittedChanges() throws(GitError) -> Bool {
     do throws(GitError) {
@@ -136,7 +160,7 @@ extension GitRepository {
     _ commit: CommitID, isMerge: Bool, onto head: CommitID, in repository: OpaquePointer
   ) throws(GitError) -> git_oid {
     guard directory.isRoot else {
-      return try revertedDirectory(of: commit, onto: head, in: repository)
+      return try revertedDirectory(of: commit, from: head, onto: head, in: repository)
     }
     return try GitRepository.withCommit(commit, in: repository) { undone throws(GitError) in
       try GitRepository.withCommit(head, in: repository) { current throws(GitError) in

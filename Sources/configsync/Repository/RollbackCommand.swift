@@ -13,8 +13,11 @@ struct RollbackCommand: AsyncParsableCommand {
       The new commit is reconciled like any other, so later syncs don't undo it. If the reconciler \
       would refuse it, nothing is written.
 
+      With staged rollouts, a return to a recently live state is applied at once, unless it still \
+      contains commits that wait for their rollout. --with-waiting reverts those too.
+
       A number is interpreted as a revision, as shown by 'configsync log'; the cluster is \
-      contacted only in that case. If --repo is a URL, the command uses a temporary clone and \
+      needed only for that and for --with-waiting. If --repo is a URL, the command uses a temporary clone and \
       requires --push.
 
       Exits with 1 if the rollback conflicts with later changes or would be refused.
@@ -52,6 +55,15 @@ struct RollbackCommand: AsyncParsableCommand {
       branch.
       """)
   var branch: String?
+
+  @Flag(
+    help: "Also revert all commits that are not live yet, so that no rollout delays the rollback.")
+  var withWaiting: Bool = false
+
+  @Option(
+    help:
+      "The source's name in the store, for --with-waiting. Default: the name in configsync.yaml.")
+  var source: String?
 
   @Flag(help: "Allow the commit to delete more keys than the 'prune' limit.")
   var allowPrune = false
@@ -96,7 +108,11 @@ struct RollbackCommand: AsyncParsableCommand {
     guard let written = try await write(applied, in: repository) else { return }
     try repository.advance(to: written)
     try report(written, in: repository)
-    guard push else { return }
+    if push { try await pushBranch(of: repository) }
+    await noteDelay(of: written, applied, in: repository)
+  }
+
+  private func pushBranch(of repository: GitRepository) async throws {
     do {
       try await repository.push()
     } catch {
@@ -122,6 +138,26 @@ struct RollbackCommand: AsyncParsableCommand {
     try await clone.push(written)
     try report(written, in: clone.repository)
     print("pushed")
+    await noteDelay(of: written, applied, in: clone.repository)
+  }
+
+  /// Warns if the rollback contains commits that have not passed their rollout.
+  private func noteDelay(
+    of written: CommitID, _ applied: AppliedCommit?, in repository: GitRepository
+  ) async {
+    // A restored state has no later commit in it.
+    guard to == nil, !withWaiting,
+      let target: CommitID = try? applied?.record.facts.commit ?? repository.resolve(name)
+    else { return }
+    let waiting: WaitingCommits = WaitingCommits(
+      source: source ?? applied?.source, in: repository, cluster: cluster)
+    guard let blocker: CommitID = await waiting.blocker(of: written, reverting: target) else {
+      return
+    }
+    printError(
+      "note: the rollback waits behind commit \(blocker.short), which has not passed its rollout. To "
+        + "apply it now, run 'configsync rollback \(target.short) --with-waiting', which also "
+        + "reverts all commits that are not live yet")
   }
 
   private func report(_ commit: CommitID, in repository: GitRepository) throws {
@@ -169,8 +205,16 @@ struct RollbackCommand: AsyncParsableCommand {
         "revision \(name) is commit \(target.short) of source '\(printableLine(applied.source))', "
           + "which this branch does not contain; pull, or check --repo and --branch")
     }
-    var undoing: GitRepository.Undoing =
-      try to == nil ? repository.undoing(target) : repository.restoring(target)
+    var undoing: GitRepository.Undoing
+    if to != nil {
+      undoing = try repository.restoring(target)
+    } else if withWaiting {
+      let waiting: WaitingCommits = WaitingCommits(
+        source: source ?? applied?.source, in: repository, cluster: cluster)
+      undoing = try repository.undoing(target, andAllAfter: try await waiting.liveCommit())
+    } else {
+      undoing = try repository.undoing(target)
+    }
     guard !undoing.changesNothing else {
       print("nothing to roll back: the latest commit already has that content")
       return nil

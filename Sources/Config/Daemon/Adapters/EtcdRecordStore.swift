@@ -55,9 +55,11 @@ extension EtcdConfigTarget {
   public func unreservedItems(under prefix: [UInt8]) async throws -> [StoredItem] {
     let wanted: KeySpan = KeySpan(prefix: prefix)
     let reserved: KeySpan = KeySpan(prefix: ReservedKeys.prefix.utf8)
+    let candidates: KeySpan = KeySpan(prefix: CandidateKeys.prefix.utf8)
     let marks: KeySpan = KeySpan(prefix: TypeMark.prefix.utf8)
     let sides: [KeySpan] = [
-      KeySpan(from: [], to: marks.start), KeySpan(from: marks.end ?? [], to: reserved.start),
+      KeySpan(from: [], to: candidates.start), KeySpan(from: candidates.end ?? [], to: marks.start),
+      KeySpan(from: marks.end ?? [], to: reserved.start),
       KeySpan(from: reserved.end ?? [], to: nil),
     ]
     return try await EtcdConfigTarget.translating {

@@ -69,15 +69,17 @@ extension GitRepository {
 
   /// Returns the root tree of `head` without the changes that a commit made in the source's directory.
   /// Its changes to other directories stay, and can't conflict.
-  func revertedDirectory(of commit: CommitID, onto head: CommitID, in repository: OpaquePointer)
-    throws(GitError) -> git_oid
-  {
+  ///
+  /// - Parameter state: the commit whose directory the changes are taken out of.
+  func revertedDirectory(
+    of commit: CommitID, from state: CommitID, onto head: CommitID, in repository: OpaquePointer
+  ) throws(GitError) -> git_oid {
     guard let parent: CommitID = try GitRepository.parents(of: commit, in: repository).first else {
       throw .missingParent(commit: commit.short)
     }
     var trees: [OpaquePointer?] = []
     defer { for tree in trees { git_tree_free(tree) } }
-    for side in [commit, head, parent] {
+    for side in [commit, state, parent] {
       var id: git_oid = git_oid()
       var tree: OpaquePointer?
       git_oid_fromstr(&id, try existingDirectory(of: side, in: repository))

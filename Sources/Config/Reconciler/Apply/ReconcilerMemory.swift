@@ -8,6 +8,7 @@ final class ReconcilerMemory: Sendable {
   private struct State {
     var actual: ActualState?
     var secrets: SecretStage?
+    var gate: GateMemory = GateMemory()
     var name: String?
     var watermark: Watermark?
     var settings: (tip: CommitID, settings: Settings)?
@@ -34,6 +35,12 @@ final class ReconcilerMemory: Sendable {
   var secrets: SecretStage? {
     get { state.withLock { $0.secrets } }
     set { state.withLock { $0.secrets = newValue } }
+  }
+
+  /// The gate's cached results. They depend only on commits, so they survive a run that fails.
+  var gate: GateMemory {
+    get { state.withLock { $0.gate } }
+    set { state.withLock { $0.gate = newValue } }
   }
 
   /// The settings that were last found for a tip of the branch.

@@ -34,6 +34,7 @@ extension SourceOperator {
     let owned = actual.items.values.filter(actual.isOwned)
       .sorted { $0.key.lexicographicallyPrecedes($1.key) }
     let head = Array(ReservedKeys.head(of: name).utf8)
+    try await withdrawRollout(of: actual)
     // The roles go first, as long as the record tells which they are.
     if !keepsKeys, actual.access != nil {
       let stored = try await reader.access() ?? StoredAccess()
@@ -56,6 +57,25 @@ extension SourceOperator {
       deletes: try await target.item(head).map { [$0] } ?? [], headRevision: actual.headRevision,
       of: name)
     return owned.count
+  }
+
+  /// Deletes the candidate of the source's rollout, also if the live keys are kept.
+  private func withdrawRollout(of actual: ActualState) async throws {
+    let key: [UInt8] = Array(ReservedKeys.rollout(of: actual.source).utf8)
+    guard let record = try await target.item(key), let prefix = actual.headRecord?.path else {
+      return
+    }
+    var transaction: StoreTransaction = StoreTransaction(
+      fences: actual.fences + [StoreTransaction.Fence(key: key, modRevision: record.modRevision)],
+      puts: [], deletes: [key])
+    transaction.deletedRanges = CandidateKeys.spans(of: prefix)
+    do {
+      guard try await target.commit(transaction) != .fenced else {
+        throw ReconcileError.fenced(source: actual.source)
+      }
+    } catch let failure as StoreFailure {
+      throw ReconcileError.target(failure)
+    }
   }
 
   /// Deletes the type marks. They go after the keys, so that no value changes its type.

@@ -52,6 +52,7 @@ public struct SourceReconciler: Sendable {
       var run = SourceRun(self, options, reader, to: opening, from: actual)
       try await run.suspendIfRestored()
       defer { run.noteWatermark() }
+      defer { memory.gate = run.gate.memory }
       try await run.complete(began: began, finished: finished)
       memory.keep(run.actual)
       run.secrets.endRun()

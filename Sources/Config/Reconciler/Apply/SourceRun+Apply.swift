@@ -11,7 +11,7 @@ extension SourceRun {
   mutating func apply(
     _ desired: KeySpace, _ facts: CommitFacts, _ verdict: CommitJudge.Verdict,
     _ secrets: SecretWrites, _ marks: MarkPlan, _ access: AccessPlan?,
-    over freeze: CommitRecord.Override?
+    over freeze: CommitRecord.Override?, through passage: GatePassage?
   ) async throws -> (revision: Int64, plan: Plan) {
     let earlier: StoredRecord? = try await reader.applications(of: facts.commit)
     var plan = Reconciler.plan(
@@ -26,12 +26,14 @@ extension SourceRun {
       branch: source.branch ?? actual.branch, prefix: verdict.compilation.settings.prefix,
       credits: plan.credits(by: verdict.authorship, in: desired), access: access)
     record.directory = source.directory
+    record.rollout = passage?.outcome
     if let earlier { record.add(applications: earlier) }
     if !options.plansAhead { record.lineage = try await lineage(of: record) }
     let written: (revision: Int64, rest: [MarkEdit])
     do {
       written = try await commit(
-        plan.transaction(record, access: access, on: actual), of: facts.commit, marks,
+        plan.transaction(record, access: access, on: actual).merging(passage?.edits),
+        of: facts.commit, marks,
         publishing: desired)
     } catch ReconcileError.target(let failure)
       where failure.cause == .tooLarge
@@ -41,7 +43,8 @@ extension SourceRun {
       record.changes?.keys = nil
       record.changes?.types = nil
       written = try await commit(
-        plan.transaction(record, access: access, on: actual), of: facts.commit, marks,
+        plan.transaction(record, access: access, on: actual).merging(passage?.edits),
+        of: facts.commit, marks,
         publishing: desired)
     }
     actual.headRecord = record

@@ -20,6 +20,7 @@ struct SourceRun {
   /// The store's content, updated by each transaction.
   var actual: ActualState
   var secrets: SecretStage
+  var gate: GateState
   var report: ReconcileReport
   /// True if a commit is live, and writing the rest of its type marks has failed.
   var hasUnfinishedMarks: Bool = false
@@ -34,6 +35,7 @@ struct SourceRun {
     self.actual = actual
     memory = reconciler.memory
     secrets = reconciler.memory.secrets ?? SecretStage(reconciler.secrets)
+    gate = GateState(reconciler.rollout, reconciler.memory.gate, for: options, from: actual)
     report = ReconcileReport(
       source: opening.name, head: actual.head, tip: opening.tip, staleness: options.staleness,
       prefix: opening.prefix)
@@ -60,16 +62,20 @@ struct SourceRun {
     }
     if let suspension = actual.suspension, suspension.isSuspended {
       report.suspension = suspension
-      if !options.plansAhead { return }
+      if !options.plansAhead { return try await suspendGate() }
     }
     let isFirstRead: Bool = !actual.prefixes.contains(report.prefix)
     var looksForDrift =
       options.looksForDrift || secrets.nextLook.map { $0 <= clock.uptime() } == true
     if !looksForDrift { looksForDrift = try await hasAccessMoved() }
     if looksForDrift { actual.forgetItems() }
-    var commits = try await commits()
+    var commits = try await commitsAtGate()
     if !commits.isEmpty { try await revalidateRefusalCache() }
-    let catchUp: CatchUp? = try await catchUp(through: commits)
+    let isGated: Bool = try await gateSettings(before: commits.first) != nil
+    // Another reconciler may have deleted refusals after a retry.
+    if isGated, looksForDrift { actual.refusals = [:] }
+    let catchUp: CatchUp? = try await catchUp(through: commits, isGated: isGated)
+    gate.catchUp = catchUp
     if let catchUp { commits = Array(commits.drop { $0 != catchUp.commit }) }
     began(commits.count)
     if actual.head != nil, !commits.isEmpty || looksForDrift {
@@ -91,12 +97,19 @@ struct SourceRun {
       live: LiveHistory(recordedBy: reader), isFirstSync: actual.head == nil)
   }
 
-  /// Judges commits in order and applies the valid ones, until changes are frozen.
+  /// Judges commits in order and applies the valid ones, until changes are frozen or a rollout must pass.
   private mutating func judge(
     _ commits: [CommitID], after catchUp: CatchUp?, _ finished: (CommitFacts, CommitResult) -> Void
   ) async throws {
     let judge: CommitJudge = makeJudge()
-    for commit in commits {
+    var rest: ArraySlice<CommitID> = commits[...]
+    while true {
+      if let settings: RolloutSettings = try await gateSettings(before: rest.first) {
+        guard try await passGate(&rest, under: settings, finished) else { break }
+        continue
+      }
+      try await closeGate()
+      guard let commit: CommitID = rest.popFirst() else { break }
       try Task.checkCancellation()
       Watchdog.noteProgress()
       let summary: RefusalCache.Summary = try await summary(of: commit, by: judge)
@@ -116,10 +129,12 @@ struct SourceRun {
 
   /// Applies one commit if it is valid, and records its findings if it is not.
   ///
-  /// - Parameter ready: the verdict, if the commit has been validated already.
-  private mutating func settle(
+  /// - Parameters:
+  ///   - ready: the verdict, if the commit has been validated already.
+  ///   - passage: the gate's changes of its records; nil if the source has no rollout settings.
+  mutating func settle(
     _ facts: CommitFacts, by judge: CommitJudge, validated ready: CommitJudge.Verdict?,
-    over freeze: CommitRecord.Override?
+    over freeze: CommitRecord.Override?, through passage: GatePassage? = nil
   ) async throws -> CommitResult {
     if let rejection = actual.rejections[facts.commit] {
       return try await refuse(facts, [rejection.finding(of: facts.commit)])
@@ -133,27 +148,42 @@ struct SourceRun {
     let judged = clock.uptime()
     report.timings.compile += judged - start
     defer { report.timings.commit += clock.uptime() - judged }
-    guard let keySpace = verdict.compilation.keySpace else {
-      return try await refuse(facts, verdict.compilation.diagnostics, after: verdict)
+    switch try await validate(verdict) {
+    case .invalid(let diagnostics, let premises):
+      return try await refuse(facts, diagnostics, after: verdict, given: premises)
+    case .valid(let keySpace, let writes, let marks, let access):
+      let applied = try await apply(
+        keySpace, facts, verdict, writes, marks, access, over: freeze, through: passage)
+      report.prefix = verdict.compilation.settings.prefix
+      gate.memory.declared = (facts.commit, verdict.compilation.settings.rollout)
+      return .applied(revision: applied.revision, applied.plan)
     }
-    let prefix = verdict.compilation.settings.prefix
-    if let finding = try await overlap(of: prefix) {
-      return try await refuse(facts, [finding], after: verdict, given: [.overlap(prefix, finding)])
+  }
+
+  /// The result of checking a compiled commit against the store.
+  enum Validation {
+    case valid(KeySpace, SecretWrites, MarkPlan, AccessPlan?)
+    case invalid([Diagnostic], given: [RefusalPremise])
+  }
+
+  /// Checks a commit's prefix, roles and secrets, and plans their changes. It writes nothing.
+  mutating func validate(_ verdict: CommitJudge.Verdict) async throws -> Validation {
+    guard let keySpace = verdict.compilation.keySpace else {
+      return .invalid(verdict.compilation.diagnostics, given: [])
     }
     let settings = verdict.compilation.settings
+    if let finding = try await overlap(of: settings.prefix) {
+      return .invalid([finding], given: [.overlap(settings.prefix, finding)])
+    }
     let access = try await planAccess(settings.access)
     if let access, let finding = try await refusal(of: access, in: settings) {
-      return try await refuse(facts, [finding], after: verdict, given: [.access(settings, finding)])
+      return .invalid([finding], given: [.access(settings, finding)])
     }
     if report.applied == 0 { try options.checkItems(actual) }
     let marks: MarkPlan = try await planMarks(of: keySpace, settings)
     let writes = try await secretWrites(of: verdict.compilation, marks)
-    guard writes.findings.isEmpty else {
-      return try await refuse(facts, writes.findings, after: verdict, given: secrets.premises)
-    }
-    let applied = try await apply(keySpace, facts, verdict, writes, marks, access, over: freeze)
-    report.prefix = prefix
-    return .applied(revision: applied.revision, applied.plan)
+    guard writes.findings.isEmpty else { return .invalid(writes.findings, given: secrets.premises) }
+    return .valid(keySpace, writes, marks, access)
   }
 
   /// Adds the keys under a commit's prefix to the state.
@@ -193,7 +223,7 @@ struct SourceRun {
 }
 
 extension ReconcileReport {
-  fileprivate mutating func count(_ result: CommitResult, of commit: CommitID) {
+  mutating func count(_ result: CommitResult, of commit: CommitID) {
     switch result {
     case .applied(let revision, _):
       applied += 1

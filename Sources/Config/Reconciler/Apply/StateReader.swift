@@ -46,6 +46,7 @@ struct StateReader {
   private func readDecisions(into actual: inout ActualState) async throws {
     (actual.suspension, actual.suspensionRevision) = (nil, 0)
     actual.rejections = [:]
+    actual.rejectionRevisions = [:]
     actual.correctionRevision = try await latestCorrection()
     var items = try await target.items(under: Array(ReservedKeys.rejections(of: source).utf8))
     if let item = try await target.item(Array(ReservedKeys.suspension(of: source).utf8)) {
@@ -104,7 +105,9 @@ struct StateReader {
     case .suspension(let suspension):
       actual.suspension = suspension
       actual.suspensionRevision = revision
-    case .rejection(let commit, let rejection): actual.rejections[commit] = rejection
+    case .rejection(let commit, let rejection):
+      actual.rejections[commit] = rejection
+      actual.rejectionRevisions[commit] = revision
     case .access, .commit, .correction, .head, .lease, .presence, .refusal, .registration, .ring,
       .state:
       break

@@ -40,6 +40,7 @@ final class RefusalCache: Sendable {
   struct Summary: Sendable {
     var facts: CommitFacts
     var freezes: [FreezeWindow]
+    var rollout: RolloutSettings?
   }
 
   private struct State {

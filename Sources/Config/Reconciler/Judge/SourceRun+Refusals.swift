@@ -12,13 +12,14 @@ extension SourceRun {
     if try await !hold(refusalCache.premises) { refusalCache.removeAll() }
   }
 
-  /// Returns a commit's facts and the freeze windows that apply to it.
+  /// Returns a commit's facts and the freeze windows and rollout settings that apply to it.
   func summary(of commit: CommitID, by judge: CommitJudge) async throws -> RefusalCache.Summary {
     refusalCache.enter(refusalScope)
     if let known: RefusalCache.Summary = refusalCache.summary(of: commit) { return known }
     let facts: CommitFacts = try await source.facts(of: commit)
     let ruling: Settings? = try await judge.ruling(on: facts, after: actual.head)
-    let summary = RefusalCache.Summary(facts: facts, freezes: ruling?.freezes ?? [])
+    let summary = RefusalCache.Summary(
+      facts: facts, freezes: ruling?.freezes ?? [], rollout: ruling?.rollout)
     refusalCache.insert(summary)
     return summary
   }
@@ -30,26 +31,31 @@ extension SourceRun {
     _ facts: CommitFacts, _ diagnostics: [Diagnostic], after verdict: CommitJudge.Verdict,
     given premises: [RefusalPremise] = []
   ) async throws -> CommitResult {
-    var premises: [RefusalPremise] = premises
+    let all: [RefusalPremise] = self.premises(of: diagnostics, after: verdict, given: premises)
+    refusalCache.insert(diagnostics, of: facts.commit, given: all)
+    return try await refuse(facts, diagnostics)
+  }
+
+  /// Adds the premises of a verdict to those of its diagnostics.
+  func premises(
+    of diagnostics: [Diagnostic], after verdict: CommitJudge.Verdict, given: [RefusalPremise]
+  ) -> [RefusalPremise] {
+    var premises: [RefusalPremise] = given
     premises += verdict.signatures.map { .signature($0.commit, $0.verdict) }
     if diagnostics.contains(where: { $0.code == .limitJsonnet }) {
       premises.append(.retry(at: clock.uptime() + SourceRun.limitRetryDelay))
     }
-    refusalCache.insert(diagnostics, of: facts.commit, given: premises)
-    return try await refuse(facts, diagnostics)
+    return premises
   }
 
   private var refusalScope: RefusalCache.Scope {
     RefusalCache.Scope(
       source: actual.source, head: actual.head, headRevision: actual.headRevision,
-      flags: [
-        options.requiresSignatures, options.takesUnchecked, options.acceptsRewrite,
-        options.acceptsLostHead, options.plansAhead,
-      ])
+      flags: options.validationFlags)
   }
 
   /// Returns true if all premises still hold. This compiles nothing.
-  private mutating func hold(_ premises: [RefusalPremise]) async throws -> Bool {
+  mutating func hold(_ premises: [RefusalPremise]) async throws -> Bool {
     var opened: [(secret: Secret, hash: Int)] = []
     for premise in premises {
       switch premise {
@@ -71,5 +77,12 @@ extension SourceRun {
     // One call for all secrets, so that each key file and service is read once.
     let results = await secrets.access.open(opened.map(\.secret), actual.source)
     return results.map(\.hashValue) == opened.map(\.hash)
+  }
+}
+
+extension ReconcileOptions {
+  /// The options that can change the result of validation.
+  var validationFlags: [Bool] {
+    [requiresSignatures, takesUnchecked, acceptsRewrite, acceptsLostHead, plansAhead]
   }
 }

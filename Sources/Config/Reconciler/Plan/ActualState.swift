@@ -20,6 +20,7 @@ public struct ActualState: Sendable {
   var branch: String?
   /// Commits that an operator has rejected.
   public var rejections: [CommitID: RejectionRecord] = [:]
+  var rejectionRevisions: [CommitID: Int64] = [:]
   /// The last suspension or resumption, and its revision; nil and 0 if there was none.
   public var suspension: SuspensionRecord?
   public var suspensionRevision: Int64 = 0

@@ -53,6 +53,8 @@ public struct ReconcilePlan: Hashable, Sendable, Codable {
   public var resealed: [String]?
   /// See `ReconcileReport.secretProblem`.
   public var secretProblem: String?
+  /// The rollouts that must pass before the changes are live, in order; nil if there are none.
+  package var rollouts: [PlannedRollout]?
 
   public func count(of kind: KeySpaceDiff.Change.Kind) -> Int { changes.count { $0.kind == kind } }
   public var isEmpty: Bool {
@@ -116,8 +118,9 @@ extension SourceReconciler {
   ) async throws -> ReconcilePlan {
     var options = options
     options.plansAhead = true
-    let planner = SourceReconciler(
+    var planner = SourceReconciler(
       source: source, target: store, clock: clock, cache: cache, secrets: secrets)
+    planner.rollout = rollout
     var commits: [ReconcilePlan.Commit] = []
     let tip = try await source.tip()
     let name = try await planner.name(options)
@@ -148,7 +151,8 @@ extension SourceReconciler {
       drifted: report.drift.corrected.map(\.path.text),
       leftDrifted: (report.drift.reported + report.drift.contested).map(\.path.text),
       waiting: report.waiting, resealed: resealed.isEmpty ? nil : resealed,
-      secretProblem: report.secretProblem)
+      secretProblem: report.secretProblem,
+      rollouts: report.plannedRollouts.isEmpty ? nil : report.plannedRollouts)
   }
 
   /// Applies exactly the changes of a plan, or none.
@@ -170,6 +174,8 @@ extension SourceReconciler {
     var (then, here) = (plan, now)
     (then.waiting, here.waiting) = (nil, nil)
     (then.secretProblem, here.secretProblem) = (nil, nil)
+    // Batches depend on the running consumers, and a plan never exempts a commit from its rollout.
+    (then.rollouts, here.rollouts) = (nil, nil)
     // The commits decide the types, and plans of earlier releases lack them.
     then.removeTypes()
     here.removeTypes()

@@ -61,8 +61,10 @@ extension SourceRun {
   /// Validates the commits that were made before a restored source was resumed, in order and without
   /// applying them.
   ///
+  /// - Parameter isGated: true if the source has rollout settings. A commit that was rejected since the
+  ///   resumption is then still returned: its rollout has failed, and it must hold the later ones.
   /// - Returns: the last valid one; nil if there is none, or if the source is not catching up.
-  func catchUp(through commits: [CommitID]) async throws -> CatchUp? {
+  func catchUp(through commits: [CommitID], isGated: Bool) async throws -> CatchUp? {
     guard let resumption = actual.suspension, resumption.isAfterRestore == true,
       !resumption.isSuspended,
       actual.suspensionRevision > actual.headRevision, let head = actual.head
@@ -79,7 +81,8 @@ extension SourceRun {
       if facts.isNewer(than: resumption.time) { break }
       let tree: SourceTree = try await source.tree(of: commit)
       let isRefused: Bool = found == nil && refusalCache.diagnostics(of: commit) != nil
-      if actual.rejections[commit] == nil, !isRefused {
+      let rejection: Int64? = actual.rejectionRevisions[commit]
+      if rejection.map({ isGated && $0 > actual.suspensionRevision }) ?? true, !isRefused {
         var verdict = try await judge.verdict(on: facts, after: found?.commit ?? head)
         if verdict.compilation.keySpace != nil {
           verdict.authorship = Authorship(of: tree, after: skipped, since: published)

@@ -1,0 +1,139 @@
+import ConfigModel
+
+extension RolloutQueue {
+  /// The facts outside the branch that decide what happens next.
+  struct Situation: Sendable {
+    /// The rollout that runs or has passed; nil if there is none, or if it has failed.
+    var rollout: RolloutRecord?
+    /// False if the candidate was edited, or the source was suspended since the rollout began.
+    var isIntact: Bool = true
+    /// True if the branch may have commits that this reconciler has not seen.
+    var mayBeBehind: Bool = false
+    /// The unanswered skip or retry.
+    var decision: RolloutDecision?
+    /// True if the commit of `decision` carries staged changes of refused commits.
+    var carriesRefused: Bool = false
+  }
+
+  /// The next thing to do. After each action but `wait`, the queue is derived again.
+  enum Action: Equatable, Sendable {
+    /// Apply the first entry without a rollout.
+    case applyFirst
+    /// Apply the commits of the passed rollout.
+    case promote
+    /// Reject waiting commits that a later one has reverted.
+    case supersede([CommitID], by: CommitID)
+    /// Delete the rollout and its candidate, without rejecting a commit.
+    case withdraw
+    /// Start a rollout of the first entries.
+    case start
+    /// Record that this many entries go live by an operator's decision.
+    case skip(count: Int)
+    /// Lift the holds of these rejected commits from the decision's commit on.
+    case retry([CommitID])
+    case refuseDecision(String)
+    case wait
+  }
+
+  /// Decides the next action.
+  func action(in situation: Situation) -> Action {
+    if let supersession { return supersession }
+    if let rollout = situation.rollout {
+      let batch: [CommitID] = rollout.commits.map(\.commit)
+      let waiting: [CommitID] = entries.map(\.commit)
+      guard rollout.base == head, situation.isIntact, !batch.isEmpty else { return .withdraw }
+      guard waiting.starts(with: batch) else {
+        let isUnseen: Bool = batch.starts(with: waiting) && positions[batch[waiting.count]] == nil
+        return isUnseen && (situation.mayBeBehind || !isComplete) ? .wait : .withdraw
+      }
+      if rollout.phase == .passed { return .promote }
+    } else if entries.first?.passesAtOnce == true {
+      return .applyFirst
+    }
+    if let decision = situation.decision {
+      return decision.action == .skip ? skip(decision, situation) : retry(decision.commit)
+    }
+    return situation.rollout == nil && !entries.isEmpty ? .start : .wait
+  }
+
+  /// Returns true if a rejected commit no longer holds later ones.
+  func hasReleased(_ commit: CommitID) -> Bool {
+    !holds.contains { $0.commit == commit } && (isComplete || positions[commit] != nil)
+  }
+
+  /// Returns the first entries that can bake together: no two change the same area, or keys of the same instance.
+  ///
+  /// - Parameter instances: the records of each instance that can be a canary.
+  func batch(seenBy instances: [[ConsumerRecord]]) -> [RolloutRecord.Commit] {
+    var batch: [RolloutRecord.Commit] = []
+    var areas: Set<ConfigPath> = []
+    var affected: Set<Int> = []
+    for entry in entries.prefix(QueueLimits.batch) {
+      let keys: [[UInt8]] = entry.changes.map(\.liveKey)
+      let own: Set<ConfigPath> = Set(keys.map { ConfigPath(folder: settings.area(of: $0)) })
+      let others: [ConfigPath] = own.subtracting(entry.folders).sorted()
+      guard others.count <= QueueLimits.otherFolders, entry.exposure == nil else { break }
+      let readers: [Int] = instances.indices.filter { index in
+        instances[index].contains { record in keys.contains(where: record.follows) }
+      }
+      guard areas.isDisjoint(with: own), affected.isDisjoint(with: readers) else { break }
+      areas.formUnion(own)
+      affected.formUnion(readers)
+      var commit: RolloutRecord.Commit = entry.listed
+      commit.otherFolders = others.isEmpty ? nil : others.map(\.inside)
+      batch.append(commit)
+      if entry.endsBatch { break }
+    }
+    return batch.count > 1 ? batch : entries.prefix(1).map(\.listed)
+  }
+
+  /// The rejection of the commits that the earliest revert makes obsolete; nil if there are none.
+  private var supersession: Action? {
+    var writers: [MarkSubject: [Int]] = [:]
+    var staged: [Int] = []
+    for (index, entry) in entries.enumerated() {
+      let restored: [MarkSubject] = entry.changes.filter {
+        writers[$0] != nil && entry.state.agrees(with: live, on: $0)
+      }
+      let obsolete: [Int] =
+        entry.isWayBack ? staged : Set(restored.flatMap { writers[$0] ?? [] }).sorted()
+      if !obsolete.isEmpty {
+        return .supersede(obsolete.map { entries[$0].commit }, by: entry.commit)
+      }
+      // A way back at the front goes live before anything behind it counts.
+      if index == 0, entry.isWayBack, !entry.folders.isEmpty { return nil }
+      if !entry.folders.isEmpty { staged.append(index) }
+      for subject in entry.staged { writers[subject, default: []].append(index) }
+    }
+    return nil
+  }
+
+  private func skip(_ decision: RolloutDecision, _ situation: Situation) -> Action {
+    let name: String = "commit \(decision.commit.short)"
+    guard let index = entries.firstIndex(where: { $0.commit == decision.commit }) else {
+      guard
+        let code = refusals.first(where: { $0.facts.commit == decision.commit })?.diagnostics.first?
+          .code
+      else { return .refuseDecision("\(name) is not waiting for a rollout") }
+      return .refuseDecision(
+        [.rolloutHeld, .commitRejected].contains(code)
+          ? "\(name) is rejected or held; run 'configsync rollout retry' first"
+          : "\(name) failed validation")
+    }
+    let hasEarlier: Bool = entries[..<index].contains { !$0.folders.isEmpty }
+    guard decision.withEarlier == true || !hasEarlier && !situation.carriesRefused else {
+      return .refuseDecision(
+        "\(name) contains changes of earlier commits that have not passed a rollout; "
+          + "add --with-earlier to apply those too")
+    }
+    return .skip(count: index + 1)
+  }
+
+  private func retry(_ commit: CommitID) -> Action {
+    let lifted: [Hold] = holds.filter { (positions[$0.commit] ?? .max) <= positions[commit] ?? -1 }
+    guard !lifted.isEmpty else {
+      return .refuseDecision("commit \(commit.short) is not held by a failed rollout")
+    }
+    return .retry(lifted.map(\.commit))
+  }
+}

@@ -1,0 +1,205 @@
+import Compiler
+import ConfigModel
+
+/// Limits of the commits that wait at the gate.
+enum QueueLimits {
+  /// Waiting commits that a run validates. Later ones are not examined until the queue is shorter.
+  static let lookahead: Int = 500
+  /// Commits of one batch, and rejections or refusals in one transaction. etcd allows 128 operations.
+  static let batch: Int = 50
+  /// Unstaged folders that a commit may change and still share a batch.
+  static let otherFolders: Int = 50
+  /// Cached validation results. Further commits are validated on every run.
+  static let examinations: Int = 5_000
+  /// Earlier states of a folder that a way back may restore.
+  static let formerStates: Int = 10
+  /// Applied commits that are searched for those states. A return to an older state is staged.
+  static let history: Int = 2_000
+  /// Applied commits that are compiled in the search for one folder. Beyond them, the commit is staged.
+  static let historyCompilations: Int = 30
+  /// Cached states of applied commits. At the limit, the cache is emptied.
+  static let historyStates: Int = 256
+}
+
+/// The commits after the live one, as the rollout gate sees them.
+///
+/// The queue is not stored. Each run derives it from the branch and the rejections, so it survives restarts,
+/// and every reconciler derives the same one.
+struct RolloutQueue: Sendable {
+  /// A valid commit, compared with the one before it in the queue.
+  struct Proposal: Sendable {
+    var state: PublishedState
+    var changes: [MarkSubject]
+    /// True if the commit changes configsync.yaml or access.yaml, which govern the commits after it.
+    var endsBatch: Bool = false
+    /// The error that refuses the commit if it needs a candidate; nil if there is none.
+    var exposure: Diagnostic?
+  }
+
+  /// A valid commit that is neither rejected nor held.
+  struct Entry: Sendable {
+    var facts: CommitFacts
+    /// The commit that is live when this one's turn comes.
+    var base: CommitID
+    var state: PublishedState
+    /// The differences from `base`. They include those of the refused commits in between.
+    var changes: [MarkSubject]
+    /// The changes in staged folders that already have keys.
+    var staged: Set<MarkSubject>
+    /// The folders of `staged`, sorted.
+    var folders: [ConfigPath]
+    var endsBatch: Bool
+    var exposure: Diagnostic?
+    /// True if each of the commit's staged folders is as it is live, or as it recently was.
+    var isWayBack: Bool = false
+    /// The staged folders that differ from the live ones, sorted.
+    var differingFolders: [ConfigPath]
+
+    var commit: CommitID { facts.commit }
+  }
+
+  /// The changes of a rejected commit, which no later commit may carry unchanged.
+  struct Hold: Sendable {
+    var commit: CommitID
+    var rejection: RejectionRecord
+    var state: PublishedState
+    /// The staged keys that the commit changed, sorted; never empty.
+    var subjects: [MarkSubject]
+
+    func covers(_ later: PublishedState) -> Bool {
+      subjects.allSatisfy { later.agrees(with: state, on: $0) }
+    }
+  }
+
+  /// A commit that does not enter the queue.
+  struct Refusal: Sendable {
+    var facts: CommitFacts
+    var diagnostics: [Diagnostic]
+  }
+
+  let settings: RolloutSettings
+  let head: CommitID
+  let live: PublishedState
+  private(set) var entries: [Entry] = []
+  private(set) var refusals: [Refusal] = []
+  /// The holds that are in force after the last commit, oldest first.
+  private(set) var holds: [Hold] = []
+  /// The place of each commit on the branch.
+  private(set) var positions: [CommitID: Int] = [:]
+  /// False if the branch has further commits that were not examined.
+  var isComplete: Bool = true
+  /// The state of the last commit that compiled, whether or not it entered the queue.
+  private var latest: PublishedState
+  /// The staged keys in which the last entry differs from the live commit, by folder.
+  private var differences: [ConfigPath: Set<MarkSubject>] = [:]
+
+  init(settings: RolloutSettings, head: CommitID, live: PublishedState) {
+    self.settings = settings
+    self.head = head
+    self.live = live
+    latest = live
+  }
+
+  /// The commit that the next one is validated against.
+  var base: CommitID { entries.last?.commit ?? head }
+  var baseState: PublishedState { entries.last?.state ?? live }
+
+  /// Adds a commit that failed validation.
+  mutating func add(invalid facts: CommitFacts, _ diagnostics: [Diagnostic]) {
+    reach(facts.commit)
+    refusals.append(Refusal(facts: facts, diagnostics: diagnostics))
+  }
+
+  /// Adds a rejected commit, which holds the later ones.
+  ///
+  /// - Parameter state: nil if the commit does not compile.
+  mutating func add(
+    rejected facts: CommitFacts, _ rejection: RejectionRecord, _ state: PublishedState?
+  ) {
+    add(invalid: facts, [rejection.finding(of: facts.commit)])
+    guard let state else { return }
+    holds.removeAll { !$0.covers(state) }
+    // A held commit answers only for its own changes. Any other was tried with all that it carries.
+    let before: PublishedState = holds.isEmpty ? baseState : latest
+    let subjects: [MarkSubject] = state.changes(since: before).filter { subject in
+      settings.stagedFolder(of: subject).map(baseState.hasKeys) == true
+    }
+    latest = state
+    guard !subjects.isEmpty else { return }
+    holds.append(Hold(commit: facts.commit, rejection: rejection, state: state, subjects: subjects))
+  }
+
+  /// Returns the entry that a valid commit would get after the commits so far.
+  func entry(for facts: CommitFacts, _ proposal: Proposal) -> Entry {
+    let byFolder: [ConfigPath: [MarkSubject]] = group(proposal.changes)
+    let staged: [ConfigPath: [MarkSubject]] = byFolder.filter { baseState.hasKeys(in: $0.key) }
+    return Entry(
+      facts: facts, base: base, state: proposal.state, changes: proposal.changes,
+      staged: Set(staged.values.joined()),
+      folders: staged.keys.sorted(), endsBatch: proposal.endsBatch, exposure: proposal.exposure,
+      differingFolders: differences(after: byFolder, to: proposal.state).keys.sorted())
+  }
+
+  /// Adds a valid commit, as an entry unless it is held.
+  mutating func add(_ entry: Entry) {
+    reach(entry.commit)
+    latest = entry.state
+    holds.removeAll { entry.isWayBack || !$0.covers(entry.state) }
+    if let diagnostic = holds.first?.diagnostic ?? (entry.passesAtOnce ? nil : entry.exposure) {
+      refusals.append(Refusal(facts: entry.facts, diagnostics: [diagnostic]))
+      return
+    }
+    differences = differences(after: group(entry.changes), to: entry.state)
+    entries.append(entry)
+  }
+
+  private mutating func reach(_ commit: CommitID) {
+    positions[commit] = positions.count
+    holds.removeAll { $0.rejection.retriedFrom == commit }
+  }
+
+  private func group(_ subjects: [MarkSubject]) -> [ConfigPath: [MarkSubject]] {
+    var groups: [ConfigPath: [MarkSubject]] = [:]
+    for subject in subjects {
+      if let folder = settings.stagedFolder(of: subject) {
+        groups[folder, default: []].append(subject)
+      }
+    }
+    return groups
+  }
+
+  private func differences(
+    after changes: [ConfigPath: [MarkSubject]], to state: PublishedState
+  ) -> [ConfigPath: Set<MarkSubject>] {
+    var result: [ConfigPath: Set<MarkSubject>] = differences
+    for (folder, subjects) in changes where live.hasKeys(in: folder) {
+      let restored: [MarkSubject] = subjects.filter { state.agrees(with: live, on: $0) }
+      let differing: Set<MarkSubject> = (result[folder] ?? []).union(subjects).subtracting(restored)
+      result[folder] = differing.isEmpty ? nil : differing
+    }
+    return result
+  }
+}
+
+extension RolloutQueue.Entry {
+  /// True if the commit needs no rollout once it is first in the queue.
+  var passesAtOnce: Bool { folders.isEmpty || isWayBack }
+
+  /// The commit as a rollout's record lists it.
+  var listed: RolloutRecord.Commit {
+    RolloutRecord.Commit(
+      commit: commit, subject: facts.subject, author: facts.author.name,
+      folders: folders.map(\.inside))
+  }
+}
+
+extension RolloutQueue.Hold {
+  fileprivate var diagnostic: Diagnostic {
+    let key: String = String(decoding: subjects[0].liveKey, as: UTF8.self)
+    let more: String = subjects.count > 1 ? " (and \(subjects.count - 1) more)" : ""
+    return Diagnostic(
+      .rolloutHeld, at: SourceSpan(file: Settings.fileName),
+      "this commit still contains the change to '\(key)'\(more) from the rejected commit \(commit.short)",
+      hint: "revert or fix \(commit.short); for a false alarm, run 'configsync rollout retry'")
+  }
+}

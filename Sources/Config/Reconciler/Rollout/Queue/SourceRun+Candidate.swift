@@ -1,0 +1,168 @@
+import Compiler
+import ConfigModel
+import Records
+
+extension SourceRun {
+  /// Writes the candidate of the next batch and the rollout's record, in one transaction.
+  ///
+  /// If a commit of the batch is no longer valid, nothing is written, and the next queue lacks it.
+  mutating func startRollout(of queue: RolloutQueue) async throws {
+    var batch: [RolloutRecord.Commit] = await batch(of: queue)
+    var parts: [StoreTransaction] = []
+    for (index, entry) in queue.entries.prefix(batch.count).enumerated() {
+      let before: PublishedState = index == 0 ? queue.live : queue.entries[index - 1].state
+      guard let part = try await candidate(of: entry, after: before, in: queue) else { return }
+      parts.append(part)
+    }
+    let claim: StoreTransaction.Fence = try await claimAttempt(at: queue.live.prefix)
+    while true {
+      var edits: StoreTransaction = parts.prefix(batch.count).reduce(.nothing) { $0.merging($1) }
+      var record: RolloutRecord = RolloutRecord(
+        attempt: claim.modRevision, base: queue.head,
+        prefix: CommitRecord.prefix(of: queue.live.prefix),
+        commits: batch, settings: queue.settings, startedAt: now)
+      record.list(waiting: queue.entries.dropFirst(batch.count))
+      record.bakeSeconds = queue.settings.steps.first?.bakeSeconds ?? 0
+      record.candidateKeys = edits.puts.count + edits.secrets.count
+      record.clearSecrets = clearSecrets(in: edits, under: queue.live.prefix)
+      record.freezeOverride = options.freezeOverride
+      edits.fences = [claim, StoreTransaction.Fence(key: gate.current.key, modRevision: 0)]
+      edits.fences += batch.map { rejectionFence(of: $0.commit) }
+      edits.puts.append((gate.current.key, try ReservedKeys.encode(record)))
+      edits.deletes = [claim.key]
+      do {
+        try await writeGate(edits)
+        return
+      } catch ReconcileError.target(let failure)
+        where [.tooLarge, .tooManyOperations].contains(failure.cause) && batch.count > 1
+      {
+        batch.removeLast(batch.count / 2)
+      }
+    }
+  }
+
+  /// Returns the commits that the next rollout takes.
+  func batch(of queue: RolloutQueue) async -> [RolloutRecord.Commit] {
+    let folder: [UInt8] = Array(ReservedKeys.consumers(of: queue.live.prefix.inside).utf8)
+    // If the consumers are unknown, a batch of one is always right.
+    guard queue.entries.count > 1, let items = try? await target.items(under: folder) else {
+      return queue.entries.prefix(1).map(\.listed)
+    }
+    let records: [ConsumerRecord] = ConsumerRecord.all(
+      in: items.map { ($0.key, $0.value, $0.lease) })
+    let instances: [[String]: [ConsumerRecord]] = Dictionary(
+      grouping: records.filter { $0.canary != nil }
+    ) {
+      [$0.instance, $0.firstPrefix ?? $0.prefix]
+    }
+    // The batch does not depend on the order of the instances.
+    return queue.batch(seenBy: Array(instances.values))
+  }
+
+  /// Returns false if the source was suspended since the rollout began, or if another client has written
+  /// or deleted a key of the candidate. The canaries have then not proven the commits.
+  func isIntact(_ rollout: RolloutRecord) async throws -> Bool {
+    guard actual.suspensionRevision < gate.current.createRevision else {
+      return rollout.skip != nil && actual.suspensionRevision < gate.decision.modRevision
+    }
+    guard rollout.skip == nil else { return true }
+    var revisions: [Int64] = []
+    for span in candidateRanges(of: rollout) {
+      var query: RecordQuery = RecordQuery(prefix: "")
+      query.span = span
+      query.content = .keys
+      for stored in try await reader.records.all(matching: query) {
+        if case .selection? = CandidateKey(stored.key) { continue }
+        revisions.append(stored.modRevision)
+      }
+    }
+    return revisions.count == rollout.candidateKeys
+      && revisions.allSatisfy { $0 == gate.current.createRevision }
+  }
+
+  /// Returns the ranges of a rollout's candidate; for a corrupt record, those of the live commit's prefix.
+  func candidateRanges(of rollout: RolloutRecord?) -> [KeySpan] {
+    let prefix: ConfigPath? =
+      rollout.map { ConfigPath(folder: $0.prefix) } ?? actual.headRecord?.path
+    return prefix.map(CandidateKeys.spans) ?? []
+  }
+
+  /// Deletes the failed rollout and any stray keys of a candidate, and draws the number of the next attempt.
+  ///
+  /// - Returns: the condition that no other reconciler has done the same since. Its revision is the number.
+  private mutating func claimAttempt(at prefix: ConfigPath) async throws -> StoreTransaction.Fence {
+    let key: [UInt8] = Array((ReservedKeys.source(actual.source) + "attempt").utf8)
+    var edits: StoreTransaction = try keepingFailure()
+    edits.fences = [gate.current.fence]
+    edits.puts.append((key, []))
+    edits.deletes = [gate.current.key]
+    edits.deletedRanges = CandidateKeys.spans(of: prefix)
+    do {
+      return StoreTransaction.Fence(key: key, modRevision: try await writeGate(edits))
+    } catch ReconcileError.target(let failure) where failure.cause == .permissionDenied {
+      throw ReconcileError.target(
+        .refused(
+          "a staged rollout needs read and write permission on the prefix "
+            + "'\(CandidateKeys.prefix)\(prefix.inside)'", cause: .permissionDenied))
+    }
+  }
+
+  /// Validates an entry again, and returns the puts of its candidate; nil if it has become invalid.
+  private mutating func candidate(
+    of entry: RolloutQueue.Entry, after before: PublishedState, in queue: RolloutQueue
+  ) async throws -> StoreTransaction? {
+    let found = try await examine(
+      entry.facts, after: (entry.base, before), live: queue.live,
+      by: makeJudge(after: queue, upTo: entry))
+    guard let compilation = found.compilation else {
+      if case .invalid(let diagnostics, _) = found.result {
+        gate.refused[entry.commit] = diagnostics
+      }
+      gate.memory.examinations[GateMemory.Pair(commit: entry.commit, base: entry.base)] = nil
+      return nil
+    }
+    let opened: [ConfigPath: Plaintext] = await secrets.open(compilation, of: actual.source).values
+    var edits: StoreTransaction = .nothing
+    // If the commit moves the source, its new keys have no consumers within the live prefix.
+    for subject in entry.changes where subject.belongs(to: queue.live.prefix) {
+      let mark: TypeMark? = entry.state.mark(of: subject)
+      guard case .key(let path) = subject else {
+        let change: CandidateChange = mark == nil ? .delete : .put([], mark: mark)
+        edits.puts.append((CandidateKeys.change(ofFolder: subject.liveKey), change.stored))
+        continue
+      }
+      let key: [UInt8] = CandidateKeys.change(ofKey: subject.liveKey)
+      let item: KeySpace.Item? = entry.state.keys[path]
+      if item?.secret == nil {
+        let change: CandidateChange = item.map { .put($0.value, mark: mark) } ?? .delete
+        edits.puts.append((key, change.stored))
+      } else if let value = opened[path] {
+        edits.secrets.append(
+          (key, Plaintext(CandidateChange.put(value.exposed, mark: mark).stored)))
+      } else {
+        throw ReconcileError.uncompiled(
+          "can't decrypt the secret of '\(path.text)' for the rollout")
+      }
+    }
+    return edits
+  }
+
+  /// Returns a judge for which the entries before one have been live.
+  private func makeJudge(after queue: RolloutQueue, upTo entry: RolloutQueue.Entry) -> CommitJudge {
+    var judge: CommitJudge = makeJudge()
+    for earlier in queue.entries.prefix(while: { $0.commit != entry.commit }) {
+      judge.live.add(earlier.commit)
+    }
+    return judge
+  }
+
+  /// Returns the keys whose candidates may be unencrypted secrets, or their prefix if they are too many.
+  private func clearSecrets(in candidate: StoreTransaction, under prefix: ConfigPath) -> [String] {
+    guard secrets.access.allowsUnencrypted else { return [] }
+    let keys: [String] = candidate.secrets.map {
+      String(decoding: $0.key.dropFirst(CandidateKeys.prefix.utf8.count), as: UTF8.self)
+    }
+    return keys.reduce(0) { $0 + $1.utf8.count } <= ChangesRecord.namedBytes
+      ? keys : [prefix.inside]
+  }
+}

@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# A failure holds later commits. Its revert carries them, and blame credits their authors.
+# shellcheck source=Tests/CLITests/Rollouts/fleet.sh
+. "$(dirname "$0")/fleet.sh"
+
+set_version v1 production/web
+fleet 3
+start_instances web 2
+propose reject-v2
+bad=$head
+eventually phase_is failed
+
+AUTHOR=Grace propose v2 production/web
+eventually says 1 rollout.held configsync wait --revision "$head" --timeout 5
+has /production/web/version v1
+same "$(have_seen v2)" ''
+
+# The hold is derived from the store, so it survives the reconciler.
+stop daemon
+start_daemon
+propose v3 production/web
+eventually says 1 rollout.held configsync wait --revision "$head" --timeout 5
+
+revert "$bad"
+goes_live
+has /production/api/version v1
+eventually running_are v3 web-1 web-2
+says 0 Ada configsync blame /production/api/version
+same "$(have_seen reject-v2)" api-1
+eventually is_clean
+
+propose reject-v4
+bad=$head
+eventually phase_is failed
+AUTHOR=Grace propose v4 production/web
+revert "$bad"
+goes_live
+says 0 Grace configsync blame /production/web/version

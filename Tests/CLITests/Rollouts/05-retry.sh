@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# After a false alarm, retry starts the rollout again without a new commit.
+# shellcheck source=Tests/CLITests/Rollouts/fleet.sh
+. "$(dirname "$0")/fleet.sh"
+
+steps '{percent: 1, bake: 1s, approval: true}'
+fleet 3
+propose v2
+eventually phase_is approval
+says 1 'not held' configsync rollout retry "$head" --reason 'too early'
+configsync rollout abort "$head" --reason 'false alarm'
+says 1 '' configsync wait --revision "$head" --timeout 5
+eventually seen_is api-1 'v1 v2 v1'
+
+configsync rollout retry --reason 'the dashboard was wrong'
+eventually phase_is approval
+eventually seen_is api-1 'v1 v2 v1 v2'
+configsync rollout promote "$head"
+goes_live
+eventually running_are v2 api-{1..3}
+same "$(etcdctl get --prefix /.configsync/sources/acme/rejected/ --keys-only | xargs)" ''
+eventually is_clean

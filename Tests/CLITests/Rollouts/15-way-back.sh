@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# A revert of a promoted commit is live at once, and the revert of that is staged again.
+# shellcheck source=Tests/CLITests/Rollouts/fleet.sh
+. "$(dirname "$0")/fleet.sh"
+
+steps '{percent: 1, bake: 1h}'
+set_version v1 production/web
+fleet 3
+skip() {
+  eventually record_is '.commits[0].commit' "$head"
+  configsync rollout promote "$head" --skip --reason 'no time'
+  goes_live
+}
+propose v2
+skip
+
+start_clock
+revert "$head"
+within 1 has /production/api/version v1
+same "$(etcdctl get "/.configsync/sources/acme/commits/$head" --print-value-only | jq -r .rollout.result)" reverted
+
+revert "$head"
+eventually running_are v2 api-1
+has /production/api/version v1
+skip
+promoted=$head
+
+# A plain rollback contains the commit that is still baking.
+propose v2 production/web
+waiting=$head
+eventually record_is '.commits[0].commit' "$waiting"
+says 0 "waits behind commit ${waiting:0:9}" configsync rollback "$promoted"
+eventually record_is .queueLength 1
+has /production/api/version v2
+
+configsync rollback "$promoted" --with-waiting
+goes_live "$(git rev-parse HEAD)"
+has /production/api/version v1
+has /production/web/version v1
+says 1 superseded configsync wait --revision "$waiting" --timeout 5
+eventually is_clean
