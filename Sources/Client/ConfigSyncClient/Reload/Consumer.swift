@@ -66,8 +66,10 @@ package final class Consumer: Sendable {
         }
       }
     }
-    await restoreLiveFiles()
+    // The lease is no longer renewed, so after a slow reload command the marker would look like a crash.
+    async let restored: Void = restoreLiveFiles()
     await publisher?.withdraw(shared)
+    await restored
   }
 
   /// Makes `run` offer the latest keys once more, even if they were accepted. It does nothing before the first keys.
