@@ -16,7 +16,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs production upgrade test scenario debian check demo bench soak daemon-history vault-expiry record-costs round-trip file-flags certificates sso forges rollouts kubernetes failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image installs production upgrade test scenario debian check demo bench soak daemon-history vault-expiry record-costs round-trip file-flags certificates sso forges rollouts rollout-fleet kubernetes failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -136,6 +136,11 @@ forges: setup build
 # All scenarios of staged rollouts, with their deadlines. `make test` runs three. PROGRAM=BINARY saves the build.
 rollouts: setup $(if $(PROGRAM),,build)
 	@Scripts/rollouts.sh $(abspath $(PROGRAM))
+
+# 200 instances get 200 good and 20 bad commits while reconcilers and members are killed; then withdrawals are timed.
+rollout-fleet: setup
+	$(RELEASE) --product configsync
+	@Tests/Benchmarks/rollouts.py
 
 # Generated certificates must get the same verdicts from etcd and from configsync. `make test` has a short form.
 certificates: setup build

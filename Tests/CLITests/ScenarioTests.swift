@@ -87,7 +87,7 @@ private func run(_ scenario: String) async throws {
 }
 
 @Suite(.serialized) struct DaemonScenarioTests {
-  @Test(arguments: ["stall", "descriptors", "soak"])
+  @Test(arguments: ["stall", "descriptors", "soak", "directories"])
   func alone(_ name: String) async throws { try await run("Daemon/" + name) }
 
   @Test(.needsNamespaces) func asProcessOne() async throws { try await run("Daemon/orphans") }
