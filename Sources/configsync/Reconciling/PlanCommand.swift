@@ -99,12 +99,15 @@ struct PlanCommand: AsyncParsableCommand {
       branch: rev, history: arguments.history, trusting: trust.signers)
     let (options, cache) = (arguments.options(), try cache.makeCache())
     let secrets = try secrets.settings()
+    let rollout: Reconciler.RolloutOptions = try arguments.rollout.config(of: arguments.name)
+      .options
     guard let base else {
       return try await cluster.withClient { client in
         try await source.withLatestCommits {
           try await ProgressLine.counting(cache) {
-            try await SourceReconciler(source, into: client, cache: cache, secrets: secrets).plan(
-              options)
+            try await SourceReconciler(
+              source, into: client, cache: cache, secrets: secrets, rollout: rollout
+            ).plan(options)
           }
         }
       }
@@ -112,10 +115,12 @@ struct PlanCommand: AsyncParsableCommand {
     do {
       return try await source.withLatestCommits {
         try await ProgressLine.counting(cache) {
-          try await SourceReconciler(
+          var reconciler: SourceReconciler = SourceReconciler(
             source: source, target: NoTarget(), clock: .system, cache: cache,
             secrets: secrets.access(beside: nil)
-          ).plan(options, after: try await source.resolve(base))
+          )
+          reconciler.rollout = rollout
+          return try await reconciler.plan(options, after: try await source.resolve(base))
         }
       }
     } catch let error as ReconcileError {
@@ -147,6 +152,7 @@ struct PlanCommand: AsyncParsableCommand {
     for key in plan.drifted { print("correct drift  \(printableLine(key))") }
     for key in plan.leftDrifted { print("drifted (not corrected)  \(printableLine(key))") }
     if let waiting = plan.waiting { print("on hold: \(printableLine(waiting))") }
+    for rollout in plan.rollouts ?? [] { PrintedRollout(rollout).printText() }
     table(plan).printText(color.style())
   }
 
@@ -166,6 +172,7 @@ struct PlanCommand: AsyncParsableCommand {
       for finding in commit.findings { print("- \(ChangeTable.code(Self.line(finding)))") }
       print()
     }
+    for rollout in plan.rollouts ?? [] { PrintedRollout(rollout).printMarkdown() }
     table(plan).printMarkdown()
   }
 }
@@ -257,6 +264,7 @@ private struct PrintedPlan: Encodable {
   var waiting: String?
   var resealed: [String]?
   var secretProblem: String?
+  var rollouts: [PrintedRollout]?
 
   init(_ plan: ReconcilePlan) {
     source = plan.source
@@ -282,6 +290,7 @@ private struct PrintedPlan: Encodable {
     drifted = plan.drifted
     leftDrifted = plan.leftDrifted
     waiting = plan.waiting
+    rollouts = plan.rollouts?.map(PrintedRollout.init)
     (resealed, secretProblem) = (plan.resealed, plan.secretProblem)
   }
 }
