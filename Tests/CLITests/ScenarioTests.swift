@@ -156,6 +156,10 @@ struct RequiredCheckScenarioTests {
   }
 }
 
+struct RolloutCommandScenarioTests {
+  @Test func inEachPhase() async throws { try await run("Rollouts/commands") }
+}
+
 struct ImportScenarioTests {
   @Test func fromFilesAndAMember() async throws { try await run("Import/files") }
 

@@ -16,7 +16,13 @@ extension RolloutControl {
     let revision: Int64 = try await write(request)
     var next: RolloutDecision? = try await version(after: revision, until: deadline)
     if next == nil {
-      try await giveUp(request, writtenAt: revision)
+      if try await cancel(request, writtenAt: revision) {
+        if try await isAcceptedSkip(request) { return }
+        throw CommandFailure(
+          .unknown,
+          "no reconciler responded within \(options.timeout); nothing was changed. "
+            + "'configsync status' shows whether one is running")
+      }
       // The reconciler has responded at the last moment.
       next = try await version(after: revision, until: .now + options.timeout.duration)
     }
@@ -93,17 +99,25 @@ extension RolloutControl {
   /// Cancels a request that nobody has responded to, so that it can't promote a commit hours later. A
   /// retry stays: it bakes again, and `apply` can only carry out one that was made before it runs.
   ///
-  /// Returns only if the decision has changed meanwhile.
-  private func giveUp(_ request: RolloutDecision, writtenAt revision: Int64) async throws {
-    let silence: String = "no reconciler responded within \(options.timeout)"
+  /// - Returns: false if the decision has changed meanwhile.
+  private func cancel(_ request: RolloutDecision, writtenAt revision: Int64) async throws -> Bool {
     guard request.action != .retry else {
       throw CommandFailure(
-        .unknown, "\(silence); the retry stays pending for the next 'configsync run' or 'apply'")
-    }
-    if case .applied = try await commit(over: revision, puts: [], deletes: [key]) {
-      throw CommandFailure(
         .unknown,
-        "\(silence); nothing was changed. 'configsync status' shows whether one is running")
+        "no reconciler responded within \(options.timeout); the retry stays pending for the next "
+          + "'configsync run' or 'apply'")
+    }
+    return try await commit(over: revision, puts: [], deletes: [key]) != .fenced
+  }
+
+  /// Returns true if the reconciler had accepted a skip before it was cancelled. It responds to a skip
+  /// only once the commit is live.
+  private func isAcceptedSkip(_ request: RolloutDecision) async throws -> Bool {
+    guard request.action == .skip else { return false }
+    switch try await fate(of: request.commit) {
+    case .live, .superseded: return true
+    case .staged(let rollout): return rollout.record.skip == request
+    default: return false
     }
   }
 

@@ -13,8 +13,6 @@ struct RolloutControl: Sendable {
   private static let shortestID: Int = 7
   /// Pause between two reads of a result.
   static let pollInterval: Duration = .milliseconds(100)
-  /// Time for which a retry waits for the new rollout, so that `wait` doesn't find the old failure.
-  private static let restartTime: Duration = .seconds(30)
 
   let client: ConfigClient
   let source: String
@@ -89,12 +87,7 @@ struct RolloutControl: Sendable {
 
   func retry(_ name: String?) async throws -> RolloutChange {
     let commit: CommitID = if let name { try await resolve(name) } else { try await latestHeld() }
-    let before: CommitFate = try await fate(of: commit)
     try await submit(decision(.retry, commit))
-    let end: ContinuousClock.Instant = min(deadline, .now + RolloutControl.restartTime)
-    while .now < end, try await fate(of: commit) == before {
-      try await Task.sleep(for: RolloutControl.pollInterval)
-    }
     return change(
       "retry", commit,
       "lifted the hold on \(commit.short); follow it with 'configsync rollout status'")
@@ -138,7 +131,7 @@ struct RolloutControl: Sendable {
     return commit
   }
 
-  private func fate(of commit: CommitID) async throws -> CommitFate {
+  func fate(of commit: CommitID) async throws -> CommitFate {
     try await client.records().fate(ofCommit: commit.text, in: source)
   }
 

@@ -133,6 +133,8 @@ BASE: dict[str, str] = {
     "plan": "--repo $PLAIN_REPO",
     "apply": "--repo $PLAIN_REPO",
     "rollback": "--repo $PLAIN_REPO HEAD",
+    "rollout abort": "--reason r",
+    "rollout retry": "--reason r",
     "import": "--from $CLOSED --prefix /a/",
     "exec": "--prefix /app/ --once -- true",
     "render": "--prefix /app/",
