@@ -156,6 +156,11 @@ struct RequiredCheckScenarioTests {
   }
 }
 
+@Suite(.serialized) struct RolloutScenarioTests {
+  @Test(arguments: ["01-good-commit", "02-rejection"])
+  func withTenInstances(_ name: String) async throws { try await run("Rollouts/" + name) }
+}
+
 struct RolloutCommandScenarioTests {
   @Test func inEachPhase() async throws { try await run("Rollouts/commands") }
 }

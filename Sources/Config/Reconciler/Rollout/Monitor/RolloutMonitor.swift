@@ -110,7 +110,7 @@ package struct RolloutMonitor: Sendable {
   /// Returns the deletion of a failed rollout's candidate; nil if it is gone. An operator who aborts a rollout
   /// may not write candidates, and leaves that to the reconciler.
   private func leftovers(of rollout: StoredRollout) async throws -> StoreTransaction? {
-    for span in rollout.record.candidateSpans {
+    for span in rollout.record.candidateSpans where rollout.record.candidateKeys > 0 {
       var query: RecordQuery = RecordQuery(keysIn: span)
       query.limit = 1
       guard try await !target.records(matching: query).records.isEmpty else { continue }
