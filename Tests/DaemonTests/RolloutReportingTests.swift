@@ -105,7 +105,7 @@ struct RolloutReportingTests {
         "stalled 2 pending: stalled at step 1 of 2: 2 of 10 instances: why",
         "advanced 2 pending: step 2 of 2: 5 of 10 instances",
         "approval 2 pending: awaiting approval at step 2 of 2: 5 of 10 instances",
-        "aborted 2 failure: rollout failed at step 2 of 2 (a canary crashed): why",
+        "aborted 2 failure: rollout failed at step 2 of 2: why",
       ])
   }
 

@@ -37,7 +37,7 @@ eventually shows "$good" 'success: applied as revision*'
 same "$(statuses "$good" | cut -d : -f 1 | uniq | xargs)" 'pending success'
 says 0 'pending: step 2 of 2: 3 of 3 instances' statuses "$good"
 
-eventually shows "$bad" 'failure: *unsupported version*'
+eventually shows "$bad" 'failure: rollout failed at step 1 of 2: canary api-1* rejected the candidate*'
 push v2 production/web
 eventually shows "$head" 'failure: *'
 same "$(statuses "$bad" | cut -d : -f 1 | uniq | xargs)" 'pending failure'

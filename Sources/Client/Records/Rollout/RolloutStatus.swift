@@ -84,7 +84,9 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
 
   /// Returns the headline followed by the reason, if there is one.
   package func description(of commit: CommitID? = nil) -> String {
-    let signal: String = record.failure.map { " (\($0.label))" } ?? ""
+    // The reason of any other failure names its signal.
+    let signal: String =
+      record.failure.flatMap { $0.signal == .aborted ? " (\($0.label))" : nil } ?? ""
     let cause: String = reason.flatMap { isUnhealthy ? ": " + oneLine($0) : nil } ?? ""
     return headline(of: commit) + signal + cause
   }

@@ -86,7 +86,7 @@ extension SourceEvent {
       case .stopped, .superseded: .error
       case .corrected, .refreshed, .stale, .drifted, .failing: nil
       }
-    guard let state, let commit else { return nil }
+    guard let state, let commit, !keepsStatus else { return nil }
     let description =
       switch kind {
       case .suspended: "waits: suspended \(message)"

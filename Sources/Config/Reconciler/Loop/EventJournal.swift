@@ -60,6 +60,9 @@ public final class EventJournal: Sendable {
       state.withLock { state in
         state.held.removeAll { $0 == facts.commit }
         state.rollouts.settle(facts.commit, isApplied: event.kind == .applied)
+        event.keepsStatus =
+          event.findings.first?.code == .commitRejected
+          && state.rollouts.hasReportedFailure(of: facts.commit)
       }
       tell(event)
     }

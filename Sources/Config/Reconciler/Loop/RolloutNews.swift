@@ -26,6 +26,11 @@ struct RolloutNews: Sendable {
     latest.map { ($0.record.commits + $0.record.queue).contains { $0.commit == commit } } ?? false
   }
 
+  /// Returns true if the last event was the failure of this commit's rollout.
+  func hasReportedFailure(of commit: CommitID) -> Bool {
+    reported?.record.failure?.commit == commit
+  }
+
   /// Makes the next events describe the whole state, since another reconciler has reported meanwhile.
   mutating func startOver() { reported = nil }
 

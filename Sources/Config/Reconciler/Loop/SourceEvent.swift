@@ -60,6 +60,8 @@ public struct SourceEvent: Sendable {
   package var rollout: RolloutStatus?
   /// True if the event only updates the commit's status at the Git provider.
   package var isStatusOnly: Bool = false
+  /// True if the commit's status already says more than this event would.
+  package var keepsStatus: Bool = false
 
   init(_ kind: Kind, _ message: String, commit: CommitID? = nil) {
     self.kind = kind
