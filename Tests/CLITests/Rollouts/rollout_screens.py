@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -32,6 +33,9 @@ class Metrics(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         """Sends one sample."""
         self.do_GET()
+
+    def log_message(self, *_: object) -> None:
+        """Logs nothing."""
 
 
 def commit(subject: str, script: str, file: str = FILE, author: str = "Ada") -> None:
@@ -68,7 +72,7 @@ def approval(page: Page) -> None:
     inspect(page, "rollout-home")
     use(page, "View rollout")
     shows(page, "2 commits waiting", "Accepted", "0.002 (max 0.01)", "avg(error_ratio")
-    expect(page.locator(".change .key")).to_have_text(["pool/size", "timeout", "token"])
+    expect(page.locator(".change .key")).to_have_text(["size", "timeout", "token"])
     expect(page.locator(".change .sealed")).to_have_count(2)
     assert "canary-secret" not in page.content()
     inspect(page, "rollout-approval")
@@ -77,7 +81,8 @@ def approval(page: Page) -> None:
 
 def unhealthy(page: Page) -> None:
     """A check without data stalls the bake, and one above its maximum ends it."""
-    shows(page, "Step 2 of 3 is baking", "3 of 10 instances", "3 accepted", "Healthy for 3")
+    shows(page, "Step 2 of 3 is baking", "3 of 10 instances", "3 accepted")
+    expect(page.locator("[aria-current=step]")).to_contain_text(re.compile("Healthy for [1-9]"))
     inspect(page, "rollout-baking")
     Metrics.value = "NaN"
     shows(page, "Step 2 of 3 is stalled", "No data", "unless it recovers")

@@ -151,6 +151,9 @@ extension Viewer {
       report.cluster.hasQuorum ? try? await reader.secondsSinceRenewal(ofLease: lease) : nil
     }
     let repository = repository(of: source.name)
+    // Without the repository, only a rollout shows that commits wait.
+    let staged: Int =
+      source.status.rollout.map { $0.record.commits.count + $0.record.queueLength } ?? 0
     return SourceRow(
       name: source.name, prefix: source.prefix,
       state: source.state == nil && source.refused != nil
@@ -158,7 +161,7 @@ extension Viewer {
       head: source.head.map(CommitRow.init),
       keys: source.head == nil
         ? 0 : try await count(in: KeySpan(prefix: source.prefix.utf8), at: now),
-      waiting: try await waitingRows(of: source).count, daemon: source.daemon,
+      waiting: max(staged, try await waitingRows(of: source).count), daemon: source.daemon,
       committed: source.head?.facts?.committer.time,
       url: repository?.source.url, hasRepository: repository != nil,
       opensPullRequests: repository?.forge != nil,
