@@ -54,7 +54,7 @@ rm "$work/api-2.json"
 eventually seen_is api-2 'v1 1.10 1.10'
 end_instance api-2
 same "$(jq .version "$work/api-2.json")" '"v1"'
-start_instance api-2 --label zone=a
+start_instance api-2 --label zone=a --initial-reload if-changed
 eventually seen_is api-2 'v1 1.10 1.10 v1 1.10'
 eventually record_is '[.prefixes[] | "\(.accepted)/\(.lost)"] | join(" ")' '1/0 1/0'
 

@@ -11,7 +11,9 @@ propose v1
 start_daemon
 goes_live
 for name in api-{1..4}; do
-  KIND='exec' start_instance "$name" --stagger 1 --fallback --cache-file "$work/$name.cache"
+  # shellcheck disable=SC2016 # The check's shell expands the variable.
+  KIND='exec' start_instance "$name" --stagger 1 --fallback --cache-file "$work/$name.cache" \
+    --ready-check '[ "$VERSION" != stuck ]' --ready-timeout 1h
 done
 eventually rollout /production/api/ --at-least 4
 
@@ -21,6 +23,16 @@ running_are v2 api-1 api-2
 is_cached v1
 says 0 '' configsync rollout abort "$head" --reason Test
 eventually running_are v1 api-{1..4}
+revert "$head"
+goes_live
+
+# A withdrawal does not wait for the readiness timeout, and the canary that has no slot is never restarted.
+has_started() { [ -n "$(running stuck)" ]; }
+propose stuck
+eventually has_started
+says 0 '' configsync rollout abort "$head" --reason Test
+eventually running_are v1 api-{1..4}
+same "$(have_seen stuck | wc -w)" 1
 revert "$head"
 goes_live
 
