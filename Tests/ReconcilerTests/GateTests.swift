@@ -72,6 +72,28 @@ struct GateTests {
     #expect(gate.head == gate.first && gate.batch.isEmpty)
   }
 
+  @Test func overwritingTheKeysOfAnotherClientIsStaged() async throws {
+    let gate: GateFixture = try await GateFixture()
+    gate.target.put("/production/legacy/v", "0")
+    let commit: CommitID = gate.commit(["legacy": 1])
+    try await gate.run()
+    #expect(gate.batch == [commit] && gate.target.content["/production/legacy/v"] == "0")
+  }
+
+  @Test func anOldCloneAppliesWhatHasPassedAndKeepsFailures() async throws {
+    let gate: GateFixture = try await GateFixture()
+    let commits: [CommitID] = [gate.commit(["api": 1]), gate.commit(["web": 1])]
+    try await gate.run()
+    try await gate.markPassed()
+    gate.source.change { $0.head = commits[0] }
+    gate.options.isRepeated = false
+    #expect(try await gate.run().rollout == nil)
+    #expect(gate.live == "1 0 0" && gate.batch == [commits[1]])
+    try await gate.fail(commits[1])
+    #expect(gate.record?.phase == .failed)
+    #expect(try await gate.decide(.retry, commits[1]).answer == nil)
+  }
+
   @Test func disablingTypeMarksIsStaged() async throws {
     let gate: GateFixture = try await GateFixture(["production/api.yaml": "v: '0'"])
     gate.commit(files: ["configsync.yaml": GateFixture.settings + "types: false\n"])

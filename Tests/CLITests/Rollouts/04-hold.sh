@@ -4,8 +4,8 @@
 . "$(dirname "$0")/fleet.sh"
 
 set_version v1 production/web
-fleet 3
-start_instances web 2
+fleet 3 --record-ttl 4s
+start_instances web 2 --record-ttl 4s
 propose reject-v2
 bad=$head
 eventually phase_is failed

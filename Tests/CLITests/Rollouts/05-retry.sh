@@ -4,7 +4,7 @@
 . "$(dirname "$0")/fleet.sh"
 
 steps '{percent: 1, bake: 1s, approval: true}'
-fleet 3
+fleet 3 --record-ttl 4s
 propose v2
 eventually phase_is approval
 says 1 'not held' configsync rollout retry "$head" --reason 'too early'

@@ -3,8 +3,8 @@
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
 
-fleet 3
-start_watcher
+fleet 3 --record-ttl 4s
+start_watcher /production/
 printf 'apiVersion: configsync/v1\nname: acme\n' >configsync.yaml
 propose reject-v2
 eventually phase_is failed

@@ -5,10 +5,10 @@
 
 set_version v1 production/web
 set_version v1 production/db
-fleet 2
-start_instances web 2
-start_instances db 2
-start_watcher
+fleet 2 --record-ttl 4s
+start_instances web 2 --record-ttl 4s
+start_instances db 2 --record-ttl 4s
+start_watcher /production/
 
 configsync suspend --reason 'collect the commits'
 propose api-v2

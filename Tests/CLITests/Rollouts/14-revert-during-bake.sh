@@ -5,7 +5,7 @@
 
 steps '{percent: 1, bake: 1h}'
 fleet 3
-start_watcher
+start_watcher /production/
 propose v2
 staged=$head
 eventually running_are v2 api-1

@@ -5,7 +5,7 @@
 
 rejections() { etcdctl get --prefix /.configsync/sources/acme/rejected/ --keys-only | xargs; }
 steps '{percent: 1, bake: 1s}' '{percent: 50, bake: 1s, approval: true}'
-fleet 4
+fleet 4 --record-ttl 4s
 propose v2
 eventually phase_is approval 2
 configsync suspend --reason maintenance

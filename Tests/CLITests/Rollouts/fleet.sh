@@ -159,13 +159,13 @@ end_instance() { # SERVICE-N [SIGNAL]
 }
 
 # Starts everything for the usual scenario. Call `steps` first for other steps, and `set_version` for other services.
-fleet() { # [COUNT]
+fleet() { # [COUNT [FLAG...]]
   start_store
   grep -q '^rollout:' configsync.yaml || steps
   propose v1
   start_daemon
   goes_live
-  start_instances api "${1:-10}"
+  start_instances api "${1:-10}" "${@:2}"
 }
 
 # Observations. Those that end in `_is` or `_are` are meant for `eventually`.

@@ -44,21 +44,31 @@ extension RolloutQueue {
       guard rollout.base == head, situation.isIntact, !batch.isEmpty else { return .withdraw }
       guard waiting.starts(with: batch) else {
         let isUnseen: Bool = batch.starts(with: waiting) && positions[batch[waiting.count]] == nil
-        return isUnseen && (situation.mayBeBehind || !isComplete) ? .wait : .withdraw
+        guard isUnseen, situation.mayBeBehind else { return .withdraw }
+        return rollout.phase == .passed && !waiting.isEmpty ? .promote : .wait
       }
       if rollout.phase == .passed { return .promote }
     } else if entries.first?.passesAtOnce == true {
       return .applyFirst
     }
-    if let decision = situation.decision {
+    // A reconciler that has not seen the commit leaves the answer to one that has.
+    if let decision = situation.decision,
+      !situation.mayBeBehind || positions[decision.commit] != nil
+    {
       return decision.action == .skip ? skip(decision, situation) : retry(decision.commit)
     }
     return situation.rollout == nil && !entries.isEmpty ? .start : .wait
   }
 
-  /// Returns true if a rejected commit no longer holds later ones.
-  func hasReleased(_ commit: CommitID) -> Bool {
-    !holds.contains { $0.commit == commit } && (isComplete || positions[commit] != nil)
+  /// Returns true if the commit that failed a rollout no longer holds later ones.
+  ///
+  /// - Parameter staleTip: the last commit that the reconciler knows, if the branch may have further ones.
+  func hasReleased(_ rollout: RolloutRecord, staleTip: CommitID?) -> Bool {
+    guard let failed: CommitID = rollout.failure?.commit else { return true }
+    if positions[failed] != nil { return !holds.contains { $0.commit == failed } }
+    let isBehind: Bool =
+      staleTip == rollout.base || rollout.commits.contains { $0.commit == staleTip }
+    return isComplete && !isBehind
   }
 
   /// Returns the first entries that can bake together: no two change the same area, or keys of the same instance.

@@ -80,6 +80,8 @@ struct RolloutQueue: Sendable {
   let settings: RolloutSettings
   let head: CommitID
   let live: PublishedState
+  /// The keys of other clients under the source's prefix.
+  private let foreign: Set<[UInt8]>
   private(set) var entries: [Entry] = []
   private(set) var refusals: [Refusal] = []
   /// The holds that are in force after the last commit, oldest first.
@@ -93,10 +95,11 @@ struct RolloutQueue: Sendable {
   /// The staged keys in which the last entry differs from the live commit, by folder.
   private var differences: [ConfigPath: Set<MarkSubject>] = [:]
 
-  init(settings: RolloutSettings, head: CommitID, live: PublishedState) {
+  init(settings: RolloutSettings, head: CommitID, live: PublishedState, foreign: Set<[UInt8]>) {
     self.settings = settings
     self.head = head
     self.live = live
+    self.foreign = foreign
     latest = live
   }
 
@@ -122,7 +125,7 @@ struct RolloutQueue: Sendable {
     // A held commit answers only for its own changes. Any other was tried with all that it carries.
     let before: PublishedState = holds.isEmpty ? baseState : latest
     let subjects: [MarkSubject] = state.changes(since: before).filter { subject in
-      settings.stagedFolder(of: subject).map(baseState.hasKeys) == true
+      settings.stagedFolder(of: subject).map { isInUse($0, in: baseState) } == true
     }
     latest = state
     guard !subjects.isEmpty else { return }
@@ -132,7 +135,7 @@ struct RolloutQueue: Sendable {
   /// Returns the entry that a valid commit would get after the commits so far.
   func entry(for facts: CommitFacts, _ proposal: Proposal) -> Entry {
     let byFolder: [ConfigPath: [MarkSubject]] = group(proposal.changes)
-    let staged: [ConfigPath: [MarkSubject]] = byFolder.filter { baseState.hasKeys(in: $0.key) }
+    let staged: [ConfigPath: [MarkSubject]] = byFolder.filter { isInUse($0.key, in: baseState) }
     return Entry(
       facts: facts, base: base, state: proposal.state, changes: proposal.changes,
       staged: Set(staged.values.joined()),
@@ -158,6 +161,13 @@ struct RolloutQueue: Sendable {
     holds.removeAll { $0.rejection.retriedFrom == commit }
   }
 
+  /// Returns true if a folder has keys. Those of other clients count, since a commit may overwrite them.
+  private func isInUse(_ folder: ConfigPath, in state: PublishedState) -> Bool {
+    if state.hasKeys(in: folder) { return true }
+    let start: [UInt8] = Array(folder.inside.utf8)
+    return foreign.contains { $0.starts(with: start) }
+  }
+
   private func group(_ subjects: [MarkSubject]) -> [ConfigPath: [MarkSubject]] {
     var groups: [ConfigPath: [MarkSubject]] = [:]
     for subject in subjects {
@@ -172,7 +182,7 @@ struct RolloutQueue: Sendable {
     after changes: [ConfigPath: [MarkSubject]], to state: PublishedState
   ) -> [ConfigPath: Set<MarkSubject>] {
     var result: [ConfigPath: Set<MarkSubject>] = differences
-    for (folder, subjects) in changes where live.hasKeys(in: folder) {
+    for (folder, subjects) in changes where isInUse(folder, in: live) {
       let restored: [MarkSubject] = subjects.filter { state.agrees(with: live, on: $0) }
       let differing: Set<MarkSubject> = (result[folder] ?? []).union(subjects).subtracting(restored)
       result[folder] = differing.isEmpty ? nil : differing

@@ -62,16 +62,15 @@ extension SourceRun {
   /// Returns false if the source was suspended since the rollout began, or if another client has written
   /// or deleted a key of the candidate. The canaries have then not proven the commits.
   func isIntact(_ rollout: RolloutRecord) async throws -> Bool {
+    // The monitor can't advance such a record, so nothing else would end it.
+    guard rollout.settings.steps.indices.contains(rollout.step - 1) else { return false }
     guard actual.suspensionRevision < gate.current.createRevision else {
       return rollout.skip != nil && actual.suspensionRevision < gate.decision.modRevision
     }
     guard rollout.skip == nil else { return true }
     var revisions: [Int64] = []
     for span in candidateRanges(of: rollout) {
-      var query: RecordQuery = RecordQuery(prefix: "")
-      query.span = span
-      query.content = .keys
-      for stored in try await reader.records.all(matching: query) {
+      for stored in try await reader.records.all(matching: RecordQuery(keysIn: span)) {
         if case .selection? = CandidateKey(stored.key) { continue }
         revisions.append(stored.modRevision)
       }

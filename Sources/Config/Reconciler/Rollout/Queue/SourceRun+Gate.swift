@@ -63,7 +63,9 @@ extension SourceRun {
   ///
   /// - Returns: false if there is nothing more to do.
   private mutating func act(on queue: RolloutQueue, _ finished: Observer) async throws -> Bool {
-    try await forgetFailures(where: queue.hasReleased)
+    try await forgetFailures { [staleTip = mayBeBehind ? tip : nil] in
+      queue.hasReleased($0, staleTip: staleTip)
+    }
     switch queue.action(in: try await situation(of: queue)) {
     case .applyFirst:
       let entry: RolloutQueue.Entry = queue.entries[0]
@@ -85,16 +87,22 @@ extension SourceRun {
       try await deleteRefusals(of: queue.entries)
       try await reportRefusals(queue.refusals, finished)
       try await listWaitingCommits(of: queue)
+      // A single run does not wait for a rollout of commits that it lacks.
+      if !options.isRepeated, gate.rollout != nil, queue.entries.isEmpty { report.rollout = nil }
       return false
     }
     return true
   }
 
+  /// True if the branch may have commits that this run lacks: its fetch has failed, or it reads somebody's clone.
+  private var mayBeBehind: Bool {
+    options.staleness != nil || !options.isRepeated && !options.acceptsRewrite
+  }
+
   private func situation(of queue: RolloutQueue) async throws -> RolloutQueue.Situation {
     var situation: RolloutQueue.Situation = RolloutQueue.Situation(
       rollout: gate.rollout, decision: gate.request)
-    situation.mayBeBehind =
-      options.staleness != nil || !options.isRepeated && !options.acceptsRewrite
+    situation.mayBeBehind = mayBeBehind
     if let rollout = gate.rollout { situation.isIntact = try await isIntact(rollout) }
     if let request = gate.request, request.action == .skip,
       let entry = queue.entries.first(where: { $0.commit == request.commit })

@@ -148,7 +148,7 @@ extension SourceRun {
   }
 
   /// Deletes the records of failed rollouts whose holds have ended, and corrupt ones.
-  mutating func forgetFailures(where isReleased: (CommitID) -> Bool) async throws {
+  mutating func forgetFailures(where isReleased: (RolloutRecord) -> Bool) async throws {
     let edits: StoreTransaction = forgetting(where: isReleased)
     if !edits.deletes.isEmpty { try await writeGate(edits) }
   }
@@ -205,7 +205,9 @@ extension SourceRun {
     guard let start = gate.request?.commit, let position = queue.positions[start] else { return }
     // Further holds are lifted in the next round, which then answers.
     let lifted: ArraySlice<CommitID> = rejected.prefix(QueueLimits.batch)
-    var edits: StoreTransaction = forgetting(where: lifted.contains)
+    var edits: StoreTransaction = forgetting {
+      $0.failure.map { lifted.contains($0.commit) } ?? true
+    }
     if lifted.count == rejected.count { edits = edits.merging(try answering(.done)) }
     for commit in lifted {
       let fence: StoreTransaction.Fence = rejectionFence(of: commit)
@@ -282,10 +284,10 @@ extension SourceRun {
     return try await source.isAncestor(commit, of: tip)
   }
 
-  private func forgetting(where isReleased: (CommitID) -> Bool) -> StoreTransaction {
+  private func forgetting(where isReleased: (RolloutRecord) -> Bool) -> StoreTransaction {
     [gate.current, gate.failed].reduce(StoreTransaction.nothing) { edits, stored in
       let isActive: Bool = stored.key == gate.current.key && gate.rollout != nil
-      guard stored.exists, !isActive, stored.content?.failure.map({ isReleased($0.commit) }) ?? true
+      guard stored.exists, !isActive, stored.content.map(isReleased) ?? true
       else { return edits }
       return edits.merging(removal(of: stored))
     }

@@ -13,7 +13,8 @@ extension SourceRun {
   {
     let live: PublishedState =
       commits.isEmpty ? PublishedState(.empty, Settings()) : try await liveState(of: head)
-    var queue: RolloutQueue = RolloutQueue(settings: settings, head: head, live: live)
+    var queue: RolloutQueue = RolloutQueue(
+      settings: settings, head: head, live: live, foreign: actual.ownership.foreign)
     var judge: CommitJudge = makeJudge()
     var used: Set<GateMemory.Pair> = []
     for commit in commits {
