@@ -62,6 +62,16 @@ struct RolloutStatusTests {
     #expect(try await status().rollout?.phase == .stalled)
   }
 
+  @Test func aBakeWhoseLeaseHasExpiredIsStalled() async throws {
+    try store.apply(1)
+    var record: RolloutRecord = rollout(.baking)
+    record.lease = 7
+    try put(record)
+    #expect(try await status().ifRolloutIsAbandoned { _ in 3 } == nil)
+    let abandoned: SourceStatus? = try await status().ifRolloutIsAbandoned { _ in nil }
+    #expect(abandoned?.problems(now: 0).map(\.cause) == [.rolloutStalled])
+  }
+
   @Test func aFailureOutlastsTheRolloutOfEarlierCommits() async throws {
     try store.apply(1)
     try put(rollout(.baking))

@@ -49,6 +49,14 @@ extension ConfigClient {
     switch found.count {
     case 1: return found[0].revision
     case 0:
+      switch name.count < 7 ? .pending : try await records().fate(ofCommit: name) {
+      case .staged, .queued, .rolloutFailed:
+        throw CommandFailure(
+          .no,
+          "commit '\(name)' has not passed its rollout, so it has no revision: see 'configsync rollout status'"
+        )
+      default: break
+      }
       throw CommandFailure(
         .no,
         "the store has no record of commit '\(name)'. Its changes may have gone live with a later commit, as in a "

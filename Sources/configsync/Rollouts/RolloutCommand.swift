@@ -54,15 +54,12 @@ struct RolloutCommand: AsyncParsableCommand {
 }
 
 extension ConfigClient {
-  /// Marks the rollouts whose lease has expired as stalled. An interrupted `apply` leaves one behind,
-  /// and no reconciler is missed then.
+  /// Marks the rollouts whose lease has expired as stalled.
   func markingUnattendedRollouts(in sources: [SourceStatus]) async throws -> [SourceStatus] {
     var sources: [SourceStatus] = sources
-    for (index, source) in sources.enumerated() where source.reconciler == nil {
-      guard let rollout = source.rollout, !rollout.isUnhealthy, let lease = rollout.record.lease,
-        try await secondsSinceRenewal(ofLease: lease) == nil
-      else { continue }
-      sources[index].rollouts.current?.markUnattended()
+    for (index, source) in sources.enumerated() {
+      sources[index] =
+        try await source.ifRolloutIsAbandoned(secondsSinceRenewal: secondsSinceRenewal) ?? source
     }
     return sources
   }

@@ -45,7 +45,7 @@ struct RolloutPrinter {
       return row(entry, entry.commit == record.failure?.commit ? "failed" : "withdrawn")
     }
     return [["COMMIT", "STATE", "AUTHOR", "SUBJECT"]] + staged
-      + record.queue.map { row($0, "queued") }
+      + record.queue.map { row($0, rollout.phase == .failed ? "held" : "queued") }
   }
 
   private var steps: [[String]] {

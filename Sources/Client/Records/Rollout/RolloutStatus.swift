@@ -8,6 +8,7 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
   package private(set) var phase: RolloutRecord.Phase
   /// The cause of a stall or a failure. It may quote the source's keys.
   package private(set) var reason: String?
+  private var isUnattended: Bool = false
 
   private enum CodingKeys: CodingKey {
     case source, phase, commits, queue, queueLength, step, steps, healthySeconds, bakeSeconds
@@ -44,6 +45,7 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
   package mutating func markUnattended() {
     guard phase != .failed else { return }
     phase = .stalled
+    isUnattended = true
     reason = "no reconciler is monitoring the rollout"
   }
 
@@ -106,8 +108,10 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
       return HealthProblem(
         cause: .rolloutStalled, source: source, message: "\(subject) is \(headline())",
         detail: reason.map { oneLine($0) },
-        fix: "see 'configsync rollout status --source \(source)', then restore the missing "
-          + "signal, or use 'rollout abort' or 'rollout promote --skip'")
+        fix: isUnattended
+          ? "start 'configsync run', or run 'configsync apply' again"
+          : "see 'configsync rollout status --source \(source)', then restore the missing "
+            + "signal, or use 'rollout abort' or 'rollout promote --skip'")
     }
     return HealthProblem(
       cause: .rolloutFailed, source: source,

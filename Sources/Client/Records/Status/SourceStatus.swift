@@ -20,7 +20,7 @@ package struct SourceStatus: Sendable {
   package private(set) var registration: RegistrationRecord?
   /// The reconciler's missing permission for type marks; nil if none is missing.
   package internal(set) var markDenial: MarkDenialRecord?
-  package var rollouts: SourceRollouts
+  package private(set) var rollouts: SourceRollouts
   private var leaseHolder: String?
   /// Commits that were refused after the head was applied and that were neither rejected by an operator
   /// nor removed from the branch, latest first.
@@ -85,6 +85,21 @@ package struct SourceStatus: Sendable {
     if hasLostReconciler { rollouts.current?.markUnattended() }
     guard let open: Set<CommitID> = rollout?.unresolved(among: refusals) else { return }
     openRefusals.removeAll { !open.contains($0.record.facts.commit) }
+  }
+
+  /// Returns the status with its rollout stalled if nothing renews the rollout's lease; otherwise nil. An
+  /// interrupted `apply` leaves such a rollout behind, and no reconciler is missed then.
+  ///
+  /// - Parameter secondsSinceRenewal: returns nil if a lease has expired. It is rarely called.
+  package func ifRolloutIsAbandoned(secondsSinceRenewal: (_ lease: Int64) async throws -> Int64?)
+    async rethrows -> SourceStatus?
+  {
+    guard reconciler == nil, let rollout, !rollout.isUnhealthy, let lease = rollout.record.lease,
+      try await secondsSinceRenewal(lease) == nil
+    else { return nil }
+    var status: SourceStatus = self
+    status.rollouts.current?.markUnattended()
+    return status
   }
 
   /// The URL or path that the source's reconciler polls, without credentials.

@@ -50,7 +50,7 @@ struct Ledger: Sendable {
     revision = reader.revision
     let records: RecordReader = RecordReader(reader)
     let changed: Set<String>? = try await changedSources(by: reader)
-    if changed?.isEmpty == true { return }
+    if changed?.isEmpty == true { return await markAbandonedRollouts(by: reader) }
     var names: [String]? = changed?.sorted()
     if names == nil { names = try await records.sources() }
     var updated: [Source] = sources.filter { changed?.contains($0.name) == false }
@@ -61,6 +61,20 @@ struct Ledger: Sendable {
     }
     sources = updated.sorted { $0.name < $1.name }
     changedAt = revision
+    await markAbandonedRollouts(by: reader)
+  }
+
+  /// Checks the leases of rollouts. An expiry deletes the selections, but changes no record.
+  private mutating func markAbandonedRollouts(by reader: any StoreReader) async {
+    for (index, source) in sources.enumerated() {
+      // Only the leader knows, and its absence is a problem of its own.
+      let status: SourceStatus? = try? await source.status.ifRolloutIsAbandoned {
+        try await reader.secondsSinceRenewal(ofLease: $0)
+      }
+      guard let status else { continue }
+      sources[index] = Source(status)
+      changedAt = revision
+    }
   }
 
   func hasSecret(at key: KeyBytes) -> Bool { lineage.hasSecret(at: key) }
