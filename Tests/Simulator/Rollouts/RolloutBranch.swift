@@ -114,3 +114,7 @@ final class RolloutBranch: @unchecked Sendable {
       """
   }
 }
+
+extension RolloutBranch.Keys {
+  var sortedText: String { map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " ") }
+}

@@ -7,6 +7,9 @@ import Reconciler
 final class RolloutChecks: @unchecked Sendable {
   typealias Keys = RolloutBranch.Keys
 
+  /// Revisions after the faults beyond which processes are taken to undo each other's writes.
+  private static let revisionLimit: Int = 2000
+
   unowned let stage: RolloutStage
   /// Gets a line for each revision and each fault; nil unless a seed is replayed.
   var log: ((String) -> Void)?
@@ -19,6 +22,7 @@ final class RolloutChecks: @unchecked Sendable {
   private(set) var decisions: [RolloutDecision] = []
   /// The states of each staged folder that a way back may restore.
   private var formerStates: [String: [Keys]] = [:]
+  private var revisionsAfterFaults: Int = 0
   private var cache: [[UInt8]: (revision: Int64, content: Any)] = [:]
 
   init(_ stage: RolloutStage) { self.stage = stage }
@@ -41,16 +45,14 @@ final class RolloutChecks: @unchecked Sendable {
     return content
   }
 
-  func isRejected(_ commit: CommitID) -> Bool {
-    ledger.item(ReservedKeys.rejections(of: RolloutStage.source) + commit.text) != nil
-  }
-
   /// Checks a revision that the ledger has just applied.
   func observe(_ changes: [KeyLedger.Change]) {
     for change in changes {
       stage.world.mix(UInt64(change.key.count << 20 + (change.item?.value.count ?? 0)))
       log?("r\(ledger.revision) \(change.key.text) = \(change.item?.value.text ?? "(deleted)")")
     }
+    if stage.world.isHealing { revisionsAfterFaults += 1 }
+    if revisionsAfterFaults > RolloutChecks.revisionLimit { fail(8, "the writes never end") }
     let source: String = RolloutStage.source
     let previous: RolloutRecord? = record
     record = ledger.item(ReservedKeys.rollout(of: source)).flatMap(decoded)
@@ -82,7 +84,7 @@ final class RolloutChecks: @unchecked Sendable {
   ///
   /// - Parameter trial: nil for the live keys.
   func loaded(_ keys: Keys, by instance: SimulatedInstance, trial: Selection?) {
-    log?("\(instance.profile.name) loads \(keys.sorted { $0.key < $1.key })")
+    log?("\(instance.profile.name) loads \(keys.sortedText)")
     if trial != nil { stage.count("trials") }
     let isOfOneCommit: Bool = stage.branch.commits.contains { commit in
       trial.map { $0.commit == commit.id } != false
@@ -93,8 +95,10 @@ final class RolloutChecks: @unchecked Sendable {
 
   /// The reason why invariant 8 does not hold yet; nil once it does.
   var unfinished: String? {
-    if let record { return "a rollout stays \(record.phase) at step \(record.step)" }
-    guard head?.id == stage.branch.tip.id else { return "the last commit never goes live" }
+    if let record, record.phase != .failed { return "a rollout stays \(record.phase) at step \(record.step)" }
+    let tip: CommitID = stage.branch.tip.id
+    let isRefused: Bool = ledger.item(ReservedKeys.refusals(of: RolloutStage.source) + tip.text) != nil
+    guard head?.id == tip || isRefused else { return "the last commit is neither live nor refused" }
     let left: [StoredItem] =
       ledger.items(under: CandidateKeys.prefix)
       + ledger.items(under: ReservedKeys.consumers()).filter(\.isMarker)

@@ -44,11 +44,11 @@ final class RolloutStage: @unchecked Sendable {
   func count(_ event: String) { world.checks.count("rollout " + event) }
 
   private static func drawSettings(_ random: inout SeededRandom) -> RolloutSettings {
-    let count: Int = random.pick(from: [1, 2, 2, 3]) ?? 1
+    let count: Int = random.pick(from: [1, 1, 1, 2, 2, 3]) ?? 1
     let steps: [RolloutSettings.Step] = (1...count).map { number in
       var step: RolloutSettings.Step = RolloutSettings.Step(
         percent: random.pick(from: number == 1 ? [1, 1, 50] : [1, 50, 100]) ?? 1,
-        bakeSeconds: random.pick(from: [1, 4, 8, 16]) ?? 1)
+        bakeSeconds: random.pick(from: [0, 1, 2, 3, 6]) ?? 1)
       step.approval = random.happens(permille: 200)
       // The last step reaches every folder.
       guard number < count else { return step }
@@ -58,9 +58,9 @@ final class RolloutStage: @unchecked Sendable {
     }
     var settings: RolloutSettings = RolloutSettings(
       folders: ["/staging/*/", "/production/*/"], steps: steps)
-    settings.checks = random.happens(permille: 400) ? ["errors"] : []
+    settings.checks = random.happens(permille: 300) ? ["errors"] : []
     settings.maxFailedPercent = random.pick(from: [1, 1, 50]) ?? 1
-    settings.timeoutSeconds = random.number(in: 20...40)
+    settings.timeoutSeconds = random.number(in: 6...12)
     settings.withoutConsumers = random.happens(permille: 250) ? .pass : .hold
     return settings
   }
@@ -74,7 +74,7 @@ final class RolloutStage: @unchecked Sendable {
     for _ in 0..<random.number(in: 0...3) {
       followed += random.pick(from: further).map { [$0] } ?? []
     }
-    let leaseSeconds: Int = random.number(in: 6...10)
+    let leaseSeconds: Int = random.number(in: 2...4)
     return followed.enumerated().map { number, prefixes in
       let profile: CanaryProfile = CanaryProfile(
         name: "i\(number)", draw: Draw(random.next()),

@@ -6,12 +6,10 @@ import Store
 /// and lose their connections.
 // Unchecked: a simulation runs in one thread.
 final class RolloutWorkload: @unchecked Sendable {
-  /// Time with faults in a world without members.
-  private static let faultTime: Duration = .seconds(70)
   /// Factor by which processes run faster than members, whose faults last for seconds only.
-  private static let speedBesideMembers: Int = 4
-  /// Limit of the time after the faults until the last commit is live.
-  private static let patience: Duration = .seconds(900)
+  private static let speedBesideMembers: Int = 2
+  /// Limit of the time after the faults until all rollouts have ended.
+  private static let patience: Duration = .seconds(600)
 
   let stage: RolloutStage
   private var random: SeededRandom
@@ -26,7 +24,7 @@ final class RolloutWorkload: @unchecked Sendable {
     self.stage = stage
     random = SeededRandom(seed: stage.world.options.seed, purpose: "rollout workload")
     consumers = stage.instances.map { _ in nil }
-    election = random.happens(permille: 600) ? SimulatedElection() : nil
+    election = random.happens(permille: 750) ? SimulatedElection() : nil
     stage.ledger.observe = { [unowned stage] in stage.checks.observe($0) }
   }
 
@@ -49,14 +47,14 @@ final class RolloutWorkload: @unchecked Sendable {
       RolloutStage(world, store: store, ledger: store.ledger, speed: 1))
     workload.stage.checks.log = log.map { log in { log("\(world.now / 1000) ms: \($0)") } }
     Task(executorPreference: world.executor) { await workload.run() }
-    world.run(until: VirtualTime(faultTime.microseconds))
+    world.run(until: VirtualTime(world.options.seconds * 2) * 1_000_000)
     world.heal()
     world.run(until: .max) { workload.isDone }
-    if !workload.isDone { world.fail("the processes never end") }
+    guard workload.isDone else { return world.fail("the processes never end") }
     world.discardEvents()
   }
 
-  /// Runs all processes until the faults have ended and the last commit is live.
+  /// Runs all processes until the faults have ended and no rollout is left.
   func run() async {
     await withDiscardingTaskGroup { group in
       for number in reconcilers.indices { group.addTask { await self.keepReconciler(number) } }
@@ -80,8 +78,8 @@ final class RolloutWorkload: @unchecked Sendable {
       var reconciler: SourceReconciler = SourceReconciler(
         source: SimulatedRepository(cloning: stage.branch.repository),
         target: ProcessTarget(process: process, stage: stage), clock: process.clock)
-      reconciler.rollout.selectionTTL = .seconds(random.pick(from: [12, 30]) ?? 30)
-      reconciler.rollout.checks["errors"] = RolloutCheck(delay: .seconds(2), interval: .seconds(4))
+      reconciler.rollout.selectionTTL = .seconds(random.pick(from: [6, 12]) ?? 30)
+      reconciler.rollout.checks["errors"] = RolloutCheck(delay: .seconds(1), interval: .seconds(3))
       {
         await self.evaluate($0, in: process)
       }
@@ -112,7 +110,7 @@ final class RolloutWorkload: @unchecked Sendable {
 
   /// Waits until a process that has ended is started again. Returns false at the end of the seed.
   private func restarts() async -> Bool {
-    await pause(milliseconds: random.spread(200, stage.world.isHealing ? 2000 : 25_000))
+    await pause(milliseconds: random.spread(200, stage.world.isHealing ? 2000 : 12_000))
   }
 
   private func pause(milliseconds: Int) async -> Bool {
@@ -135,10 +133,11 @@ final class RolloutWorkload: @unchecked Sendable {
   // MARK: - Commits and faults
 
   private func commit() async {
-    while await pause(milliseconds: random.spread(1500, 30_000)), !stage.world.isHealing {
-      for _ in 1...(random.pick(from: [1, 1, 1, 3]) ?? 1) {
+    while await pause(milliseconds: random.spread(1000, 16_000)), !stage.world.isHealing {
+      for _ in 1...(random.pick(from: [1, 1, 1, 1, 3]) ?? 1) {
         stage.branch.addRandomCommit()
-        stage.checks.log?("push \(stage.branch.tip)")
+        let tip: RolloutBranch.Commit = stage.branch.tip
+        stage.checks.log?("push commit \(tip.number + 1): \(tip.keys.sortedText)")
       }
       // The other reconciler may not have these commits when it takes over.
       random.pick(from: doorbells)?.ring(.source)
@@ -148,13 +147,13 @@ final class RolloutWorkload: @unchecked Sendable {
   private func injectFaults() async {
     let options: SimulationOptions = stage.world.options
     while await pause(
-      milliseconds: random.number(in: 1...options.crashEveryMilliseconds * 2 + 3000)),
+      milliseconds: random.number(in: 1...options.crashEveryMilliseconds + 1000)),
       !stage.world.isHealing
     {
       let consumer = random.pick(from: consumers) ?? nil
       let process: SimulatedProcess? =
         random.happens(permille: 650) ? random.pick(from: reconcilers) ?? nil : consumer?.process
-      let end: Duration = stage.now + .milliseconds(random.spread(500, 30_000))
+      let end: Duration = stage.now + .milliseconds(random.spread(500, 20_000))
       let faults: [Fault] = [.crashes, .midWrite, .pauses, .partitions, .leaps, .powerLoss]
       let fault: Fault? = random.pick(from: faults.filter(options.has) + [nil]) ?? nil
       stage.checks.log?("fault \(fault?.rawValue ?? "exit") of \(process?.name ?? "") until \(end)")
@@ -176,25 +175,27 @@ final class RolloutWorkload: @unchecked Sendable {
     }
   }
 
-  /// Waits for the end of the faults, and checks invariant 8: a harmless commit must go live behind
-  /// all that waits, and nothing may be left of any rollout.
+  /// Waits for the end of the faults, and checks invariant 8. In some seeds, a harmless commit must
+  /// then go live, so no hold or failure may block the source.
   private func finish() async {
     while !stage.world.isHealing { guard await pause(milliseconds: 1000) else { return } }
-    let deadline: Duration = stage.now + RolloutWorkload.patience
+    await waitForRest()
+    guard random.happens(permille: 200) else { return }
     // A fault that began earlier may still fail such a commit.
-    var pushesLeft: Int = 4
-    var needsPush: Bool = true
-    repeat {
-      if needsPush, pushesLeft > 0 {
-        pushesLeft -= 1
-        stage.branch.replaceAllValues()
-        stage.checks.log?("push \(stage.branch.tip)")
-        for doorbell in doorbells { doorbell.ring(.source) }
-      }
-      guard let problem: String = stage.checks.unfinished else { return }
+    for _ in 1...6 {
+      stage.branch.replaceAllValues()
+      stage.checks.log?("push commit \(stage.branch.tip.number + 1)")
+      await waitForRest()
+      if stage.checks.head?.id == stage.branch.tip.id, stage.checks.record == nil { return }
+    }
+    stage.checks.fail(8, "no harmless commit goes live")
+  }
+
+  private func waitForRest() async {
+    let deadline: Duration = stage.now + RolloutWorkload.patience
+    for doorbell in doorbells { doorbell.ring(.source) }
+    while let problem: String = stage.checks.unfinished, await pause(milliseconds: 500) {
       guard stage.now < deadline else { return stage.checks.fail(8, problem) }
-      guard await pause(milliseconds: 1000) else { return }
-      needsPush = stage.checks.isRejected(stage.branch.tip.id)
-    } while true
+    }
   }
 }

@@ -5,7 +5,7 @@ import Synchronization
 /// A Git branch in memory.
 final class SimulatedRepository: ConfigSource {
   private struct State {
-    var commits: [(id: CommitID, files: [String: String])] = []
+    var commits: [(id: CommitID, tree: SourceTree)] = []
   }
   private let state: Mutex<State> = Mutex(State())
   private let origin: SimulatedRepository?
@@ -24,7 +24,7 @@ final class SimulatedRepository: ConfigSource {
     state.withLock { state in
       let digits = String(state.commits.count + 1, radix: 16)
       let id = CommitID(String(repeating: "0", count: 40 - digits.count) + digits)
-      if let id { state.commits.append((id, files)) }
+      if let id { state.commits.append((id, SourceTree(contents: files.mapValues { Array($0.utf8) }))) }
       return id
     }
   }
@@ -60,8 +60,7 @@ final class SimulatedRepository: ConfigSource {
 
   func tree(of id: CommitID) throws -> SourceTree {
     let number = try place(of: id)
-    let files = state.withLock { $0.commits[number].files }
-    return SourceTree(contents: files.mapValues { Array($0.utf8) })
+    return state.withLock { $0.commits[number].tree }
   }
 
   func holds(_ id: CommitID) -> Bool { ids.contains(id) }
