@@ -86,8 +86,9 @@ final class RolloutChecks: @unchecked Sendable {
   func loaded(_ keys: Keys, by instance: SimulatedInstance, trial: Selection?) {
     log?("\(instance.profile.name) loads \(keys.sortedText)")
     if trial != nil { stage.count("trials") }
+    let oldest: Int = trial.flatMap { stage.branch.commit($0.commit) }?.number ?? 0
     let isOfOneCommit: Bool = stage.branch.commits.contains { commit in
-      trial.map { $0.commit == commit.id } != false
+      commit.number >= oldest
         && keys == commit.keys.filter { instance.prefixes.contains(where: $0.key.hasPrefix) }
     }
     if !isOfOneCommit { fail(4, "\(instance.profile.name) has a mixture of commits") }
@@ -140,8 +141,11 @@ final class RolloutChecks: @unchecked Sendable {
         if case .put(let value, _) = CandidateChange(stored: item.value) { value.text } else { nil }
     }
     for (prefix, selection) in selections where !selection.entries.isEmpty {
-      let wanted: Keys? = stage.branch.commit(selection.commit)?.keys(under: prefix)
-      if overlaid.filter({ $0.key.hasPrefix(prefix) }) != wanted {
+      let seen: Keys = overlaid.filter { $0.key.hasPrefix(prefix) }
+      // A skip may apply later commits while the selection still exists.
+      let selected: RolloutBranch.Commit? = stage.branch.commit(selection.commit)
+      let wanted: RolloutBranch.Commit? = head?.number ?? 0 > selected?.number ?? 0 ? head : selected
+      if seen != wanted?.keys(under: prefix) {
         fail(4, "the candidate of \(prefix) is not the commit of its selection")
       }
       if selection.attempt != record?.attempt { fail(8, "a selection outlives its rollout") }

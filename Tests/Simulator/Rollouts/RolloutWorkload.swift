@@ -134,6 +134,8 @@ final class RolloutWorkload: @unchecked Sendable {
 
   private func commit() async {
     while await pause(milliseconds: random.spread(1000, 16_000)), !stage.world.isHealing {
+      // The commits of the first sync are never staged.
+      guard stage.checks.head != nil else { continue }
       for _ in 1...(random.pick(from: [1, 1, 1, 1, 3]) ?? 1) {
         stage.branch.addRandomCommit()
         let tip: RolloutBranch.Commit = stage.branch.tip
