@@ -35,7 +35,7 @@ private let web: String = "/production/web/"
   @Test(arguments: [(1.0, 10, 1), (1, 101, 2), (7, 100, 7), (0.1, 1000, 1), (99.9, 10, 10)])
   func roundsSharesUp(percent: Double, count: UInt64, selected: UInt64) {
     let draws: [Draw] = (1...count).reversed().map(Draw.init)
-    #expect(CanaryCensus.threshold(for: percent, of: draws, former: nil) == Draw(selected))
+    #expect(CanaryCensus.threshold(for: percent, of: draws, previous: nil) == Draw(selected))
   }
 
   @Test func narrowsAStepAfterTheFleetHasGrown() async throws {

@@ -15,7 +15,7 @@ propose v1
 start_daemon
 goes_live
 start_instances api 10 --record-ttl "$ttl"
-start_watcher
+start_watcher /production/
 
 propose v2
 eventually phase_is approval 1

@@ -10,7 +10,7 @@ start_daemon
 goes_live
 # Long leases keep a stalled machine from looking like a crash.
 start_instances api 10 --record-ttl 10m
-start_watcher
+start_watcher /production/
 
 propose reject
 eventually test -s "$work/api-1.refused"

@@ -20,7 +20,7 @@ for offset in -0.5 -0.05 0 0.01 0.02 0.04 0.06 0.08 0.1 0.15 0.2 1; do
   eventually record_is '"\(.phase) \(.commits[-1].commit)"' "approval $head"
   lag=0
   [[ $offset != -* ]] || { lag=${offset#-} && offset=0; }
-  { sleep "$lag" && configsync rollout promote "$head" || true; } >>"$work/promote.log" 2>&1 &
+  { sleep "$lag"; configsync rollout promote "$head" || true; } >>"$work/promote.log" 2>&1 &
   promotion=$!
   sleep "$offset"
   code=0

@@ -8,7 +8,7 @@ steps
 propose v1
 start_daemon
 goes_live
-start_watcher
+start_watcher /production/
 
 # FORMER names a released binary. Without one, an instance that is no canary gets a record in that release's format.
 if [ -n "${FORMER:-}" ]; then

@@ -157,7 +157,7 @@ struct CanaryCensus {
       let group: Group = groups[index]
       guard group.isStaged, group.commit != nil else { continue }
       let selection: Selection? = stored[Array(group.prefix.utf8)]
-      var former: ArraySlice<Selection.Entry> =
+      var previous: ArraySlice<Selection.Entry> =
         selection?.attempt == rollout.attempt ? selection?.entries[...] ?? [] : []
       for (number, step) in zip(1..., rollout.settings.steps)
       where group.prefix.utf8.starts(with: (step.under ?? "").utf8) {
@@ -167,7 +167,7 @@ struct CanaryCensus {
         reachable.formUnion(matching.map(\.lease))
         guard number <= rollout.step else { continue }
         let threshold: Draw = CanaryCensus.threshold(
-          for: step.percent, of: matching.map(\.draw), former: former.popFirst()?.threshold)
+          for: step.percent, of: matching.map(\.draw), previous: previous.popFirst()?.threshold)
         groups[index].entries.append(
           (number, Selection.Entry(labels: step.labels, threshold: threshold)))
         let selected: [Int64] = matching.filter { $0.draw <= threshold }.map(\.lease)
@@ -191,15 +191,15 @@ struct CanaryCensus {
 
   /// Returns the threshold that selects a share of the draws, rounded up.
   ///
-  /// The former threshold stays while it selects enough instances, and at most a tenth more (but at least one).
+  /// The previous threshold stays while it selects enough instances, and at most a tenth more (but at least one).
   /// So a canary that restarts causes no second switch, and a fleet that grows does not widen the step.
-  static func threshold(for percent: Double, of draws: [Draw], former: Draw?) -> Draw {
+  static func threshold(for percent: Double, of draws: [Draw], previous: Draw?) -> Draw {
     guard percent < 100 else { return .max }
-    guard !draws.isEmpty else { return former ?? Draw(0) }
+    guard !draws.isEmpty else { return previous ?? Draw(0) }
     let wanted: Int = max(1, share(percent, of: draws.count, rounded: .up))
-    if let former {
-      let surplus: Int = draws.count { $0 <= former } - wanted
-      if (0...max(1, wanted / 10)).contains(surplus) { return former }
+    if let previous {
+      let surplus: Int = draws.count { $0 <= previous } - wanted
+      if (0...max(1, wanted / 10)).contains(surplus) { return previous }
     }
     return draws.sorted()[wanted - 1]
   }
