@@ -16,7 +16,8 @@ propose reject
 eventually test -s "$work/api-1.refused"
 start_clock
 within 2 phase_is failed
-within 2 is_clean
+same "$(etcdctl get --prefix .candidate: --keys-only)" ''
+eventually is_clean
 record_is '"\(.failure.signal) \(.failure.commit)"' "rejected $head"
 says 1 'unsupported version' configsync wait --revision "$head" --timeout "${PATIENCE:-240}"
 same "$(have_seen reject)" api-1

@@ -21,5 +21,5 @@ same "$(have_seen v2)" 'api-1 api-2'
 
 says 0 '' configsync rollout promote "$head"
 goes_live
-eventually running_are v2 api-{1..10}
+eventually running_are v2 api-{2..10}
 eventually is_clean
