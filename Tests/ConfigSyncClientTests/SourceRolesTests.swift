@@ -18,7 +18,6 @@ struct SourceRolesTests {
       ClientPermission(.readWrite, prefix(".candidate:/shop/")),
       ClientPermission(.readWrite, prefix("/.configsync/consumers/shop/")),
       ClientPermission(.readWrite, .key(Array("/shop".utf8))),
-      ClientPermission(.readWrite, .key(Array(".candidate:/shop".utf8))),
     ]
     #expect(try permissions(of: "reconciler-shop", in: roles) == expected)
   }

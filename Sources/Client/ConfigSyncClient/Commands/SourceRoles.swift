@@ -92,13 +92,12 @@ package struct SourceRoles: Sendable {
   }
 
   private var reconcilerPermissions: [ClientPermission] {
-    let ownKey: String = String(prefix.dropLast())
-    return [
+    [
       all(.readWrite, prefix), all(.readWrite, ReservedKeys.source(source)),
       all(.read, ReservedKeys.sources), all(.readWrite, TypeMark.key(for: prefix)),
       all(.readWrite, CandidateKeys.prefix + prefix),
       all(.readWrite, ReservedKeys.consumers(of: prefix)),
-    ] + (prefix == "/" ? [] : [one(ownKey), one(CandidateKeys.prefix + ownKey)])
+    ] + (prefix == "/" ? [] : [one(String(prefix.dropLast()))])
   }
 
   package func grants() -> [Grant] {
