@@ -12,8 +12,8 @@ says 2 "no 'teams/c/configsync.yaml'" configsync validate --path teams/c
 says 2 "no 'teams/c/configsync.yaml'" configsync diff --path teams/c
 
 # A private key is refused anywhere in the repository.
-says 1 'is in the repository' configsync secret keygen --path teams/a --out teams/b/a.key
-says 0 wrote configsync secret keygen --path teams/a --out "$work/a.key"
+says 1 'is in the repository' configsync secret keygen --path teams/a --no-recovery --out teams/b/a.key
+says 0 wrote configsync secret keygen --path teams/a --no-recovery --out "$work/a.key"
 configsync secret seal --path teams/a teams/a/config/production/db.yaml password <<<hunter2 >/dev/null
 commit
 first=$(git rev-parse HEAD)
