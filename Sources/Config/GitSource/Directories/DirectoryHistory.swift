@@ -93,17 +93,23 @@ package final class DirectoryHistory: Sendable {
       return try repository.commits(reachableFrom: tip, butNotFrom: end)
     }
     let cut: Set<CommitID> = try repository.shallowCommits()
+    // A test of ancestry at each step would take quadratic time in the skipped commits.
+    var isOnChain: Bool = false
+    if let end, cut.isEmpty, let last = try repository.firstParents(from: tip, until: end).last {
+      isOnChain = try parents(of: last).first == end
+    }
     var found: [CommitID] = []
     var next: CommitID? = tip
     while let current: CommitID = next, current != end {
       // One step of the branch at a time, as long as the branch contains `end`.
       next = nil
-      if let end, !cut.contains(current), let parent: CommitID = try parents(of: current).first,
-        try repository.isAncestor(end, of: parent)
-      {
-        next = parent
-        // Whatever a skipped merge brings in has no effect on the directory.
-        if current != tip, case .foreign = try relevance(of: current, cut: cut) { continue }
+      if let end, !cut.contains(current), let parent: CommitID = try parents(of: current).first {
+        let containsEnd: Bool = isOnChain ? true : try repository.isAncestor(end, of: parent)
+        if containsEnd { next = parent }
+      }
+      // Whatever a skipped merge brings in has no effect on the directory.
+      if next != nil, current != tip, case .foreign = try relevance(of: current, cut: cut) {
+        continue
       }
       var step: [CommitID] = []
       for commit in try repository.commits(reachableFrom: current, butNotFrom: next ?? end) {
