@@ -20,7 +20,7 @@ package struct SimulationResult: Sendable {
 /// Simulation of one seed. It begins with random walks of the Raft core alone, and with rollouts on
 /// a model of the store. Then members run under faults while clients use them. Finally the faults
 /// end, and the records are checked.
-package struct Simulation {
+package struct Simulation: Sendable {
   /// Maximum virtual time, in microseconds, until a cluster is at rest after the faults.
   fileprivate static let rest: VirtualTime = 120_000_000
 

@@ -10,6 +10,7 @@ struct SimulationTests {
     let folder = try TemporaryFolder()
     var options = SimulationOptions(seed: seed, without: without, eventLimit: events)
     options.walks = min(options.walks, 2)
+    options.hasModelRollouts = false
     let (chosen, path) = (options, folder.path + "/world")
     return await onThread { Simulation(chosen).run(in: path) }
   }
@@ -34,12 +35,23 @@ struct SimulationTests {
     var options = SimulationOptions(
       seed: 1, with: [.wipes], without: Set(Fault.allCases).subtracting([.wipes]))
     options.walks = 0
+    options.hasModelRollouts = false
     let result: SimulationResult = await onThread { [options, path = folder.path] in
       Simulation(options).run(in: path + "/world")
     }
     #expect(result.failure == nil)
     #expect(result.coverage["refused directories", default: 0] > 0)
     #expect(result.coverage["recoveries"] == result.coverage["wiped disks"])
+  }
+
+  @Test(arguments: [UInt64](1...2))
+  func rolloutsKeepTheirInvariantsAndAreTheSameTwice(seed: UInt64) async {
+    let simulation: Simulation = Simulation(SimulationOptions(seed: seed))
+    let first: SimulationResult = await onThread { simulation.runRollouts() }
+    let second: SimulationResult = await onThread { simulation.runRollouts() }
+    #expect(first.failure == nil)
+    #expect(first.coverage["rollout trials", default: 0] > 0)
+    #expect(second.trace == first.trace)
   }
 
   @Test func everyFaultIsDrawnBySomeSeed() {

@@ -78,7 +78,7 @@ final class RolloutBranch: @unchecked Sendable {
       // The first key stays, since a folder without keys is not staged.
       if random.happens(permille: 150) { keys[folder + "k2"] = nil }
     }
-    append(keys, hasRollout: kind != 19, isValid: kind != 20)
+    append(keys, hasRollout: kind != 18 && kind != 19, isValid: kind != 20)
   }
 
   private func append(_ keys: Keys, hasRollout: Bool = true, isValid: Bool = true) {

@@ -26,7 +26,10 @@ extension RolloutChecks {
   private var blindTime: Duration {
     let isSlow: Bool = [.loss, .spikes, .pauses, .partitions].contains(
       where: stage.world.options.has)
-    return .seconds(isSlow || stage.speed > 1 ? 35 : 3)
+    guard !isSlow, stage.speed == 1 else { return .seconds(35) }
+    let options: SimulationOptions = stage.world.options
+    // Two polls make up to 40 messages.
+    return .milliseconds(500) + .microseconds(options.has(.delays) ? options.delayMicroseconds * 40 : 0)
   }
 
   var selections: [(prefix: String, selection: Selection)] {

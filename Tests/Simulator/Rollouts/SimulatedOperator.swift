@@ -23,7 +23,7 @@ final class SimulatedOperator: @unchecked Sendable {
 
   func run() async {
     // In some seeds nobody interferes, so that rollouts get to their ends.
-    let permille: Int = random.pick(from: [0, 100, 300]) ?? 0
+    let permille: Int = random.pick(from: [0, 200, 500]) ?? 0
     while (try? await stage.sleep(for: .milliseconds(random.number(in: 200...4000)))) != nil {
       do {
         if !stage.world.isHealing, random.happens(permille: permille) {
@@ -47,11 +47,13 @@ final class SimulatedOperator: @unchecked Sendable {
     switch random.number(in: 1...8) {
     case 1: try await setSuspended(true)
     case 2, 3: try await abort(commit.id)
-    case 4, 5:
-      var skip: RolloutDecision = decision(.skip, about: commit.id)
+    case 4, 5, 6:
+      let skipped: RolloutBranch.Commit = random.pick(from: Array(waiting.dropFirst())) ?? commit
+      var skip: RolloutDecision = decision(.skip, about: skipped.id)
       skip.withEarlier = random.happens(permille: 500)
       try await submit(skip)
-    default: try await submit(decision(.retry, about: commit.id))
+    default:
+      try await submit(decision(.retry, about: stage.checks.record?.failure?.commit ?? commit.id))
     }
   }
 
