@@ -168,7 +168,11 @@ struct MonitoredFleet {
 
   // MARK: - Time
 
-  mutating func restartMonitor() { monitor = RolloutMonitor(reconciler, source: "acme") }
+  mutating func restartMonitor(selectionTTL: Duration = .seconds(300)) {
+    var successor: SourceReconciler = reconciler
+    successor.rollout.selectionTTL = selectionTTL
+    monitor = RolloutMonitor(successor, source: "acme")
+  }
 
   func skip(seconds: Int) { time.uptime.withLock { $0 += .seconds(seconds) } }
 

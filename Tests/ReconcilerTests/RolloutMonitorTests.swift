@@ -110,7 +110,7 @@ private let web: String = "/production/web/"
     try await fleet.run(seconds: 5)
     let selection: StoredItem? = try fleet.target.item(CandidateKeys.selection(for: Fleet.api))
     fleet.skip(seconds: 3_600)
-    fleet.restartMonitor()
+    fleet.restartMonitor(selectionTTL: .seconds(60))
     try await fleet.run(seconds: 4)
     #expect(try fleet.record.healthySeconds == 9)
     #expect(try fleet.target.item(CandidateKeys.selection(for: Fleet.api)) == selection)
@@ -179,6 +179,28 @@ private let web: String = "/production/web/"
     fleet.dead = [1]
     try await fleet.run(seconds: 30)
     #expect(try fleet.record.phase == .stalled)
+  }
+
+  @Test func aReplacementThatDiesAfterTheBakeProvesNothing() async throws {
+    var fleet: Fleet = try Fleet(steps: [Fleet.step(1)], count: 2)
+    try await fleet.run(seconds: 9)
+    fleet.exit(1)
+    try await fleet.run(seconds: 2)
+    fleet.dead = [2]
+    try await fleet.run(seconds: 20)
+    #expect(try fleet.record.phase == .stalled)
+  }
+
+  @Test func neitherRestartsNorReplacementsDiluteACrash() async throws {
+    var fleet: Fleet = try Fleet(count: 2) { $0.maxFailedPercent = 50 }
+    try fleet.start(11) {
+      $0.instance = "i1"
+      $0.canary?.draw = Draw(1)
+    }
+    try await fleet.settle()
+    fleet.crash(1)
+    try await fleet.settle()
+    #expect(try fleet.record.failure?.signal == .crashed)
   }
 
   @Test func silenceStallsAndThenFails() async throws {

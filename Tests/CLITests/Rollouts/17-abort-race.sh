@@ -13,25 +13,26 @@ goes_live
 exists() { etcdctl get "/.configsync/sources/acme/$1/$head" -w json | jq '.count // 0'; } # KIND
 live=v0
 outcomes=()
-round=0
-# A negative offset gives abort a head start, in seconds.
-for offset in -0.5 -0.05 0 0.01 0.02 0.04 0.06 0.08 0.1 0.15 0.2 1; do
-  propose "v$((++round))"
+# The delay of abort follows the outcomes, so that it closes in on the moment of promotion. In the first round,
+# abort comes first, and in the second the commit is live already.
+delay=200
+for round in {1..12}; do
+  propose "v$round"
   eventually record_is '"\(.phase) \(.commits[-1].commit)"' "approval $head"
-  lag=0
-  [[ $offset != -* ]] || { lag=${offset#-} && offset=0; }
-  { sleep "$lag"; configsync rollout promote "$head" || true; } >>"$work/promote.log" 2>&1 &
-  promotion=$!
-  sleep "$offset"
+  ((round == 1)) || background promote "$program" rollout promote "$head"
+  if ((round == 2)); then goes_live; else sleep "${delay}e-3"; fi
   code=0
   configsync rollout abort "$head" --reason race >>"$work/abort.log" 2>&1 || code=$?
-  wait "$promotion"
+  ((round == 1)) || wait "${pids[promote]}" || true
+  unset 'pids[promote]'
   if ((code == 0)); then
     outcomes+=(aborted)
+    delay=$((delay * 2 + 1))
     says 1 race configsync wait --revision "$head" --timeout 30
     same "$(exists commits) $(exists rejected)" '0 1'
   else
     outcomes+=(promoted)
+    delay=$((delay / 2))
     live=v$round
     same "$code $(exists commits) $(exists rejected)" '1 1 0'
   fi
@@ -39,4 +40,4 @@ for offset in -0.5 -0.05 0 0.01 0.02 0.04 0.06 0.08 0.1 0.15 0.2 1; do
   eventually is_clean
 done
 echo "${outcomes[*]}"
-[ -z "${DEADLINES:-}" ] || same "${outcomes[0]} ${outcomes[-1]}" 'aborted promoted'
+same "${outcomes[*]:0:2}" 'aborted promoted'

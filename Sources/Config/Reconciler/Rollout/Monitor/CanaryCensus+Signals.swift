@@ -79,14 +79,12 @@ extension CanaryCensus {
   }
 
   /// Returns the reasons why the step can't end although its bake is over.
-  ///
-  /// - Parameter isProven: returns true if a canary has run the candidate for as long as its lease lasts.
-  func doubtsAfterBake(isProven: (Instance) -> Bool) -> [RolloutDoubt] {
+  func doubtsAfterBake(by rollCall: RollCall) -> [RolloutDoubt] {
     let grace: Duration = .seconds(leaseSeconds) + MonitorLimits.responseGrace
     return groups.compactMap { group in
       let canaries: [Instance] = group.instances.filter { $0.isSelected && !$0.hasRejected }
       let alive: [Instance] = canaries.filter {
-        $0.hasAccepted && (rollout.bakeSeconds == 0 || $0.report?.bakedStep == rollout.step)
+        $0.hasAccepted && (rollout.bakeSeconds == 0 || rollCall.hasOutlivedBake($0))
       }
       if canaries.count - alive.count > allowance(of: group) {
         return RolloutDoubt(
@@ -95,7 +93,7 @@ extension CanaryCensus {
           commit: group.commit, grace: grace)
       }
       // Half is enough, since a large fleet always has instances that have just started.
-      guard alive.count(where: isProven) * 2 < canaries.count else { return nil }
+      guard alive.count(where: rollCall.isProven) * 2 < canaries.count else { return nil }
       return RolloutDoubt(
         reason: "the canaries of \(group.prefix) have not run the candidate long enough",
         commit: group.commit, grace: grace)

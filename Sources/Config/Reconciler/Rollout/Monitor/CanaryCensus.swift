@@ -71,6 +71,8 @@ struct CanaryCensus {
         continue
       }
       group.lost = Set(lost[prefix, default: []].map(\.instance)).sorted()
+      // A canary in a crash loop has a record for each start. It counts once, as failed.
+      group.instances.removeAll { [lost = group.lost] in lost.contains($0.record.instance) }
       groups.append(group)
       for consumer in consumers[prefix] ?? [] {
         commits[consumer.lease, default: []].insert(group.commit)
@@ -84,13 +86,13 @@ struct CanaryCensus {
   ///
   /// A prefix that would show several commits gets an empty selection of the base commit. Its consumers then
   /// decline the selections of their other prefixes, too.
-  func selections(ttl: Duration, bakedStep: Int?) -> [(prefix: String, selection: Selection)] {
+  func selections(ttlSeconds: Int, rollCall: Int) -> [(prefix: String, selection: Selection)] {
     groups.map { group in
       var selection: Selection = Selection(
         source: source, attempt: rollout.attempt, commit: group.commit ?? rollout.base,
         step: rollout.step, entries: group.entries.map(\.entry),
-        ttlSeconds: Int(ttl.components.seconds))
-      selection.bakedStep = bakedStep
+        ttlSeconds: ttlSeconds)
+      selection.bakedStep = rollCall == 0 ? nil : rollCall
       return (group.prefix, selection)
     }
   }
@@ -156,9 +158,8 @@ struct CanaryCensus {
       }
       let group: Group = groups[index]
       guard group.isStaged, group.commit != nil else { continue }
-      let selection: Selection? = stored[Array(group.prefix.utf8)]
-      var previous: ArraySlice<Selection.Entry> =
-        selection?.attempt == rollout.attempt ? selection?.entries[...] ?? [] : []
+      var entries: ArraySlice<Selection.Entry> =
+        stored[Array(group.prefix.utf8)]?.entries[...] ?? []
       for (number, step) in zip(1..., rollout.settings.steps)
       where group.prefix.utf8.starts(with: (step.under ?? "").utf8) {
         let matching: [(lease: Int64, draw: Draw)] = group.instances.compactMap { instance in
@@ -166,8 +167,11 @@ struct CanaryCensus {
         }
         reachable.formUnion(matching.map(\.lease))
         guard number <= rollout.step else { continue }
-        let threshold: Draw = CanaryCensus.threshold(
-          for: step.percent, of: matching.map(\.draw), previous: previous.popFirst()?.threshold)
+        let previous: Draw? = entries.popFirst()?.threshold
+        var threshold: Draw = CanaryCensus.threshold(
+          for: step.percent, of: matching.map(\.draw), previous: previous)
+        // A crashed canary is not replaced, or a bad commit would go from one instance to the next.
+        if !group.lost.isEmpty, let previous { threshold = min(threshold, previous) }
         groups[index].entries.append(
           (number, Selection.Entry(labels: step.labels, threshold: threshold)))
         let selected: [Int64] = matching.filter { $0.draw <= threshold }.map(\.lease)

@@ -13,7 +13,7 @@ struct CandidateIndex: Sendable {
 
   /// The revision of each key that holds a change.
   private(set) var changes: [[UInt8]: Int64] = [:]
-  /// The readable selections, by the followed prefix.
+  /// The attempt's readable selections, by the followed prefix.
   var selections: [[UInt8]: Selection] = [:]
   /// The areas of the changes at or below each key and folder.
   private var areas: [[UInt8]: Set<Area>] = [:]
@@ -32,11 +32,18 @@ struct CandidateIndex: Sendable {
         }
       case .selection(let prefix):
         // An unreadable selection is overwritten like a missing one.
-        selections[prefix] = try? ReservedKeys.decode(Selection.self, from: record.value)
+        let selection: Selection? = try? ReservedKeys.decode(from: record.value)
+        if selection?.attempt == rollout.attempt { selections[prefix] = selection }
       case nil: break
       }
     }
   }
+
+  /// The highest number of a `RollCall` in the selections.
+  var rollCall: Int { selections.values.compactMap(\.bakedStep).max() ?? 0 }
+
+  /// The lifetime that the selections were first written with; nil if there are none.
+  var ttlSeconds: Int? { selections.values.map(\.ttlSeconds).min() }
 
   /// Returns the areas of the changes that a consumer of a prefix sees.
   ///

@@ -49,8 +49,7 @@ struct RolloutState: Sendable {
   private var stalled: Stopwatch = Stopwatch()
   /// The time at which the bake was first seen to be over.
   private var bakedAt: Duration?
-  /// The time since which each canary is known to run the candidate, by its lease.
-  private var acceptedSince: [Int64: Duration] = [:]
+  private var rollCall: RollCall = RollCall()
   private var lastWrite: Duration?
 
   init(_ options: RolloutOptions) {
@@ -77,6 +76,7 @@ struct RolloutState: Sendable {
     else { return Step(transaction: seen.rollout.withdrawing()) }
     let census: CanaryCensus = seen.census(of: stored)
     checks.expect(census.checkRequests)
+    rollCall.observe(census, stored: seen.candidate.rollCall, from: seen.start, to: seen.end)
     var next: RolloutRecord = stored
     next.prefixes = census.counts
     next.checks = checks.readings
@@ -122,7 +122,7 @@ struct RolloutState: Sendable {
       isBaked: record.lease != nil && record.bakeSeconds > 0)
     if current.attempt != stage?.attempt {
       changes = candidate.changes
-      acceptedSince = [:]
+      rollCall = RollCall()
     }
     if current != stage || .seconds(record.healthySeconds) > healthy.total {
       healthy = Stopwatch(total: .seconds(record.healthySeconds))
@@ -131,6 +131,7 @@ struct RolloutState: Sendable {
     stage = current
     stalled = Stopwatch(total: .seconds(record.stalledSeconds))
     bakedAt = nil
+    rollCall.noteBake(isOver: false)
     checks.restart(from: record.checks)
   }
 
@@ -140,17 +141,15 @@ struct RolloutState: Sendable {
   private mutating func measure(
     _ record: inout RolloutRecord, _ census: CanaryCensus, _ seen: Observation
   ) -> RolloutDoubt? {
-    let accepting: [Int64] = census.groups.flatMap(\.instances).filter(\.hasAccepted).map(\.lease)
-    acceptedSince = Dictionary(accepting.map { ($0, acceptedSince[$0] ?? seen.end) }) { $1 }
     var doubts: [RolloutDoubt] =
       seen.doubts + census.doubts
       + checks.doubts(about: record, healthy: healthy.total, at: seen.end)
     if doubts.isEmpty { healthy.run(from: seen.start, to: seen.end) } else { healthy.stop() }
     bakedAt = healthy.total >= .seconds(record.bakeSeconds) ? bakedAt ?? seen.end : nil
+    rollCall.noteBake(isOver: bakedAt != nil && record.bakeSeconds > 0)
     if bakedAt != nil, doubts.isEmpty {
-      doubts = census.doubtsAfterBake { canary in
-        seen.start - acceptedSince[canary.lease, default: seen.end] >= .seconds(canary.leaseSeconds)
-      }
+      doubts = census.doubtsAfterBake(by: rollCall)
+      if !doubts.isEmpty { rollCall.call() }
     }
     let doubt: RolloutDoubt? = doubts.min { $0.grace < $1.grace }
     if doubt == nil { stalled = Stopwatch() } else { stalled.run(from: seen.start, to: seen.end) }
@@ -241,10 +240,13 @@ struct RolloutState: Sendable {
     _ record: RolloutRecord, _ census: CanaryCensus, _ seen: Observation
   ) throws -> [StoreTransaction.LeasedPut] {
     guard let lease: Int64 = seen.lease else { return [] }
-    let isBaked: Bool = record.bakeSeconds > 0 && record.healthySeconds >= record.bakeSeconds
-    let outdated = census.selections(ttl: ttl, bakedStep: isBaked ? record.step : nil)
-      .filter { seen.candidate.selections[Array($0.prefix.utf8)] != $0.selection }
-      .sorted { $0.selection.entries.count < $1.selection.entries.count }
+    // Reconcilers whose settings differ must not rewrite each other's selections.
+    let outdated = census.selections(
+      ttlSeconds: seen.candidate.ttlSeconds ?? Int(ttl.components.seconds),
+      rollCall: rollCall.number
+    )
+    .filter { seen.candidate.selections[Array($0.prefix.utf8)] != $0.selection }
+    .sorted { $0.selection.entries.count < $1.selection.entries.count }
     return try outdated.prefix(MonitorLimits.keysPerTransaction).map {
       StoreTransaction.LeasedPut(
         key: CandidateKeys.selection(for: $0.prefix), value: try ReservedKeys.encode($0.selection),
