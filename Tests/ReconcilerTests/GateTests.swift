@@ -262,6 +262,21 @@ struct GateTests {
     #expect(gate.record == nil && gate.candidate.isEmpty && gate.live == "0 0 0")
   }
 
+  @Test func aLoopFetchesBeforeItWithdrawsACommitThatItLacks() async throws {
+    let gate: GateFixture = try await GateFixture()
+    let commit: CommitID = gate.commit(["api": 1])
+    try await gate.run()
+    let attempt: Int64? = gate.record?.attempt
+    gate.source.change { $0.head = gate.first }
+    gate.source.onRefresh.withLock { [source = gate.source] in
+      $0 = { source.change { $0.head = commit } }
+    }
+    #expect(try await gate.decide(.skip, commit).answer == nil)
+    #expect(gate.record?.attempt == attempt)
+    try await gate.run()
+    #expect(gate.head == commit)
+  }
+
   @Test func anAcceptedRewriteIsStaged() async throws {
     let gate: GateFixture = try await GateFixture()
     gate.commit(["web": 1])

@@ -86,6 +86,11 @@ struct HoldTests {
     #expect(gate.live == "0 0 0")
     #expect(try await gate.decide(.skip, commits[1], withEarlier: true).answer == .done)
     #expect(gate.head == commits[1] && gate.batch == [commits[2]])
+    let first: StoreTransaction? = gate.target.state.withLock(\.transactions).first { transaction in
+      transaction.puts.contains { $0.value.elementsEqual(commits[0].text.utf8) }
+    }
+    #expect(
+      first?.deletedRanges.isEmpty == false, "no canary lays the first commit over the second")
     let outcome: RolloutOutcome? = gate.applied(commits[0])?.rollout
     #expect(outcome?.result == .skipped && outcome?.by == "ada" && outcome?.reason == "urgent")
     #expect(try await gate.decide(.skip, commits[0]).answer == .refused)

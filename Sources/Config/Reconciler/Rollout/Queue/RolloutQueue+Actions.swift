@@ -1,14 +1,22 @@
 import ConfigModel
 
 extension RolloutQueue {
+  /// The extent to which a reconciler's commits are those of the branch.
+  enum Freshness: Sendable {
+    case current
+    /// A single run reads somebody's clone, which may be old or have commits of its own.
+    case unknown
+    /// The last fetch has failed, or the branch has moved since.
+    case outdated
+  }
+
   /// The facts outside the branch that decide what happens next.
   struct Situation: Sendable {
     /// The rollout that runs or has passed; nil if there is none, or if it has failed.
     var rollout: RolloutRecord?
     /// False if the candidate was edited, or the source was suspended since the rollout began.
     var isIntact: Bool = true
-    /// True if the branch may have commits that this reconciler has not seen.
-    var mayBeBehind: Bool = false
+    var freshness: Freshness = .current
     /// The unanswered skip or retry.
     var decision: RolloutDecision?
     /// True if the commit of `decision` carries staged changes of refused commits.
@@ -43,8 +51,10 @@ extension RolloutQueue {
       let waiting: [CommitID] = entries.map(\.commit)
       guard rollout.base == head, situation.isIntact, !batch.isEmpty else { return .withdraw }
       guard waiting.starts(with: batch) else {
-        let isUnseen: Bool = batch.starts(with: waiting) && positions[batch[waiting.count]] == nil
-        guard isUnseen, situation.mayBeBehind else { return .withdraw }
+        let known: [CommitID] = Array(batch.prefix { positions[$0] != nil })
+        guard known != batch, situation.freshness != .current else { return .withdraw }
+        // Another reconciler may have started the rollout with commits that this one lacks.
+        guard known == waiting else { return situation.freshness == .outdated ? .wait : .withdraw }
         return rollout.phase == .passed && !waiting.isEmpty ? .promote : .wait
       }
       if rollout.phase == .passed { return .promote }
@@ -53,7 +63,7 @@ extension RolloutQueue {
     }
     // A reconciler that has not seen the commit leaves the answer to one that has.
     if let decision = situation.decision,
-      !situation.mayBeBehind || positions[decision.commit] != nil
+      situation.freshness == .current || positions[decision.commit] != nil
     {
       return decision.action == .skip ? skip(decision, situation) : retry(decision.commit)
     }

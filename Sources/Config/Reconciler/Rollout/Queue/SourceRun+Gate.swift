@@ -63,10 +63,10 @@ extension SourceRun {
   ///
   /// - Returns: false if there is nothing more to do.
   private mutating func act(on queue: RolloutQueue, _ finished: Observer) async throws -> Bool {
-    try await forgetFailures { [staleTip = mayBeBehind ? tip : nil] in
-      queue.hasReleased($0, staleTip: staleTip)
-    }
-    switch queue.action(in: try await situation(of: queue)) {
+    let freshness: RolloutQueue.Freshness = await freshness(of: queue)
+    let staleTip: CommitID? = freshness == .current ? nil : tip
+    try await forgetFailures { queue.hasReleased($0, staleTip: staleTip) }
+    switch queue.action(in: try await situation(of: queue, freshness)) {
     case .applyFirst:
       let entry: RolloutQueue.Entry = queue.entries[0]
       var edits: StoreTransaction = .nothing
@@ -94,15 +94,32 @@ extension SourceRun {
     return true
   }
 
-  /// True if the branch may have commits that this run lacks: its fetch has failed, or it reads somebody's clone.
-  private var mayBeBehind: Bool {
-    options.staleness != nil || !options.isRepeated && !options.acceptsRewrite
+  /// Finds out whether commits that the records name, and the queue lacks, are really gone from the branch.
+  ///
+  /// Only a fetch that begins after the records were read can show that, so a loop makes one in that case.
+  private func freshness(of queue: RolloutQueue) async -> RolloutQueue.Freshness {
+    guard options.staleness == nil else { return .outdated }
+    guard options.isRepeated else { return options.acceptsRewrite ? .current : .unknown }
+    var named: [CommitID] = gate.rollout?.commits.map(\.commit) ?? []
+    named += [gate.current, gate.failed].compactMap { $0.content?.failure?.commit }
+    if let request = gate.request { named.append(request.commit) }
+    guard queue.isComplete, named.contains(where: { queue.positions[$0] == nil }) else {
+      return .current
+    }
+    do {
+      try await source.refresh()
+      return try await source.tip() == tip ? .current : .outdated
+    } catch {
+      // The loop's next fetch reports the error.
+      return .outdated
+    }
   }
 
-  private func situation(of queue: RolloutQueue) async throws -> RolloutQueue.Situation {
+  private func situation(of queue: RolloutQueue, _ freshness: RolloutQueue.Freshness) async throws
+    -> RolloutQueue.Situation
+  {
     var situation: RolloutQueue.Situation = RolloutQueue.Situation(
-      rollout: gate.rollout, decision: gate.request)
-    situation.mayBeBehind = mayBeBehind
+      rollout: gate.rollout, freshness: freshness, decision: gate.request)
     if let rollout = gate.rollout { situation.isIntact = try await isIntact(rollout) }
     if let request = gate.request, request.action == .skip,
       let entry = queue.entries.first(where: { $0.commit == request.commit })
@@ -130,8 +147,11 @@ extension SourceRun {
       }
       outcome?.by = record.skip?.by ?? (approvers.isEmpty ? nil : approvers.joined(separator: ", "))
       outcome?.reason = record.skip?.reason
+      // A skip may include commits that change the candidate's keys again. Canaries must not mix the two.
+      if record.skip != nil { record.candidateKeys = 0 }
       var edits: StoreTransaction =
         record.commits.isEmpty ? removal(of: gate.current) : try replacing(with: record)
+      if record.skip != nil { edits.deletedRanges = removal(of: gate.current).deletedRanges }
       if record.commits.isEmpty, record.skip != nil, record.skip == gate.request {
         edits = edits.merging(try answering(.done))
       }
