@@ -5,12 +5,13 @@
 console=http://127.0.0.1:${ports[7]}
 ask() { curl -sS --fail-with-body -b "$work/cookies" -c "$work/cookies" "${@:2}" "$console/console/v1/$1"; }
 changes_are() { same "$(ask 'changes?to=candidate:acme' | jq -c '[.rows[] | [.key, .new]]')" "$1"; }
+lacks() { same "${2//"$1"/}" "$2"; } # WORD TEXT
 shows_no_secret() {
-  local path
+  local path response
   for path in status 'rollout?source=acme' 'changes?to=candidate:acme' 'changes?from=1&to=live' 'search?q=canary' \
     'keys?under=.candidate:/production/api/' 'key?key=.candidate:/production/api/token' blame commits; do
-    ask "$path" >"$work/response"
-    same "$(grep -c canary-secret "$work/response")" 0
+    response=$(ask "$path")
+    lacks canary-secret "$response"
   done
 }
 
@@ -46,5 +47,6 @@ etcdctl role grant-permission guest read /.configsync/sources/ --prefix
 eventually changes_are '[]'
 etcdctl role grant-permission guest read .candidate: --prefix
 eventually changes_are "[$web]"
-same "$(ask 'rollout?source=acme' | grep -c '/production/api/')" 0
+page=$(ask 'rollout?source=acme')
+lacks /production/api/ "$page"
 shows_no_secret
