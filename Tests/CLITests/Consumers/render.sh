@@ -37,7 +37,7 @@ same "$(xargs <"$work/reloads")" 'size 1 size 2 size 7 size 2'
 same "$(configsync status -o json | jq -c '.consumers | map([.instance, .prefix, .reason])')" '[["web-1","/app/",null]]'
 
 # A secret that comes while the command runs is known as one.
-seal app.yaml size canary-13
+seal app.yaml size sentinel-13
 publish
 says 1 'may contain a secret' rollout /app/
 # The file may still have a secret that the keys no longer have.
@@ -47,7 +47,7 @@ apply --repo . >/dev/null
 says 1 'may contain a secret' rollout /app/
 ends render 0 TERM
 same "$(ls -A "$work/out")" app.conf
-says 1 '' grep -r canary "$work"/*.log "$work/data"
+says 1 '' grep -r sentinel "$work"/*.log "$work/data"
 
 once() { configsync render --once --prefix /app/ --format json "$@"; }
 ln -s "$file" "$work/link"
