@@ -10,8 +10,9 @@ import threading
 import time
 import urllib.request
 from collections.abc import Callable
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass
+from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
@@ -26,11 +27,12 @@ PATIENCE = 120
 # `render` runs this before ("check") and after ("load") it replaces its file. A rejection is
 # delayed, so that the other canaries have the candidate by then.
 HOOK = r"""
-name=$1 event=$2
-IFS= read -rd '' content <"${3:-$CONFIGSYNC_FILE}"
+name=$1 event=$2 file=$1.json
+[[ $event = load ]] || file=$CONFIGSYNC_FILE
+IFS= read -rd '' content <"$file"
 if [[ $event = check ]]; then
   [[ $content = *"\"reject $name\""* ]] || exit 0
-  sleep 0.3
+  sleep "$3"
 fi
 printf '%s %s %s %s\n' "${EPOCHREALTIME/,/.}" "$name" "$event" "${content//$'\n'/}" >>events
 [[ $event = load ]]
@@ -41,18 +43,18 @@ sources:
   - name: fleet
     url: {repository}
     branch: main
-    interval: 100ms
+    interval: {poll}ms
     checks:
       errors:
         prometheus: {{url: "http://127.0.0.1:{port}"}}
         query: >-
           avg(error_ratio{{pod=~"{{{{canary}}}}"}}) - avg(error_ratio{{pod=~"{{{{baseline}}}}"}})
         max: 0.01
-        delay: 2s
-        interval: 1s
+        delay: {delay}s
+        interval: {slowdown}s
 """
 
-PROMETHEUS = """global: {{scrape_interval: 500ms}}
+PROMETHEUS = """global: {{scrape_interval: {scrape}ms}}
 scrape_configs: [{{job_name: fleet, static_configs: [{{targets: ["127.0.0.1:{port}"]}}]}}]
 """
 
@@ -74,7 +76,10 @@ class Event:
 class Fleet:
     """All processes of a run. Killed ones are started again, as a supervisor would."""
 
-    def __init__(self, directory: Path, services: int, size: int, stack: ExitStack) -> None:
+    def __init__(
+        self, directory: Path, services: int, size: int, slowdown: int, stack: ExitStack
+    ) -> None:
+        self.slowdown = slowdown
         self.directory = directory
         # The instances of each service, in the order in which they become canaries.
         self.services = {
@@ -97,7 +102,8 @@ class Fleet:
         self.log = stack.enter_context((directory / "events").open("rb"))
         self.unread = b""
         stack.callback(self.stop)
-        self.cluster = Cluster("member", [PROGRAM, "server"], 3, str(directory))
+        timing = [f"--heartbeat-interval={100 * slowdown}", f"--election-timeout={1000 * slowdown}"]
+        self.cluster = Cluster("member", [PROGRAM, "server", *timing], 3, str(directory))
         for index, process in enumerate(self.cluster.processes):
             assert isinstance(process.args, list)
             self.processes[f"member{index}"] = process
@@ -138,8 +144,10 @@ class Fleet:
                 ).encode()
                 self.send_response_only(200)
                 self.send_header("Content-Type", "text/plain; version=0.0.4")
-                self.end_headers()
-                self.wfile.write(body)
+                # Prometheus gives up on a scrape that takes too long.
+                with suppress(ConnectionError):
+                    self.end_headers()
+                    self.wfile.write(body)
 
         server = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Metrics))
         threading.Thread(target=server.serve_forever, daemon=True).start()
@@ -149,17 +157,31 @@ class Fleet:
         )
         if not program:
             raise RunFailedError("Prometheus is not installed; run 'make setup'")
-        (self.directory / "prometheus.yml").write_text(PROMETHEUS.format(port=server.server_port))
+        settings = PROMETHEUS.format(port=server.server_port, scrape=500 * self.slowdown)
+        (self.directory / "prometheus.yml").write_text(settings)
         port = free_ports(1)[0]
-        self.start("prometheus", [program, f"--web.listen-address=127.0.0.1:{port}"])
+        files = ["--config.file=prometheus.yml", "--storage.tsdb.path=series"]
+        self.start("prometheus", [program, *files, f"--web.listen-address=127.0.0.1:{port}"])
         return port
 
     def start_reconcilers(self, repository: Path) -> None:
         """Starts an active reconciler and a standby."""
-        settings = RECONCILER.format(repository=repository, port=self.prometheus_port)
+        settings = RECONCILER.format(
+            repository=repository,
+            port=self.prometheus_port,
+            poll=100 * self.slowdown,
+            delay=2 * self.slowdown,
+            slowdown=self.slowdown,
+        )
         (self.directory / "run.yaml").write_text(settings)
         for name in ("reconciler0", "reconciler1"):
-            flags = ["--config", "run.yaml", "--lease-ttl", "3s", *self.endpoints]
+            flags = [
+                "--config",
+                "run.yaml",
+                "--lease-ttl",
+                f"{3 * self.slowdown}s",
+                *self.endpoints,
+            ]
             self.start(name, [PROGRAM, "run", *flags])
 
     def start_instances(self, record_seconds: int) -> None:
@@ -169,10 +191,10 @@ class Fleet:
                 flags = {
                     "--prefix": f"/production/{service}/",
                     "--instance": name,
-                    "--record-ttl": f"{record_seconds}s",
+                    "--record-ttl": f"{record_seconds * self.slowdown}s",
                     "--out": f"{name}.json",
-                    "--check": f"exec bash hook {name} check",
-                    "--command": f"exec bash hook {name} load {name}.json",
+                    "--check": f"exec bash hook {name} check {0.3 * self.slowdown}",
+                    "--command": f"exec bash hook {name} load",
                 }
                 words = [word for flag in flags.items() for word in flag]
                 self.start(name, [PROGRAM, "render", *words, *self.endpoints])
@@ -183,7 +205,7 @@ class Fleet:
 
     def wait(self, subject: str, is_done: Callable[[], bool]) -> None:
         """Supervises the processes until a condition holds."""
-        end = time.monotonic() + PATIENCE
+        end = time.monotonic() + PATIENCE * self.slowdown
         while True:
             self.read_events()
             for name, process in self.processes.items():
@@ -198,7 +220,7 @@ class Fleet:
                 return
             if time.monotonic() > end:
                 raise RunFailedError(f"timed out waiting for {subject}: {self.read('rollout')}")
-            time.sleep(0.1)
+            time.sleep(0.1 * self.slowdown)
 
     def read_events(self) -> None:
         """Reads the instances' new events, and kills each that has loaded a fatal value."""
@@ -221,10 +243,11 @@ class Fleet:
         body = json.dumps({name: base64.b64encode(ends[name].encode()).decode() for name in ends})
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         for endpoint in self.cluster.endpoints:
+            url = f"http://{endpoint}/v3/kv/range"
             try:
-                with direct.open(f"http://{endpoint}/v3/kv/range", body.encode(), 0.5) as response:
+                with direct.open(url, body.encode(), 0.5 * self.slowdown) as response:
                     items = json.load(response).get("kvs", [])
-            except OSError:
+            except (OSError, HTTPException):
                 continue
             return {decoded(i["key"])[len(prefix) :]: decoded(i.get("value", "")) for i in items}
         return None

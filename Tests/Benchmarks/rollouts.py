@@ -94,7 +94,10 @@ class Run:
             percents = [percent + 25 for percent in percents]
         rollout = {
             "folders": ["/elsewhere/*/" if sabotage == "folders" else "/production/*/"],
-            "steps": [{"percent": percent, "bake": "4s"} for percent in percents],
+            "steps": [
+                {"percent": percent, "bake": f"{4 * self.options.slowdown}s"}
+                for percent in percents
+            ],
             "checks": [] if sabotage == "checks" else ["errors"],
         }
         settings = f"apiVersion: configsync/v1\nrollout: {json.dumps(rollout)}\n"
@@ -296,6 +299,9 @@ def main() -> None:
     parser.add_argument("--limit", type=float, default=2, help="of a withdrawal, in seconds")
     parser.add_argument("--kill-every", type=float, default=20, help="seconds, on average")
     parser.add_argument("--record-ttl", type=int, default=4, help="seconds")
+    parser.add_argument(
+        "--slowdown", type=int, default=1, help="stretches timers for a debug build"
+    )
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--sabotage", choices=["folders", "percent", "checks"])
     options = parser.parse_args()
@@ -305,7 +311,10 @@ def main() -> None:
     directory = Path(tempfile.mkdtemp(prefix="rollouts-"))
     try:
         with ExitStack() as stack:
-            found = check(options, Fleet(directory, options.services, options.instances, stack))
+            found = check(
+                options,
+                Fleet(directory, options.services, options.instances, options.slowdown, stack),
+            )
     except RunFailedError as error:
         found = [str(error)]
     if found:

@@ -8,6 +8,8 @@ says 0 'kept     .gitlab-ci.yml' configsync init --path teams/b
 grep -qF 'configsync validate --path teams/b --rev HEAD' .gitlab/configsync-teams-b.yml
 grep -qF 'configsync comment --topic teams-b' .gitea/workflows/configsync-teams-b.yaml
 says 0 '3 passed' configsync test --path teams/a
+# Policies would slow down each command.
+sed -i '/^policies:/d' teams/{a,b}/configsync.yaml
 says 2 "no 'teams/c/configsync.yaml'" configsync validate --path teams/c
 says 2 "no 'teams/c/configsync.yaml'" configsync diff --path teams/c
 
