@@ -41,7 +41,8 @@ same "$(candidate_for sam /production/api/password)" '(sealed)'
 etcdctl del .candidate:/production/api/password >/dev/null
 
 CONFIGSYNC_USER=ci:pw start_daemon
-CONFIGSYNC_USER=api:pw start_instances api 2 --record-ttl 4s
+for name in api-{1,2}; do CONFIGSYNC_USER=api:pw start_instance "$name" --record-ttl 8s; done
+eventually rollout /production/api/ --at-least 2
 seal production/api.yaml password hush-next
 echo 'token: hush-prefix-next' >private.yaml
 propose v2
