@@ -158,8 +158,10 @@ echo "$replicas" >>"$1"
 [ "$replicas" -le 7 ] || { echo "$replicas replicas exceed the database's connection limit"; exit 1; }
 CHECK
 act_as checkout
+# With a single endpoint, an instance sends no health checks, which would keep a small machine busy.
 for name in checkout-{01..10}; do
-  "$program" render --prefix /production/checkout/ --instance "$name" --out "$work/$name.json" \
+  "$program" render --endpoints "https://127.0.0.1:$c1" \
+    --prefix /production/checkout/ --instance "$name" --out "$work/$name.json" \
     --check "sh '$work/check' '$work/$name.seen'" >>"$work/$name.log" 2>&1 &
   pids[$name]=$!
 done
@@ -170,7 +172,9 @@ step "A valid but harmful commit reaches one of ten instances, and is withdrawn 
 sed -i 's/replicas: 6/replicas: 8/' "$checkout"
 git -C "$repo" commit -qam "Eight replicas for the sale"
 act_as reconciler
-if "$program" apply --repo "$repo"; then fail "the harmful commit went live"; fi
+code=0
+timeout --foreground 300 "$program" apply --repo "$repo" || code=$?
+[ "$code" = 1 ] || fail "apply exited with $code, but a failed rollout exits with 1"
 act_as ada
 if "$program" rollout status; then fail "rollout status does not report the failure"; fi
 echo
