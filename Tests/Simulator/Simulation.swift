@@ -17,7 +17,7 @@ package struct SimulationResult: Sendable {
   package var coverage: [String: Int]
 }
 
-/// Simulation of one seed. It begins with random walks of the Raft core alone, and with rollouts on
+/// Simulation of one seed. It begins with random walks of the Raft core alone, and in some seeds with rollouts on
 /// a model of the store. Then members run under faults while clients use them. Finally the faults
 /// end, and the records are checked.
 package struct Simulation: Sendable {

@@ -69,9 +69,9 @@ package struct SimulationOptions: Hashable, Sendable {
   /// are none, since the limit is for failures of the cluster.
   package var walks: Int
   /// True if rollouts run on a model of the store before the cluster starts. As for walks, they
-  /// don't if events are limited.
+  /// don't if events are limited. Only every third seed has time for them.
   package var hasModelRollouts: Bool
-  /// True if rollouts also run on the cluster. That takes several times as long as the rest of a seed.
+  /// True if rollouts also run on the cluster. That lengthens a seed, so few have it.
   package var hasRollouts: Bool
 
   package init(
@@ -119,7 +119,7 @@ package struct SimulationOptions: Hashable, Sendable {
     compactEveryMilliseconds = random.happens(permille: 500) ? random.spread(100, 3000) : 0
     self.eventLimit = eventLimit
     walks = eventLimit == .max ? RandomWalk.walksPerSeed : 0
-    hasModelRollouts = eventLimit == .max
+    hasModelRollouts = eventLimit == .max && seed % 3 == 0
     hasRollouts = !hasReconciler && seed % 50 == 0
     faults.formUnion(with)
     faults.subtract(without)

@@ -44,7 +44,8 @@ final class RolloutBranch: @unchecked Sendable {
   init(seed: UInt64, settings: RolloutSettings) {
     random = SeededRandom(seed: seed, purpose: "rollout branch")
     settingsText = RolloutBranch.text(of: settings)
-    defects = Defect.allCases.filter { $0 != .slow || !settings.checks.isEmpty }
+    defects =
+      [.rejected, .crashes, .exitsLater] + (settings.checks.isEmpty ? [] : [.slow, .slow, .slow])
     replaceAllValues()
   }
 

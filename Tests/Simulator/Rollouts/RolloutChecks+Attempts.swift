@@ -29,7 +29,8 @@ extension RolloutChecks {
     guard !isSlow, stage.speed == 1 else { return .seconds(35) }
     let options: SimulationOptions = stage.world.options
     // Two polls make up to 40 messages.
-    return .milliseconds(500) + .microseconds(options.has(.delays) ? options.delayMicroseconds * 40 : 0)
+    return .milliseconds(500)
+      + .microseconds(options.has(.delays) ? options.delayMicroseconds * 40 : 0)
   }
 
   var selections: [(prefix: String, selection: Selection)] {

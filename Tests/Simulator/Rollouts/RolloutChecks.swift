@@ -96,9 +96,12 @@ final class RolloutChecks: @unchecked Sendable {
 
   /// The reason why invariant 8 does not hold yet; nil once it does.
   var unfinished: String? {
-    if let record, record.phase != .failed { return "a rollout stays \(record.phase) at step \(record.step)" }
+    if let record, record.phase != .failed {
+      return "a rollout stays \(record.phase) at step \(record.step)"
+    }
     let tip: CommitID = stage.branch.tip.id
-    let isRefused: Bool = ledger.item(ReservedKeys.refusals(of: RolloutStage.source) + tip.text) != nil
+    let isRefused: Bool =
+      ledger.item(ReservedKeys.refusals(of: RolloutStage.source) + tip.text) != nil
     guard head?.id == tip || isRefused else { return "the last commit is neither live nor refused" }
     let left: [StoredItem] =
       ledger.items(under: CandidateKeys.prefix)
@@ -144,7 +147,8 @@ final class RolloutChecks: @unchecked Sendable {
       let seen: Keys = overlaid.filter { $0.key.hasPrefix(prefix) }
       // A skip may apply later commits while the selection still exists.
       let selected: RolloutBranch.Commit? = stage.branch.commit(selection.commit)
-      let wanted: RolloutBranch.Commit? = head?.number ?? 0 > selected?.number ?? 0 ? head : selected
+      let wanted: RolloutBranch.Commit? =
+        head?.number ?? 0 > selected?.number ?? 0 ? head : selected
       if seen != wanted?.keys(under: prefix) {
         fail(4, "the candidate of \(prefix) is not the commit of its selection")
       }

@@ -79,7 +79,8 @@ final class RolloutStage: @unchecked Sendable {
       let profile: CanaryProfile = CanaryProfile(
         name: "i\(number)", draw: Draw(random.next()),
         labels: ["zone": random.happens(permille: 500) ? "a" : "b"], leaseSeconds: leaseSeconds)
-      return SimulatedInstance(profile: profile, prefixes: prefixes)
+      return SimulatedInstance(
+        profile: profile, prefixes: prefixes, isBroken: random.happens(permille: 30))
     }
   }
 }

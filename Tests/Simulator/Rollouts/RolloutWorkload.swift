@@ -79,7 +79,7 @@ final class RolloutWorkload: @unchecked Sendable {
         source: SimulatedRepository(cloning: stage.branch.repository),
         target: ProcessTarget(process: process, stage: stage), clock: process.clock)
       reconciler.rollout.selectionTTL = .seconds(random.pick(from: [6, 12]) ?? 30)
-      reconciler.rollout.checks["errors"] = RolloutCheck(delay: .seconds(1), interval: .seconds(3))
+      reconciler.rollout.checks["errors"] = RolloutCheck(delay: .seconds(1), interval: .seconds(4))
       {
         await self.evaluate($0, in: process)
       }
@@ -182,7 +182,9 @@ final class RolloutWorkload: @unchecked Sendable {
   private func finish() async {
     while !stage.world.isHealing { guard await pause(milliseconds: 1000) else { return } }
     await waitForRest()
-    guard random.happens(permille: 200) else { return }
+    guard random.happens(permille: 200), !stage.instances.contains(where: \.isBroken) else {
+      return
+    }
     // A fault that began earlier may still fail such a commit.
     for _ in 1...6 {
       stage.branch.replaceAllValues()

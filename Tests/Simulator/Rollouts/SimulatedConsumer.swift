@@ -5,6 +5,8 @@ import Reconciler
 struct SimulatedInstance: Sendable {
   var profile: CanaryProfile
   var prefixes: [String]
+  /// True if the service rejects all keys, also the live ones.
+  var isBroken: Bool = false
 }
 
 /// A run of an instance. The real `CanaryState` decides; this type replaces its owner in the client
@@ -156,7 +158,8 @@ final class SimulatedConsumer: @unchecked Sendable {
     if added.contains(.exitsLater) {
       stage.after(.milliseconds(random.number(in: 1...1000))) { [process] in process.kill() }
     }
-    let isAccepted: Bool = !keys.values.contains { RolloutBranch.Defect(value: $0) == .rejected }
+    let isAccepted: Bool =
+      !instance.isBroken && !keys.values.contains { RolloutBranch.Defect(value: $0) == .rejected }
     judged = (keys, isAccepted)
     return isAccepted
   }

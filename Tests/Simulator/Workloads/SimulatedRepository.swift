@@ -24,7 +24,9 @@ final class SimulatedRepository: ConfigSource {
     state.withLock { state in
       let digits = String(state.commits.count + 1, radix: 16)
       let id = CommitID(String(repeating: "0", count: 40 - digits.count) + digits)
-      if let id { state.commits.append((id, SourceTree(contents: files.mapValues { Array($0.utf8) }))) }
+      if let id {
+        state.commits.append((id, SourceTree(contents: files.mapValues { Array($0.utf8) })))
+      }
       return id
     }
   }
