@@ -71,9 +71,9 @@ struct ImportedName: Equatable {
     let words: [String] = stem.split { !$0.isLetter && !$0.isNumber }.map(String.init)
     // A date or a counter may follow the word: `.env.bak2`, `app-old-2024.env`.
     let last: String? = words.last { !$0.allSatisfy(\.isNumber) }
-    let marks: [String] =
-      [last].compactMap(\.self) + stem.split(separator: ".").dropFirst().map(String.init)
-      + (lower.hasPrefix(".env.") ? stem.split(separator: ".").prefix(1).map(String.init) : [])
+    let parts: [String] = stem.split(separator: ".").map(String.init)
+    var marks: [String] = lower.hasPrefix(".env.") ? parts : Array(parts.dropFirst())
+    if let last { marks.append(last) }
     return marks.contains { copyWords.contains($0) || copyWords.contains(withoutDigits($0)) }
       || stem.hasSuffix("~") || stem.hasSuffix("#")
       || stem.contains(/^(?:(?:example|sample)[-_]|copy of |~\$)| \(\d+\)$|conflicted copy/)

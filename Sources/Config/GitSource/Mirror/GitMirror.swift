@@ -297,7 +297,9 @@ public actor GitMirror {
     }
     do {
       return try target.resolve(GitMirror.incoming)
-    } catch GitError.unknownRevision {
+    } catch {
+      // Swift 6.2 generates invalid code for a pattern that catches only some typed errors.
+      guard case .unknownRevision = error else { throw error }
       throw GitError.failed(
         operation: "fetch from \(remote.host)", reason: "the reference is not a commit")
     }

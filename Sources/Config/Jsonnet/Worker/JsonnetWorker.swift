@@ -124,7 +124,8 @@ public final class JsonnetWorker {
   private func copy(_ bytes: [UInt8]) -> UnsafeMutablePointer<CChar>? {
     let copy = jsonnet_realloc(machine, nil, bytes.count + 1)
     guard let copy else { return nil }
-    UnsafeMutableRawPointer(copy).copyMemory(from: bytes + [0], byteCount: bytes.count + 1)
+    let terminated: [UInt8] = bytes + [0]
+    UnsafeMutableRawPointer(copy).copyMemory(from: terminated, byteCount: terminated.count)
     return copy
   }
 }
