@@ -5,6 +5,8 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#elif defined(__aarch64__) && defined(__linux__)
+#include <sys/auxv.h>
 #endif
 
 static uint32_t table[256];
@@ -39,12 +41,27 @@ static uint32_t crc_by_sse42(uint32_t crc, const unsigned char *bytes, size_t co
   while (count--) crc = _mm_crc32_u8(crc, *bytes++);
   return crc;
 }
+#elif defined(HWCAP_CRC32)
+__attribute__((target("crc")))
+static uint32_t crc_by_armv8(uint32_t crc, const unsigned char *bytes, size_t count) {
+  while (count >= 8) {
+    uint64_t word;
+    memcpy(&word, bytes, 8);
+    crc = __builtin_arm_crc32cd(crc, word);
+    bytes += 8;
+    count -= 8;
+  }
+  while (count--) crc = __builtin_arm_crc32cb(crc, *bytes++);
+  return crc;
+}
 #endif
 
 uint32_t cchecksum_crc32c(uint32_t crc, const void *bytes, size_t count) {
   crc = ~crc;
 #if defined(__x86_64__)
   if (__builtin_cpu_supports("sse4.2")) return ~crc_by_sse42(crc, bytes, count);
+#elif defined(HWCAP_CRC32)
+  if (getauxval(AT_HWCAP) & HWCAP_CRC32) return ~crc_by_armv8(crc, bytes, count);
 #endif
   return ~crc_by_table(crc, bytes, count);
 }
