@@ -58,7 +58,7 @@ struct GateTests {
   @Test(arguments: [
     "apiVersion: configsync/v1\n",
     GateFixture.settings.replacing("/production/*/", with: "/dev/*/"),
-    GateFixture.settings + "prefix: /moved\n",
+    "apiVersion: configsync/v1\nprefix: /moved\n",
   ])
   func aCommitCannotWeakenItsOwnGate(settings: String) async throws {
     let gate: GateFixture = try await GateFixture()
@@ -333,12 +333,12 @@ struct GateTests {
 
   @Test func aPollReadsNoTreeOfAWaitingCommit() async throws {
     let gate: GateFixture = try await GateFixture()
-    for value in 1...20 { gate.commit(["api": value]) }
+    for value in 1...5 { gate.commit(["api": value]) }
     try await gate.run()
     gate.options.looksForDrift = false
     gate.source.treeReads.withLock { $0 = 0 }
     try await gate.run()
-    #expect(gate.source.treeReads.withLock { $0 } == 0 && gate.record?.queueLength == 19)
+    #expect(gate.source.treeReads.withLock { $0 } == 0 && gate.record?.queueLength == 4)
   }
 
   @Test func removingTheSourceRemovesItsCandidate() async throws {

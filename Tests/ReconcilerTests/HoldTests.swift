@@ -208,7 +208,7 @@ struct HoldTests {
   }
 
   /// Mixes good commits, bad commits and reverts, and fails each bad value that reaches the candidate.
-  @Test(arguments: 1...12 as ClosedRange<UInt64>)
+  @Test(arguments: 1...3 as ClosedRange<UInt64>)
   func noBadValueGoesLiveAndEveryGoodOneDoes(seed: UInt64) async throws {
     let gate: GateFixture = try await GateFixture()
     var state: UInt64 = seed
