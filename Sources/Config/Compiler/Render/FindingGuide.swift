@@ -248,6 +248,10 @@ public struct FindingGuide: Sendable {
     An operator ran `configsync reject` for this commit. A later commit brings its changes \
     along, unless it reverts them.
     Revert it with `configsync rollback COMMIT`, or commit a fix.
+    rollout.held
+    An earlier commit failed its rollout or was rejected, and this commit still has all of \
+    that commit's staged changes.
+    Revert or fix the earlier commit. After a false alarm, run `configsync rollout retry`.
     history.unknown
     Policies, owners or `prune` need the previous commit, but it is missing or unreadable, or \
     none of the last 50 commits compiles. Commands exit with 2, and the reconciler retries.
