@@ -68,6 +68,8 @@ struct MonitoredFleet {
           commit: MonitoredFleet.commit($0), subject: "", author: "", folders: $1)
       }, settings: settings, startedAt: "")
     record.candidateKeys = changes.joined().count
+    // The monitor's lease must differ from those of the instances.
+    target.state.withLock { $0.lastLease = 1_000 }
     target.put(ReservedKeys.head(of: "acme"), MonitoredFleet.base.text)
     for folder in changes.joined() { target.put(CandidateKeys.prefix + folder + "version", "+2") }
     try put(record, at: ReservedKeys.rollout(of: "acme"))
