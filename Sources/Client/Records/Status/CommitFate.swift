@@ -18,7 +18,7 @@ package enum CommitFate: Hashable, Sendable {
   case staged(RolloutStatus)
   /// The commit waits behind a rollout.
   case queued
-  /// One source has applied the commit. Another one, in the same repository, has no record of it: the
+  /// A source has applied the commit. Another one, in the same repository, has no record of it: the
   /// commit doesn't change that source, or has not reached it yet.
   case undecided(source: String)
   /// The commit's rollout has failed.
