@@ -11,7 +11,8 @@ bad=$head
 eventually phase_is failed
 
 AUTHOR=Grace propose v2 production/web
-eventually says 1 rollout.held configsync wait --revision "$head" --timeout 5
+eventually is_held "$head"
+says 1 refused configsync wait --revision "$head" --timeout 5
 has /production/web/version v1
 same "$(have_seen v2)" ''
 
@@ -19,7 +20,8 @@ same "$(have_seen v2)" ''
 stop daemon
 start_daemon
 propose v3 production/web
-eventually says 1 rollout.held configsync wait --revision "$head" --timeout 5
+eventually is_held "$head"
+says 1 refused configsync wait --revision "$head" --timeout 5
 
 revert "$bad"
 goes_live

@@ -196,6 +196,11 @@ record() { etcdctl get "/.configsync/sources/${SOURCE:-acme}/rollout" --print-va
 record_is() { same "$(record "$1")" "$2"; } # EXPRESSION VALUE
 phase_is() { record_is .phase "$1" && { (($# == 1)) || record_is .step "$2"; }; } # PHASE [STEP]
 
+# Checks that a commit was refused because it contains the change of a failed one.
+is_held() { # COMMIT
+  same "$(etcdctl get "/.configsync/sources/${SOURCE:-acme}/refused/$1" --print-value-only | jq -r '.findings[0].code')" rollout.held
+}
+
 # Checks that the store has no candidate, selection or trial marker.
 is_clean() {
   local candidates markers
