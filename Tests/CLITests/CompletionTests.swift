@@ -22,7 +22,7 @@ struct CompletionTests {
 
   @Test(arguments: [
     ("memb", "member"), ("member pro", "promote"), ("get --ser", "--serializable"),
-    ("get -o y", "yaml"), ("help roll", "rollback"), ("render --format tom", "toml"),
+    ("get -o y", "yaml"), ("help rollb", "rollback"), ("render --format tom", "toml"),
   ])
   func fixedWords(line: String, expected: String) throws {
     let request: CompletionRequest = try request("configsync " + line)
