@@ -1,5 +1,6 @@
 package import ConfigModel
 import StoreModel
+import Synchronization
 
 extension SourceReconciler {
   /// Carries the rollouts that a single run has left to their end, and applies the commits that pass.
@@ -22,8 +23,9 @@ extension SourceReconciler {
     options.looksForDrift = false
     let doorbell: Doorbell = Doorbell()
     let supervisor: RolloutSupervisor = RolloutSupervisor(self, ringing: doorbell)
-    // The reads below report a store that keeps failing.
-    async let _: Void = supervisor.run(on: clock) { _ in }
+    // The reads below report an outage, but not a store that refuses the monitor's writes.
+    let refusal: MonitorRefusal = MonitorRefusal()
+    async let _: Void = supervisor.run(on: clock) { refusal.note($0) }
     var report: ReconcileReport = first
     var failures: Int = 0
     var lastRun: Duration = self.clock.uptime()
@@ -54,6 +56,7 @@ extension SourceReconciler {
       }
       isRung = await !doorbell.wait(atMost: MonitorLimits.retryPause, on: clock).isEmpty
       try Task.checkCancellation()
+      try refusal.check()
     }
   }
 
@@ -74,6 +77,22 @@ extension SourceReconciler {
     case .target(let failure): failure.kind != .refused
     default: (error as? StoreFailure).map { $0.kind != .refused } ?? false
     }
+  }
+}
+
+/// A refusal by the store that no further poll of the monitor can overcome.
+private final class MonitorRefusal: Sendable {
+  private let failure: Mutex<StoreFailure?> = Mutex(nil)
+
+  func note(_ error: any Error) {
+    // After an expired lease, the rollout starts again.
+    guard let found = error as? StoreFailure, found.kind == .refused, found.cause != .leaseNotFound
+    else { return }
+    failure.withLock { $0 = found }
+  }
+
+  func check() throws {
+    if let found: StoreFailure = failure.withLock({ $0 }) { throw ReconcileError.target(found) }
   }
 }
 
