@@ -7,6 +7,23 @@ import Testing
 
 /// Tests of staging, batches, promotion and withdrawal.
 struct GateTests {
+  @Test func aForegroundRolloutEndsIfTheStoreRefusesTheMonitor() async throws {
+    let gate: GateFixture = try await GateFixture()
+    try gate.addConsumer("api-1", of: "/production/api/")
+    gate.commit(["api": 1])
+    let first: ReconcileReport = try await gate.run()
+    gate.target.state.withLock { $0.maximumOperations = 0 }
+    do {
+      _ = try await gate.reconciler.finishRollouts(
+        after: first, gate.options, on: ContinuousClock(), progress: { _, _ in },
+        finished: { _, _ in })
+      Issue.record("the rollout ended without an error")
+    } catch ReconcileError.target(let failure) {
+      #expect(failure.cause == .tooManyOperations)
+    }
+    #expect(gate.live == "0 0 0")
+  }
+
   @Test func aStagedCommitGoesLiveOnlyAfterItHasPassed() async throws {
     let gate: GateFixture = try await GateFixture()
     #expect(gate.live == "0 0 0" && gate.record == nil, "the first sync is not staged")
