@@ -3,9 +3,10 @@ SHELL := /bin/bash
 SWIFT_FILES = $(shell git ls-files -co --exclude-standard '*.swift' | grep -v '^Sources/Shared/EtcdProtos/')
 # Swift's own libraries are linked in: the program runs where there is no Swift, and calls to them take no detour.
 # With a section for each function, and with none kept for being public, the linker can drop those that nothing calls.
-RELEASE := swift build -c release --static-swift-stdlib \
+RELEASE_FLAGS := -c release --static-swift-stdlib \
 	-Xcc -ffunction-sections -Xcc -fdata-sections \
 	-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link
+RELEASE := swift build $(RELEASE_FLAGS)
 # Clang writes no index for editors, which takes a quarter of its time for BoringSSL. SwiftPM's own switch for that
 # breaks the discovery of tests.
 export CCC_OVERRIDE_OPTIONS := \#X-index-store-path
@@ -16,7 +17,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image installs production upgrade test scenario debian check demo bench soak daemon-history vault-expiry record-costs round-trip file-flags certificates sso forges rollouts rollout-fleet kubernetes failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image arm64 installs production upgrade test scenario debian check demo bench soak daemon-history vault-expiry record-costs round-trip file-flags certificates sso forges rollouts rollout-fleet kubernetes failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -40,6 +41,14 @@ package: release
 image: release
 	@Scripts/setup.sh --build buildah mmdebstrap
 	@Packaging/image.sh
+
+# Cross-compiles the binary, package and image for arm64, and tests them under QEMU. Needs root.
+arm64:
+	@Scripts/setup.sh --build buildah mmdebstrap qemu-user-static iproute2 etcd-client
+	@Packaging/arm64.sh $(RELEASE_FLAGS)
+	@ARCHITECTURE=arm64 Packaging/image.sh
+	@Tests/Installs/image.sh
+	@Tests/Installs/arm64.sh
 
 # Installs the package in new roots of Debian, and runs the image. Needs root.
 installs: package image

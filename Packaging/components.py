@@ -67,9 +67,11 @@ def debian_package(file: str) -> Component:
 
 def swift_runtime(folder: Path) -> Iterator[Component]:
     """Yields Swift's own libraries, and the ICU in them."""
-    compiler = json.loads(output("swiftc", "-print-target-info"))["compilerVersion"]
-    notices = [folder.parents[2] / "share/swift/LICENSE.txt"]
-    version = re.findall(r"version (\S+)", compiler)[0]
+    interface = next((folder / "Swift.swiftmodule").glob("*.swiftinterface")).read_text()
+    version = re.findall(r"Swift version (\S+)", interface)[0]
+    # The second place is that of Debian's package.
+    places = ["share/swift/LICENSE.txt", "../../share/doc/swiftlang/copyright"]
+    notices = [next(file for name in places if (file := folder.parents[2] / name).exists())]
     yield Component("Swift runtime and Foundation", version, "pkg:generic/swift", notices)
     header = (folder.parent / "_foundation_unicode/uvernum.h").read_text()
     version = re.findall(r'define U_ICU_VERSION "(.+)"', header)[0]

@@ -8,6 +8,7 @@ each item, the names, and the contents. Offsets count from the header's end. Deb
 read one with as many names as Foundation's.
 """
 
+import os
 import re
 import struct
 import subprocess
@@ -66,7 +67,8 @@ def main() -> None:
         run("objcopy", "-O", "binary", "-j", ".rodata*", MEMBER, "whole")
         Path(folder, "kept").write_bytes(reduced(Path(folder, "whole").read_bytes()))
         source = f'.section .rodata\n.balign 16\n.globl {symbol}\n{symbol}: .incbin "kept"\n'
-        run("clang", "-x", "assembler", "-c", "-o", target, "-", text=source)
+        compiler = os.environ.get("CC", "clang").split()
+        run(*compiler, "-x", "assembler", "-c", "-o", target, "-", text=source)
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 # Builds the Dockerfile into dist/, without an engine and without a registry. Needs root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-architecture=$(dpkg --print-architecture)
+architecture=${ARCHITECTURE:-$(dpkg --print-architecture)}
 version=$(jq -r .metadata.component.version "dist/configsync-linux-$architecture.cdx.json")
 work=$(mktemp -d)
 trap 'rm -rf --one-file-system "$work"' EXIT
@@ -10,14 +10,15 @@ buildah() { command buildah --root "$work/images" --runroot "$work/run" --storag
 
 slim=('--dpkgopt=path-exclude=/usr/share/'{doc,info,locale,man}'/*' '--dpkgopt=path-include=/usr/share/doc/*/copyright')
 # shellcheck disable=SC2016  # The hook's shell replaces $1.
-Packaging/debian-root.sh bookworm "$work/base.tar" "${slim[@]}" --customize-hook='rm -f "$1"/etc/hostname "$1"/etc/resolv.conf'
+Packaging/debian-root.sh bookworm "$work/base.tar" "${slim[@]}" --architectures="$architecture" \
+  --customize-hook='rm -f "$1"/etc/hostname "$1"/etc/resolv.conf'
 base=$(buildah from scratch)
 buildah add --quiet "$base" "$work/base.tar" /
-buildah config --env PATH=/usr/sbin:/usr/bin "$base"
+buildah config --arch "$architecture" --env PATH=/usr/sbin:/usr/bin "$base"
 buildah commit --quiet --rm "$base" base >/dev/null
 
 name=localhost/configsync:$version
-buildah bud --quiet --isolation chroot --format docker --pull-never --build-arg BASE=localhost/base \
+buildah bud --quiet --isolation chroot --format docker --pull-never --arch "$architecture" --build-arg BASE=localhost/base \
   --build-arg "TARGETARCH=$architecture" --label "org.opencontainers.image.version=$version" -t "$name" \
   -f Packaging/Dockerfile . >/dev/null
 file=dist/configsync_${version}_$architecture

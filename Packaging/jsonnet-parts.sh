@@ -14,7 +14,7 @@ if [ ! -e "$home/ready" ]; then
   { "${apt[@]}" update && "${apt[@]}" source "jsonnet=$version"; } >apt.log 2>&1 || { cat apt.log >&2 && false; }
   parts=$(echo jsonnet-*/third_party)
   yaml=$parts/rapidyaml/rapidyaml
-  g++ -c -O2 -w -fPIC -fstack-protector-strong -std=c++11 -I "$yaml/src" -I "$yaml/ext/c4core/src" \
+  "${CXX:-g++}" -c -O2 -w -fPIC -fstack-protector-strong -std=c++11 -I "$yaml/src" -I "$yaml/ext/c4core/src" \
     "$parts/md5/md5.cpp" "$yaml"/src/c4/yml/*.cpp "$yaml"/ext/c4core/src/c4/*.cpp
   touch ready
 fi

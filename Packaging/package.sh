@@ -2,7 +2,8 @@
 # Writes dist/configsync_VERSION_ARCHITECTURE.deb from the program of `make release`, and checks it with lintian.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-program=$PWD/dist/configsync-linux-$(dpkg --print-architecture)
+architecture=${ARCHITECTURE:-$(dpkg --print-architecture)}
+program=$PWD/dist/configsync-linux-$architecture
 version=$(jq -r .metadata.component.version "$program.cdx.json")
 maintainer=${MAINTAINER:-$(git log -1 --format='%cn <%ce>')}
 work=$(mktemp -d)
@@ -22,7 +23,7 @@ sed -i "1a Maintainer: $maintainer" "$source/debian/control"
 printf 'configsync (%s) stable; urgency=medium\n\n  * Build of commit %s.\n\n -- %s  %s\n' \
   "$version" "$(git rev-parse HEAD)" "$maintainer" "$(git log -1 --format=%cD)" >"$source/debian/changelog"
 
-(cd "$source" && dpkg-buildpackage --build=binary --no-sign >/dev/null)
+(cd "$source" && dpkg-buildpackage --host-arch "$architecture" --build=binary --no-sign >/dev/null)
 cp "$work"/*.deb dist/
 lintian --allow-root --fail-on error,warning "$work"/*.deb
 Packaging/checksums.sh

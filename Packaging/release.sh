@@ -1,23 +1,34 @@
 #!/usr/bin/env bash
 # Links the objects of a release build into one program that needs only the libraries of C and C++, and writes it to
 # dist/ with its debug symbols, notices, SBOM and checksums. decisions/0023-release.md has the reasons.
+# arm64.sh sets ARCHITECTURE, and SWIFT_RUNTIME to the directory of that architecture's static libraries.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 work=$PWD/.build/packaging
 rm -rf "$work" dist
 mkdir -p "$work/static" dist
-runtime=$(swiftc -print-target-info -static-stdlib | jq -r '.paths.runtimeLibraryPaths[0]')
+architecture=${ARCHITECTURE:-$(dpkg --print-architecture)}
+triplet=$(dpkg-architecture -a"$architecture" -qDEB_HOST_GNU_TYPE 2>/dev/null)
+export CC="clang --target=$triplet" CXX=$triplet-g++
+own_runtime=$(swiftc -print-target-info -static-stdlib | jq -r '.paths.runtimeLibraryPaths[0]')
+runtime=${SWIFT_RUNTIME:-$own_runtime}
 # GNU's objcopy drops the segment that makes lld's relocations read-only.
-objcopy=$runtime/../../../bin/llvm-objcopy
-program=dist/configsync-linux-$(dpkg --print-architecture)
+objcopy=$own_runtime/../../../bin/llvm-objcopy
+program=dist/configsync-linux-$architecture
 
 commit=$(git describe --always --dirty --abbrev=12 --exclude '*')
-printf 'const char configsync_commit[] = "%s";\n' "$commit" | clang -xc -c -fPIC -o "$work/commit.o" -
+printf 'const char configsync_commit[] = "%s";\n' "$commit" | $CC -xc -c -fPIC -o "$work/commit.o" -
 Packaging/icu_data.py "$runtime/lib_FoundationICU.a" "$work/icu.o"
 
+cross=()
+if [ "$runtime" != "$own_runtime" ]; then
+  $CC -c -O2 -fPIC -Wall -Werror -o "$work/compat.o" Packaging/glibc_compat.c
+  cross=(-target "${triplet/-/-unknown-}" -resource-dir "$(dirname "$runtime")")
+fi
+
 libraries=(nghttp2 yaml sqlite3 z crypt jemalloc)
-if [[ $(pkg-config --modversion libgit2) = 1.5.* ]]; then
-  clang -c -fPIC -Wall -Werror -o "$work/offline.o" Packaging/libgit2_offline.c
+if [[ $("$triplet-pkg-config" --modversion libgit2) = 1.5.* ]]; then
+  $CC -c -fPIC -Wall -Werror -o "$work/offline.o" Packaging/libgit2_offline.c
   parts=$(Packaging/jsonnet-parts.sh)
   cp "$parts"/*.o "$work"
   libraries+=(jsonnet git2 http_parser pcre2-8 mbedcrypto)
@@ -25,7 +36,7 @@ else
   echo "release: this is not Debian 12, so the program needs this system's libgit2, libjsonnet and glibc" >&2
 fi
 for name in "${libraries[@]}"; do
-  archive=$(realpath -e "$(clang -print-file-name="lib${name/jemalloc/jemalloc_pic}.a")")
+  archive=$(realpath -e "$($CC -print-file-name="lib${name/jemalloc/jemalloc_pic}.a")")
   ln -s "$archive" "$work/static/lib$name.a"
 done
 # The linker hides the symbols of archives, so the object with `malloc` is linked by itself.
@@ -46,8 +57,8 @@ grep -vE "$sparse|\.swift\.o" $objects | xargs ar qc "$work/whole.a"
 linker=(--defsym=main=configsync_main --gc-sections --no-export-dynamic --icf=safe -O2 --as-needed --build-id=sha1
   -zpack-relative-relocs -zrelro -znow -znoexecstack -znostart-stop-gc)
 printf '%s\n' "${linker[@]}" --whole-archive "$work/whole.a" --no-whole-archive "$work/sparse.a" >"$work/linker"
-swiftc -static-stdlib -use-ld=lld -no-toolchain-stdlib-rpath -o "$work/configsync" -L "$work/static" "$work"/{*.o,lib*.a} \
-  -Xclang-linker "-Wl,@$work/linker" "@$work/autolink" "${libraries[@]/#/-l}"
+swiftc "${cross[@]}" -static-stdlib -use-ld=lld -no-toolchain-stdlib-rpath -o "$work/configsync" -L "$work/static" \
+  "$work"/{*.o,lib*.a} -Xclang-linker "-Wl,@$work/linker" "@$work/autolink" "${libraries[@]/#/-l}"
 for name in "${libraries[@]}"; do
   if readelf -d "$work/configsync" | grep "NEEDED.*lib${name}[-.]"; then exit 1; fi
 done
