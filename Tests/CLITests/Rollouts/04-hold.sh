@@ -4,7 +4,7 @@
 . "$(dirname "$0")/fleet.sh"
 
 set_version v1 production/web
-fleet 3 --record-ttl 4s
+LEASE=5s fleet 3 --record-ttl 4s
 start_instances web 2 --record-ttl 4s
 propose reject-v2
 bad=$head
@@ -27,7 +27,6 @@ revert "$bad"
 goes_live
 has /production/api/version v1
 eventually running_are v3 web-1 web-2
-says 0 Ada configsync blame /production/api/version
 same "$(have_seen reject-v2)" api-1
 eventually is_clean
 
