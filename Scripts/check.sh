@@ -12,7 +12,7 @@ for tool in "$ruff" "$mypy" .build-check/bin/biome shellcheck tsc; do
   }
 done
 
-swift format lint --strict --configuration .swift-format "$@"
+swift format lint --strict --parallel --configuration .swift-format "$@"
 
 mapfile -t python < <(git ls-files -co --exclude-standard '*.py')
 "$ruff" check --config Scripts/pyproject.toml --quiet "${python[@]}"
