@@ -306,6 +306,17 @@ private let web: String = "/production/web/"
       ])
   }
 
+  @Test func theBaselineHasOlderInstancesAndThoseThatShareAName() async throws {
+    var fleet: Fleet = try Fleet(count: 1) { $0.checks = ["errors"] }
+    try fleet.start(2) { $0.canary?.name = "i1" }
+    try fleet.start(3) {
+      $0.instance = "old:4711"
+      $0.canary = nil
+    }
+    try await fleet.settle()
+    #expect(fleet.requests.map(\.baseline) == [["i1", "old"]])
+  }
+
   @Test func readsOnceMoreAfterTheBake() async throws {
     var fleet: Fleet = try fleet()
     try await fleet.run(seconds: 9)

@@ -102,16 +102,15 @@ extension CanaryCensus {
 
   /// Returns a request of each check for each staged folder that has a selected instance.
   ///
-  /// Only instances that run the candidate are named as canaries. A name that a canary shares is no baseline.
+  /// Only instances that run the candidate are named as canaries. The baseline has all unselected instances,
+  /// even older ones, since a check is skipped if it is empty.
   var checkRequests: [CheckRequest] {
     guard !rollout.settings.checks.isEmpty else { return [] }
     return rollout.commits.flatMap(\.folders).flatMap { folder -> [CheckRequest] in
       let instances: [Instance] = instances(of: folder)
-      let selected: Set<String> = Set(instances.filter(\.isSelected).compactMap(\.profile?.name))
-      guard !selected.isEmpty else { return [] }
+      guard instances.contains(where: \.isSelected) else { return [] }
       let canaries: Set<String> = Set(instances.filter(\.hasAccepted).compactMap(\.profile?.name))
-      let baseline: Set<String> = Set(instances.compactMap(\.record.canary?.name))
-        .subtracting(selected)
+      let baseline: Set<String> = Set(instances.filter { !$0.isSelected }.map(\.name))
       return rollout.settings.checks.map {
         CheckRequest(
           name: $0, folder: folder, canaries: canaries.sorted(), baseline: baseline.sorted())
@@ -172,6 +171,9 @@ extension CanaryCensus {
 }
 
 extension CanaryCensus.Instance {
+  /// The name that checks match. An instance without a profile is named `HOST:PID` by default.
+  var name: String { record.canary?.name ?? record.instance.replacing(/:[0-9]+$/, with: "") }
+
   var leaseSeconds: Int {
     min(MonitorLimits.longestLeaseSeconds, max(1, profile?.leaseSeconds ?? 1))
   }
