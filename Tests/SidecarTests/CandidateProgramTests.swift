@@ -44,10 +44,10 @@ struct CandidateProgramTests {
     #expect(state.recovery == .fallBack(to: isPromoted ? candidate : live))
   }
 
-  @Test mutating func onlyAFailureWithTheCandidateCountsAgainstIt() {
+  @Test mutating func onlyAnUnrequestedExitWithTheCandidateCountsAgainstIt() {
     #expect(!state.blamesCandidate(forExit: 1))
     _ = state.note(.ready, ofCandidate: candidate)
-    #expect([0, 1, 130, 137, 143].filter { state.blamesCandidate(forExit: $0) } == [1, 137])
+    #expect([0, 1, 130, 137, 143].filter { state.blamesCandidate(forExit: $0) } == [0, 1, 137])
     state.keep(live: candidate)
     #expect(!state.blamesCandidate(forExit: 1))
   }

@@ -126,9 +126,10 @@ struct ReloadState {
   }
 
   /// Returns true if an exit that no signal to `exec` has asked for counts against the candidate.
+  ///
+  /// Exit code 0 counts, too. Otherwise the next instance would replace this canary, and so on through the fleet.
   func blamesCandidate(forExit status: Int32) -> Bool {
-    guard hasCandidate, ![SIGINT, SIGTERM].contains(status - 128) else { return false }
-    return status != 0 || settings.readiness.check != nil || settings.stagger != nil
+    hasCandidate && ![SIGINT, SIGTERM].contains(status - 128)
   }
 
   /// Notes that the consumer has finished its start, with or without its cache.
