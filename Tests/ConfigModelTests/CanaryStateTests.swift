@@ -119,8 +119,8 @@ struct CanaryStateTests {
     try begin([prefix()])
     state.accept()
     var baked: CanaryState.Prefix = try prefix()
-    baked.selection?.bakedStep = 1
+    baked.selection?.rollCall = 1
     state.observe([baked])
-    #expect(state.report?.verdict == .accepted && state.report?.bakedStep == 1)
+    #expect(state.report?.verdict == .accepted && state.report?.rollCall == 1)
   }
 }

@@ -173,6 +173,32 @@ private let web: String = "/production/web/"
     #expect(try fleet.record.phase == .passed)
   }
 
+  @Test func aCandidateThatEndsEachCanaryCleanlyReachesOnlyThree() async throws {
+    var fleet: Fleet = try Fleet()
+    for lease: Int64 in 1...3 {
+      try await fleet.run(seconds: 1)
+      #expect(try fleet.canaries == [lease])
+      fleet.exit(lease)
+    }
+    try await fleet.settle()
+    #expect(try fleet.record.failure?.signal == .crashed)
+    #expect(try fleet.record.reason?.hasPrefix("3 canaries of /production/api/ exited") == true)
+    #expect(try fleet.canaries.isEmpty)
+  }
+
+  @Test func aDeploymentThatReplacesEveryCanaryFailsNothing() async throws {
+    var fleet: Fleet = try Fleet(steps: [Fleet.step(1, bake: 30)])
+    for first: Int64 in [1, 4, 7] {
+      try await fleet.run(seconds: Fleet.leaseSeconds)
+      for lease: Int64 in first..<first + 3 {
+        fleet.exit(lease)
+        try await fleet.run(seconds: 1)
+      }
+    }
+    try await fleet.run(seconds: 10)
+    #expect(try fleet.record.phase == .passed)
+  }
+
   @Test func aDeadCanaryWhoseLeaseWasExtendedPassesNothing() async throws {
     var fleet: Fleet = try Fleet(steps: [Fleet.step(1)], count: 1)
     try await fleet.settle()

@@ -35,14 +35,14 @@ package struct CandidateReport: Hashable, Sendable, Codable {
   package var verdict: Verdict
   /// The reason for a rejection, on one line and without secrets.
   package var reason: String?
-  /// The latest `Selection.bakedStep` that the instance has seen.
-  package var bakedStep: Int?
+  /// The latest `Selection.rollCall` that the instance has seen.
+  package var rollCall: Int?
 
   package init(of selection: Selection, verdict: Verdict, reason: String? = nil) {
     source = selection.source
     attempt = selection.attempt
     commit = selection.commit
-    bakedStep = selection.bakedStep
+    rollCall = selection.rollCall
     self.verdict = verdict
     self.reason = reason
   }

@@ -51,9 +51,9 @@ package struct Selection: Hashable, Sendable, Codable {
   package var entries: [Entry]
   /// Time without contact to the cluster after which a canary drops the candidate.
   package var ttlSeconds: Int
-  /// The current step once its bake is over; nil until then. Canaries repeat it in their reports, which
-  /// proves that they outlived the bake. A record alone does not: a new leader extends every lease.
-  package var bakedStep: Int?
+  /// A number that canaries repeat in their reports, which proves that they were alive after it was written;
+  /// nil before the first call. A record alone does not prove that: a new leader extends every lease.
+  package var rollCall: Int?
 
   package init(
     source: String, attempt: Int64, commit: CommitID, step: Int, entries: [Entry], ttlSeconds: Int

@@ -92,7 +92,7 @@ struct CanaryCensus {
         source: source, attempt: rollout.attempt, commit: group.commit ?? rollout.base,
         step: rollout.step, entries: group.entries.map(\.entry),
         ttlSeconds: ttlSeconds)
-      selection.bakedStep = rollCall == 0 ? nil : rollCall
+      selection.rollCall = rollCall == 0 ? nil : rollCall
       return (group.prefix, selection)
     }
   }

@@ -22,6 +22,8 @@ enum MonitorLimits {
   static let checkTimeout: Duration = .seconds(60)
   /// Consecutive readings above `max` that fail a rollout.
   static let strikes: Int = 3
+  /// Early exits that are tolerated for each canary of a prefix, as in a deployment. One more fails the rollout.
+  static let earlyExitsPerCanary: Int = 2
   /// Checks that are evaluated at the same time. The others wait.
   static let concurrentChecks: Int = 16
   /// Selections or markers in one transaction, which stays below etcd's default of 128 operations.

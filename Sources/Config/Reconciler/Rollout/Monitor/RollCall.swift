@@ -53,7 +53,7 @@ struct RollCall: Sendable {
 
 extension CanaryCensus.Instance {
   fileprivate func repeats(_ number: Int?) -> Bool {
-    guard let number, let repeated: Int = report?.bakedStep else { return false }
+    guard let number, let repeated: Int = report?.rollCall else { return false }
     return repeated >= number
   }
 }

@@ -50,6 +50,7 @@ struct RolloutState: Sendable {
   /// The time at which the bake was first seen to be over.
   private var bakedAt: Duration?
   private var rollCall: RollCall = RollCall()
+  private var earlyExits: EarlyExits = EarlyExits()
   private var lastWrite: Duration?
 
   init(_ options: RolloutOptions) {
@@ -80,7 +81,8 @@ struct RolloutState: Sendable {
     var next: RolloutRecord = stored
     next.prefixes = census.counts
     next.checks = checks.readings
-    let faults: [RolloutFault] = census.faults + checks.faults(of: stored)
+    let faults: [RolloutFault] =
+      census.faults + earlyExits.observe(census, at: seen.end) + checks.faults(of: stored)
     for commit in stored.commits {
       if let fault = faults.first(where: { $0.failure.commit == commit.commit }) {
         return try fail(next, because: fault, seen)
@@ -123,6 +125,7 @@ struct RolloutState: Sendable {
     if current.attempt != stage?.attempt {
       changes = candidate.changes
       rollCall = RollCall()
+      earlyExits = EarlyExits()
     }
     if current != stage || .seconds(record.healthySeconds) > healthy.total {
       healthy = Stopwatch(total: .seconds(record.healthySeconds))
