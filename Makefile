@@ -17,7 +17,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image arm64 installs production upgrade test scenario debian check demo bench soak daemon-history vault-expiry record-costs round-trip file-flags certificates sso forges rollouts rollout-fleet kubernetes failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image arm64 installs production upgrade test scenario debian check demo bench soak daemon-history vault-expiry record-costs round-trip file-flags certificates sso forges rollouts rollout-fleet fleet kubernetes failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -150,6 +150,11 @@ rollouts: setup $(if $(PROGRAM),,build)
 rollout-fleet: setup
 	$(RELEASE) --product configsync
 	@Tests/Benchmarks/rollouts.py
+
+# One member with 9,000 watch connections, beside etcd: its put rate, and the time until a commit has reached them all.
+fleet: setup
+	$(RELEASE) --product configsync
+	@Tests/Benchmarks/fleet.py
 
 # Generated certificates must get the same verdicts from etcd and from configsync. `make test` has a short form.
 certificates: setup build

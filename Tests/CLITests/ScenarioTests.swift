@@ -141,7 +141,7 @@ private func run(_ scenario: String) async throws {
 }
 
 @Suite(.serialized) struct MemberScenarioTests {
-  @Test(arguments: ["lost-disk", "second-bootstrap", "auto-join", "issuers"])
+  @Test(arguments: ["lost-disk", "second-bootstrap", "auto-join", "issuers", "connections"])
   func alone(_ name: String) async throws { try await run("Members/" + name) }
 }
 

@@ -77,10 +77,12 @@ final class Applier: Sendable {
   private static let fewWatches = 1_000
 
   /// Submits entries, and returns a job if the caller can apply them itself quickly and without
-  /// blocking: a single small put, few watches, and a database that is not far behind. If it returns nil, the
+  /// blocking: a single small put, few watches of its key, and a database that is not far behind. If it returns nil, the
   /// worker's thread applies them.
   func applyForCaller(_ entries: [Entry]) -> CallerJob? {
-    guard entries.count == 1, entries[0].isSmallPut, hub.watches <= Applier.fewWatches,
+    guard entries.count == 1, entries[0].kind == .command,
+      Command.isSmallPut(
+        entries[0].payload, where: { hub.recipients(of: $0) <= Applier.fewWatches }),
       store.isOpen
     else {
       submit(.apply(entries))
@@ -96,9 +98,6 @@ final class Applier: Sendable {
 }
 
 extension Entry {
-  /// True for a put that costs little to apply.
-  fileprivate var isSmallPut: Bool { kind == .command && Command.isSmallPut(payload) }
-
   var isIntegrityCheck: Bool {
     kind == .command && Command.isIntegrityCheck(payload)
   }

@@ -38,16 +38,24 @@ struct EventResponses {
     _ history: EventHistory, _ delivery: WatchRequest.Delivery
   ) throws -> Last {
     if let last, last.delivery == delivery, last.history == history { return last }
-    let events = history.batches.flatMap(\.events)
-    let parts = delivery == .fragments ? EventResponses.fragments(of: events) : [events]
     // With the last part, the client has all events up to this revision and can continue after it.
     // etcd sends the store's current revision, which may lie further ahead.
     let new = Last(
       history: history, delivery: delivery,
       header: header(history.through.rawValue),
-      parts: try parts.map(encoder.encode))
+      parts: try parts(of: history, delivery))
     last = new
     return new
+  }
+
+  private func parts(of history: EventHistory, _ delivery: WatchRequest.Delivery) throws
+    -> [[UInt8]]
+  {
+    var events: [KeyEvent] { history.batches.flatMap(\.events) }
+    if delivery == .fragments, history.byteCount > WatchLimits.togetherBytes {
+      return try EventResponses.fragments(of: events).map(encoder.encode)
+    }
+    return [try history.encoding?.bytes { try encoder.encode(events) } ?? encoder.encode(events)]
   }
 
   /// Splits events into parts of at most `WatchLimits.togetherBytes`; a larger event is a part of

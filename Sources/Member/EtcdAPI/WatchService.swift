@@ -9,6 +9,9 @@ import SwiftProtobuf
 struct WatchService: Sendable {
   /// Size up to which ready responses are sent together.
   private static let togetherBytes = 64 << 10
+  /// Size of the events, and number of deliveries, up to which they are encoded on the event loop.
+  private static let lightBytes: Int = 64 << 10
+  private static let lightDeliveries: Int = 256
 
   let base: ServiceBase
   private let encoder = EventEncoder()
@@ -31,7 +34,8 @@ struct WatchService: Sendable {
       base.shares?.end(stream, of: user)
     }
     try await withThrowingTaskGroup(of: Bool.self) { group in
-      group.addTask {
+      // On the connection's event loop, a change reaches thousands of streams without a thread switch for each.
+      group.addTask(executorPreference: writer.executor) {
         try await deliver(from: stream, to: writer, WatchPermits(session: session))
         try await session.checkNotLockedOut()
         return true
@@ -69,24 +73,48 @@ struct WatchService: Sendable {
 
   /// Sends what the watches are to be told, until the stream is closed.
   private func deliver(
-    from stream: WatchStream, to writer: GRPCResponseWriter, _ permits: consuming WatchPermits
+    from stream: WatchStream, to writer: GRPCResponseWriter, _ permits: WatchPermits
   ) async throws {
-    while let deliveries = try await stream.next() {
-      var events = EventResponses(encoder: encoder, header: base.encodedHeader)
-      var answers: [[UInt8]] = []
-      var bytes = 0
-      for stored in deliveries {
-        guard let delivery = await permits.released(stored, of: stream) else { continue }
-        for answer in try encode(delivery, &events, &permits) {
-          answers.append(answer)
-          bytes += answer.count
-        }
-        guard bytes >= WatchService.togetherBytes else { continue }
-        try await writer.send(all: answers)
-        (answers, bytes) = ([], 0)
+    var permits: WatchPermits = permits
+    let read: WatchStream.Reader = { read in try await offEventLoop { try read() } }
+    while let deliveries = try await stream.next(readingWith: read) {
+      if WatchService.isLight(deliveries) {
+        try await send(deliveries, of: stream, to: writer, &permits)
+        continue
       }
-      try await writer.send(all: answers)
+      permits = try await offEventLoop { [permits] in
+        var permits: WatchPermits = permits
+        try await send(deliveries, of: stream, to: writer, &permits)
+        return permits
+      }
     }
+  }
+
+  private static func isLight(_ deliveries: [WatchDelivery]) -> Bool {
+    guard deliveries.count <= lightDeliveries else { return false }
+    var bytes: Int = 0
+    for case .events(_, let history, _) in deliveries { bytes += history.byteCount }
+    return bytes <= lightBytes
+  }
+
+  private func send(
+    _ deliveries: [WatchDelivery], of stream: WatchStream, to writer: GRPCResponseWriter,
+    _ permits: inout WatchPermits
+  ) async throws {
+    var events = EventResponses(encoder: encoder, header: base.encodedHeader)
+    var answers: [[UInt8]] = []
+    var bytes = 0
+    for stored in deliveries {
+      guard let delivery = await permits.released(stored, of: stream) else { continue }
+      for answer in try encode(delivery, &events, &permits) {
+        answers.append(answer)
+        bytes += answer.count
+      }
+      guard bytes >= WatchService.togetherBytes else { continue }
+      try await writer.send(all: answers)
+      (answers, bytes) = ([], 0)
+    }
+    try await writer.send(all: answers)
   }
 
   private func take(

@@ -262,7 +262,8 @@ package struct ConfigSyncServer: Sendable {
     do {
       let listener = try await listen(
         at: options.clientAddresses, and: options.clientSockets, services, gateway.answer,
-        gateway.webSockets, as: identity, threads: options.clientThreads)
+        gateway.webSockets, as: identity, threads: options.clientThreads,
+        connections: options.maxClientConnections)
       return (listener, watched)
     } catch {
       try await watched?.shutDown()
@@ -273,12 +274,13 @@ package struct ConfigSyncServer: Sendable {
   private func listen(
     at addresses: [PeerAddress], and sockets: [String] = [], _ services: GRPCServices,
     _ http: @escaping HTTPHandler,
-    _ webSocket: WebSocketService? = nil, as identity: TLSIdentity?, threads: Int
+    _ webSocket: WebSocketService? = nil, as identity: TLSIdentity?, threads: Int,
+    connections: Int = GRPCLimits().connections
   ) async throws -> GRPCListener {
     try await listening(on: ConfigSyncServer.text(of: addresses, sockets)) {
       var limits = GRPCLimits()
       let descriptors = DescriptorLimit.forClients(of: DescriptorLimit.raise())
-      limits.connections = max(1, min(limits.connections, descriptors))
+      limits.connections = max(1, min(connections, descriptors))
       return try await GRPCListener(
         services: services, http: http, webSocket: webSocket,
         addresses: addresses.map { ListenAddress($0.host, $0.port, isSecure: $0.isSecure) },

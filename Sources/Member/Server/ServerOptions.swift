@@ -74,6 +74,8 @@ package struct ServerOptions: Sendable {
   package var auditLog = ""
   /// The OpenID Connect issuers whose tokens are accepted.
   package var issuers: [IssuerSetting] = []
+  /// Open connections on all client URLs together. Further ones are closed.
+  package var maxClientConnections: Int = 10_000
   /// Limits of each user at this member; 0 for none.
   package var maxUserConnections = 0
   package var maxUserWatches = 0
@@ -151,6 +153,9 @@ extension ServerOptions {
       (limits.leases, limits.requestBytes) = (maxUserLeases, maxUserRequestBytes)
       guard limits.isValid else {
         throw OptionsError("per-user limits must not be negative; 0 means unlimited")
+      }
+      guard maxClientConnections > 0 else {
+        throw OptionsError("--max-client-connections must be at least 1")
       }
       options.userLimits = limits
       options.bcryptCost = bcryptCost

@@ -88,13 +88,17 @@ extension Command {
   /// Returns true if `bytes` encode a put that reads no value and writes a small one. Such a put
   /// costs little to apply.
   ///
+  /// - Parameter isQuiet: returns false for a key whose change is expensive for another reason.
   /// - Complexity: O(1), because longer commands are not decoded.
-  package static func isSmallPut(_ bytes: [UInt8]) -> Bool {
+  package static func isSmallPut(_ bytes: [UInt8], where isQuiet: (Key) -> Bool = { _ in true })
+    -> Bool
+  {
     guard bytes.count <= smallPutBytes, let command = try? Command(decoding: bytes),
       case .put(let put) = command.action, case .set = put.value
     else { return false }
     // Replacing an archived record reads the database.
     return !put.returnsPrevious && !put.key.bytes.starts(with: ItemView.recordPrefix)
+      && isQuiet(put.key)
   }
 
   private static let smallPutBytes = 8 << 10

@@ -13,7 +13,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
 
   private let services: GRPCServices
   let limits: GRPCLimits
-  private let executor: EventLoopExecutor?
+  let executor: EventLoopExecutor?
   /// The handler of requests that are not gRPC calls; nil if they are refused.
   let http: HTTPHandler?
   let peer: PeerCertificate?
@@ -312,48 +312,8 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     }
   }
 
-  private func start(_ call: GRPCStream, _ body: @escaping GRPCMethod.Streaming) {
-    guard let loop = context?.eventLoop, let client else { return }
-    let bound = NIOLoopBound(self, eventLoop: loop)
-    let id = call.id
-    var head = GRPCCall(path: call.path, metadata: call.metadata, peer: peer, over: client)
-    head.isStreamFromGo = call.isFromGo
-    let requests = RequestQueue(limits: limits)
-    call.requests = requests
-    let writer = GRPCResponseWriter { messages in
-      let framed = GRPCMessageReader.frame(messages)
-      try await client.write { bound.value.write(framed, stream: id, $0) }
-    }
-    call.task = Task {
-      let status = await body(head, requests.stream, writer)
-      client.perform {
-        guard let call = bound.value.streams[id] else { return }
-        bound.value.finish(call, status)
-      }
-    }
-  }
-
-  private func write(
-    _ bytes: [UInt8], stream: Int32, _ continuation: CheckedContinuation<Void, any Error>
-  ) {
-    guard let call = streams[stream], call.status == nil else {
-      return continuation.resume(throwing: GRPCStatus(.cancelled, "the call has ended"))
-    }
-    send(bytes, on: call)
-    if call.outputBytes < limits.streamBufferBytes {
-      continuation.resume()
-    } else {
-      call.writers.append(continuation)
-    }
-  }
-
-  private func send(_ bytes: [UInt8], on call: GRPCStream) {
-    call.append(bytes)
-    respond(call)
-  }
-
   /// Sends what the call has appended to its output.
-  private func respond(_ call: GRPCStream) {
+  func respond(_ call: GRPCStream) {
     if !call.hasSentHeaders {
       call.hasSentHeaders = true
       session?.respond(stream: call.id, headers: GRPCFields.head, withData: true)

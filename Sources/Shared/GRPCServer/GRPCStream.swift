@@ -135,9 +135,16 @@ extension TimeAmount {
 /// The sender of a streaming call's responses.
 package struct GRPCResponseWriter: Sendable {
   private let transmit: @Sendable ([[UInt8]]) async throws -> Void
+  /// The executor of the connection's event loop, if it has one. A task that runs there sends without a
+  /// thread switch, and must never block.
+  package let executor: (any TaskExecutor)?
 
   /// - Parameter transmit: sends messages, and returns once the client is ready for more.
-  init(_ transmit: @escaping @Sendable ([[UInt8]]) async throws -> Void) {
+  init(
+    on executor: (any TaskExecutor)? = nil,
+    _ transmit: @escaping @Sendable ([[UInt8]]) async throws -> Void
+  ) {
+    self.executor = executor
     self.transmit = transmit
   }
 

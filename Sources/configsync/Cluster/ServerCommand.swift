@@ -81,6 +81,12 @@ struct ServerCommand: AsyncParsableCommand {
   @Option(help: "The database size in bytes above which writes are rejected. 0: 2 GiB.")
   var quotaBackendBytes: Int64 = environment("QUOTA_BACKEND_BYTES", 0)
 
+  @Option(
+    help: """
+      The maximum number of open client connections. The open file limit minus 256 also applies.
+      """)
+  var maxClientConnections: Int = environment("MAX_CLIENT_CONNECTIONS", 10_000)
+
   @Option(help: "The token type: 'simple' or 'jwt,sign-method=ES256,priv-key=FILE,ttl=5m'.")
   var authToken = environment("AUTH_TOKEN", "simple")
 
@@ -189,6 +195,7 @@ struct ServerCommand: AsyncParsableCommand {
       _ = try options.encryption()
     }
     options.issuers = try issuer.settings()
+    options.maxClientConnections = maxClientConnections
     options.maxUserConnections = limits.maxUserConnections
     options.maxUserWatches = limits.maxUserWatches
     options.maxUserLeases = limits.maxUserLeases

@@ -3,13 +3,41 @@ import GRDB
 /// The events of consecutive revisions. A revision is either complete or missing.
 package struct EventHistory: Hashable, Sendable {
   /// The events by revision, ascending. A revision without an event in the range has no batch.
-  package var batches: [EventBatch]
+  package var batches: [EventBatch] {
+    // Decrypted values must never reach another caller through the shared bytes.
+    didSet { encoding = nil }
+  }
   /// The first revision that was not read yet. All events before it are in `batches` or were read
   /// earlier.
   package var next: Revision
+  /// The encoding that all unchanged copies share; nil if the events are for one watch.
+  package private(set) var encoding: SharedEncoding?
+
+  init(batches: [EventBatch], next: Revision) {
+    self.batches = batches
+    self.next = next
+  }
+
+  /// Creates the history of one revision for many watches.
+  init(sharing batch: EventBatch) {
+    self.init(batches: [batch], next: batch.revision.next)
+    encoding = SharedEncoding(byteCount: batch.byteCount)
+  }
 
   /// The last revision that was read.
   package var through: Revision { Revision(next.rawValue - 1) }
+
+  /// The approximate size of the events.
+  package var byteCount: Int { encoding?.byteCount ?? batches.reduce(0) { $0 + $1.byteCount } }
+
+  package static func == (one: EventHistory, other: EventHistory) -> Bool {
+    one.next == other.next && one.batches == other.batches
+  }
+
+  package func hash(into hasher: inout Hasher) {
+    hasher.combine(batches)
+    hasher.combine(next)
+  }
 }
 
 /// The events of one revision.

@@ -1,11 +1,43 @@
 import Synchronization
 
+/// The hub's newest change. Streams that have no watch on it are passed over, and ask for it when they need to
+/// know the revision.
+///
+/// Changes are published one at a time. So all earlier ones have reached the streams that want them.
+struct Publication: Sendable {
+  enum Change: Sendable {
+    case revisions(RevisionRun)
+    /// A snapshot at a revision has replaced the store.
+    case snapshot(Revision)
+  }
+
+  /// A number that grows with each change, so that a stream takes none twice.
+  var number: UInt64 = 0
+  /// The revision up to which every stream has the events that it wants.
+  var settled: Revision
+  /// The change after `settled`; nil once it has reached its streams.
+  var change: Change?
+
+  /// The revision after the change.
+  var revision: Revision {
+    switch change {
+    case nil: settled
+    case .revisions(let run): run.batches.last?.revision ?? settled
+    case .snapshot(let revision): revision
+    }
+  }
+}
+
 /// A hub that publishes applied changes to the watch streams of this member.
+///
+/// A stream may call the hub under its own lock. The hub never calls a stream under the hub's lock.
 package final class WatchHub: Sendable {
   private struct State {
-    var current: Revision
-    /// The open streams, in the order of their opening, and so ascending by id.
-    var streams: [WatchStream] = []
+    var publication: Publication
+    var streams: DenseSet<WatchStream> = DenseSet()
+    var subscriptions: Subscriptions<WatchStream> = Subscriptions()
+    /// The streams that get every change, because they owe their client a progress notification.
+    var followers: DenseSet<WatchStream> = DenseSet()
     var nextStream: UInt64 = 0
     var allowsStreams = true
     /// The version of the permissions at the last search for locked users.
@@ -14,22 +46,22 @@ package final class WatchHub: Sendable {
 
   private let store: KeyValueStore
   private let state: Mutex<State>
-  private let count = Atomic(0)
 
   package init(store: KeyValueStore) {
     self.store = store
-    self.state = Mutex(State(current: store.current.revision))
+    self.state = Mutex(State(publication: Publication(settled: store.current.revision)))
   }
 
-  package var current: Revision { state.withLock { $0.current } }
+  package var current: Revision { publication.revision }
 
-  package var streams: Int { state.withLock { $0.streams.count } }
+  package var streams: Int { state.withLock { $0.streams.elements.count } }
 
   /// The number of watches on all streams.
-  package var watches: Int { count.load(ordering: .relaxed) }
+  package var watches: Int { state.withLock { $0.subscriptions.watches } }
 
-  fileprivate func counted(_ difference: Int) {
-    if difference != 0 { count.add(difference, ordering: .relaxed) }
+  /// Returns a measure of the work to publish a change of the key: the watches and streams that would get it.
+  package func recipients(of key: Key) -> Int {
+    state.withLock { $0.subscriptions.watches(wanting: key) + $0.followers.elements.count }
   }
 
   /// Opens a stream, which the caller must close.
@@ -39,16 +71,12 @@ package final class WatchHub: Sendable {
     let (stream, isAllowed) = state.withLock { state in
       state.nextStream += 1
       let stream = WatchStream(
-        id: state.nextStream, caller: caller, hub: self, store: store, published: state.current)
-      state.streams.append(stream)
+        id: state.nextStream, caller: caller, hub: self, store: store, after: state.publication)
+      state.streams.insert(stream)
       return (stream, state.allowsStreams)
     }
     if !isAllowed { stream.close() }
     return stream
-  }
-
-  func close(_ stream: UInt64) {
-    state.withLock { $0.streams.removeAll { $0.id == stream } }
   }
 
   /// Closes all streams if `areAllowed` is false. New streams are then closed at once, until
@@ -56,26 +84,49 @@ package final class WatchHub: Sendable {
   package func allowStreams(_ areAllowed: Bool) {
     let open = state.withLock { state in
       state.allowsStreams = areAllowed
-      return areAllowed ? [] : state.streams
+      return areAllowed ? [] : state.streams.elements
     }
     for stream in open { stream.close() }
   }
 
-  /// Sends the events of applied commands to all streams, in the order of revisions.
+  /// Sends the events of applied commands to the streams that want them, in the order of revisions.
+  ///
+  /// - Precondition: no other call of this method or of `resynchronize` is running.
   package func publish(_ applied: [AppliedCommand]) {
     closeLockedStreams()
     let batches = applied.compactMap {
       $0.events.isEmpty ? nil : EventBatch(revision: $0.outcome.revision, events: $0.events)
     }
-    guard let last = batches.last else { return }
-    // The revision and the list of streams are taken under one lock. So each stream either gets
-    // the batches, or was opened later and knows that they were published before.
-    let streams = state.withLock { state in
-      state.current = last.revision
-      return state.streams
+    guard !batches.isEmpty else { return }
+    publish { state in
+      let (ranges, streams) = state.subscriptions.touched(by: batches)
+      return (
+        .revisions(RevisionRun(batches, touching: ranges)), streams + state.followers.elements
+      )
     }
-    let run = RevisionRun(batches, forStreams: streams.count)
-    for stream in streams { stream.publish(run) }
+  }
+
+  /// Makes all watches read on from the store, because a snapshot has replaced it.
+  package func resynchronize() {
+    closeLockedStreams()
+    let current = store.current.revision
+    publish { (.snapshot(current), $0.streams.elements) }
+  }
+
+  private func publish(_ prepare: (State) -> (Publication.Change, [WatchStream])) {
+    // The change and its streams are taken under one lock. So each watch either gets the change,
+    // or is added later and knows that it was published before.
+    let (publication, streams) = state.withLock { state in
+      precondition(state.publication.change == nil, "changes are published one at a time")
+      let (change, streams) = prepare(state)
+      state.publication.number += 1
+      state.publication.change = change
+      return (state.publication, streams)
+    }
+    for stream in streams { stream.receive(publication) }
+    state.withLock {
+      $0.publication = Publication(number: publication.number, settled: publication.revision)
+    }
   }
 
   /// Closes the streams of locked users, if the permissions have changed.
@@ -83,172 +134,38 @@ package final class WatchHub: Sendable {
     let auth: AuthState = store.auth
     let streams: [WatchStream] = state.withLock { state in
       defer { state.authVersion = auth.version }
-      return state.authVersion == auth.version ? [] : state.streams
+      return state.authVersion == auth.version ? [] : state.streams.elements
     }
     for stream in streams where auth.bars(stream.caller) { stream.close() }
   }
 
-  /// Makes all watches read on from the store, because a snapshot has replaced it.
-  package func resynchronize() {
-    closeLockedStreams()
-    let current = store.current.revision
-    let streams = state.withLock { state in
-      state.current = current
-      return state.streams
-    }
-    for stream in streams { stream.fallBehind(at: current) }
-  }
-}
+  // MARK: - Calls of streams
 
-/// A client's stream of watches, with the deliveries that wait for the client.
-package final class WatchStream: Sendable {
-  private struct State {
-    var table: WatchTable
-    var waiter: CheckedContinuation<Void, Never>?
-    var isClosed = false
+  var publication: Publication { state.withLock { $0.publication } }
 
-    /// The number of watches that still get events.
-    var watches: Int { isClosed ? 0 : table.count }
-  }
-
-  fileprivate let id: UInt64
-  fileprivate let caller: Caller
-  private let hub: WatchHub
-  private let store: KeyValueStore
-  private let state: Mutex<State>
-
-  init(id: UInt64, caller: Caller, hub: WatchHub, store: KeyValueStore, published: Revision) {
-    self.id = id
-    self.caller = caller
-    self.hub = hub
-    self.store = store
-    self.state = Mutex(State(table: WatchTable(published: published)))
-  }
-
-  /// Adds a watch and returns its id; nil if the wanted id is taken.
-  package func add(_ request: WatchRequest, id: WatchID?) -> WatchID? {
-    let applied = store.current.revision
-    let added = change { state in
-      // A watch for the next change begins after everything that the client could have read by now,
-      // even if this stream has not published all of it yet.
-      let current = max(state.table.published, applied)
-      return state.table.add(request, id: id, current: current)
-    }
-    wake()
-    return added
-  }
-
-  /// Runs `body`, which may add or remove watches, and corrects the hub's count of watches.
-  private func change<Result: Sendable>(_ body: (inout sending State) -> Result) -> Result {
-    let (result, difference) = state.withLock { state in
-      let before = state.watches
-      let result = body(&state)
-      return (result, state.watches - before)
-    }
-    hub.counted(difference)
-    return result
-  }
-
-  /// The number of deliveries that wait for `next`.
-  package var waiting: Int { state.withLock { $0.table.waiting } }
-
-  /// The number of watches on the stream.
-  package var watches: Int { state.withLock { $0.watches } }
-
-  /// Ends a watch, unless a newer one has taken over its id.
-  package func cancel(_ id: WatchID, number: UInt64) {
-    change { $0.table.remove(id, number: number) }
-    wake()
-  }
-
-  package func cancel(_ id: WatchID) {
-    change { $0.table.remove(id) }
-    wake()
-  }
-
-  /// Tells the client why a watch was refused.
-  package func refuse(_ reason: String) {
-    state.withLock { $0.table.refuse(reason) }
-    wake()
-  }
-
-  package func requestProgress() {
-    state.withLock { $0.table.requestProgress() }
-    wake()
-  }
-
-  /// Tells each watch that it has missed nothing, if it wants progress, is in step, and had no
-  /// event since the last call.
-  package func tellProgress() {
-    state.withLock { $0.table.tellProgress() }
-    wake()
-  }
-
-  func publish(_ run: RevisionRun) {
+  /// Counts a watch, and returns the last publication that does not know of it.
+  func subscribe(_ stream: WatchStream, to range: KeyRange) -> Publication {
     state.withLock { state in
-      state.table.publish(run)
-      // Most changes concern few streams, and waking a task costs far more than this look.
-      return state.table.hasWork ? state.waiter.take() : nil
-    }?.resume()
-  }
-
-  func fallBehind(at current: Revision) {
-    state.withLock { $0.table.fallBehind(at: current) }
-    wake()
-  }
-
-  package func close() {
-    hub.close(id)
-    change { $0.isClosed = true }
-    wake()
-  }
-
-  /// Waits for the next deliveries and returns them; returns nil once the stream is closed.
-  ///
-  /// - Throws: SQLite's error if the store can't be read.
-  package func next() async throws -> [WatchDelivery]? {
-    while true {
-      let next = state.withLock { $0.isClosed ? nil : $0.table.takeNext() }
-      switch next {
-      case nil: return nil
-      case .deliver(let deliveries): return deliveries
-      case .read(let id, let origin, let start): try catchUp(id, origin, from: start)
-      case .idle: await wait()
-      }
+      state.subscriptions.add(range, of: stream)
+      return state.publication
     }
   }
 
-  private func catchUp(_ id: WatchID, _ origin: WatchOrigin, from start: Revision) throws {
-    let (request, number) = (origin.request, origin.number)
-    do {
-      let history = try store.events(
-        in: request.range, from: start, withPrevious: request.wantsPrevious,
-        maximumBytes: WatchLimits.catchUpBytes)
-      state.withLock { $0.table.caughtUp(id, number: number, with: history) }
-    } catch StoreError.compacted(let oldest) {
-      change { $0.table.compacted(id, number: number, oldest: oldest) }
-    }
-  }
-
-  private func wait() async {
-    await withTaskCancellationHandler {
-      await withCheckedContinuation { continuation in
-        let mustWait = state.withLock { state in
-          let isIdle = !state.isClosed && !state.table.hasWork && !Task.isCancelled
-          if isIdle { state.waiter = continuation }
-          return isIdle
-        }
-        if !mustWait { continuation.resume() }
-      }
-    } onCancel: {
-      close()
-    }
-  }
-
-  private func wake() {
+  func unsubscribe(_ stream: WatchStream, from ranges: [KeyRange]) {
     state.withLock { state in
-      defer { state.waiter = nil }
-      return state.waiter
-    }?.resume()
+      for range in ranges { state.subscriptions.remove(range, of: stream.id) }
+    }
   }
+
+  /// Sends the stream all changes after the returned publication.
+  func addFollower(_ stream: WatchStream) -> Publication {
+    state.withLock { state in
+      state.followers.insert(stream)
+      return state.publication
+    }
+  }
+
+  func removeFollower(_ stream: WatchStream) { state.withLock { $0.followers.remove(stream.id) } }
+
+  func close(_ stream: WatchStream) { state.withLock { $0.streams.remove(stream.id) } }
 }

@@ -1,93 +1,117 @@
-/// An index that finds the watches for a key.
+/// An index that finds the ranges that contain a key: an AVL tree ordered by their starts, in which each node knows
+/// the greatest end below it (Cormen et al., *Introduction to Algorithms*, "Interval trees").
 ///
-/// - Complexity: a lookup takes O(log *n* + *m*) for *m* watches if no range lies inside another.
-///   If a long range contains the key, the lookup also examines all ranges that begin between the
-///   start of that range and the key. Adding or removing a watch takes O(*n*), and so does the
-///   first lookup after it.
+/// - Complexity: adding or removing one of *n* ranges takes O(log *n*). A lookup takes at most that for each
+///   range that it finds.
 struct WatchIndex: Sendable {
-  private struct Span: Sendable {
+  fileprivate struct Span: Sendable {
     var start: Key
     /// The first key after the span; nil if the span has no end.
     var end: Key?
     var id: WatchID
+
+    init(_ range: KeyRange, _ id: WatchID) {
+      self.id = id
+      start = range.start
+      end =
+        switch range {
+        case .single(let key): Key(key.bytes + [0])
+        case .between(_, let end): end
+        case .from: nil
+        }
+    }
+
+    func precedes(_ other: Span) -> Bool { (start, id) < (other.start, other.id) }
   }
 
-  private var single: [Key: [WatchID]] = [:]
-  /// The ranges of more than one key, ascending by start and id.
-  private var spans: [Span] = []
-  /// The largest end among each span and those before it; nil if one of them has no end. It may be
-  /// shorter than `spans`: a lookup computes what is missing.
-  private var reach: [Key?] = []
+  fileprivate final class Node: Sendable {
+    let left: Node?
+    let span: Span
+    let right: Node?
+    let height: Int
+    /// The greatest end in this subtree; nil if one of its spans has no end.
+    let reach: Key?
+
+    init(_ left: Node?, _ span: Span, _ right: Node?) {
+      self.left = left
+      self.span = span
+      self.right = right
+      height = max(left.height, right.height) + 1
+      var reach: Key? = span.end
+      for case let child? in [left, right] {
+        reach = reach.flatMap { own in child.reach.map { max(own, $0) } }
+      }
+      self.reach = reach
+    }
+
+    var first: Span { left?.first ?? span }
+  }
+
+  private var root: Node?
+
+  /// The length of the longest path in the tree.
+  var height: Int { root.height }
 
   mutating func insert(_ range: KeyRange, _ id: WatchID) {
-    if case .single(let key) = range { return single[key, default: []].append(id) }
-    let span = WatchIndex.span(range, id)
-    let place = position(of: span)
-    spans.insert(span, at: place)
-    // The next lookup computes the removed part again.
-    reach.removeSubrange(min(place, reach.count)...)
+    root = WatchIndex.inserting(Span(range, id), into: root)
   }
 
   mutating func remove(_ range: KeyRange, _ id: WatchID) {
-    if case .single(let key) = range {
-      single[key]?.removeAll { $0 == id }
-      if single[key]?.isEmpty == true { single[key] = nil }
-      return
-    }
-    let place = position(of: WatchIndex.span(range, id))
-    guard place < spans.count, spans[place].id == id else { return }
-    spans.remove(at: place)
-    reach.removeSubrange(min(place, reach.count)...)
+    root = WatchIndex.removing(Span(range, id), from: root)
   }
 
-  mutating func removeAll() { self = WatchIndex() }
-
-  /// Calls `body` with each watch whose range contains the key, in any order.
-  mutating func forEach(wanting key: Key, _ body: (WatchID) -> Void) {
-    for id in single[key] ?? [] { body(id) }
-    extendReach()
-    // Only spans that begin at or before the key can contain it.
-    var place = spans.partitioningIndex { $0.start > key }
-    while place > 0 {
-      place -= 1
-      if let furthest = reach[place], furthest <= key { return }
-      if spans[place].end.map({ key < $0 }) ?? true { body(spans[place].id) }
-    }
+  /// Calls `body` with the id of each range that contains the key, ascending by start and id.
+  func forEach(wanting key: Key, _ body: (WatchID) -> Void) {
+    WatchIndex.visit(root, wanting: key, body)
   }
 
-  private mutating func extendReach() {
-    while reach.count < spans.count {
-      let end = spans[reach.count].end
-      guard let last = reach.last else {
-        reach.append(end)
-        continue
+  private static func visit(_ node: Node?, wanting key: Key, _ body: (WatchID) -> Void) {
+    guard let node, node.reach.map({ key < $0 }) ?? true else { return }
+    visit(node.left, wanting: key, body)
+    guard node.span.start <= key else { return }
+    if node.span.end.map({ key < $0 }) ?? true { body(node.span.id) }
+    visit(node.right, wanting: key, body)
+  }
+
+  private static func inserting(_ span: Span, into node: Node?) -> Node {
+    guard let node else { return Node(nil, span, nil) }
+    return span.precedes(node.span)
+      ? balanced(inserting(span, into: node.left), node.span, node.right)
+      : balanced(node.left, node.span, inserting(span, into: node.right))
+  }
+
+  private static func removing(_ span: Span, from node: Node?) -> Node? {
+    guard let node else { return nil }
+    if span.precedes(node.span) {
+      return balanced(removing(span, from: node.left), node.span, node.right)
+    }
+    if node.span.precedes(span) {
+      return balanced(node.left, node.span, removing(span, from: node.right))
+    }
+    guard let successor: Span = node.right?.first else { return node.left }
+    return balanced(node.left, successor, removing(successor, from: node.right))
+  }
+
+  /// Joins two subtrees whose heights differ by at most two.
+  private static func balanced(_ left: Node?, _ span: Span, _ right: Node?) -> Node {
+    if let left, left.height > right.height + 1 {
+      guard let inner: Node = left.right, inner.height > left.left.height else {
+        return Node(left.left, left.span, Node(left.right, span, right))
       }
-      if let last, let end { reach.append(max(last, end)) } else { reach.append(nil) }
+      return Node(
+        Node(left.left, left.span, inner.left), inner.span, Node(inner.right, span, right))
     }
-  }
-
-  private func position(of span: Span) -> Int {
-    spans.partitioningIndex { ($0.start, $0.id) >= (span.start, span.id) }
-  }
-
-  private static func span(_ range: KeyRange, _ id: WatchID) -> Span {
-    switch range {
-    case .single(let key): Span(start: key, end: Key(key.bytes + [0]), id: id)
-    case .between(let start, let end): Span(start: start, end: end, id: id)
-    case .from(let start): Span(start: start, end: nil, id: id)
+    if let right, right.height > left.height + 1 {
+      guard let inner: Node = right.left, inner.height > right.right.height else {
+        return Node(Node(left, span, right.left), right.span, right.right)
+      }
+      return Node(
+        Node(left, span, inner.left), inner.span, Node(inner.right, right.span, right.right))
     }
+    return Node(left, span, right)
   }
 }
 
-extension Array {
-  /// Returns the index of the first element that satisfies `isAfter`, or `count` if there is none.
-  /// If an element satisfies it, all later ones must satisfy it, too.
-  func partitioningIndex(where isAfter: (Element) -> Bool) -> Int {
-    var (low, high) = (0, count)
-    while low < high {
-      let middle = (low + high) / 2
-      if isAfter(self[middle]) { high = middle } else { low = middle + 1 }
-    }
-    return low
-  }
+extension WatchIndex.Node? {
+  fileprivate var height: Int { self?.height ?? 0 }
 }

@@ -92,7 +92,8 @@ package enum WatchLimits {
 /// A watch is either in step or behind. A watch in step gets each revision when it is published. A
 /// watch that is behind reads the missing revisions from the store. No event is ever skipped.
 ///
-/// - Complexity: publishing an event takes O(log *n* + *m*) if *m* of *n* watches want it.
+/// - Complexity: publishing takes O(*m* log *m*) if *m* watches want an event, plus the smaller of the numbers of
+///   watched and of touched ranges.
 struct WatchTable: Sendable {
   private struct Watch: Sendable {
     var request: WatchRequest
@@ -118,13 +119,15 @@ struct WatchTable: Sendable {
   private var told = Revision(0)
   private var watches: [WatchID: Watch] = [:]
   var count: Int { watches.count }
-  /// The index of the watches that are in step.
-  private var index = WatchIndex()
+  /// The ids of the watches on each range.
+  private var byRange: [KeyRange: Set<WatchID>] = [:]
+  /// The range of each watch that has ended since the last `takeEnded`.
+  private var ended: [KeyRange] = []
   /// The ids of the watches that are behind, ascending.
   private var behind: [WatchID] = []
   private var pending: [WatchDelivery] = []
   private var pendingBytes = 0
-  private var wantsProgress = false
+  private(set) var wantsProgress = false
   private var nextID: WatchID = 0
   private var added: UInt64 = 0
   /// The watch that was the last to read from the store. The next one to read is the one with the
@@ -147,6 +150,7 @@ struct WatchTable: Sendable {
     if wanted == nil { nextID += 1 }
     added += 1
     watches[id] = Watch(request: request, number: added, next: start, isInStep: false)
+    byRange[request.range, default: []].insert(id)
     behind.insert(id, at: behind.partitioningIndex { $0 >= id })
     if start > published { bringInStep(id) }
     told = max(told, current)
@@ -179,9 +183,23 @@ struct WatchTable: Sendable {
 
   private mutating func forget(_ id: WatchID) -> Bool {
     guard let watch = watches.removeValue(forKey: id) else { return false }
-    if watch.isInStep { index.remove(watch.request.range, id) } else { removeFromBehind(id) }
+    let range: KeyRange = watch.request.range
+    byRange[range]?.remove(id)
+    if byRange[range]?.isEmpty == true { byRange[range] = nil }
+    ended.append(range)
+    if !watch.isInStep { removeFromBehind(id) }
     return true
   }
+
+  /// Ends all watches without telling the client.
+  mutating func removeAll() {
+    behind = []
+    wantsProgress = false
+    for id in watches.keys.sorted() { _ = forget(id) }
+  }
+
+  /// Returns the range of each watch that has ended since the last call.
+  mutating func takeEnded() -> [KeyRange] { exchange(&ended, with: []) }
 
   private mutating func removeFromBehind(_ id: WatchID) {
     let place = behind.partitioningIndex { $0 >= id }
@@ -189,41 +207,45 @@ struct WatchTable: Sendable {
   }
 
   private mutating func bringInStep(_ id: WatchID) {
-    guard let request = watches[id]?.request else { return }
     removeFromBehind(id)
     watches[id]?.isInStep = true
-    index.insert(request.range, id)
   }
+
+  /// Notes that the revisions up to `revision` had no events for this stream.
+  mutating func skip(to revision: Revision) { published = revision }
 
   mutating func publish(_ run: RevisionRun) {
-    for batch in run.batches(touching: watches.values.lazy.map { $0.request.range }) {
-      publish(batch)
-    }
-    published = run.batches.last?.revision ?? published
-  }
-
-  mutating func publish(_ batch: EventBatch) {
-    published = batch.revision
-    var wanted: [WantedEvent] = []
-    for (place, event) in batch.events.enumerated() {
-      index.forEach(wanting: event.key) { wanted.append(WantedEvent(watch: $0, place: place)) }
-    }
-    wanted.sort()
-    var selection = EventSelection(of: batch)
-    var rest = wanted[...]
-    while let id = rest.first?.watch {
-      let events = rest.prefix { $0.watch == id }
-      rest = rest[events.endIndex...]
-      guard let watch = watches[id], batch.revision >= watch.next,
-        let history = selection.history(of: events, for: watch.request)
-      else { continue }
-      if pendingBytes > WatchLimits.pendingBytes {
-        index.remove(watch.request.range, id)
-        leaveBehind(id, from: batch.revision)
-      } else {
+    guard let first: Revision = run.batches.first?.revision,
+      let last: Revision = run.batches.last?.revision
+    else { return }
+    published = last
+    for id in ids(on: run.touched) {
+      guard let watch: Watch = watches[id], watch.isInStep else { continue }
+      // A full stream selects nothing, since the run would keep each selection in memory.
+      guard pendingBytes <= WatchLimits.pendingBytes else {
+        leaveBehind(id, from: first)
+        continue
+      }
+      for history in run.histories(for: watch.request) where history.through >= watch.next {
+        guard pendingBytes <= WatchLimits.pendingBytes else {
+          leaveBehind(id, from: history.through)
+          break
+        }
         push(id, watch, history)
       }
     }
+  }
+
+  /// Returns the ids of the watches on the ranges, ascending.
+  private func ids(on ranges: Set<KeyRange>) -> [WatchID] {
+    var ids: [WatchID] = []
+    if byRange.count <= ranges.count {
+      for (range, own) in byRange where ranges.contains(range) { ids += own }
+    } else {
+      for range in ranges { ids += byRange[range] ?? [] }
+    }
+    if ids.count > 1 { ids.sort() }
+    return ids
   }
 
   /// Makes a watch that was in step read `revision` and all later ones from the store.
@@ -241,7 +263,6 @@ struct WatchTable: Sendable {
     for id in watches.keys.sorted() where watches[id]?.isInStep == true {
       leaveBehind(id, from: next)
     }
-    index.removeAll()
     published = revision
   }
 
@@ -317,7 +338,7 @@ struct WatchTable: Sendable {
     told = max(told, history.through)
     let origin = WatchOrigin(request: watch.request, number: watch.number)
     pending.append(.events(id, history, origin))
-    for batch in history.batches { pendingBytes += batch.byteCount }
+    pendingBytes += history.byteCount
   }
 }
 

@@ -1,0 +1,182 @@
+import Synchronization
+
+/// A client's stream of watches, with the deliveries that wait for the client.
+package final class WatchStream: Identifiable, Sendable {
+  /// A function that runs a blocking read of the store.
+  package typealias Reader = (@escaping @Sendable () throws -> Void) async throws -> Void
+
+  private struct State {
+    var table: WatchTable
+    /// The number of the last publication that the table has taken.
+    var publication: UInt64
+    var waiter: CheckedContinuation<Void, Never>?
+    var isFollower: Bool = false
+    var isClosed = false
+
+    mutating func take(_ newest: Publication) {
+      guard newest.number > publication else { return }
+      publication = newest.number
+      table.skip(to: newest.settled)
+      switch newest.change {
+      case nil: break
+      case .revisions(let run): table.publish(run)
+      case .snapshot(let revision): table.fallBehind(at: revision)
+      }
+    }
+  }
+
+  package let id: UInt64
+  let caller: Caller
+  private let hub: WatchHub
+  private let store: KeyValueStore
+  private let state: Mutex<State>
+
+  init(id: UInt64, caller: Caller, hub: WatchHub, store: KeyValueStore, after last: Publication) {
+    self.id = id
+    self.caller = caller
+    self.hub = hub
+    self.store = store
+    self.state = Mutex(State(table: WatchTable(published: last.revision), publication: last.number))
+  }
+
+  /// Adds a watch and returns its id; nil if the wanted id is taken, or if the stream is closed.
+  package func add(_ request: WatchRequest, id: WatchID?) -> WatchID? {
+    let applied = store.current.revision
+    let added: WatchID? = change { state in
+      guard !state.isClosed else { return nil }
+      state.take(hub.subscribe(self, to: request.range))
+      // A watch for the next change begins after everything that the client could have read by now,
+      // even if this stream has not published all of it yet.
+      let current = max(state.table.published, applied)
+      let added: WatchID? = state.table.add(request, id: id, current: current)
+      if added == nil { hub.unsubscribe(self, from: [request.range]) }
+      return added
+    }
+    wake()
+    return added
+  }
+
+  /// Runs `body`, and tells the hub which changes the stream no longer needs.
+  private func change<Result: Sendable>(_ body: (inout sending State) -> Result) -> Result {
+    state.withLock { state in
+      let result = body(&state)
+      let ended: [KeyRange] = state.table.takeEnded()
+      if !ended.isEmpty { hub.unsubscribe(self, from: ended) }
+      if state.isFollower, !state.table.wantsProgress {
+        state.isFollower = false
+        hub.removeFollower(self)
+      }
+      return result
+    }
+  }
+
+  /// The number of deliveries that wait for `next`.
+  package var waiting: Int { state.withLock { $0.table.waiting } }
+
+  /// The number of watches on the stream.
+  package var watches: Int { state.withLock { $0.table.count } }
+
+  /// Ends a watch, unless a newer one has taken over its id.
+  package func cancel(_ id: WatchID, number: UInt64) {
+    change { $0.table.remove(id, number: number) }
+    wake()
+  }
+
+  package func cancel(_ id: WatchID) {
+    change { $0.table.remove(id) }
+    wake()
+  }
+
+  /// Tells the client why a watch was refused.
+  package func refuse(_ reason: String) {
+    state.withLock { $0.table.refuse(reason) }
+    wake()
+  }
+
+  package func requestProgress() {
+    state.withLock { state in
+      guard !state.isClosed else { return }
+      state.isFollower = true
+      state.take(hub.addFollower(self))
+      state.table.requestProgress()
+    }
+    wake()
+  }
+
+  /// Tells each watch that it has missed nothing, if it wants progress, is in step, and had no
+  /// event since the last call.
+  package func tellProgress() {
+    state.withLock { state in
+      state.take(hub.publication)
+      state.table.tellProgress()
+    }
+    wake()
+  }
+
+  func receive(_ publication: Publication) {
+    state.withLock { state in
+      state.take(publication)
+      return state.table.hasWork ? state.waiter.take() : nil
+    }?.resume()
+  }
+
+  package func close() {
+    hub.close(self)
+    change { state in
+      state.isClosed = true
+      state.table.removeAll()
+    }
+    wake()
+  }
+
+  /// Waits for the next deliveries and returns them; returns nil once the stream is closed.
+  ///
+  /// - Parameter read: runs the reads of watches that are behind. By default they block the caller's thread.
+  /// - Throws: SQLite's error if the store can't be read.
+  package func next(readingWith read: Reader = { try $0() }) async throws -> [WatchDelivery]? {
+    while true {
+      let next: WatchTable.Next? = change { $0.isClosed ? nil : $0.table.takeNext() }
+      switch next {
+      case nil: return nil
+      case .deliver(let deliveries): return deliveries
+      case .read(let id, let origin, let start):
+        try await read { try self.catchUp(id, origin, from: start) }
+      case .idle: await wait()
+      }
+    }
+  }
+
+  private func catchUp(_ id: WatchID, _ origin: WatchOrigin, from start: Revision) throws {
+    let (request, number) = (origin.request, origin.number)
+    do {
+      let history = try store.events(
+        in: request.range, from: start, withPrevious: request.wantsPrevious,
+        maximumBytes: WatchLimits.catchUpBytes)
+      state.withLock { $0.table.caughtUp(id, number: number, with: history) }
+    } catch StoreError.compacted(let oldest) {
+      change { $0.table.compacted(id, number: number, oldest: oldest) }
+    }
+  }
+
+  private func wait() async {
+    await withTaskCancellationHandler {
+      await withCheckedContinuation { continuation in
+        let mustWait = state.withLock { state in
+          let isIdle = !state.isClosed && !state.table.hasWork && !Task.isCancelled
+          if isIdle { state.waiter = continuation }
+          return isIdle
+        }
+        if !mustWait { continuation.resume() }
+      }
+    } onCancel: {
+      close()
+    }
+  }
+
+  private func wake() {
+    state.withLock { state in
+      defer { state.waiter = nil }
+      return state.waiter
+    }?.resume()
+  }
+}
