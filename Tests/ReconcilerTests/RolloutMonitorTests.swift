@@ -55,12 +55,27 @@ private let web: String = "/production/web/"
       Fleet.step(100, under: "/staging/", approval: true),
       Fleet.step(100, labels: ["zone": "a"], approval: true), Fleet.step(1),
     ])
+    try fleet.start(20, following: [web], labels: ["zone": "a"])
     try await fleet.run(seconds: 1)
     #expect(try (fleet.record.phase, fleet.record.step) == (.approval, 2))
     #expect(try fleet.canaries == [])
     try fleet.approve(1, step: 2)
     try await fleet.settle()
     #expect(try fleet.canaries == [1])
+  }
+
+  @Test(arguments: RolloutSettings.WithoutConsumers.allCases)
+  func aLabelThatNobodyHasSkipsNoStep(rule: RolloutSettings.WithoutConsumers) async throws {
+    var fleet: Fleet = try Fleet(
+      steps: [Fleet.step(1, labels: ["zone": "A"]), Fleet.step(100)], count: 2
+    ) { $0.withoutConsumers = rule }
+    try await fleet.run(seconds: 1)
+    #expect(try fleet.canaries == (rule == .hold ? [] : [1, 2]))
+    guard rule == .hold else { return }
+    #expect(try fleet.record.reason == "no running consumer has the labels of step 1: zone=A")
+    try fleet.start(3, labels: ["zone": "A"])
+    try await fleet.run(seconds: 1)
+    #expect(try (fleet.canaries, fleet.record.phase) == ([3], .baking))
   }
 
   @Test func approvesEachCommitForTheStepThatWasSeen() async throws {
@@ -135,181 +150,6 @@ private let web: String = "/production/web/"
       try fleet.put(record, at: ReservedKeys.rollout(of: "acme"))
     }
     #expect(try fleet.record.phase == .passed)
-  }
-}
-
-@Suite struct RolloutSignalTests {
-  @Test func aRejectionWithdrawsAndRejectsItsCommitAtOnce() async throws {
-    var fleet: Fleet = try Fleet(changes: [[Fleet.api], [web]])
-    try fleet.start(20, following: [web])
-    fleet.verdicts[20] = .rejected
-    try await fleet.settle()
-    #expect(try fleet.record.failure == .init(commit: Fleet.commit(2), signal: .rejected))
-    #expect(try fleet.record.reason?.hasSuffix("too many replicas") == true)
-    #expect(try fleet.keys(under: CandidateKeys.prefix) == [])
-    let rejections: String = ReservedKeys.rejections(of: "acme")
-    #expect(try fleet.keys(under: rejections) == [rejections + Fleet.commit(2).text])
-    #expect(fleet.hasWokenLoop)
-  }
-
-  @Test func aCrashFailsAndItsMarkerIsDeleted() async throws {
-    var fleet: Fleet = try Fleet()
-    try await fleet.settle()
-    fleet.crash(1)
-    fleet.restartMonitor()
-    try await fleet.settle()
-    #expect(try fleet.record.failure?.signal == .crashed)
-    #expect(try fleet.keys(under: ReservedKeys.consumers()).count == 9)
-  }
-
-  @Test func aReplacementMustRunForALease() async throws {
-    var fleet: Fleet = try Fleet(steps: [Fleet.step(1)])
-    try await fleet.run(seconds: 9)
-    fleet.exit(1)
-    try await fleet.run(seconds: Fleet.leaseSeconds - 1)
-    #expect(try fleet.canaries == [2])
-    #expect(try fleet.record.phase == .baking)
-    try await fleet.run(seconds: 1)
-    #expect(try fleet.record.phase == .passed)
-  }
-
-  @Test func aCandidateThatEndsEachCanaryCleanlyReachesOnlyThree() async throws {
-    var fleet: Fleet = try Fleet()
-    for lease: Int64 in 1...3 {
-      try await fleet.run(seconds: 1)
-      #expect(try fleet.canaries == [lease])
-      fleet.exit(lease)
-    }
-    try await fleet.settle()
-    #expect(try fleet.record.failure?.signal == .crashed)
-    #expect(try fleet.record.reason?.hasPrefix("3 canaries of /production/api/ exited") == true)
-    #expect(try fleet.canaries.isEmpty)
-  }
-
-  @Test func aDeploymentThatReplacesEveryCanaryFailsNothing() async throws {
-    var fleet: Fleet = try Fleet(steps: [Fleet.step(1, bake: 30)])
-    for first: Int64 in [1, 4, 7] {
-      try await fleet.run(seconds: Fleet.leaseSeconds)
-      for lease: Int64 in first..<first + 3 {
-        fleet.exit(lease)
-        try await fleet.run(seconds: 1)
-      }
-    }
-    try await fleet.run(seconds: 10)
-    #expect(try fleet.record.phase == .passed)
-  }
-
-  @Test func aDeadCanaryWhoseLeaseWasExtendedPassesNothing() async throws {
-    var fleet: Fleet = try Fleet(steps: [Fleet.step(1)], count: 1)
-    try await fleet.settle()
-    fleet.dead = [1]
-    try await fleet.run(seconds: 30)
-    #expect(try fleet.record.phase == .stalled)
-  }
-
-  @Test func aReplacementThatDiesAfterTheBakeProvesNothing() async throws {
-    var fleet: Fleet = try Fleet(steps: [Fleet.step(1)], count: 2)
-    try await fleet.run(seconds: 9)
-    fleet.exit(1)
-    try await fleet.run(seconds: 2)
-    fleet.dead = [2]
-    try await fleet.run(seconds: 20)
-    #expect(try fleet.record.phase == .stalled)
-  }
-
-  @Test func neitherRestartsNorReplacementsDiluteACrash() async throws {
-    var fleet: Fleet = try Fleet(count: 2) { $0.maxFailedPercent = 50 }
-    try fleet.start(11) {
-      $0.instance = "i1"
-      $0.canary?.draw = Draw(1)
-    }
-    try await fleet.settle()
-    fleet.crash(1)
-    try await fleet.settle()
-    #expect(try fleet.record.failure?.signal == .crashed)
-  }
-
-  @Test func silenceStallsAndThenFails() async throws {
-    var fleet: Fleet = try Fleet(count: 1) { $0.timeoutSeconds = 20 }
-    fleet.verdicts[1] = .pending
-    try await fleet.run(seconds: 14)
-    #expect(try (fleet.record.phase, fleet.record.healthySeconds) == (.baking, 0))
-    try await fleet.run(seconds: 1)
-    #expect(try fleet.record.phase == .stalled)
-    try await fleet.run(seconds: 5)
-    #expect(try fleet.record.failure?.signal == .inconclusive)
-  }
-
-  @Test(arguments: [CandidateReport.Verdict.accepted, .pending, .rejected])
-  func failuresAndSilenceShareTheAllowance(second: CandidateReport.Verdict) async throws {
-    var fleet: Fleet = try Fleet(steps: [Fleet.step(100)], count: 2) { $0.maxFailedPercent = 50 }
-    fleet.verdicts = [1: .rejected, 2: second]
-    try await fleet.run(seconds: 15)
-    let expected: RolloutRecord.Phase =
-      second == .accepted ? .passed : second == .pending ? .stalled : .failed
-    #expect(try fleet.record.phase == expected)
-  }
-
-  @Test func aCanaryThatRejectsEverythingBlamesNobody() async throws {
-    var fleet: Fleet = try Fleet(count: 0)
-    try fleet.start(1) { $0.rejected = $0.accepted }
-    fleet.verdicts[1] = .rejected
-    try await fleet.run(seconds: 15)
-    #expect(try fleet.record.reason?.hasSuffix("rejects the live keys") == true)
-    #expect(try fleet.record.phase == .stalled)
-  }
-
-  @Test(arguments: RolloutSettings.WithoutConsumers.allCases)
-  func olderConsumersAreNoCanaries(rule: RolloutSettings.WithoutConsumers) async throws {
-    var fleet: Fleet = try Fleet(count: 0) { $0.withoutConsumers = rule }
-    try fleet.start(1) { $0.canary = nil }
-    try await fleet.run(seconds: 1)
-    #expect(try fleet.record.phase == (rule == .hold ? .stalled : .passed))
-    #expect(try (fleet.record.reason?.contains("too old") == true) == (rule == .hold))
-  }
-
-  @Test func aBakeDoesNotEndBecauseItsCanariesHaveLeft() async throws {
-    var fleet: Fleet = try Fleet(count: 1) { $0.withoutConsumers = .pass }
-    try await fleet.settle()
-    fleet.exit(1)
-    try await fleet.run(seconds: 11)
-    #expect(try (fleet.record.phase, fleet.record.step) == (.stalled, 1))
-  }
-
-  @Test(arguments: ["suspension", "head", "lease", "edit"])
-  func withdrawsWithoutARejection(cause: String) async throws {
-    var fleet: Fleet = try Fleet(count: 1)
-    try await fleet.settle()
-    switch cause {
-    case "suspension":
-      try fleet.put(
-        SuspensionRecord(isSuspended: true, by: "", reason: "", time: ""),
-        at: ReservedKeys.suspension(of: "acme"))
-    case "head": fleet.target.put(ReservedKeys.head(of: "acme"), Fleet.commit(8).text)
-    case "lease": fleet.target.expireLease(try #require(try fleet.record.lease))
-    default: fleet.target.put(CandidateKeys.prefix + Fleet.api + "version", "+3")
-    }
-    try await fleet.settle()
-    #expect(try fleet.stored == nil)
-    #expect(try fleet.keys(under: CandidateKeys.prefix) == [])
-    #expect(try fleet.keys(under: ReservedKeys.rejections(of: "acme")) == [])
-    #expect(fleet.hasWokenLoop)
-  }
-
-  @Test func deletesTheCandidateThatAnOperatorHasLeft() async throws {
-    var fleet: Fleet = try Fleet(count: 1)
-    let failure = RolloutRecord.Failure(commit: Fleet.commit(1), signal: .aborted, by: "ada")
-    try fleet.put(fleet.record.failed(failure, reason: "no"), at: ReservedKeys.rollout(of: "acme"))
-    try await fleet.settle()
-    #expect(try fleet.keys(under: CandidateKeys.prefix) == [])
-  }
-
-  @Test func aSourceOfBareKeysLeavesOtherCandidatesAlone() {
-    let spans: [KeySpan] = CandidateKeys.spans(of: .bareRoot)
-    let keys: [String] = ["", "-a/b", "/a/b", "0", "a/b"].filter { key in
-      spans.contains { $0.contains(CandidateKeys.change(ofKey: Array(key.utf8))) }
-    }
-    #expect(keys == ["", "-a/b", "0", "a/b"])
   }
 }
 

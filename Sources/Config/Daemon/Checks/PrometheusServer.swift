@@ -96,8 +96,14 @@ struct PrometheusServer: Sendable {
     // A proxy's error page is no JSON, and is not quoted.
     let body: Body? = try? JSONDecoder().decode(Body.self, from: response.body)
     guard response.status == 200, body?.status != "error" else {
+      let hint: String =
+        switch response.status {
+        case 401, 403: "; check 'tokenFile', or 'user' and 'passwordFile'"
+        case 404: "; 'url' must be the server's base URL, without /api/v1/query"
+        default: ""
+        }
       throw Failure(
-        reason: "Prometheus responded with HTTP \(response.status)" + quoted(body?.error))
+        reason: "Prometheus responded with HTTP \(response.status)" + quoted(body?.error) + hint)
     }
     guard let body, body.status == "success", let result: Body.Result = body.data else {
       throw Failure(reason: "the response is not from Prometheus' query API; check the URL")

@@ -75,6 +75,14 @@ extension CanaryCensus {
     if rollout.bakeSeconds > 0, !hasCanary {
       doubts.append(RolloutDoubt(reason: "all canaries of step \(rollout.step) have exited"))
     }
+    // After a mistyped label, the next step would give an untested candidate to far more instances.
+    if let unknownLabels, rollout.settings.withoutConsumers == .hold {
+      let labels: String = unknownLabels.map { "\($0.key)=\($0.value)" }.sorted()
+        .joined(separator: ", ")
+      doubts.append(
+        RolloutDoubt(
+          reason: "no running consumer has the labels of step \(rollout.step): \(quoted(labels))"))
+    }
     return doubts + groups.compactMap(silence(in:))
   }
 

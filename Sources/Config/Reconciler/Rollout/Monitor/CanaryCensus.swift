@@ -48,6 +48,8 @@ struct CanaryCensus {
   private(set) var torn: Set<Int64> = []
   /// The instances that some step of the rollout can select.
   private(set) var reachable: Set<Int64> = []
+  /// The current step's labels, if it applies to a staged prefix but no consumer of the source has them.
+  private(set) var unknownLabels: [String: String]?
   let rollout: RolloutRecord
   private let source: String
 
@@ -80,6 +82,7 @@ struct CanaryCensus {
     }
     torn = Set(commits.filter { $0.value.count > 1 || $0.value.contains(nil) }.keys)
     select(after: candidate.selections)
+    unknownLabels = labelsUnknown(to: consumers.values.joined().compactMap(\.record.canary))
   }
 
   /// Returns the selection of each group.
@@ -144,6 +147,17 @@ struct CanaryCensus {
           profile: record.canary, report: isCurrent ? record.candidate : nil))
     }
     return group
+  }
+
+  private func labelsUnknown(to profiles: [CanaryProfile]) -> [String: String]? {
+    guard let step: RolloutSettings.Step = rollout.settings.steps.prefix(rollout.step).last,
+      !profiles.isEmpty, !profiles.contains(where: { $0.has(labels: step.labels) })
+    else { return nil }
+    let applies: Bool = groups.contains { group in
+      group.isStaged && !group.instances.isEmpty
+        && group.prefix.utf8.starts(with: (step.under ?? "").utf8)
+    }
+    return applies ? step.labels : nil
   }
 
   // MARK: - Selecting
