@@ -185,9 +185,15 @@ class Fleet:
             self.start(name, [PROGRAM, "run", *flags])
 
     def start_instances(self, record_seconds: int) -> None:
-        """Starts the instances, one service at a time."""
+        """Starts the instances, one service at a time.
+
+        A client with several endpoints probes its member constantly, and 200 of them would use up
+        two cores. So only each service's first canary fails over; the others wait for their member.
+        """
         for service, names in self.services.items():
-            for name in names:
+            for rank, name in enumerate(names):
+                own = self.cluster.url(self.cluster.endpoints[rank % 3])
+                endpoints = ["--endpoints", own] if rank else self.endpoints
                 flags = {
                     "--prefix": f"/production/{service}/",
                     "--instance": name,
@@ -197,7 +203,7 @@ class Fleet:
                     "--command": f"exec bash hook {name} load",
                 }
                 words = [word for flag in flags.items() for word in flag]
-                self.start(name, [PROGRAM, "render", *words, *self.endpoints])
+                self.start(name, [PROGRAM, "render", *words, *endpoints])
             self.wait(
                 f"the start of {service}",
                 lambda: all(name in self.loaded for name in self.commands if "-" in name),

@@ -298,7 +298,7 @@ def main() -> None:
     parser.add_argument("--withdrawals", type=int, default=100)
     parser.add_argument("--limit", type=float, default=2, help="of a withdrawal, in seconds")
     parser.add_argument("--kill-every", type=float, default=20, help="seconds, on average")
-    parser.add_argument("--record-ttl", type=int, default=4, help="seconds")
+    parser.add_argument("--record-ttl", type=int, default=6, help="seconds")
     parser.add_argument(
         "--slowdown", type=int, default=1, help="stretches timers for a debug build"
     )

@@ -163,6 +163,7 @@ struct RequiredCheckScenarioTests {
 
 struct RolloutCommandScenarioTests {
   @Test func inEachPhase() async throws { try await run("Rollouts/commands") }
+  @Test func besideADaemon() async throws { try await run("Rollouts/apply-beside-daemon") }
 }
 
 struct ImportScenarioTests {

@@ -59,7 +59,9 @@ struct ApplyCommand: AsyncParsableCommand {
       options.freezeOverride = .init(by: cluster.operatorName, reason: duringFreeze)
     }
     let (chosen, secrets) = (options, try secrets.settings())
-    let rollout: Reconciler.RolloutOptions = try arguments.rollout.options(of: arguments.name)
+    var gate: Reconciler.RolloutOptions = try arguments.rollout.options(of: arguments.name)
+    gate.defersToDaemon = true
+    let rollout: Reconciler.RolloutOptions = gate
     let printer = CommitPrinter(
       repository: source.repository, style: color.style(of: STDERR_FILENO),
       isSilent: form.output == .json)

@@ -32,6 +32,8 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
   case alreadyApplied(CommitID)
   /// The source can't be removed: a reconciler works on it.
   case reconciled(source: String, by: String)
+  /// A running reconciler stages the source's commits by settings that this run lacks.
+  case stagedElsewhere(source: String)
   /// Commits must be signed, and no keys are trusted.
   case noSigners
   case target(StoreFailure)
@@ -44,7 +46,7 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
     switch self {
     case .rewritten, .ahead, .lostHead, .unnamed, .renamed, .otherBranch, .otherDirectory, .fenced,
       .overlaps,
-      .alreadyApplied, .stale, .reconciled:
+      .alreadyApplied, .stale, .reconciled, .stagedElsewhere:
       true
     case .target(let failure): failure.kind == .refused
     case .unknownCommit, .noSigners, .record, .uncompiled: false
@@ -82,6 +84,10 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
       "the latest commit renames the source from '\(old)' to '\(new)'. Nothing was changed. "
         + "A source keeps its name in the store: pass that name with --source"
     case .record(let key): "the record '\(key)' in the store is corrupt"
+    case .stagedElsewhere(let source):
+      "source '\(source)' has a running or failed rollout that is defined in its reconciler's "
+        + "config file. Nothing was changed. Push the commit and run 'configsync wait', or pass "
+        + "that file with --rollout-config"
     case .fenced(let source):
       "another reconciler moved the head of source '\(source)' concurrently; this commit was "
         + "not applied"
@@ -135,7 +141,7 @@ extension ReconcileError {
       .noSigners:
       true
     case .target(let failure): failure.kind == .refused
-    case .alreadyApplied, .stale, .reconciled, .fenced, .uncompiled: false
+    case .alreadyApplied, .stale, .reconciled, .stagedElsewhere, .fenced, .uncompiled: false
     }
   }
 }

@@ -8,6 +8,8 @@ package struct RolloutOptions: Sendable {
   package var checks: [String: RolloutCheck] = [:]
   /// Time without a reconciler after which canaries return to the live keys.
   package var selectionTTL: Duration = .seconds(300)
+  /// True for `apply`, which may lack the settings of a daemon that works for the same source.
+  package var defersToDaemon: Bool = false
 
   package init() {}
 }

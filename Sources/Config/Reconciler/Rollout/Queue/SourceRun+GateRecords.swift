@@ -113,6 +113,19 @@ extension SourceRun {
     try await withdrawRollout(because: "the source is suspended")
   }
 
+  /// Keeps a run without rollout settings from overtaking a daemon's rollout, or from publishing a held change.
+  ///
+  /// - Throws: `ReconcileError.stagedElsewhere`.
+  mutating func checkForForeignGate() async throws {
+    guard gate.options.defersToDaemon, !options.plansAhead,
+      try await target.item(Array(ReservedKeys.lease(of: actual.source).utf8)) != nil
+    else { return }
+    try await readGate()
+    if gate.current.exists || gate.failed.exists {
+      throw ReconcileError.stagedElsewhere(source: actual.source)
+    }
+  }
+
   /// Deletes the records of a source that has no rollout settings any more.
   mutating func closeGate() async throws {
     if !gate.isRead, mayHaveLeftovers { try await readGate() }
