@@ -42,7 +42,7 @@ image: release
 	@Scripts/setup.sh --build buildah mmdebstrap
 	@Packaging/image.sh
 
-# Cross-compiles the binary, package and image for arm64, and tests them under QEMU. Needs root.
+# Cross-compiles the binary, package and image for arm64, and tests them under QEMU. Needs root. Unfinished: see decision 0056.
 arm64:
 	@Scripts/setup.sh --build buildah mmdebstrap qemu-user-static iproute2 etcd-client
 	@Packaging/arm64.sh $(RELEASE_FLAGS)
