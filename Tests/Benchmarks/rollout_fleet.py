@@ -23,6 +23,7 @@ RECORDS = "/.configsync/sources/fleet/"
 RESTART_SECONDS = 1.5
 # The longest wait for anything. It only ends a run that would hang.
 PATIENCE = 120
+SPARED_MEMBER = 2
 
 # `render` runs this before ("check") and after ("load") it replaces its file. A rejection is
 # delayed, so that the other canaries have the candidate by then.
@@ -188,12 +189,13 @@ class Fleet:
         """Starts the instances, one service at a time.
 
         A client with several endpoints probes its member constantly, and 200 of them would use up
-        two cores. So only each service's first canary fails over; the others wait for their member.
+        two cores. So only each service's first canary fails over, and the others use a member
+        that is never killed. Instances yield to members, which would have their own machines.
         """
+        spared = ["--endpoints", self.cluster.url(self.cluster.endpoints[SPARED_MEMBER])]
         for service, names in self.services.items():
             for rank, name in enumerate(names):
-                own = self.cluster.url(self.cluster.endpoints[rank % 3])
-                endpoints = ["--endpoints", own] if rank else self.endpoints
+                endpoints = spared if rank else self.endpoints
                 flags = {
                     "--prefix": f"/production/{service}/",
                     "--instance": name,
@@ -203,7 +205,7 @@ class Fleet:
                     "--command": f"exec bash hook {name} load",
                 }
                 words = [word for flag in flags.items() for word in flag]
-                self.start(name, [PROGRAM, "render", *words, *endpoints])
+                self.start(name, ["nice", "-n", "5", PROGRAM, "render", *words, *endpoints])
             self.wait(
                 f"the start of {service}",
                 lambda: all(name in self.loaded for name in self.commands if "-" in name),
@@ -272,8 +274,14 @@ class Fleet:
         return False
 
     def kill_leader(self) -> None:
-        """Kills the member that leads."""
-        self.kill(f"member{self.cluster.endpoints.index(self.cluster.leader())}")
+        """Kills the member that leads. The spared member first transfers its leadership."""
+        for _ in range(PATIENCE):
+            leader = self.cluster.endpoints.index(self.cluster.leader())
+            if leader != SPARED_MEMBER:
+                self.kill(f"member{leader}")
+                return
+            subprocess.run([PROGRAM, "move-leader", "m0", *self.endpoints], capture_output=True)
+        raise RunFailedError("can't transfer the leadership")
 
     def history(self, last: str) -> list[tuple[str, str]]:
         """Returns every key and value that was ever live, until the put of the key `last`."""
