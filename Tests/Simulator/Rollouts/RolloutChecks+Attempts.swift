@@ -126,7 +126,12 @@ extension RolloutChecks {
     guard let record, record.attempt == previous.attempt else {
       guard previous.phase != .failed, !headHasMoved, record?.skip == nil else { return }
       stage.count("withdrawals")
-      if !attempt.isDisturbed { fail(8, "a rollout is withdrawn without a cause") }
+      // A rejection may also land just before the attempt, while the reconciler still acts on an older read.
+      let rejections: String = ReservedKeys.rejections(of: RolloutStage.source)
+      let isRejected: Bool = previous.commits.contains {
+        ledger.item(rejections + $0.commit.text) != nil
+      }
+      if !attempt.isDisturbed, !isRejected { fail(8, "a rollout is withdrawn without a cause") }
       return
     }
     if previous.phase == .failed, record.phase != .failed { fail(2, "a failed rollout continues") }
