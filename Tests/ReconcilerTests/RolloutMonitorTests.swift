@@ -38,6 +38,16 @@ private let web: String = "/production/web/"
     #expect(CanaryCensus.threshold(for: percent, of: draws, previous: nil) == Draw(selected))
   }
 
+  @Test func theOldRecordOfARestartedInstanceWidensNoStep() async throws {
+    var fleet: Fleet = try Fleet(steps: [Fleet.step(50)], count: 2)
+    try fleet.start(12) {
+      $0.instance = "i2"
+      $0.canary?.draw = Draw(2)
+    }
+    try await fleet.settle()
+    #expect(try fleet.canaries == [1])
+  }
+
   @Test func narrowsAStepAfterTheFleetHasGrown() async throws {
     var fleet: Fleet = try Fleet(count: 0)
     try fleet.start(10)

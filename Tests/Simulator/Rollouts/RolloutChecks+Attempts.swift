@@ -126,10 +126,10 @@ extension RolloutChecks {
     guard let record, record.attempt == previous.attempt else {
       guard previous.phase != .failed, !headHasMoved, record?.skip == nil else { return }
       stage.count("withdrawals")
-      // A rejection may also land just before the attempt, while the reconciler still acts on an older read.
+      // A skip may be recorded just after its commit was rejected.
       let rejections: String = ReservedKeys.rejections(of: RolloutStage.source)
       let isRejected: Bool = previous.commits.contains {
-        ledger.item(rejections + $0.commit.text) != nil
+        previous.skip != nil && ledger.item(rejections + $0.commit.text) != nil
       }
       if !attempt.isDisturbed, !isRejected { fail(8, "a rollout is withdrawn without a cause") }
       return

@@ -185,6 +185,11 @@ final class RolloutWorkload: @unchecked Sendable {
     guard random.happens(permille: 200), !stage.instances.contains(where: \.isBroken) else {
       return
     }
+    // A step whose labels no instance has stalls every rollout.
+    let areLabelsKnown: Bool = stage.settings.steps.allSatisfy { step in
+      stage.instances.contains { $0.profile.has(labels: step.labels) }
+    }
+    guard areLabelsKnown || stage.settings.withoutConsumers == .pass else { return }
     // A fault that began earlier may still fail such a commit.
     for _ in 1...6 {
       stage.branch.replaceAllValues()

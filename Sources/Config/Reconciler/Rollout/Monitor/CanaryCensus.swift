@@ -182,8 +182,10 @@ struct CanaryCensus {
         reachable.formUnion(matching.map(\.lease))
         guard number <= rollout.step else { continue }
         let previous: Draw? = entries.popFirst()?.threshold
+        // A restarted instance has two records until its old lease expires, and must not widen the step.
+        let draws: [Draw] = Set(matching.map(\.draw)).sorted()
         var threshold: Draw = CanaryCensus.threshold(
-          for: step.percent, of: matching.map(\.draw), previous: previous)
+          for: step.percent, of: draws, previous: previous)
         // A crashed canary is not replaced, or a bad commit would go from one instance to the next.
         if !group.lost.isEmpty, let previous { threshold = min(threshold, previous) }
         groups[index].entries.append(

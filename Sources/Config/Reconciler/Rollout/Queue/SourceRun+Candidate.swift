@@ -15,6 +15,10 @@ extension SourceRun {
       parts.append(part)
     }
     let claim: StoreTransaction.Fence = try await claimAttempt(at: queue.live.prefix)
+    // The claim may have revealed a failure that the queue predates, and the fences below would accept it.
+    guard batch.allSatisfy({ actual.rejections[$0.commit] == nil }) else {
+      throw ReconcileError.fenced(source: actual.source)
+    }
     while true {
       var edits: StoreTransaction = parts.prefix(batch.count).reduce(.nothing) { $0.merging($1) }
       var record: RolloutRecord = RolloutRecord(
