@@ -57,7 +57,7 @@ def watch(address: str, services: list[int], stack: ExitStack) -> list[Connectio
         headers = frame(HEADERS, END_HEADERS, 1, call_headers(b"/etcdserverpb.Watch/Watch"))
         request = frame(DATA, 0, 1, grpc_frame(field(1, prefix(service))))
         connection.socket.sendall(headers + request)
-        while not any(CREATED in found for _, found in connection.answers()):
+        while not [found for _, found in connection.answers() if CREATED in found]:
             connection.read()
         connection.socket.sendall(frame(SETTINGS, ACK, 0, b""))
         connections.append(connection)
