@@ -113,6 +113,15 @@ type Consumer = {
   rejected?: number;
   reason?: string;
 };
+type Relay = {
+  name: string;
+  /** The relay that it reports to; missing if that is the cluster. */
+  parent?: string;
+  prefixes: string[];
+  labels: Record<string, string>;
+  consumers: number;
+  lagSeconds: number;
+};
 type Member = {
   name: string;
   address: string;
@@ -256,6 +265,7 @@ type Answers = {
   origins: { origins: Place[]; files?: string };
   search: Matches;
   consumers: { totals: Record<string, number>; consumers: Consumer[] };
+  relays: { relays: Relay[]; count: number };
   branches: { source: string; names: string[]; problem?: string };
 };
 type Query = Record<string, string | number>;

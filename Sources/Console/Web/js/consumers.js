@@ -51,7 +51,15 @@ export async function consumers(revision, key) {
         rejected > 0 && `, ${number(rejected)} rejected it`,
       ),
       consumerTable(found.consumers),
-      total > found.consumers.length && h('p.dim.small', h('code', 'configsync status'), ' lists all of them.'),
+      // The list may be cut off, and one row may stand for many instances behind a relay.
+      total > found.consumers.length &&
+        h(
+          'p.dim.small',
+          h('code', 'configsync status -o json'),
+          ' lists all rows, and ',
+          h('code', 'configsync status --consumers --endpoints RELAY'),
+          ' the instances behind a relay.',
+        ),
     )
   );
 }

@@ -1,8 +1,9 @@
-// The members: their health, which leads, which is behind, and what is full.
+// The members and relays: their health, which leads, which is behind, and what is full.
 
+import { get } from '../api.js';
 import { command, h, icon } from '../dom.js';
 import { issueText, sourceLink, table } from '../parts.js';
-import { bytes, number, span, timeAgo } from '../words.js';
+import { bytes, count, number, span, timeAgo } from '../words.js';
 
 /** @param {number} revision */
 const works = (revision) =>
@@ -58,6 +59,66 @@ const reconcilers = (sources) =>
     ),
   );
 
+/**
+ * Returns each relay with its depth, below its upstream. Names may repeat, and an upstream may be missing from the list.
+ * @param {Relay[]} list
+ */
+function tree(list) {
+  /** @type {Map<Relay, number>} */
+  const depths = new Map();
+  /** @param {Relay} relay @param {number} depth */
+  function visit(relay, depth) {
+    if (depths.has(relay)) return;
+    depths.set(relay, depth);
+    for (const child of list) if (child.parent === relay.name) visit(child, depth + 1);
+  }
+  const top = list.filter(({ parent }) => !list.some(({ name }) => name === parent));
+  for (const relay of [...top, ...list]) visit(relay, 0);
+  return [...depths];
+}
+
+/** @param {[Relay, number]} entry */
+const relayRow = ([{ name, parent, prefixes, labels, consumers, lagSeconds }, depth]) =>
+  h(
+    'tr',
+    h(
+      'th',
+      { scope: 'row' },
+      h(
+        `.depth${Math.min(depth, 2)}`,
+        h('bdi', name),
+        h(
+          'span.small.faint.address',
+          Object.entries(labels)
+            .sort()
+            .map(([key, value]) => [h('bdi', `${key}=${value}`), ' ']),
+        ),
+      ),
+    ),
+    h('td.dim', parent === undefined ? 'Cluster' : h('bdi', parent)),
+    h(
+      'td',
+      prefixes.map((prefix) => [h('code', prefix), ' ']),
+    ),
+    h('td.num', number(consumers)),
+    h('td', lagSeconds ? h('span.state.stale', icon('clock'), `Up to ${span(lagSeconds)} behind`) : 'In sync'),
+  );
+
+/** Returns the section about relays; nothing if there are none. */
+async function relays() {
+  const found = await get('relays');
+  const hidden = found.count - found.relays.length;
+  return (
+    found.count > 0 &&
+    h(
+      'section.relays',
+      h('h2', 'Relays'),
+      table('chain', ['Relay', 'Upstream', 'Prefixes', 'Consumers', 'State'], tree(found.relays).map(relayRow)),
+      hidden > 0 && h('p.dim.small', h('code', 'configsync status'), ` lists ${count(hidden, 'more relay')}.`),
+    )
+  );
+}
+
 /** @param {Status} status */
 function facts({ revision, keys, version, health: { members, quotaBytes, compacted } }) {
   const size = bytes(Math.max(0, ...members.map((member) => member.databaseBytes ?? 0)));
@@ -75,7 +136,7 @@ function facts({ revision, keys, version, health: { members, quotaBytes, compact
 }
 
 /** @param {Status} status */
-function draw(status) {
+async function draw(status) {
   const { members, quorum } = status.health;
   const newest = Math.max(0, ...members.map((member) => member.appliedIndex ?? 0));
   const issues = status.report.issues.filter(({ source, cause }) => !source && !cause.startsWith('consumer'));
@@ -98,6 +159,8 @@ function draw(status) {
         members.map((member) => row(member, newest)),
       ),
     ),
+    // The members matter most during an outage, so this request must not fail the page.
+    await relays().catch((error) => h('p.relays.dim', `Failed to list relays. ${error.message}`)),
     status.sources.length > 0 && reconcilers(status.sources),
     facts(status),
     h(
