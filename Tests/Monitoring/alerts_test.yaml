@@ -252,3 +252,95 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 5m, exp_samples: []}
       - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="SlowDisk"}', value: 1}]}
+  - name: a healthy relay is no alert, even if it refused clients long ago
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-relay",instance="z"}', values: '1x80'}
+      - {series: 'configsync_relay_ready{job="configsync-relay",instance="z"}', values: '1x80'}
+      - {series: 'configsync_relay_seconds_since_contact{job="configsync-relay",instance="z"}', values: '2x80'}
+      - {series: 'configsync_relay_replica_bytes{job="configsync-relay",instance="z"}', values: '80x80'}
+      - {series: 'configsync_relay_max_replica_bytes{job="configsync-relay",instance="z"}', values: '100x80'}
+      - {series: 'configsync_relay_connections{job="configsync-relay",instance="z"}', values: '80x80'}
+      - {series: 'configsync_relay_max_connections{job="configsync-relay",instance="z"}', values: '100x80'}
+      - {series: 'configsync_relay_reports_failing{job="configsync-relay",instance="z"}', values: '0x80'}
+      - {series: 'configsync_relay_cache_failing{job="configsync-relay",instance="z"}', values: '0x80'}
+      - {series: 'configsync_relay_refused_total{job="configsync-relay",instance="z",flag="max-client-connections"}', values: '7x80'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m, exp_samples: []}
+      - {expr: *firing, eval_time: 20m, exp_samples: []}
+  - name: the only relay is down
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-relay",instance="z"}', values: '1x3 0x3 1x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="ProcessDown"}', value: 1}, {labels: '{alertname="AllProcessesDown"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a relay without a replica is not also stale
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-relay",instance="z"}', values: '1x80'}
+      - {series: 'configsync_relay_ready{job="configsync-relay",instance="z"}', values: '0x7 1x7'}
+      - {series: 'configsync_relay_seconds_since_contact{job="configsync-relay",instance="z"}', values: '0+15x7 0x7'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="RelayNotReady"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a relay that loses its upstream is only stale
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-relay",instance="z"}', values: '1x80'}
+      - {series: 'configsync_relay_ready{job="configsync-relay",instance="z"}', values: '1x80'}
+      - {series: 'configsync_relay_seconds_since_contact{job="configsync-relay",instance="z"}', values: '0x3 0+15x15 0x7'}
+      - {series: 'configsync_relay_reports_failing{job="configsync-relay",instance="z"}', values: '0x3 1x15 0x7'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m45s, exp_samples: []}
+      - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="RelayStale"}', value: 1}]}
+      - {expr: *firing, eval_time: 4m45s, exp_samples: [{labels: '{alertname="RelayStale"}', value: 1}]}
+      - {expr: *firing, eval_time: 5m, exp_samples: []}
+  - name: a relay's replica nears its limit
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-relay",instance="z"}', values: '1x80'}
+      - {series: 'configsync_relay_replica_bytes{job="configsync-relay",instance="z"}', values: '79x39 81x39'}
+      - {series: 'configsync_relay_max_replica_bytes{job="configsync-relay",instance="z"}', values: '100x80'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m, exp_samples: []}
+      - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="RelayReplicaNearLimit"}', value: 1}]}
+  - name: a relay's connections near their limit
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-relay",instance="z"}', values: '1x80'}
+      - {series: 'configsync_relay_connections{job="configsync-relay",instance="z"}', values: '79x39 81x39'}
+      - {series: 'configsync_relay_max_connections{job="configsync-relay",instance="z"}', values: '100x80'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m, exp_samples: []}
+      - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="RelayConnectionsNearLimit"}', value: 1}]}
+  - name: a relay refuses clients
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-relay",instance="z"}', values: '1x80'}
+      - {series: 'configsync_relay_refused_total{job="configsync-relay",instance="z",flag="max-client-connections"}', values: '0x80'}
+      - {series: 'configsync_relay_refused_total{job="configsync-relay",instance="z",flag="max-waiting-requests"}', values: '0x3 2x76'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 45s, exp_samples: []}
+      - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="RelayRefusingClients"}', value: 1}]}
+      - {expr: *firing, eval_time: 7m, exp_samples: []}
+  - name: a relay's reports fail
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-relay",instance="z"}', values: '1x80'}
+      - {series: 'configsync_relay_seconds_since_contact{job="configsync-relay",instance="z"}', values: '1x80'}
+      - {series: 'configsync_relay_reports_failing{job="configsync-relay",instance="z"}', values: '0x3 1x7 0x7'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m45s, exp_samples: []}
+      - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="RelayReportsFailing"}', value: 1}]}
+      - {expr: *firing, eval_time: 3m, exp_samples: []}
+  - name: a relay can't save its replica
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync-relay",instance="z"}', values: '1x80'}
+      - {series: 'configsync_relay_cache_failing{job="configsync-relay",instance="z"}', values: '0x3 1x23 0x7'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m45s, exp_samples: []}
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="RelayCacheFailing"}', value: 1}]}
+      - {expr: *firing, eval_time: 7m, exp_samples: []}

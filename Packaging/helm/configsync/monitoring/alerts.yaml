@@ -1,4 +1,5 @@
 # Prometheus alerts for configsync. Scrape every member and reconciler in jobs whose names contain "configsync".
+# Give relays such a job of their own, so that they don't hide an outage of all members from AllProcessesDown.
 # configsync_health_problems counts the problems that `configsync status` lists, which also names the fix for each.
 groups:
   - name: configsync
@@ -160,3 +161,53 @@ groups:
         annotations:
           summary: The 99th percentile of fsync latency on member {{ $labels.instance }} is above 100 ms.
           description: Slow fsyncs delay every write. Move the data directory to a faster disk.
+  - name: configsync-relay
+    rules:
+      - alert: RelayNotReady
+        expr: configsync_relay_ready == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Relay {{ $labels.instance }} has no replica or can't check its callers, so it is not serving reads.
+          description: Request its /readyz or check its log for the reason.
+      - alert: RelayStale
+        expr: configsync_relay_seconds_since_contact > 30 and configsync_relay_ready == 1
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: Relay {{ $labels.instance }} is out of sync, so its consumers are not receiving new commits.
+          description: Request its /health for the reason, and check its upstream and the network between them.
+      - alert: RelayReplicaNearLimit
+        expr: configsync_relay_replica_bytes / configsync_relay_max_replica_bytes > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The replica of relay {{ $labels.instance }} is using more than 80% of its size limit.
+          description: Raise --max-bytes, or replicate fewer prefixes.
+      - alert: RelayConnectionsNearLimit
+        expr: configsync_relay_connections / configsync_relay_max_connections > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Relay {{ $labels.instance }} is using more than 80% of its connection limit.
+          description: Add a relay, or raise --max-client-connections and the file descriptor limit.
+      - alert: RelayRefusingClients
+        expr: increase(configsync_relay_refused_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Relay {{ $labels.instance }} has refused clients in the last 5 minutes.
+          description: Add a relay, or raise --{{ $labels.flag }}.
+      - alert: RelayReportsFailing
+        expr: configsync_relay_reports_failing == 1 and configsync_relay_seconds_since_contact <= 30
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Relay {{ $labels.instance }} is in sync but can't report its consumers, so 'status', 'wait' and rollouts miss them.
+          description: Check its log. Its user needs write permission on the consumer records of each prefix.
+      - alert: RelayCacheFailing
+        expr: configsync_relay_cache_failing == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Relay {{ $labels.instance }} can't read or write its saved replica, which it needs to restart during an outage.
+          description: Check its log, the free space and permissions of --data-dir, and --cache-key-file.
