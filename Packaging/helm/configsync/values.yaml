@@ -33,6 +33,9 @@ auth:
   # The certificates of two clients. A certificate's CN is its user.
   root: {existingSecret: ""}
   reconciler: {existingSecret: ""}
+  # The relays' certificate, as a client and as the server of the Service NAME-relay. With `relay.enabled`, the chart
+  # generates it if it generates the other four.
+  relay: {existingSecret: ""}
 
 # A secret with encryption.yaml and the master keys that it names. Without it, the cluster rejects secrets.
 encryption: {existingSecret: ""}
@@ -70,7 +73,7 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 
-# The values from here to `sidecars` apply only to the members. `run` and `disasterRecovery.cronjob` have their own.
+# The values from here to `sidecars` apply only to the members. `run`, `relay` and `disasterRecovery.cronjob` have their own.
 # They are not evaluated as templates, so Vault Agent templates need no escaping.
 serviceAccount:
   create: false
@@ -204,3 +207,30 @@ run:
       annotations: {}
     # Routes only /hooks. The values are those of `console.ingress`.
     ingress: {enabled: false, ingressClassName: "", hostname: "", annotations: {}, tls: true, existingSecret: ""}
+
+# Read replicas behind the Service NAME-relay, with mutual TLS: the etcd API on port 2390, and JSON over HTTP on 2391.
+# For a relay in a service's own pod, see Packaging/relay-sidecar.yaml.
+relay:
+  enabled: false
+  # The key prefixes to replicate, such as [/production/].
+  prefixes: []
+  # Plan for up to 5,000 consumers each. The pods are spread across zones and nodes where possible.
+  replicaCount: 2
+  service: {type: ClusterIP, annotations: {}}
+  pdb: {create: true, maxUnavailable: 1}
+  resources:
+    requests: {cpu: 250m, memory: 512Mi}
+  # As for the members.
+  serviceAccount: {create: false, name: "", annotations: {}, automountServiceAccountToken: false}
+  automountServiceAccountToken: false
+  podLabels: {}
+  podAnnotations: {}
+  extraArgs: []
+  extraEnvVars: []
+  extraEnvVarsCM: ""
+  extraEnvVarsSecret: ""
+  envFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  initContainers: []
+  sidecars: []

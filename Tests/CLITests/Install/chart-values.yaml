@@ -62,3 +62,22 @@ disasterRecovery:
     extraVolumes: [{name: scratch, emptyDir: {}}]
     extraVolumeMounts: [{name: scratch, mountPath: /scratch}]
     initContainers: [{name: upload, image: localhost/upload, restartPolicy: Always}]
+
+# chart.sh enables the relays separately.
+relay:
+  prefixes: [/production/, "/a: #b/"]
+  replicaCount: 4
+  service: {type: LoadBalancer, annotations: {owner: relay}}
+  pdb: {maxUnavailable: 2}
+  serviceAccount: {create: true}
+  podLabels: {team: relay}
+  podAnnotations: {note: "a: {b}"}
+  extraArgs: [--no-secrets]
+  extraEnvVars: [{name: CONFIGSYNC_MAX_BYTES, value: "1000000"}]
+  extraEnvVarsCM: relay
+  extraEnvVarsSecret: login
+  envFrom: [{configMapRef: {name: limits}}]
+  extraVolumes: [{name: key, secret: {secretName: key}}]
+  extraVolumeMounts: [{name: key, mountPath: /etc/key}]
+  initContainers: [{name: wait, image: localhost/wait}]
+  sidecars: [{name: proxy, image: localhost/proxy}]

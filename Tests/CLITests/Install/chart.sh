@@ -9,6 +9,7 @@ render() { helm template store "$chart" -n acme "$@" >all.yaml && "${python%/*}/
 helm lint --strict "$chart"
 "$project/Packaging/manifests.sh" | diff - "$project/Packaging/kubernetes.yaml"
 "${python%/*}/kubernetes-validate" --strict "$project/Packaging/kubernetes.yaml"
+"${python%/*}/kubernetes-validate" --strict "$project/Packaging/relay-sidecar.yaml"
 says 0 "configsync $(sed -n 's/^appVersion: //p' "$chart/Chart.yaml")," configsync --version
 says 1 rbac render --set auth.rbac.create=true
 says 1 replicaCount render --set replicaCount=2
@@ -31,7 +32,11 @@ values=$project/Tests/CLITests/Install/chart-values.yaml
 certificates=(--set=auth.{peer,client,root,reconciler}.existingSecret=mine)
 template() { helm template store "$chart" -n acme "${certificates[@]}" "$@"; }
 source=(--set 'run.config.sources[0].name=default,run.config.sources[0].url=/repo')
+relay=(--set 'relay.enabled=true,relay.prefixes={/a/},auth.relay.existingSecret=relays')
+render "${certificates[@]}" -f "$values" --set relay.enabled=true,auth.relay.existingSecret=relays
+mv all.yaml relay-full.yaml
 render "${certificates[@]}" -f "$values"
+template "${relay[@]}" --set relay.pdb.create=false,metrics.podMonitor.enabled=true >relay-plain.yaml
 template "${source[@]}" --set run.config.webhooks.listen=127.0.0.1:9000 >plain.yaml
 template -f "$values" --set console.insecure=true,console.ingress.tls=false,run.config.tls.certFile=/tls.crt >schemes.yaml
 "$python" - "$values" <<'END'
@@ -43,8 +48,11 @@ def pods(made):
     job = made["CronJob", "-backup"]["spec"]["jobTemplate"]
     return [item["spec"]["template"] for item in (made["StatefulSet", ""], made["Deployment", "-run"], job)]
 values, full, plain, schemes = yaml.safe_load(open(sys.argv[1])), load("all.yaml"), load("plain.yaml"), load("schemes.yaml")
+relay, relay_plain = load("relay-full.yaml"), load("relay-plain.yaml")
+relay_pod, relay_base = (made["Deployment", "-relay"]["spec"]["template"] for made in (relay, relay_plain))
 
-for own, pod, base in zip((values, values["run"], values["disasterRecovery"]["cronjob"]), pods(full), pods(plain)):
+sections = values, values["run"], values["disasterRecovery"]["cronjob"], values["relay"]
+for own, pod, base in zip(sections, [*pods(full), relay_pod], [*pods(plain), relay_base], strict=True):
     spec, (main, *sidecars), (base_main,) = pod["spec"], pod["spec"]["containers"], base["spec"]["containers"]
     assert pod["metadata"]["labels"] == base["metadata"]["labels"] | own["podLabels"]
     assert own["podAnnotations"].items() <= pod["metadata"]["annotations"].items()
@@ -65,6 +73,21 @@ added = {("ServiceAccount", ""), ("ServiceAccount", "-backup")}
 assert full.keys() - plain.keys() == added | {(kind, name) for kind in ("Service", "Ingress") for name in ("-console", "-webhooks")}
 for key in ("StatefulSet", ""), ("Deployment", "-run"):
     assert full[key]["spec"] | {"template": None} == plain[key]["spec"] | {"template": None}
+
+# Enabling relays changes no other object, and their Service and budget select only them.
+assert {key: relay[key] for key in full} == full
+assert relay.keys() - full.keys() == {(kind, "-relay") for kind in ("Deployment", "Service", "PodDisruptionBudget", "ServiceAccount")}
+service, budget = (relay[kind, "-relay"]["spec"] for kind in ("Service", "PodDisruptionBudget"))
+for selector in service["selector"], budget["selector"]["matchLabels"]:
+    assert [pod for pod in [*pods(full), relay_pod] if selector.items() <= pod["metadata"]["labels"].items()] == [relay_pod]
+assert (service["type"], service["sessionAffinity"], budget["maxUnavailable"]) == ("LoadBalancer", "ClientIP", 2)
+main = relay_pod["spec"]["containers"][0]
+assert {port["port"] for port in service["ports"]} < {port["containerPort"] for port in main["ports"]}
+assert {"--prefix=/production/", "--prefix=/a: #b/"} < set(main["args"])
+assert relay_pod["spec"]["volumes"][1]["secret"]["secretName"] == "relays"
+assert ("PodDisruptionBudget", "-relay") not in relay_plain
+relabelings = relay_plain["PodMonitor", ""]["spec"]["podMetricsEndpoints"][-1]["relabelings"]
+assert (relabelings[0]["replacement"], relabelings[-1]["regex"]) == ("configsync-relay", "relay")
 
 def route(made, name):
     """Follows an Ingress to its container port."""
@@ -104,6 +127,8 @@ says 1 'requires serviceAccount.create' template --set serviceAccount.annotation
 says 1 'requires console.enabled' template -f "$values" --set console.enabled=false
 says 1 'requires ingress.hostname' template -f "$values" --set console.ingress.hostname=
 says 1 'not loopback' template -f "$values" --set run.config.webhooks.listen=localhost:9000
+says 1 'requires relay.prefixes' template --set relay.enabled=true,auth.relay.existingSecret=relays
+says 1 'requires auth.relay.existingSecret' template -f "$values" --set relay.enabled=true
 
 # `helm upgrade --reuse-values` omits the defaults of values that the previous chart lacked.
 cp -r "$chart" reused
@@ -114,9 +139,11 @@ added = ("serviceAccount", "automount", "podLabels", "extra", "envFrom", "initCo
 for section in values, values["run"], values["disasterRecovery"]["cronjob"]:
     for key in [key for key in section if key.startswith(added)]:
         del section[key]
+del values["relay"], values["auth"]["relay"]
 del values["run"]["podAnnotations"], values["disasterRecovery"]["cronjob"]["podAnnotations"]
 with open(sys.argv[1], "w") as file:
     yaml.safe_dump(values, file)
 END
 chart=reused template "${source[@]}" --set run.config.webhooks.listen=127.0.0.1:9000 | diff - plain.yaml
 chart=reused template -f "$values" | diff - all.yaml
+chart=reused render --set 'relay.enabled=true,relay.prefixes={/a/}'

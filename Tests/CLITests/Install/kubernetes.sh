@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The pods of the chart work as processes in a network of their own: members, reconciler, backup, restore.
+# The pods of the chart work as processes in a network of their own: members, reconciler, relays, backup, restore.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnm bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -25,15 +25,17 @@ start_members() {
 
 ip link set lo up
 for n in 0 1 2; do echo "127.0.1.1$n store-configsync-$n.store-configsync-headless.acme.svc.cluster.local"; done >hosts
+printf '%s\n' '127.0.1.10 store-configsync.acme.svc' '127.0.1.30 store-configsync-relay.acme.svc' >>hosts
 mount --bind hosts /etc/hosts
 echo hook-secret >hook
 render --set "run.config.sources[0].name=acme,run.config.sources[0].url=$work/repository" \
   --set-json 'run.config.webhooks={"listen": "0.0.0.0:9000", "hooks": [{"source": "acme", "forge": "gitlab", "secretFile": "'"$work"'/hook"}]}' \
   --set console.enabled=true,console.ingress.enabled=true,console.ingress.hostname=config.example.com \
-  --set disasterRecovery.cronjob.snapshotHistoryLimit=2
+  --set disasterRecovery.cronjob.snapshotHistoryLimit=2 --set 'relay.enabled=true,relay.prefixes={/api/}'
 start_members
 eventually says 0 403 console_status
-eventually in_member auth init --source acme --prefix / --admin root --reconciler reconciler
+eventually in_member auth init --source acme --prefix / --admin root --reconciler reconciler \
+  --consumer relay=/api/ --consumer api=/api/
 eventually in_member auth enable
 says 2 certificate in_member get /a --cert '' --key ''
 background run "${pod[@]}" Deployment run 127.0.1.20
@@ -42,6 +44,43 @@ for path in metrics readyz; do eventually curl -f http://127.0.1.20:2381/$path; 
 eventually curl -f -d '{}' -H 'X-Gitlab-Token: hook-secret' http://127.0.1.20:9000/hooks/acme
 eventually says 0 401 console_status
 eventually says 0 200 console_status --cert store-configsync-0/root/tls.crt --key store-configsync-0/root/tls.key
+
+# A relay is ready once its user has the role. It serves a service whose certificate the chart's CA has signed.
+secret() { "$python" -c 'import sys, yaml
+(found,) = (o for o in yaml.safe_load_all(open("all.yaml")) if o and o["metadata"]["name"] == sys.argv[1])
+print(found["data"][sys.argv[2]])' "$@" | base64 -d; } # NAME FILE
+for part in crt key; do secret store-configsync-client-ca tls.$part >ca.$part; done
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=api -keyout tls.key -out tls.crt \
+  -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE 2>/dev/null
+request() { curl -sS --fail-with-body --noproxy '*' "$@"; }
+relay=store-configsync-relay.acme.svc certificate=(--cacert ca.crt --cert tls.crt --key tls.key)
+background relay "${pod[@]}" Deployment relay 127.0.1.30
+eventually says 22 'needs the role configsync-relay' request http://127.0.1.30:2381/readyz
+in_member auth role add configsync-relay
+in_member auth user give-role relay configsync-relay
+for path in readyz livez metrics; do eventually request http://127.0.1.30:2381/$path; done
+has /api/replicas 3 --endpoints https://$relay:2390 "${certificate[@]}"
+says 0 replicas request "${certificate[@]}" https://$relay:2391/config/v1/api/
+says 2 certificate configsync get /api/replicas --endpoints https://$relay:2390 --cacert ca.crt
+eventually test -e relay/data/relay/replica
+ends relay 0 TERM
+
+# The sidecar lends that certificate to its pod.
+{
+  sed 's,/production/api/,/api/,; s,configsync.configsync.svc,store-configsync.acme.svc,' "$project/Packaging/relay-sidecar.yaml"
+  printf -- '---\n{kind: Secret, metadata: {name: api-configsync}, data: {ca.crt: %s, tls.crt: %s, tls.key: %s}}\n' \
+    "$(base64 -w0 ca.crt)" "$(base64 -w0 tls.crt)" "$(base64 -w0 tls.key)"
+} >sidecar.yaml
+start_sidecar() {
+  background sidecar "${pod[@]:0:2}" sidecar.yaml Deployment api 127.0.1.40
+  for probe in readyz livez; do eventually request http://127.0.1.40:2392/$probe; done
+  says 0 replicas request http://127.0.0.1:2391/config/v1/api/
+}
+start_sidecar
+has /api/replicas 3 --endpoints http://127.0.0.1:2390
+says 22 404 request http://127.0.1.40:2392/config/v1/api/
+ends sidecar 0 TERM
+
 for n in 1 2 3; do "${pod[@]}" CronJob backup -; done
 backups=(store-configsync-backup/*)
 same ${#backups[@]} 2
@@ -54,6 +93,9 @@ logs m2 'promoted to a voting member'
 eventually curl -f http://127.0.1.12:2381/readyz
 
 for name in run m0 m1 m2; do stop $name; done
+# After a restart without the cluster, the sidecar serves its saved replica.
+start_sidecar
+stop sidecar
 render --set startFromSnapshot.enabled=true,startFromSnapshot.existingClaim=store-configsync-backup \
   --set "startFromSnapshot.snapshotFilename=${backups[1]#*/},initialClusterToken=restored"
 says 1 'other data' "${pod[@]}" StatefulSet store-configsync-0 -

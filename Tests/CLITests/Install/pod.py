@@ -3,7 +3,8 @@
 usage: pod.py MANIFESTS KIND NAME ADDRESS [COMMAND...]
 
 Volumes are folders below the current one, and the pod listens on ADDRESS instead of all addresses.
-A command takes the place of the container's, as with `kubectl exec`.
+A command takes the place of the container's, as with `kubectl exec`. Of several workloads of a
+kind, the one whose name ends with NAME runs. A native sidecar runs instead of the main container.
 """
 
 import base64
@@ -20,7 +21,8 @@ file, kind, name, address, *command = sys.argv[1:]
 objects = {
     (o["kind"], o["metadata"]["name"]): o for o in yaml.safe_load_all(Path(file).read_text()) if o
 }
-(spec,) = (found["spec"] for found in objects.values() if found["kind"] == kind)
+specs = {key[1]: found["spec"] for key, found in objects.items() if key[0] == kind}
+(spec,) = (found for key, found in specs.items() if len(specs) == 1 or key.endswith(name))
 pod = (spec["jobTemplate"]["spec"] if kind == "CronJob" else spec)["template"]["spec"]
 volumes = {volume["name"]: volume for volume in pod["volumes"]}
 volumes |= {claim["metadata"]["name"]: {} for claim in spec.get("volumeClaimTemplates", [])}
@@ -57,8 +59,12 @@ def prepared(container: dict[str, Any]) -> tuple[list[str], dict[str, str]]:
     return [placed(part) for part in line], variables | {"PATH": os.environ["PATH"]}
 
 
+main = pod["containers"][0]
 for first in [] if command else pod.get("initContainers", []):
+    if first.get("restartPolicy") == "Always":
+        main = first
+        continue
     arguments, environment = prepared(first)
     subprocess.run(arguments, env=environment, check=True)
-arguments, environment = prepared(pod["containers"][0])
+arguments, environment = prepared(main)
 os.execvpe((command or arguments)[0], command or arguments, environment)

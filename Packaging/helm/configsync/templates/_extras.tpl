@@ -1,5 +1,5 @@
 {{- /*
-The values that members, the reconciler and the backup job have in common. VALUES is the workload's section.
+The values that members, the reconciler, relays and the backup job have in common. VALUES is the workload's section.
 Any value may be missing, because `helm upgrade --reuse-values` omits the defaults of a newer chart.
 */}}
 

@@ -13,7 +13,7 @@
 
 {{- /* Takes (list $ KEY-OF-AUTH). */}}
 {{- define "secret" -}}
-{{ (get (first .).Values.auth (last .)).existingSecret | default (print (include "name" (first .)) "-" (last .)) | quote }}
+{{ (get (first .).Values.auth (last .) | default dict).existingSecret | default (print (include "name" (first .)) "-" (last .)) | quote }}
 {{- end }}
 
 {{- define "pod" -}}

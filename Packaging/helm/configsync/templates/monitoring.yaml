@@ -11,7 +11,9 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: configsync, app.kubernetes.io/instance: {{ .Release.Name | quote }}}
   podMetricsEndpoints:
-    {{- range $component := list "member" "run" }}
+    {{- $components := list "member" "run" }}
+    {{- if (.Values.relay).enabled }}{{ $components = append $components "relay" }}{{ end }}
+    {{- range $component := $components }}
     - port: metrics
       interval: {{ $.Values.metrics.podMonitor.interval | quote }}
       {{- if and (eq $component "run") (eq (include "runScheme" $) "https") }}
