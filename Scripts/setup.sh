@@ -9,8 +9,9 @@ libraries=(libgit2-dev libssl-dev libsqlite3-dev libnghttp2-dev libyaml-dev libj
 # free ports and runs clients of PyPI; etcd-client (etcdctl 3.4), jq and jsonnet are for tests, h2load
 # of nghttp2-client for benchmarks, shellcheck for `make check`; iproute2 gives each page of the manual a network.
 # age makes keys and files for the tests of secrets. chromium shows the console, and node-typescript checks its types.
+# Go, the JDK and Gson build the clients in Examples/http; Node is installed below.
 tools=(git curl iproute2 procps openssh-client gpgv gnupg openssl etcd-client jq jsonnet nghttp2-client python3 python3-venv
-  shellcheck age chromium node-typescript)
+  shellcheck age chromium node-typescript golang-go default-jdk-headless libgoogle-gson-java)
 # Servers that tests start themselves, on loopback: remotes to fetch from.
 servers=(openssh-server nginx-light fcgiwrap)
 

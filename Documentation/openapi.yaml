@@ -1,0 +1,238 @@
+openapi: 3.1.0
+info:
+  title: configsync relay
+  version: "1"
+  summary: A prefix as typed JSON, with long polling.
+  description: |
+    `configsync relay` and `configsync dev` serve this API at `--listen-http`. Each request acknowledges the previous
+    response, which is how a service takes part in `status`, `wait` and staged rollouts. No response has CORS headers.
+externalDocs:
+  url: clients.md#http
+servers:
+  - url: http://127.0.0.1:2391
+# No credentials are needed with --trust-local, or if the cluster has authentication disabled.
+security:
+  - {}
+  - token: []
+  - certificate: []
+
+paths:
+  /config/v1/{prefix}:
+    description: Any method other than GET, HEAD and DELETE gets 405.
+    parameters:
+      - name: prefix
+        in: path
+        required: true
+        description: |
+          The key prefix without its first slash, percent-encoded. It **contains slashes**, which OpenAPI can't express:
+          send them as they are, or as `%2F` like a generated client. The final slash is optional.
+        schema: {type: string}
+        example: production/api/
+    get:
+      operationId: getConfig
+      summary: Get all keys of a prefix at one revision, or wait for a change.
+      parameters: &poll
+        - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/If-None-Match"
+        - $ref: "#/components/parameters/Configsync-Instance"
+        - $ref: "#/components/parameters/Configsync-Labels"
+        - $ref: "#/components/parameters/Configsync-Using"
+        - $ref: "#/components/parameters/Configsync-Reason"
+      responses: &versions
+        "200": {$ref: "#/components/responses/Config"}
+        "304": {$ref: "#/components/responses/NotModified"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "405": {$ref: "#/components/responses/MethodNotAllowed"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/InvalidHTTP"}
+    head:
+      operationId: headConfig
+      summary: The same as GET, without a response body.
+      parameters: *poll
+      responses: *versions
+    delete:
+      operationId: deleteInstance
+      summary: Deregister an instance that is shutting down. No key is deleted.
+      description: Otherwise the instance is listed until the relay's `--record-ttl` expires, and a canary counts as crashed.
+      parameters:
+        - name: Configsync-Instance
+          in: header
+          required: true
+          schema: {$ref: "#/components/schemas/Instance"}
+      responses:
+        "204":
+          description: The instance is deregistered, or was unknown.
+          headers: &common
+            Cache-Control: {$ref: "#/components/headers/Cache-Control"}
+            Configsync-Stale: {$ref: "#/components/headers/Configsync-Stale"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/InvalidHTTP"}
+
+components:
+  securitySchemes:
+    token:
+      type: http
+      scheme: bearer
+      description: A token from the cluster's `/v3/auth/authenticate`, or an OIDC token. The word `Bearer` is optional.
+    certificate:
+      type: mutualTLS
+      description: A client certificate that names a user, signed by a CA in the relay's `--trusted-ca-file`.
+
+  schemas:
+    Instance:
+      type: string
+      description: At most 256 bytes, and unique for the user and the prefix.
+      minLength: 1
+      maxLength: 256
+      examples: [api-7, "web-3:4711"]
+    Error:
+      type: object
+      required: [error]
+      properties:
+        error: {type: string, description: A message for humans.}
+
+  parameters:
+    wait:
+      name: wait
+      in: query
+      description: |
+        How long to wait while the version equals `If-None-Match`. A duration above 5 minutes is capped. Set the client's
+        timeout higher. Any other query parameter gets 400.
+      schema: {type: string, default: 0s}
+      example: 60s
+    If-None-Match:
+      name: If-None-Match
+      in: header
+      description: |
+        The last ETag received, even if the service rejected that version. One ETag, not a list. A `W/` prefix and a
+        suffix such as `-gzip`, which proxies add, are ignored. If the header is absent or empty, a known instance counts
+        as restarted, and a canary as crashed.
+      schema: {type: string}
+    Configsync-Instance:
+      name: Configsync-Instance
+      in: header
+      description: |
+        The instance's name in `status`, `wait` and rollouts. A final `:PID` does not affect the selection of canaries.
+        Without the header, or without permission to write the prefix's consumer records, the caller gets only live keys
+        and is not listed. A canary must also be allowed to read the prefix under `.candidate:`.
+      schema: {$ref: "#/components/schemas/Instance"}
+    Configsync-Labels:
+      name: Configsync-Labels
+      in: header
+      description: Labels for the steps of a rollout, in at most 1,024 bytes. They override the relay's `--label` by key.
+      schema: {type: string, maxLength: 1024}
+      example: zone=a,rack=2
+    Configsync-Using:
+      name: Configsync-Using
+      in: header
+      description: |
+        The ETag of the version in use; empty if the service has accepted none. If it differs from `If-None-Match`, the
+        service has rejected that version. If the header is absent, the service has accepted it.
+      schema: {type: string}
+    Configsync-Reason:
+      name: Configsync-Reason
+      in: header
+      description: |
+        Why the service rejected the version, as percent-encoded UTF-8. Ignored unless there is a rejection. The relay
+        redacts secrets that it quotes verbatim, except very short ones.
+      schema: {type: string}
+      example: pool.size%20must%20be%20positive
+
+  headers:
+    ETag:
+      description: A hash of the content, equal on all relays. It covers a secret's revision instead of its value.
+      required: true
+      schema: {type: string, pattern: '^"[0-9a-f]{32}"$'}
+    Configsync-Revision:
+      description: A store revision at which the prefix had this content. It may differ between relays for the same ETag.
+      required: true
+      schema: {type: integer, format: int64}
+    Configsync-Stale:
+      description: Seconds since the replica was last known to be current. Present only while the cluster is unreachable.
+      schema: {type: integer, minimum: 0}
+    Cache-Control:
+      schema: {type: string, const: no-store}
+
+  responses:
+    Config:
+      description: A version other than `If-None-Match`. A canary gets the candidate, and the live version after rejecting it.
+      headers: &version
+        ETag: {$ref: "#/components/headers/ETag"}
+        Configsync-Revision: {$ref: "#/components/headers/Configsync-Revision"}
+        Configsync-Stale: {$ref: "#/components/headers/Configsync-Stale"}
+        Cache-Control: {$ref: "#/components/headers/Cache-Control"}
+      content:
+        application/json:
+          schema:
+            type: object
+            description: The keys as `render --format json` writes them, with their types from Git, and secrets in plaintext.
+          example: {pool: {size: 10}, version: "1.10"}
+    NotModified:
+      description: The version still equals `If-None-Match` at the end of `wait`, or when the relay shuts down.
+      headers: *version
+    BadRequest:
+      description: The path, the query, `Configsync-Instance` or `Configsync-Labels` is invalid, or a DELETE names no instance.
+      headers: *common
+      content: &error
+        application/json:
+          schema: {$ref: "#/components/schemas/Error"}
+    Unauthorized:
+      description: The credentials are missing, invalid or expired.
+      headers:
+        WWW-Authenticate:
+          schema: {type: string, const: Bearer}
+        Cache-Control: {$ref: "#/components/headers/Cache-Control"}
+        Configsync-Stale: {$ref: "#/components/headers/Configsync-Stale"}
+      content: *error
+    Forbidden:
+      description: |
+        The user may not read the whole prefix, or its secrets. With `--trust-local`, a TCP request that has an `Origin`,
+        or a `Host` other than loopback, is refused in plain text.
+      headers: *common
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Error"}
+        text/plain:
+          schema: {type: string}
+    NotFound:
+      description: The prefix is outside the relay's `--prefix`, or has no keys. The request does not wait.
+      headers: *common
+      content: *error
+    MethodNotAllowed:
+      description: The response to any method other than GET, HEAD and DELETE.
+      headers:
+        Allow:
+          schema: {type: string, const: "GET, HEAD, DELETE"}
+        Cache-Control: {$ref: "#/components/headers/Cache-Control"}
+        Configsync-Stale: {$ref: "#/components/headers/Configsync-Stale"}
+      content: *error
+    Conflict:
+      description: A later request, which may be a DELETE, has the same `Configsync-Instance`.
+      headers: *common
+      content: *error
+    Unprocessable:
+      description: The keys can't be represented as JSON, for example because a value is not UTF-8.
+      headers: *common
+      content: *error
+    Unavailable:
+      description: |
+        The relay has no replica yet, does not hold a secret of the prefix, can't authenticate the caller during an outage,
+        is shutting down, or has reached a limit. At a limit, the message names the flag that raises it.
+      headers:
+        Retry-After:
+          description: Seconds to wait before a retry.
+          schema: {type: integer, const: 1}
+        Cache-Control: {$ref: "#/components/headers/Cache-Control"}
+        Configsync-Stale: {$ref: "#/components/headers/Configsync-Stale"}
+      content: *error
+    InvalidHTTP:
+      description: The HTTP server refused a malformed or oversized request, for example with 413 or 431.

@@ -1,0 +1,3 @@
+version: "1.10"
+pool:
+  size: 10
