@@ -23,6 +23,8 @@ package struct RegistrationRecord: Hashable, Sendable, Codable {
   /// The followed branch; nil for a tag or a commit.
   package var branch: String?
   package var retirement: Retirement?
+  /// True if the reconciler's config file stages the source's commits; nil otherwise.
+  package var hasOwnRollout: Bool?
 
   package init(instance: String, repository: String? = nil, branch: String? = nil) {
     self.instance = instance

@@ -50,7 +50,8 @@ public struct FollowedSource: Sendable {
       let presence: SourcePresence = figures.presence
       let client: ConfigClient = process.client
       async let _: Void = PresencePublisher(
-        presence, of: process, repository: repository, interval: interval
+        presence, of: process, repository: repository, interval: interval,
+        hasOwnRollout: rollout.settings != nil
       ).run()
       // A standby reconciler reads no secrets, but needs a valid token when it takes over.
       async let _: Void = keepVaultTokenValid()

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# `apply` neither overtakes a rollout nor publishes a held change, even if only the daemon's file defines the steps.
+# `apply` does not bypass steps that only the daemon's file defines, even while that daemon is down.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
 
@@ -13,10 +13,13 @@ sources:
     interval: 200ms
     rollout: {folders: ["/production/*/"], steps: [{percent: 1, bake: 1h}]}
 END
-start_daemon daemon --config "$work/run.yaml"
+LEASE=5s start_daemon daemon --config "$work/run.yaml"
 goes_live
 
+stop daemon
 propose v2
+says 1 --rollout-config configsync apply --repo .
+start_daemon daemon --config "$work/run.yaml"
 eventually phase_is stalled
 says 1 --rollout-config configsync apply --repo .
 says 0 '' configsync rollout abort "$head" --reason Test

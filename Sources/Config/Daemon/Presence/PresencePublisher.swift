@@ -17,6 +17,7 @@ struct PresencePublisher {
   private let presence: SourcePresence
   private let process: ProcessPresence
   private let repository: String?
+  private let hasOwnRollout: Bool
   private let pollLeaseSeconds: Int64
   private var published: Publication?
   private var lastRead: ContinuousClock.Instant = .now
@@ -29,9 +30,13 @@ struct PresencePublisher {
   /// - Parameters:
   ///   - repository: the URL or path of the source, without credentials.
   ///   - interval: the time between two polls.
+  ///   - hasOwnRollout: true if the config file stages the source's commits.
   init(
-    _ presence: SourcePresence, of process: ProcessPresence, repository: String?, interval: Duration
+    _ presence: SourcePresence, of process: ProcessPresence, repository: String?,
+    interval: Duration,
+    hasOwnRollout: Bool
   ) {
+    self.hasOwnRollout = hasOwnRollout
     self.presence = presence
     self.process = process
     self.repository = repository
@@ -64,6 +69,7 @@ struct PresencePublisher {
       next.record.withdrawnThrough = withdrawnThrough
       next.registration = RegistrationRecord(
         instance: next.record.instance, repository: repository, branch: state.condition.branch)
+      if hasOwnRollout { next.registration?.hasOwnRollout = true }
     }
     try await forgetIfAltered()
     if next != published { try await write(next, of: source, lease: lease) }

@@ -85,9 +85,9 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
         + "A source keeps its name in the store: pass that name with --source"
     case .record(let key): "the record '\(key)' in the store is corrupt"
     case .stagedElsewhere(let source):
-      "source '\(source)' has a running or failed rollout that is defined in its reconciler's "
-        + "config file. Nothing was changed. Push the commit and run 'configsync wait', or pass "
-        + "that file with --rollout-config"
+      "the reconciler of source '\(source)' stages commits as its config file says. Nothing was "
+        + "changed. Push the commit and run 'configsync wait', or pass that file with "
+        + "--rollout-config. If that reconciler is gone, run 'configsync source retire'"
     case .fenced(let source):
       "another reconciler moved the head of source '\(source)' concurrently; this commit was "
         + "not applied"

@@ -72,7 +72,7 @@ struct SourceRun {
     var commits = try await commitsAtGate()
     if !commits.isEmpty { try await revalidateRefusalCache() }
     let isGated: Bool = try await gateSettings(before: commits.first) != nil
-    if !isGated { try await checkForForeignGate() }
+    try await checkForForeignGate()
     // Another reconciler may have deleted refusals after a retry.
     if isGated, looksForDrift { actual.refusals = [:] }
     let catchUp: CatchUp? = try await catchUp(through: commits, isGated: isGated)

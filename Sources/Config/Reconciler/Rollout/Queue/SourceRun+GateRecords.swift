@@ -113,17 +113,18 @@ extension SourceRun {
     try await withdrawRollout(because: "the source is suspended")
   }
 
-  /// Keeps a run without rollout settings from overtaking a daemon's rollout, or from publishing a held change.
+  /// Keeps a run from bypassing the rollout settings of a daemon's config file, even while that daemon is down.
   ///
   /// - Throws: `ReconcileError.stagedElsewhere`.
-  mutating func checkForForeignGate() async throws {
-    guard gate.options.defersToDaemon, !options.plansAhead,
-      try await target.item(Array(ReservedKeys.lease(of: actual.source).utf8)) != nil
+  func checkForForeignGate() async throws {
+    guard gate.options.defersToDaemon, gate.options.settings == nil, !options.plansAhead,
+      let item: StoredItem = try await target.item(
+        Array(ReservedKeys.registration(of: actual.source).utf8)),
+      // A corrupt registration says nothing, and the daemon replaces it.
+      let registration: RegistrationRecord = try? ReservedKeys.decode(from: item.value),
+      registration.hasOwnRollout == true, registration.retirement == nil
     else { return }
-    try await readGate()
-    if gate.current.exists || gate.failed.exists {
-      throw ReconcileError.stagedElsewhere(source: actual.source)
-    }
+    throw ReconcileError.stagedElsewhere(source: actual.source)
   }
 
   /// Deletes the records of a source that has no rollout settings any more.
