@@ -24,7 +24,7 @@ struct SubscriptionTests {
         case .upToDate(_, let revision): log.append("up to date \(revision)")
         case .compacted: return log + ["compacted"]
         case .progress(let revision): return log + ["progress \(revision)"]
-        case .created, .refused, .cancelled: break
+        case .created, .refused, .cancelled, .forwarded: break
         }
       }
     }

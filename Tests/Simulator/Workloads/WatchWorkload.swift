@@ -84,6 +84,7 @@ final class WatchWorkload: @unchecked Sendable {
       // A client may continue at the revision that the response names.
       next = max(next, history.next)
       if history.batches.count > 1 { world.checks.count("revisions told together") }
+    case .forwarded: preconditionFailure("a member forwards no watch")
     case .progress(let revision), .upToDate(_, let revision): next = max(next, revision.next)
     case .compacted(_, let oldest):
       guard let from = next < first ?? next ? first : next, from < oldest else {

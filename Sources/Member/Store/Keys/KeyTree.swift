@@ -11,6 +11,10 @@ package final class KeyTree: @unchecked Sendable {
   /// asks for them.
   package static let longValueBytes = 256 << 20
 
+  /// The place of the reconciler's records; see `ItemView.isArchived`.
+  enum Records { case archived, held }
+
+  private let records: Records
   private var root: KeyNode
   private var generation: UInt64 = 1
   private let capacity: Int
@@ -19,7 +23,8 @@ package final class KeyTree: @unchecked Sendable {
   /// The place of the last put. A commit puts its keys in their order, so the next one often follows it.
   private var lastPut: Place?
 
-  init(longValueBytes: Int = KeyTree.longValueBytes) {
+  init(longValueBytes: Int = KeyTree.longValueBytes, records: Records = .archived) {
+    self.records = records
     capacity = longValueBytes
     root = .leaf(KeyLeaf(generation: generation))
   }
@@ -76,8 +81,9 @@ package final class KeyTree: @unchecked Sendable {
   func put(_ item: KeyValue) { put(item, at: place(for: item.key)) }
 
   func put(_ item: KeyValue, at place: Place) {
-    let value = item.withView { $0.outsideValue(copy: item.value) }.map(hold)
-    letGo(place.leaf.put(item, at: place.position, value: value))
+    var value: OutsideValue? = item.withView { $0.outsideValue(copy: item.value) }
+    if case .archived = value, records == .held { value = .inMemory(item.value) }
+    letGo(place.leaf.put(item, at: place.position, value: value.map(hold)))
     lastPut = place
     guard !place.position.isFound || place.leaf.isFull,
       let split = grow(root, by: item.key, at: place)

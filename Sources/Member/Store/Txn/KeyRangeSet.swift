@@ -77,6 +77,14 @@ struct KeyRangeSet {
     }
   }
 
+  /// The ranges, ascending, which must come from a single `insert`.
+  var ranges: [KeyRange] {
+    (runs.first ?? []).map { span in
+      guard let end: Key = span.end else { return .from(span.start) }
+      return end.bytes == span.start.bytes + [0] ? .single(span.start) : .between(span.start, end)
+    }
+  }
+
   /// The gaps between the ranges, which must come from a single `insert`. A gap goes from `start`
   /// on to before `end`; nil means that it has no end.
   var gaps: [(start: Key, end: Key?)] {

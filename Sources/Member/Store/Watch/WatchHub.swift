@@ -28,7 +28,7 @@ struct Publication: Sendable {
   }
 }
 
-/// A hub that publishes applied changes to the watch streams of this member.
+/// A hub that publishes applied changes to the watch streams of a member or a relay.
 ///
 /// A stream may call the hub under its own lock. The hub never calls a stream under the hub's lock.
 package final class WatchHub: Sendable {
@@ -44,12 +44,12 @@ package final class WatchHub: Sendable {
     var authVersion: AuthVersion = .initial
   }
 
-  private let store: KeyValueStore
+  private let store: any WatchedStore
   private let state: Mutex<State>
 
-  package init(store: KeyValueStore) {
+  package init(store: any WatchedStore) {
     self.store = store
-    self.state = Mutex(State(publication: Publication(settled: store.current.revision)))
+    self.state = Mutex(State(publication: Publication(settled: store.revision)))
   }
 
   package var current: Revision { publication.revision }
@@ -89,6 +89,17 @@ package final class WatchHub: Sendable {
     for stream in open { stream.close() }
   }
 
+  /// Cancels all watches as compacted and ends their streams, because the store's history ends here.
+  ///
+  /// - Parameter oldest: the first revision that can be watched in the history that follows.
+  package func retire(oldest: Revision) {
+    let open: [WatchStream] = state.withLock { state in
+      state.allowsStreams = false
+      return state.streams.elements
+    }
+    for stream in open { stream.retire(oldest: oldest) }
+  }
+
   /// Sends the events of applied commands to the streams that want them, in the order of revisions.
   ///
   /// - Precondition: no other call of this method or of `resynchronize` is running.
@@ -97,6 +108,11 @@ package final class WatchHub: Sendable {
     let batches = applied.compactMap {
       $0.events.isEmpty ? nil : EventBatch(revision: $0.outcome.revision, events: $0.events)
     }
+    publish(batches: batches)
+  }
+
+  /// Sends revisions to the streams that want them. A batch without events only advances the revision.
+  func publish(batches: [EventBatch]) {
     guard !batches.isEmpty else { return }
     publish { state in
       let (ranges, streams) = state.subscriptions.touched(by: batches)
@@ -109,7 +125,7 @@ package final class WatchHub: Sendable {
   /// Makes all watches read on from the store, because a snapshot has replaced it.
   package func resynchronize() {
     closeLockedStreams()
-    let current = store.current.revision
+    let current = store.revision
     publish { (.snapshot(current), $0.streams.elements) }
   }
 

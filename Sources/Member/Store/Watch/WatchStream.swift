@@ -12,6 +12,8 @@ package final class WatchStream: Identifiable, Sendable {
     var waiter: CheckedContinuation<Void, Never>?
     var isFollower: Bool = false
     var isClosed = false
+    /// True if the stream closes once the waiting deliveries are taken.
+    var isRetired: Bool = false
 
     mutating func take(_ newest: Publication) {
       guard newest.number > publication else { return }
@@ -28,10 +30,11 @@ package final class WatchStream: Identifiable, Sendable {
   package let id: UInt64
   let caller: Caller
   private let hub: WatchHub
-  private let store: KeyValueStore
+  private let store: any WatchedStore
   private let state: Mutex<State>
 
-  init(id: UInt64, caller: Caller, hub: WatchHub, store: KeyValueStore, after last: Publication) {
+  init(id: UInt64, caller: Caller, hub: WatchHub, store: any WatchedStore, after last: Publication)
+  {
     self.id = id
     self.caller = caller
     self.hub = hub
@@ -41,9 +44,9 @@ package final class WatchStream: Identifiable, Sendable {
 
   /// Adds a watch and returns its id; nil if the wanted id is taken, or if the stream is closed.
   package func add(_ request: WatchRequest, id: WatchID?) -> WatchID? {
-    let applied = store.current.revision
+    let applied = store.revision
     let added: WatchID? = change { state in
-      guard !state.isClosed else { return nil }
+      guard !state.isClosed, !state.isRetired else { return nil }
       state.take(hub.subscribe(self, to: request.range))
       // A watch for the next change begins after everything that the client could have read by now,
       // even if this stream has not published all of it yet.
@@ -75,6 +78,28 @@ package final class WatchStream: Identifiable, Sendable {
 
   /// The number of watches on the stream.
   package var watches: Int { state.withLock { $0.table.count } }
+
+  /// The approximate size of the events that wait for `next`.
+  package var waitingBytes: Int { state.withLock { $0.table.pendingBytes } }
+
+  /// The watches on the stream, ascending by id.
+  package var origins: [(id: WatchID, origin: WatchOrigin)] { state.withLock { $0.table.origins } }
+
+  package func hasWatch(_ id: WatchID) -> Bool { state.withLock { $0.table.contains(id) } }
+
+  /// Queues an encoded response of another server behind the stream's own.
+  package func forward(_ response: [UInt8]) {
+    state.withLock { $0.table.forward(response) }
+    wake()
+  }
+
+  func retire(oldest: Revision) {
+    change { state in
+      state.isRetired = true
+      state.table.compactAll(oldest: oldest)
+    }
+    wake()
+  }
 
   /// Ends a watch, unless a newer one has taken over its id.
   package func cancel(_ id: WatchID, number: UInt64) {
@@ -135,7 +160,7 @@ package final class WatchStream: Identifiable, Sendable {
   /// - Throws: SQLite's error if the store can't be read.
   package func next(readingWith read: Reader = { try $0() }) async throws -> [WatchDelivery]? {
     while true {
-      let next: WatchTable.Next? = change { $0.isClosed ? nil : $0.table.takeNext() }
+      let next: WatchTable.Next? = takeNext()
       switch next {
       case nil: return nil
       case .deliver(let deliveries): return deliveries
@@ -143,6 +168,25 @@ package final class WatchStream: Identifiable, Sendable {
         try await read { try self.catchUp(id, origin, from: start) }
       case .idle: await wait()
       }
+    }
+  }
+
+  /// Returns the deliveries that are ready, without waiting; nil once the stream is closed.
+  package func poll() throws -> [WatchDelivery]? {
+    while true {
+      switch takeNext() {
+      case nil: return nil
+      case .deliver(let deliveries): return deliveries
+      case .read(let id, let origin, let start): try catchUp(id, origin, from: start)
+      case .idle: return []
+      }
+    }
+  }
+
+  private func takeNext() -> WatchTable.Next? {
+    change { state in
+      let isOver: Bool = state.isClosed || state.isRetired && state.table.waiting == 0
+      return isOver ? nil : state.table.takeNext()
     }
   }
 
@@ -162,7 +206,8 @@ package final class WatchStream: Identifiable, Sendable {
     await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
         let mustWait = state.withLock { state in
-          let isIdle = !state.isClosed && !state.table.hasWork && !Task.isCancelled
+          let isIdle =
+            !state.isClosed && !state.isRetired && !state.table.hasWork && !Task.isCancelled
           if isIdle { state.waiter = continuation }
           return isIdle
         }
