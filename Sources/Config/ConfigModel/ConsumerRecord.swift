@@ -39,6 +39,12 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   package var canary: CanaryProfile?
   /// The instance's verdict on the candidate for which it is selected; nil if it is not selected.
   package var candidate: CandidateReport?
+  /// The instances of a relay's summary; nil in the record of a single instance. Readers get `expanded(lease:)`.
+  package var groups: [ConsumerGroup]?
+  /// The relay whose summary has this record; nil if the instance has written it.
+  package var relay: String?
+  /// The number of instances that a summary has counted without naming them; nil for a named instance.
+  package var instances: Int?
 
   public init(instance: String, prefix: String) {
     (self.instance, self.prefix) = (instance, prefix)
@@ -70,15 +76,21 @@ extension ConsumerRecord {
     -> [ConsumerRecord]
   {
     var newer: Set<[String]> = []
-    return items.compactMap { item in
-      // A service may write into its own folder. Anything but a record of that folder's prefix is no consumer.
-      guard let record: ConsumerRecord = try? ReservedKeys.decode(from: item.value),
-        item.lease != 0,
-        item.key.elementsEqual(ReservedKeys.consumer(of: record.prefix, lease: item.lease).utf8)
-      else { return nil }
+    return items.flatMap { identified(key: $0.key, value: $0.value, lease: $0.lease) }
+      .map(\.record)
       // The rejection of an instance that has ended counts until the instance is there again.
-      return newer.insert([record.prefix, record.instance]).inserted || record.hasEnded != true
-        ? record : nil
-    }.sorted { ($0.prefix, $0.instance) < ($1.prefix, $1.instance) }
+      .filter { newer.insert([$0.prefix, $0.instance]).inserted || $0.hasEnded != true }
+      .sorted { ($0.prefix, $0.instance) < ($1.prefix, $1.instance) }
+  }
+
+  /// Returns the records in one key of the consumers' folder, each with the id of its process.
+  package static func identified(key: [UInt8], value: [UInt8], lease: Int64)
+    -> [(id: Int64, record: ConsumerRecord)]
+  {
+    // A service may write into its own folder. Anything but a record of that folder's prefix is no consumer.
+    guard lease != 0, let record: ConsumerRecord = try? ReservedKeys.decode(from: value),
+      key.elementsEqual(ReservedKeys.consumer(of: record.prefix, lease: lease).utf8)
+    else { return [] }
+    return record.expanded(lease: lease)
   }
 }

@@ -74,7 +74,10 @@ package struct Report: Sendable {
     await add("log-journal.txt") {
       let lines = try await Report.output(
         of: "journalctl",
-        ["-q", "-u", "configsync", "-u", "configsync-run", "-n", "\(ReportLimits.journalLines)"])
+        [
+          "-q", "-u", "configsync", "-u", "configsync-run", "-u", "configsync-relay", "-n",
+          "\(ReportLimits.journalLines)",
+        ])
       guard lines.isEmpty else { return lines }
       throw ReportError(
         description: "this user can't read the journal: specify a log file with --log")

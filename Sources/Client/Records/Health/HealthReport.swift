@@ -148,10 +148,11 @@ package struct HealthReport: Sendable {
   }
 
   private static func label(of consumers: [ConsumerRecord]) -> String {
-    let names: [String] = consumers.prefix(HealthLimits.namedConsumers).map { consumer in
+    let named: [ConsumerRecord] = consumers.filter { $0.instances == nil }
+    let names: [String] = named.prefix(HealthLimits.namedConsumers).map { consumer in
       oneLine(consumer.instance, bytes: HealthLimits.nameBytes)
     }
-    let others: Int = consumers.count - names.count
+    let others: Int = consumers.reduce(0) { $0 + $1.weight } - names.count
     return (consumers.count == 1 ? "consumer " : "consumers ") + names.joined(separator: ", ")
       + (others > 0 ? " and \(others) more" : "")
   }

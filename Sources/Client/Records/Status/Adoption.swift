@@ -54,12 +54,12 @@ package struct Adoption: Sendable, Encodable {
   package init(of revision: Int64) { self.revision = revision }
 
   /// The number of ready instances. A restarted one may have two records for a while.
-  package var readyInstances: Int { Adoption.instances(of: ready).count }
+  package var readyInstances: Int { ConsumerRecord.countInstances(of: ready) }
 
   /// The number of instances that have the revision under all their prefixes, and the number of all instances.
   package var progress: (done: Int, total: Int) {
-    let total: Int = Adoption.instances(of: ready + rejecting + behind).count
-    return (total - Adoption.instances(of: rejecting + behind).count, total)
+    let total: Int = ConsumerRecord.countInstances(of: ready + rejecting + behind)
+    return (total - ConsumerRecord.countInstances(of: rejecting + behind), total)
   }
 
   /// Replaces the known consumers.
@@ -75,9 +75,5 @@ package struct Adoption: Sendable, Encodable {
   /// Returns true if a consumer has rejected the revision, or if all have it and enough are running.
   package func isDecided(minimumInstances: Int) -> Bool {
     !rejecting.isEmpty || (behind.isEmpty && readyInstances >= minimumInstances)
-  }
-
-  private static func instances(of records: [ConsumerRecord]) -> Set<[String]> {
-    Set(records.map { [$0.firstPrefix ?? $0.prefix, $0.instance] })
   }
 }

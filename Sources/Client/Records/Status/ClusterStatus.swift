@@ -68,6 +68,8 @@ package struct ClusterStatus: Sendable, Encodable {
   package let sources: [Source]
   /// The running consumers; nil if the user may not read their records.
   package let consumers: [ConsumerRecord]?
+  /// The running relays; nil if there are none, or if the user may not read their records.
+  package var relays: [RelayRecord]?
   /// Latest first.
   package let events: [RecordedEvent]
   /// True if a member knows a leader.
@@ -76,7 +78,9 @@ package struct ClusterStatus: Sendable, Encodable {
   package let hasRecords: Bool
   package let verdict: Verdict
 
-  private enum CodingKeys: CodingKey { case health, members, sources, consumers, events, isLed }
+  private enum CodingKeys: CodingKey {
+    case health, members, sources, consumers, relays, events, isLed
+  }
 
   /// - Parameter lastPolls: the time of each source's last poll, by name.
   package init(_ report: HealthReport, lastPolls: [String: String], events: [RecordedEvent]) {

@@ -60,6 +60,8 @@ package struct TrialMarker: Hashable, Sendable, Codable {
   package var source: String
   package var attempt: Int64
   package var commit: CommitID
+  /// The canaries behind a relay, in the relay's marker; nil in that of a single instance.
+  package var canaries: [ConsumerGroup.Member]?
 
   package init(instance: String, prefix: String, of selection: Selection) {
     self.instance = instance
@@ -67,6 +69,23 @@ package struct TrialMarker: Hashable, Sendable, Codable {
     source = selection.source
     attempt = selection.attempt
     commit = selection.commit
+  }
+
+  /// Returns the names of the canaries that have outlived their records.
+  ///
+  /// - Parameters:
+  ///   - hasRecord: true if the key beside the marker exists.
+  ///   - running: the ids of the prefix's consumers, through whichever relay; nil if some are unnamed.
+  package func lostCanaries(hasRecord: Bool, running: Set<Int64>?) -> [String] {
+    guard let canaries else { return hasRecord ? [] : [instance] }
+    return canaries.filter { running?.contains($0.id) == false }.map(\.instance)
+  }
+}
+
+extension [(id: Int64, record: ConsumerRecord)] {
+  /// The ids of these consumers; nil if a relay has not named them all.
+  package var ids: Set<Int64>? {
+    contains { $0.record.instances != nil } ? nil : Set(map(\.id))
   }
 }
 

@@ -31,6 +31,11 @@ package struct CanaryState: Sendable {
     /// The followed prefixes that the candidate changes. The record of each has a marker and the report.
     package var prefixes: [String]
 
+    /// Returns an instance's marker for each prefix.
+    package func markers(of instance: String) -> [TrialMarker] {
+      prefixes.map { TrialMarker(instance: instance, prefix: $0, of: selection) }
+    }
+
     /// Returns true if a selection belongs to this trial.
     package func matches(_ other: Selection?) -> Bool {
       selection.source == other?.source && selection.attempt == other?.attempt

@@ -27,6 +27,21 @@ extension Viewer {
     var consumers: [ConsumerRow]
   }
 
+  struct RelayList: Encodable {
+    var relays: [RelayRecord]
+    /// The number of all relays, of which the list may have only the first.
+    var count: Int
+  }
+
+  /// Answers `relays`: those whose record the user may read, the lagging ones first.
+  func relays() async throws -> RelayList {
+    let items: [StoredItem] = try await consumerItems(at: now)
+    let relays: [RelayRecord] = RelayRecord.all(in: items.map { ($0.key, $0.content.bytes) })
+      .sorted { $0.lagSeconds > $1.lagSeconds }
+    return RelayList(
+      relays: try relays.prefix(ConsoleLimits.folders).fitting(), count: relays.count)
+  }
+
   /// Returns the readable records of consumers whose keys are readable, too: a reason may quote one.
   func consumerRecords() async throws -> [ConsumerRecord] {
     consumerRecords(in: try await consumerItems(at: now))
@@ -77,7 +92,8 @@ extension Viewer {
       (byState[state] ?? []).map { ConsumerRow($0, state) }
     }
     return ConsumerList(
-      totals: Dictionary(uniqueKeysWithValues: byState.map { ($0.rawValue, $1.count) }),
+      totals: Dictionary(
+        uniqueKeysWithValues: byState.map { ($0.rawValue, $1.map(\.weight).reduce(0, +)) }),
       consumers: try rows.prefix(ConsoleLimits.folders).fitting())
   }
 }

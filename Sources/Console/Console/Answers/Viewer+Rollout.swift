@@ -174,17 +174,23 @@ extension Viewer {
   private func lostCanaries(of staged: StagedRollout, in items: [StoredItem]) -> [CanaryRow] {
     let keys: Set<KeyBytes> = Set(items.map(\.key))
     let suffix: KeyBytes = Array(TrialMarker.suffix.utf8)
-    return items.compactMap { item in
+    let running: [String: [(id: Int64, record: ConsumerRecord)]] = Dictionary(
+      grouping: items.flatMap {
+        ConsumerRecord.identified(key: $0.key, value: $0.content.bytes, lease: $0.lease)
+      },
+      by: \.record.prefix)
+    return items.flatMap { item -> [CanaryRow] in
       // A service may write anything into its own folder, so other values are skipped.
       guard item.key.suffix(suffix.count).elementsEqual(suffix),
-        !keys.contains(item.key.dropLast(suffix.count)),
         let marker: TrialMarker = try? ReservedKeys.decode(from: item.content.bytes),
         marker.source == staged.source, marker.attempt == staged.record.attempt,
         item.key.starts(with: (ReservedKeys.consumers(of: marker.prefix) + "@").utf8),
         readsFolder(marker.prefix)
-      else { return nil }
-      return CanaryRow(
-        instance: oneLine(marker.instance, bytes: 200), prefix: marker.prefix, state: .lost)
+      else { return [] }
+      return marker.lostCanaries(
+        hasRecord: keys.contains(item.key.dropLast(suffix.count)),
+        running: running[marker.prefix, default: []].ids
+      ).map { CanaryRow(instance: oneLine($0, bytes: 200), prefix: marker.prefix, state: .lost) }
     }
   }
 }
@@ -199,7 +205,10 @@ extension Viewer.CanaryRow {
     guard let report = record.candidate, report.source == staged.source,
       report.attempt == staged.record.attempt
     else {
-      guard let profile = record.canary, selection?.selects(profile) == true else { return nil }
+      // The unnamed rest of a relay's group has no draw of its own.
+      guard record.instances == nil, let profile = record.canary,
+        selection?.selects(profile) == true
+      else { return nil }
       return
     }
     reason = report.reason.map { oneLine($0) }

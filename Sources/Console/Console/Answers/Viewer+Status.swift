@@ -110,7 +110,9 @@ extension Viewer {
     let rejecting = (report.consumers ?? []).filter { $0.rejected != nil }
     if !rejecting.isEmpty {
       let first = rejecting.prefix(StateRecord.namedKeys).map { ConsumerRow($0, .rejected) }
-      attention.append(Attention(kind: "rejected", consumers: first, count: rejecting.count))
+      attention.append(
+        Attention(
+          kind: "rejected", consumers: first, count: ConsumerRecord.countInstances(of: rejecting)))
     }
     let keys = try await count(in: .all, at: now)
     var summary: HealthSummary = HealthSummary(report)

@@ -152,6 +152,7 @@ final class Routes: Sendable {
     case "origins": try await viewer.origins(query)
     case "search": try await viewer.search(query)
     case "consumers": try await viewer.consumers(query)
+    case "relays": try await viewer.relays()
     case "branches": try await viewer.branches(query)
     default: throw ConsoleError(.missing, "Endpoint not found.")
     }

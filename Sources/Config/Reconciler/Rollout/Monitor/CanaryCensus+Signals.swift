@@ -67,6 +67,13 @@ extension CanaryCensus {
 
   /// The reasons why the consumers don't show that the step is healthy.
   var doubts: [RolloutDoubt] {
+    // Until then, any other doubt may only come from the missing names.
+    if let group: Group = groups.first(where: { $0.terseRelay != nil }) {
+      let reason: String =
+        "relay \(quoted(group.terseRelay ?? "")) has not named all consumers of \(group.prefix): "
+        + "see its log"
+      return [RolloutDoubt(reason: reason, commit: group.commit, grace: MonitorLimits.pendingGrace)]
+    }
     var doubts: [RolloutDoubt] = rollout.commits.flatMap { commit in
       commit.folders.compactMap { folder in
         gap(in: folder).map { RolloutDoubt(reason: $0, commit: commit.commit) }

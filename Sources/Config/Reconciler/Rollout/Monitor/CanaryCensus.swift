@@ -3,7 +3,8 @@ import StoreModel
 
 /// The consumers of a batch at one step: which are selected, and what they report.
 ///
-/// An instance is identified by its lease, which the records of all its prefixes share.
+/// An instance is identified by its lease, which the records of all its prefixes share. Behind a relay, a random
+/// number takes the place of the lease.
 struct CanaryCensus {
   /// A running consumer of a changed prefix.
   struct Instance {
@@ -34,6 +35,8 @@ struct CanaryCensus {
     var instances: [Instance] = []
     /// The names of the canaries whose marker has outlived their record, sorted.
     var lost: [String] = []
+    /// A relay that has counted instances without naming them. It names them once it sees a selection.
+    var terseRelay: String?
     /// The entry of each step so far that applies to the prefix.
     var entries: [(step: Int, entry: Selection.Entry)] = []
   }
@@ -57,14 +60,14 @@ struct CanaryCensus {
   init(of rollout: RolloutRecord, source: String, candidate: CandidateIndex, items: [StoredItem]) {
     self.rollout = rollout
     self.source = source
-    var consumers: [[UInt8]: [(lease: Int64, record: ConsumerRecord)]] = [:]
+    var consumers: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = [:]
     for item in items {
-      for record in ConsumerRecord.all(in: [(item.key, item.value, item.lease)])
-      where record.hasEnded != true {
-        consumers[Array(record.prefix.utf8), default: []].append((item.lease, record))
+      for found in ConsumerRecord.identified(key: item.key, value: item.value, lease: item.lease)
+      where found.record.hasEnded != true {
+        consumers[Array(found.record.prefix.utf8), default: []].append(found)
       }
     }
-    let lost: [[UInt8]: [TrialMarker]] = orphanedMarkers(in: items)
+    let lost: [[UInt8]: Set<String>] = lostCanaries(in: items, among: consumers)
     let prefixes: Set<[UInt8]> = Set(consumers.keys).union(candidate.selections.keys)
       .union(lost.keys)
     var commits: [Int64: Set<CommitID?>] = [:]
@@ -72,12 +75,12 @@ struct CanaryCensus {
       guard var group: Group = group(of: prefix, consumers[prefix] ?? [], candidate) else {
         continue
       }
-      group.lost = Set(lost[prefix, default: []].map(\.instance)).sorted()
+      group.lost = lost[prefix, default: []].sorted()
       // A canary in a crash loop has a record for each start. It counts once, as failed.
-      group.instances.removeAll { [lost = group.lost] in lost.contains($0.record.instance) }
+      group.instances.removeAll { lost[prefix]?.contains($0.record.instance) == true }
       groups.append(group)
-      for consumer in consumers[prefix] ?? [] {
-        commits[consumer.lease, default: []].insert(group.commit)
+      for consumer in consumers[prefix] ?? [] where consumer.record.instances == nil {
+        commits[consumer.id, default: []].insert(group.commit)
       }
     }
     torn = Set(commits.filter { $0.value.count > 1 || $0.value.contains(nil) }.keys)
@@ -102,22 +105,27 @@ struct CanaryCensus {
 
   // MARK: - Reading
 
-  private func orphanedMarkers(in items: [StoredItem]) -> [[UInt8]: [TrialMarker]] {
+  private func lostCanaries(
+    in items: [StoredItem], among consumers: [[UInt8]: [(id: Int64, record: ConsumerRecord)]]
+  ) -> [[UInt8]: Set<String>] {
     let keys: Set<[UInt8]> = Set(items.map(\.key))
-    var markers: [[UInt8]: [TrialMarker]] = [:]
+    var lost: [[UInt8]: Set<String>] = [:]
     for item in items {
       guard let marker: TrialMarker = TrialMarker(key: item.key, value: item.value),
-        marker.source == source, marker.attempt == rollout.attempt,
-        !keys.contains(item.key.dropLast(TrialMarker.suffix.utf8.count))
+        marker.source == source, marker.attempt == rollout.attempt
       else { continue }
-      markers[Array(marker.prefix.utf8), default: []].append(marker)
+      let prefix: [UInt8] = Array(marker.prefix.utf8)
+      let names: [String] = marker.lostCanaries(
+        hasRecord: keys.contains(item.key.dropLast(TrialMarker.suffix.utf8.count)),
+        running: marker.canaries == nil ? nil : consumers[prefix, default: []].ids)
+      if !names.isEmpty { lost[prefix, default: []].formUnion(names) }
     }
-    return markers
+    return lost
   }
 
   /// Returns nil if the prefix is outside the source, or if the batch does not change it.
   private func group(
-    of prefix: [UInt8], _ consumers: [(lease: Int64, record: ConsumerRecord)],
+    of prefix: [UInt8], _ consumers: [(id: Int64, record: ConsumerRecord)],
     _ candidate: CandidateIndex
   ) -> Group? {
     let key: [UInt8] = Array(CandidateKeys.prefix.utf8) + prefix
@@ -134,9 +142,16 @@ struct CanaryCensus {
       prefix: String(decoding: prefix, as: UTF8.self),
       commit: commits.count == 1 ? commits.first ?? nil : nil,
       isStaged: changed.contains { $0.folder != nil })
+    var areas: [Bool: Set<CandidateIndex.Area>] = [:]
     for (lease, record) in consumers {
-      let seen: Set<CandidateIndex.Area> = candidate.changedAreas(
-        under: prefix, includesOwnKey: record.key != nil)
+      let hasKey: Bool = record.key != nil
+      let seen: Set<CandidateIndex.Area> =
+        areas[hasKey] ?? candidate.changedAreas(under: prefix, includesOwnKey: hasKey)
+      areas[hasKey] = seen
+      guard record.instances == nil else {
+        group.terseRelay = record.relay
+        continue
+      }
       guard !seen.isEmpty else { continue }
       let isCurrent: Bool =
         record.candidate?.source == source && record.candidate?.attempt == rollout.attempt
@@ -183,7 +198,8 @@ struct CanaryCensus {
         guard number <= rollout.step else { continue }
         let previous: Draw? = entries.popFirst()?.threshold
         // A restarted instance has two records until its old lease expires, and must not widen the step.
-        let draws: [Draw] = Set(matching.map(\.draw)).sorted()
+        // The draws of a few instances say nothing about the share that a threshold selects among the others.
+        let draws: [Draw] = group.terseRelay == nil ? Set(matching.map(\.draw)).sorted() : []
         var threshold: Draw = CanaryCensus.threshold(
           for: step.percent, of: draws, previous: previous)
         // A crashed canary is not replaced, or a bad commit would go from one instance to the next.

@@ -1,0 +1,198 @@
+/// A relay's knowledge of its consumers and child relays. Times are on any monotonic clock.
+///
+/// A reporter that falls silent is forgotten after its lifetime. If it had a trial marker, the marker stays without
+/// a record, which tells the reconciler of a crash.
+package struct ReportTable: Sendable {
+  /// A process. The user is part of its identity, so that no other user can speak for it.
+  package struct Reporter: Hashable, Comparable, Sendable {
+    package var user: String
+    package var id: Int64
+
+    package init(user: String, id: Int64) {
+      self.user = user
+      self.id = id
+    }
+
+    package static func < (left: Reporter, right: Reporter) -> Bool {
+      (left.id, left.user) < (right.id, right.user)
+    }
+  }
+
+  package enum Farewell: Sendable { case exit, crash }
+
+  private struct Entry: Sendable {
+    var report: ConsumerReport
+    var sequence: UInt64
+    var lifetime: Duration
+    var heardAt: Duration
+    /// True if the stream broke without a farewell.
+    var isInterrupted: Bool = false
+  }
+
+  /// A number that grows with each change of the summary.
+  package private(set) var version: UInt64 = 0
+  private var entries: [Reporter: Entry] = [:]
+  /// The markers of lost canaries, by prefix.
+  private var lost: [ExactText: TrialMarker] = [:]
+
+  package init() {}
+
+  package var count: Int { entries.count }
+
+  package func contains(_ reporter: Reporter) -> Bool { entries[reporter] != nil }
+
+  /// Takes a report, unless a later one has overtaken it.
+  package mutating func take(
+    _ report: ConsumerReport, number sequence: UInt64, from reporter: Reporter,
+    lifetime: Duration, at now: Duration
+  ) {
+    let last: Entry? = entries[reporter]
+    guard sequence >= last?.sequence ?? 0 else { return }
+    entries[reporter] = Entry(report: report, sequence: sequence, lifetime: lifetime, heardAt: now)
+    if last?.report != report || last?.isInterrupted == true { version += 1 }
+    guard last == nil else { return }
+    // A reporter that was only silent for a while speaks for its canaries again.
+    for marker in ReportTable.markers(of: report, from: reporter) {
+      let alive: Set<Int64> = Set(marker.canaries?.map(\.id) ?? [])
+      lost[ExactText(marker.prefix)]?.canaries?.removeAll { alive.contains($0.id) }
+    }
+  }
+
+  /// Notes that a reporter's stream has broken. Its instances count as behind until it reports again.
+  ///
+  /// - Parameter sequence: the last report of that stream.
+  package mutating func interrupt(_ reporter: Reporter, after sequence: UInt64) {
+    guard entries[reporter]?.sequence == sequence else { return }
+    entries[reporter]?.isInterrupted = true
+    version += 1
+  }
+
+  /// Forgets a reporter. Reports that are still in flight are ignored for its lifetime.
+  package mutating func remove(_ reporter: Reporter, after farewell: Farewell) {
+    guard let entry: Entry = entries[reporter] else { return }
+    if farewell == .crash { noteLost(entry.report, from: reporter) }
+    entries[reporter]?.report = ConsumerReport()
+    entries[reporter]?.sequence = .max
+    version += 1
+  }
+
+  package mutating func expire(at now: Duration) {
+    let silent: [Reporter] = entries.filter { now - $0.value.heardAt > $0.value.lifetime }.map(
+      \.key)
+    for reporter in silent.sorted() {
+      remove(reporter, after: .crash)
+      entries[reporter] = nil
+    }
+  }
+
+  /// Forgets the lost canaries of the trials that are over.
+  package mutating func forgetLostCanaries(unless isRunning: (TrialMarker) -> Bool) {
+    let before: Int = lost.count
+    lost = lost.filter { isRunning($0.value) }
+    if lost.count != before { version += 1 }
+  }
+
+  /// The records of the consumers that report to this relay directly, by prefix and instance.
+  package var ownRecords: [ConsumerRecord] {
+    entries.sorted { $0.key < $1.key }.flatMap { ReportTable.records(of: $0.value) }
+      .filter { $0.groups == nil }.sorted { ($0.prefix, $0.instance) < ($1.prefix, $1.instance) }
+  }
+
+  /// Returns one record and at most one marker for each prefix.
+  ///
+  /// - Parameter naming: returns the instances to name for a prefix. If it returns nil, all are named once any has a marker.
+  package func summary(
+    by relay: RelayRecord, naming: (String) -> ConsumerRecord.Naming?
+  ) -> ConsumerReport {
+    var groups: [ExactText: [ConsumerGroup]] = [:]
+    var markers: [ExactText: TrialMarker] = lost
+    var relays: [RelayRecord] = [relay]
+    for (reporter, entry) in entries.sorted(by: { $0.key < $1.key }) {
+      for record in ReportTable.records(of: entry) {
+        groups[ExactText(record.prefix), default: []] += record.asGroups(id: reporter.id)
+      }
+      for marker in ReportTable.markers(of: entry.report, from: reporter) {
+        ReportTable.add(marker, to: &markers)
+      }
+      if entry.report.relays.isEmpty, !entry.report.records.isEmpty { relays[0].consumers += 1 }
+      relays += entry.report.relays.map { child in
+        var child: RelayRecord = child
+        child.parent = child.parent ?? relay.name
+        // The exact time would change with each summary.
+        if entry.isInterrupted { child.lagSeconds = Int(entry.lifetime.components.seconds) }
+        return child
+      }
+    }
+    let records: [ConsumerRecord] = groups.sorted { $0.key < $1.key }.map { prefix, parts in
+      ConsumerRecord(
+        summarizing: ReportTable.withoutReplaced(parts), of: prefix.description, by: relay.name,
+        naming: naming(prefix.description) ?? (markers[prefix] == nil ? .few : .all))
+    }
+    let marked: [TrialMarker] = markers.sorted { $0.key < $1.key }.map(\.value)
+    return ConsumerReport(
+      records: records, markers: marked.filter { $0.canaries?.isEmpty == false },
+      relays: Array(relays.prefix(SummaryLimits.relays)))
+  }
+
+  // MARK: - Records
+
+  private static func records(of entry: Entry) -> [ConsumerRecord] {
+    guard entry.isInterrupted else { return entry.report.records }
+    func doubt(_ record: inout ConsumerRecord) {
+      record.accepted?.revision = 0
+      if record.candidate?.verdict == .accepted { record.candidate?.verdict = .pending }
+    }
+    return entry.report.records.map { record in
+      var record: ConsumerRecord = record
+      doubt(&record)
+      record.groups = record.groups?.map { group in
+        var group: ConsumerGroup = group
+        doubt(&group.state)
+        return group
+      }
+      return record
+    }
+  }
+
+  /// The rejection of an instance that has ended counts only until the instance is there again.
+  private static func withoutReplaced(_ parts: [ConsumerGroup]) -> [ConsumerGroup] {
+    guard parts.contains(where: { $0.state.hasEnded == true }) else { return parts }
+    let running: Set<String> = Set(
+      parts.filter { $0.state.hasEnded != true }.flatMap(\.members).map(\.instance))
+    return parts.filter { part in
+      part.state.hasEnded != true || part.unnamed > 0
+        || !part.members.allSatisfy { running.contains($0.instance) }
+    }
+  }
+
+  // MARK: - Markers
+
+  /// Returns the markers of a report, each with its canaries.
+  private static func markers(of report: ConsumerReport, from reporter: Reporter) -> [TrialMarker] {
+    report.markers.map { marker in
+      var listed: TrialMarker = marker
+      listed.canaries = marker.canaries ?? [.init(id: reporter.id, instance: marker.instance)]
+      listed.instance = ""
+      return listed
+    }
+  }
+
+  /// A prefix has one marker, and only its latest attempt can still fail.
+  private static func add(_ marker: TrialMarker, to markers: inout [ExactText: TrialMarker]) {
+    let prefix: ExactText = ExactText(marker.prefix)
+    if markers[prefix]?.attempt == marker.attempt {
+      markers[prefix]?.canaries? += marker.canaries ?? []
+    } else if markers[prefix]?.attempt ?? .min < marker.attempt {
+      markers[prefix] = marker
+    }
+  }
+
+  private mutating func noteLost(_ report: ConsumerReport, from reporter: Reporter) {
+    for marker in ReportTable.markers(of: report, from: reporter)
+    where lost[ExactText(marker.prefix)]?.canaries?.count ?? 0 < SummaryLimits.lostCanaries
+      || lost[ExactText(marker.prefix)]?.attempt != marker.attempt
+    {
+      ReportTable.add(marker, to: &lost)
+    }
+  }
+}
