@@ -52,6 +52,8 @@ public struct ClientRangeResult: Hashable, Sendable {
   public var revision: Int64
   /// Id of the cluster that has answered.
   var cluster: UInt64
+  /// True if a relay has answered while it could not reach the cluster.
+  var isStale: Bool = false
 }
 
 /// A change of one key, as a watch reports it.

@@ -86,9 +86,19 @@ public final class ConfigClient: Sendable {
     try await self.range(range, at: revision, limit: 0, .linearizable, .opened, changedAt: revision)
   }
 
+  /// The permission for a relay to answer a linearizable read from its replica while it can't reach the cluster.
+  enum Staleness { case refused, accepted }
+
+  func range(
+    _ range: ClientRange, at revision: Int64, secrets: ClientSecrets, staleness: Staleness
+  ) async throws -> ClientRangeResult {
+    try await self.range(
+      range, at: revision, limit: 0, .linearizable, secrets, changedAt: 0, staleness: staleness)
+  }
+
   private func range(
     _ range: ClientRange, at revision: Int64, limit: Int64, _ consistency: ClientConsistency,
-    _ secrets: ClientSecrets, changedAt change: Int64
+    _ secrets: ClientSecrets, changedAt change: Int64, staleness: Staleness = .refused
   ) async throws -> ClientRangeResult {
     var request = Etcdserverpb_RangeRequest()
     let (key, end) = range.wire
@@ -103,12 +113,16 @@ public final class ConfigClient: Sendable {
     let response: Etcdserverpb_RangeResponse = try await namingDenial(to: "read", [range]) {
       try await send(policy: policy) { [self] connection in
         let client = Etcdserverpb_KV.Client(wrapping: connection.client)
-        return try await client.range(message, metadata: secrets.metadata, options: options)
+        var metadata: Metadata = secrets.metadata
+        if staleness == .accepted { metadata.addString("true", forKey: "configsync-stale") }
+        return try await client.range(message, metadata: metadata, options: options)
       }
     }
     return ClientRangeResult(
       items: response.kvs.map(ClientItem.init), count: response.count,
-      revision: response.header.revision, cluster: response.header.clusterID)
+      revision: response.header.revision, cluster: response.header.clusterID,
+      // Only a relay without a cluster has a member id and no term.
+      isStale: response.header.memberID != 0 && response.header.raftTerm == 0)
   }
 
   /// Puts a key.

@@ -60,7 +60,7 @@ extension RPCError {
   }
 
   /// The cause of a refusal, which a member sends beside etcd's fixed message.
-  fileprivate var detail: String? {
+  var detail: String? {
     metadata[stringValues: "configsync-detail"].first { _ in true }?.removingPercentEncoding
   }
 

@@ -52,6 +52,8 @@ final class Login: Sendable {
   /// The user's name if the client logs in with a password.
   var user: String? { credentials.flatMap { $0.user.isEmpty ? nil : $0.user } }
 
+  var hasCredentials: Bool { credentials != nil }
+
   func token(for recipient: TokenRecipient) -> String? {
     if let source: TokenSource = credentials?.source { return source.token(for: recipient) }
     return state.withLock { if case .token(let token) = $0 { token } else { nil } }

@@ -14,6 +14,7 @@ struct ConfigurationService: Sendable {
     services.add("/configsync.v1.Configuration/Authors", base.unary(authors))
     services.add("/configsync.v1.Configuration/Origin", base.unary(origin))
     services.add("/configsync.v1.Configuration/Login", base.unary(login))
+    services.add("/configsync.v1.Configuration/Rights", base.unary(rights))
   }
 
   /// Limit of the versions in a request, so that none keeps a connection for reads for long.

@@ -1,7 +1,7 @@
 import Cluster
 import Encryption
 package import GRPCServer
-import Store
+package import Store
 
 // The only place that maps errors to etcd's status codes and texts. Clients compare the whole text.
 // Source: etcd v3.5 `rpctypes/error.go`, as listed in the API reference.
@@ -48,7 +48,7 @@ extension GRPCStatus {
     }
   }
 
-  init(_ error: AuthError) {
+  package init(_ error: AuthError) {
     switch error {
     case .callerUnknown, .userNameEmpty:
       self.init(.invalidArgument, "etcdserver: user name is empty")
@@ -149,8 +149,8 @@ extension GRPCStatus {
     }
   }
 
-  static let serverStopped = GRPCStatus(.unavailable, "etcdserver: server stopped")
-  static let noLeader = GRPCStatus(.unavailable, "etcdserver: no leader")
+  package static let serverStopped = GRPCStatus(.unavailable, "etcdserver: server stopped")
+  package static let noLeader = GRPCStatus(.unavailable, "etcdserver: no leader")
   static let keyNotProvided = GRPCStatus(.invalidArgument, "etcdserver: key is not provided")
   static let valueProvided = GRPCStatus(.invalidArgument, "etcdserver: value is provided")
   static let leaseProvided = GRPCStatus(.invalidArgument, "etcdserver: lease is provided")

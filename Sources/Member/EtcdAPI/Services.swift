@@ -94,12 +94,9 @@ final class ServiceBase: Sendable {
 
   /// Returns a response header. `revision` is 0 where etcd sends none.
   func header(revision: Int64) -> Etcdserverpb_ResponseHeader {
-    var header = Etcdserverpb_ResponseHeader()
-    header.clusterID = member.clusterID
-    header.memberID = member.id
-    header.revision = revision
-    header.raftTerm = member.term
-    return header
+    ResponseHeader(
+      clusterID: member.clusterID, memberID: member.id, revision: revision, term: member.term
+    ).message
   }
 
   /// Returns the bytes of the same header.

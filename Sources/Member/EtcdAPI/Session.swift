@@ -35,9 +35,7 @@ final class Session: Sendable {
   var certified: String? { call.peer?.user(byCommonName: base.options.usesCommonNames) }
   private var token: String? { call.metadata["token"] ?? call.metadata["authorization"] }
 
-  var secrets: SecretsView {
-    call.metadata["configsync-secrets"].flatMap(SecretsView.init) ?? .opened
-  }
+  var secrets: SecretsView { SecretsView(of: call) }
 
   var audit: CallAudit {
     CallAudit(

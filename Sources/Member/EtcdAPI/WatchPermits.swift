@@ -4,7 +4,7 @@ import Store
 
 /// The permissions of a caller for the watches of one stream. After each change of permissions they
 /// are checked again, so that a caller who has lost them sees no later event.
-struct WatchPermits {
+struct WatchPermits: WatchGate {
   private let session: Session
   /// The watch that was last allowed under each id, the version of the permissions then, and the session
   /// that reveals its values. There are no more entries than watches.
@@ -36,7 +36,7 @@ struct WatchPermits {
     case .cancelled(let id), .compacted(let id, _):
       broken.remove(id)
       return delivery
-    case .created, .refused: return delivery
+    case .created, .refused, .forwarded: return delivery
     }
   }
 
@@ -46,7 +46,7 @@ struct WatchPermits {
     -> Session?
   {
     switch delivery {
-    case .created, .refused, .progress, .upToDate, .cancelled: return session
+    case .created, .refused, .progress, .upToDate, .cancelled, .forwarded: return session
     case .compacted(let id, _):
       allowed[id] = nil
       return session

@@ -1,22 +1,22 @@
 import Cluster
 import EtcdProtos
-import Foundation
 import GRPCServer
 import Store
 import SwiftProtobuf
 
 /// The service etcdserverpb.Watch: many watches on one stream.
 struct WatchService: Sendable {
-  /// Size up to which ready responses are sent together.
-  private static let togetherBytes = 64 << 10
-  /// Size of the events, and number of deliveries, up to which they are encoded on the event loop.
-  private static let lightBytes: Int = 64 << 10
-  private static let lightDeliveries: Int = 256
-
   let base: ServiceBase
-  private let encoder = EventEncoder()
+  private let sender: WatchSender
 
-  init(base: ServiceBase) { self.base = base }
+  init(base: ServiceBase) {
+    self.base = base
+    sender = WatchSender { [member = base.member] revision in
+      ResponseHeader(
+        clusterID: member.clusterID, memberID: member.id,
+        revision: revision ?? member.store.revision.rawValue, term: member.term)
+    }
+  }
 
   func register(in services: inout GRPCServices) {
     services.add("/etcdserverpb.Watch/Watch", base.streaming(serve))
@@ -36,7 +36,8 @@ struct WatchService: Sendable {
     try await withThrowingTaskGroup(of: Bool.self) { group in
       // On the connection's event loop, a change reaches thousands of streams without a thread switch for each.
       group.addTask(executorPreference: writer.executor) {
-        try await deliver(from: stream, to: writer, WatchPermits(session: session))
+        try await sender.deliver(
+          from: stream, of: session.call, to: writer, through: WatchPermits(session: session))
         try await session.checkNotLockedOut()
         return true
       }
@@ -44,7 +45,7 @@ struct WatchService: Sendable {
         // If a client ends its side of the stream, its watches go on, as with etcd.
         for await bytes in requests {
           guard stream.waiting < WatchLimits.pendingDeliveries else {
-            throw GRPCStatus(.resourceExhausted, "too many responses are pending on the stream")
+            throw GRPCStatus.tooManyPending
           }
           try await take(bytes, on: stream, session, of: user)
         }
@@ -71,52 +72,6 @@ struct WatchService: Sendable {
     }
   }
 
-  /// Sends what the watches are to be told, until the stream is closed.
-  private func deliver(
-    from stream: WatchStream, to writer: GRPCResponseWriter, _ permits: WatchPermits
-  ) async throws {
-    var permits: WatchPermits = permits
-    let read: WatchStream.Reader = { read in try await offEventLoop { try read() } }
-    while let deliveries = try await stream.next(readingWith: read) {
-      if WatchService.isLight(deliveries) {
-        try await send(deliveries, of: stream, to: writer, &permits)
-        continue
-      }
-      permits = try await offEventLoop { [permits] in
-        var permits: WatchPermits = permits
-        try await send(deliveries, of: stream, to: writer, &permits)
-        return permits
-      }
-    }
-  }
-
-  private static func isLight(_ deliveries: [WatchDelivery]) -> Bool {
-    guard deliveries.count <= lightDeliveries else { return false }
-    var bytes: Int = 0
-    for case .events(_, let history, _) in deliveries { bytes += history.byteCount }
-    return bytes <= lightBytes
-  }
-
-  private func send(
-    _ deliveries: [WatchDelivery], of stream: WatchStream, to writer: GRPCResponseWriter,
-    _ permits: inout WatchPermits
-  ) async throws {
-    var events = EventResponses(encoder: encoder, header: base.encodedHeader)
-    var answers: [[UInt8]] = []
-    var bytes = 0
-    for stored in deliveries {
-      guard let delivery = await permits.released(stored, of: stream) else { continue }
-      for answer in try encode(delivery, &events, &permits) {
-        answers.append(answer)
-        bytes += answer.count
-      }
-      guard bytes >= WatchService.togetherBytes else { continue }
-      try await writer.send(all: answers)
-      (answers, bytes) = ([], 0)
-    }
-    try await writer.send(all: answers)
-  }
-
   private func take(
     _ bytes: [UInt8], on stream: WatchStream, _ session: Session, of user: String
   ) async throws {
@@ -134,26 +89,15 @@ struct WatchService: Sendable {
     _ request: Etcdserverpb_WatchCreateRequest, on stream: WatchStream, _ session: Session,
     of user: String
   ) async throws {
-    // In etcd's API, an empty key stands for the smallest possible key.
-    let key = request.key.isEmpty ? [0] : [UInt8](request.key)
-    let range = KeyRange(key: key, rangeEnd: [UInt8](request.rangeEnd))
-    guard !range.isEmpty else {
-      return stream.refuse("mvcc: watcher range is empty")
-    }
+    let wanted: WatchRequest = WatchRequest(request)
+    guard !wanted.range.isEmpty else { return stream.refuse(WatchRequest.emptyRange) }
     do {
-      _ = try await session.reader(of: range)
+      _ = try await session.reader(of: wanted.range)
     } catch {
       let name = await session.audit.user(of: session)
       session.audit.note(name, error, about: auditNames(of: request))
       return stream.refuse(await session.refusal(of: request, by: error))
     }
-    var filters: Set<WatchRequest.Filter> = []
-    if request.filters.contains(.noput) { filters.insert(.noPut) }
-    if request.filters.contains(.nodelete) { filters.insert(.noDelete) }
-    let start = request.startRevision == 0 ? nil : Revision(request.startRevision)
-    let wanted = WatchRequest(
-      range, from: start, wantsPrevious: request.prevKv, filters: filters,
-      delivery: request.fragment ? .fragments : .whole, wantsProgress: request.progressNotify)
     let id = request.watchID == 0 ? nil : request.watchID
     do throws(GRPCStatus) {
       let id =
@@ -163,53 +107,10 @@ struct WatchService: Sendable {
           stream.add(wanted, id: id)
         }
       guard id != nil else {
-        return stream.refuse("mvcc: duplicate watch ID provided on the WatchStream")
+        return stream.refuse(WatchRequest.duplicateID)
       }
     } catch {
       stream.refuse(error.goText)
-    }
-  }
-
-  private func response(_ id: WatchID, revision: Int64? = nil) -> Etcdserverpb_WatchResponse {
-    var response = Etcdserverpb_WatchResponse()
-    response.header = base.header(
-      revision: revision ?? base.member.store.current.revision.rawValue)
-    response.watchID = id
-    return response
-  }
-
-  /// Returns the responses that tell a client of a delivery, in order.
-  private func encode(
-    _ delivery: WatchDelivery, _ events: inout EventResponses, _ permits: inout WatchPermits
-  ) throws -> [[UInt8]] {
-    switch delivery {
-    case .created(let id, let revision):
-      // If the client loses the stream before the first event, it continues after this revision.
-      var response = response(id, revision: revision.rawValue)
-      response.created = true
-      return [try response.serializedBytes()]
-    case .refused(let reason):
-      var response = response(-1)
-      response.created = true
-      response.canceled = true
-      response.cancelReason = reason
-      return [try response.serializedBytes()]
-    case .cancelled(let id):
-      var response = response(id)
-      response.canceled = true
-      response.cancelReason = permits.takeReason(of: id) ?? ""
-      return [try response.serializedBytes()]
-    case .compacted(let id, let oldest):
-      var response = response(id, revision: 0)
-      response.canceled = true
-      response.compactRevision = oldest.rawValue
-      return [try response.serializedBytes()]
-    case .upToDate(let id, let revision):
-      return [try response(id, revision: revision.rawValue).serializedBytes()]
-    case .progress(let revision):
-      return [try response(-1, revision: revision.rawValue).serializedBytes()]
-    case .events(let id, let history, let origin):
-      return try events.responses(to: id, with: history, origin.request.delivery)
     }
   }
 }

@@ -1,13 +1,13 @@
-import EtcdProtos
+package import EtcdProtos
 import Foundation
-import GRPCServer
-import Store
+package import GRPCServer
+package import Store
 
 // Requests of clients. All that can be checked without the store is checked here, with etcd's
 // errors.
 
 extension RangeQuery {
-  init(_ request: Etcdserverpb_RangeRequest) throws(GRPCStatus) {
+  package init(_ request: Etcdserverpb_RangeRequest) throws(GRPCStatus) {
     guard !request.key.isEmpty else { throw .keyNotProvided }
     self.init(
       KeyRange(key: [UInt8](request.key), rangeEnd: [UInt8](request.rangeEnd)),
@@ -94,7 +94,7 @@ extension Compare {
 }
 
 extension Transaction {
-  init(_ request: Etcdserverpb_TxnRequest) throws(GRPCStatus) {
+  package init(_ request: Etcdserverpb_TxnRequest) throws(GRPCStatus) {
     self.init(compares: [], success: [], failure: [])
     for compare in request.compare { compares.append(try Compare(compare)) }
     for operation in request.success { success.append(try Operation(operation)) }
@@ -148,7 +148,7 @@ extension Mvccpb_Event {
 }
 
 extension Etcdserverpb_RangeResponse {
-  init(_ result: RangeResult) {
+  package init(_ result: RangeResult) {
     self.init()
     kvs = result.items.map(Mvccpb_KeyValue.init)
     count = Int64(result.count)

@@ -3,21 +3,31 @@ import Foundation
 package import GRPCServer
 import NIOHTTP1
 
-/// The HTTP/1.1 interface of a member: etcd's JSON gateway, health, version and metrics.
+/// The HTTP/1.1 interface of a member or a relay: etcd's JSON gateway, and pages such as health and metrics.
 package struct HTTPGateway: Sendable {
+  package typealias Pages = @Sendable (HTTPRequest, HTTPResponseWriter) async throws -> Void
+
   let services: GRPCServices
-  let probe: MemberProbe
-  let moreMetrics: @Sendable () async -> String
+  private let answerPlain: Pages
+
+  /// - Parameter pages: answers the requests that are not for the JSON gateway.
+  package init(services: GRPCServices, pages: @escaping Pages) {
+    self.services = services
+    answerPlain = pages
+  }
 
   /// - Parameter moreMetrics: returns further metrics of this process, in Prometheus' text format.
   package init(
     services: GRPCServices, probe: MemberProbe,
     moreMetrics: @escaping @Sendable () async -> String = { "" }
   ) {
-    self.services = services
-    self.probe = probe
-    self.moreMetrics = moreMetrics
+    let pages: MemberPages = MemberPages(services: services, probe: probe, moreMetrics: moreMetrics)
+    self.init(services: services) { try await pages.answerPlain($0, $1) }
   }
+
+  /// The body of `/version`.
+  package static let versionText: String =
+    "{\"etcdserver\":\"\(servedEtcdVersion)\",\"etcdcluster\":\"3.5.0\"}"
 
   /// Answers a request to the JSON gateway, or for health, version or metrics.
   package func answer(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async {

@@ -264,12 +264,26 @@ public enum Configsync_V1_Configuration: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "Rights" metadata.
+        public enum Rights: Sendable {
+            /// Request type for "Rights".
+            public typealias Input = Configsync_V1_RightsRequest
+            /// Response type for "Rights".
+            public typealias Output = Configsync_V1_RightsResponse
+            /// Descriptor for "Rights".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Configuration"),
+                method: "Rights",
+                type: .unary
+            )
+        }
         /// Descriptors for all methods in the "configsync.v1.Configuration" service.
         public static let descriptors: [GRPCCore.MethodDescriptor] = [
             Publish.descriptor,
             Authors.descriptor,
             Origin.descriptor,
-            Login.descriptor
+            Login.descriptor,
+            Rights.descriptor
         ]
     }
 }
@@ -380,6 +394,29 @@ extension Configsync_V1_Configuration {
             deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_LoginResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_LoginResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "Rights" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the permissions of a relay's caller. It needs the role configsync-relay.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_RightsRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_RightsRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_RightsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func rights<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_RightsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_RightsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_RightsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_RightsResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
     }
 
@@ -535,6 +572,40 @@ extension Configsync_V1_Configuration {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "Rights" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the permissions of a relay's caller. It needs the role configsync-relay.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_RightsRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_RightsRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_RightsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func rights<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_RightsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_RightsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_RightsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_RightsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Configsync_V1_Configuration.Method.Rights.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -653,6 +724,35 @@ extension Configsync_V1_Configuration.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_LoginRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_LoginResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Rights" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the permissions of a relay's caller. It needs the role configsync-relay.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Configsync_V1_RightsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func rights<Result>(
+        request: GRPCCore.ClientRequest<Configsync_V1_RightsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_RightsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.rights(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_RightsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_RightsResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -789,6 +889,365 @@ extension Configsync_V1_Configuration.ClientProtocol {
             metadata: metadata
         )
         return try await self.login(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Rights" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the permissions of a relay's caller. It needs the role configsync-relay.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func rights<Result>(
+        _ message: Configsync_V1_RightsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_RightsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Configsync_V1_RightsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.rights(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+}
+
+// MARK: - configsync.v1.Consumers
+
+/// Namespace containing generated types for the "configsync.v1.Consumers" service.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+public enum Configsync_V1_Consumers: Sendable {
+    /// Service descriptor for the "configsync.v1.Consumers" service.
+    public static let descriptor = GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Consumers")
+    /// Namespace for method metadata.
+    public enum Method: Sendable {
+        /// Namespace for "Report" metadata.
+        public enum Report: Sendable {
+            /// Request type for "Report".
+            public typealias Input = Configsync_V1_ReportRequest
+            /// Response type for "Report".
+            public typealias Output = Configsync_V1_ReportResponse
+            /// Descriptor for "Report".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Consumers"),
+                method: "Report",
+                type: .bidirectionalStreaming
+            )
+        }
+        /// Namespace for "List" metadata.
+        public enum List: Sendable {
+            /// Request type for "List".
+            public typealias Input = Configsync_V1_ListConsumersRequest
+            /// Response type for "List".
+            public typealias Output = Configsync_V1_ListConsumersResponse
+            /// Descriptor for "List".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Consumers"),
+                method: "List",
+                type: .unary
+            )
+        }
+        /// Descriptors for all methods in the "configsync.v1.Consumers" service.
+        public static let descriptors: [GRPCCore.MethodDescriptor] = [
+            Report.descriptor,
+            List.descriptor
+        ]
+    }
+}
+
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension GRPCCore.ServiceDescriptor {
+    /// Service descriptor for the "configsync.v1.Consumers" service.
+    public static let configsync_v1_Consumers = GRPCCore.ServiceDescriptor(fullyQualifiedService: "configsync.v1.Consumers")
+}
+
+// MARK: configsync.v1.Consumers (client)
+
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Configsync_V1_Consumers {
+    /// Generated client protocol for the "configsync.v1.Consumers" service.
+    ///
+    /// You don't need to implement this protocol directly, use the generated
+    /// implementation, ``Client``.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Only relays have this service.
+    public protocol ClientProtocol: Sendable {
+        /// Call the "Report" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Replaces the writes of a consumer's records. It needs the permission to write them.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Configsync_V1_ReportRequest` messages.
+        ///   - serializer: A serializer for `Configsync_V1_ReportRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_ReportResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func report<Result>(
+            request: GRPCCore.StreamingClientRequest<Configsync_V1_ReportRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_ReportRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_ReportResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Configsync_V1_ReportResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "List" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the records of the relay's own consumers that the caller may read.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_ListConsumersRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_ListConsumersRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_ListConsumersResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func list<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_ListConsumersRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_ListConsumersRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_ListConsumersResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_ListConsumersResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+    }
+
+    /// Generated client for the "configsync.v1.Consumers" service.
+    ///
+    /// The ``Client`` provides an implementation of ``ClientProtocol`` which wraps
+    /// a `GRPCCore.GRPCCClient`. The underlying `GRPCClient` provides the long-lived
+    /// means of communication with the remote peer.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Only relays have this service.
+    public struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
+        private let client: GRPCCore.GRPCClient<Transport>
+
+        /// Creates a new client wrapping the provided `GRPCCore.GRPCClient`.
+        ///
+        /// - Parameters:
+        ///   - client: A `GRPCCore.GRPCClient` providing a communication channel to the service.
+        public init(wrapping client: GRPCCore.GRPCClient<Transport>) {
+            self.client = client
+        }
+
+        /// Call the "Report" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Replaces the writes of a consumer's records. It needs the permission to write them.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Configsync_V1_ReportRequest` messages.
+        ///   - serializer: A serializer for `Configsync_V1_ReportRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_ReportResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func report<Result>(
+            request: GRPCCore.StreamingClientRequest<Configsync_V1_ReportRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_ReportRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_ReportResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Configsync_V1_ReportResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.bidirectionalStreaming(
+                request: request,
+                descriptor: Configsync_V1_Consumers.Method.Report.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "List" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the records of the relay's own consumers that the caller may read.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Configsync_V1_ListConsumersRequest` message.
+        ///   - serializer: A serializer for `Configsync_V1_ListConsumersRequest` messages.
+        ///   - deserializer: A deserializer for `Configsync_V1_ListConsumersResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func list<Result>(
+            request: GRPCCore.ClientRequest<Configsync_V1_ListConsumersRequest>,
+            serializer: some GRPCCore.MessageSerializer<Configsync_V1_ListConsumersRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Configsync_V1_ListConsumersResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_ListConsumersResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Configsync_V1_Consumers.Method.List.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+    }
+}
+
+// Helpers providing default arguments to 'ClientProtocol' methods.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Configsync_V1_Consumers.ClientProtocol {
+    /// Call the "Report" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Replaces the writes of a consumer's records. It needs the permission to write them.
+    ///
+    /// - Parameters:
+    ///   - request: A streaming request producing `Configsync_V1_ReportRequest` messages.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func report<Result>(
+        request: GRPCCore.StreamingClientRequest<Configsync_V1_ReportRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Configsync_V1_ReportResponse>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.report(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_ReportRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_ReportResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "List" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the records of the relay's own consumers that the caller may read.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Configsync_V1_ListConsumersRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func list<Result>(
+        request: GRPCCore.ClientRequest<Configsync_V1_ListConsumersRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_ListConsumersResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.list(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Configsync_V1_ListConsumersRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Configsync_V1_ListConsumersResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+}
+
+// Helpers providing sugared APIs for 'ClientProtocol' methods.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Configsync_V1_Consumers.ClientProtocol {
+    /// Call the "Report" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Replaces the writes of a consumer's records. It needs the permission to write them.
+    ///
+    /// - Parameters:
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - producer: A closure producing request messages to send to the server. Returning
+    ///       from the closure closes the request stream.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func report<Result>(
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        requestProducer producer: @Sendable @escaping (GRPCCore.RPCWriter<Configsync_V1_ReportRequest>) async throws -> Void,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Configsync_V1_ReportResponse>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.StreamingClientRequest<Configsync_V1_ReportRequest>(
+            metadata: metadata,
+            producer: producer
+        )
+        return try await self.report(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "List" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the records of the relay's own consumers that the caller may read.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func list<Result>(
+        _ message: Configsync_V1_ListConsumersRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Configsync_V1_ListConsumersResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Configsync_V1_ListConsumersRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.list(
             request: request,
             options: options,
             onResponse: handleResponse

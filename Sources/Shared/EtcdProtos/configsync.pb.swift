@@ -53,6 +53,290 @@ public nonisolated struct Configsync_V1_ReplaceResponse: Sendable {
   public init() {}
 }
 
+/// Without a caller, the request asks only for the version of the permissions.
+public nonisolated struct Configsync_V1_RightsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var caller: Configsync_V1_RightsRequest.OneOf_Caller? = nil
+
+  public var token: String {
+    get {
+      if case .token(let v)? = caller {return v}
+      return String()
+    }
+    set {caller = .token(newValue)}
+  }
+
+  /// A certificate that the relay has verified.
+  public var certificate: Configsync_V1_RightsRequest.Certificate {
+    get {
+      if case .certificate(let v)? = caller {return v}
+      return Configsync_V1_RightsRequest.Certificate()
+    }
+    set {caller = .certificate(newValue)}
+  }
+
+  /// The caller of an earlier response. A stream keeps its caller after the token has expired.
+  public var proven: Configsync_V1_ProvenCaller {
+    get {
+      if case .proven(let v)? = caller {return v}
+      return Configsync_V1_ProvenCaller()
+    }
+    set {caller = .proven(newValue)}
+  }
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public nonisolated enum OneOf_Caller: Equatable, Sendable {
+    case token(String)
+    /// A certificate that the relay has verified.
+    case certificate(Configsync_V1_RightsRequest.Certificate)
+    /// The caller of an earlier response. A stream keeps its caller after the token has expired.
+    case proven(Configsync_V1_ProvenCaller)
+
+  }
+
+  public nonisolated struct Certificate: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    public var commonName: String = String()
+
+    public var uris: [String] = []
+
+    public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    public init() {}
+  }
+
+  public init() {}
+}
+
+public nonisolated struct Configsync_V1_ProvenCaller: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var user: Data = Data()
+
+  public var groups: [Data] = []
+
+  /// The revision of the permissions at the proof.
+  public var provenAt: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct Configsync_V1_RightsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var authEnabled: Bool = false
+
+  /// It changes with the permissions, and with auth_enabled. A relay in front of etcd leaves it empty.
+  public var version: String = String()
+
+  public var refusal: Configsync_V1_RightsResponse.Refusal = .none
+
+  /// The cause of the refusal, for the caller.
+  public var detail: String = String()
+
+  public var caller: Configsync_V1_ProvenCaller {
+    get {_caller ?? Configsync_V1_ProvenCaller()}
+    set {_caller = newValue}
+  }
+  /// Returns true if `caller` has been explicitly set.
+  public var hasCaller: Bool {self._caller != nil}
+  /// Clears the value of `caller`. Subsequent reads from it will return its default value.
+  public mutating func clearCaller() {self._caller = nil}
+
+  /// True if the caller may do everything. The ranges are then empty.
+  public var isRoot: Bool = false
+
+  /// True if the caller may call Rights itself.
+  public var isRelay: Bool = false
+
+  public var readable: [Configsync_V1_RightsResponse.Range] = []
+
+  /// The ranges that the caller may read at least with their secrets masked.
+  public var visible: [Configsync_V1_RightsResponse.Range] = []
+
+  public var writable: [Configsync_V1_RightsResponse.Range] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public nonisolated enum Refusal: SwiftProtobuf.Enum, Swift.CaseIterable {
+    public typealias RawValue = Int
+    case none // = 0
+    case unknownUser // = 1
+    case invalidToken // = 2
+
+    /// The user is locked out, or none of its groups has a role.
+    case denied // = 3
+    case UNRECOGNIZED(Int)
+
+    public init() {
+      self = .none
+    }
+
+    public init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .none
+      case 1: self = .unknownUser
+      case 2: self = .invalidToken
+      case 3: self = .denied
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    public var rawValue: Int {
+      switch self {
+      case .none: return 0
+      case .unknownUser: return 1
+      case .invalidToken: return 2
+      case .denied: return 3
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    public static let allCases: [Configsync_V1_RightsResponse.Refusal] = [
+      .none,
+      .unknownUser,
+      .invalidToken,
+      .denied,
+    ]
+
+  }
+
+  /// A range as in a RangeRequest.
+  public nonisolated struct Range: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    public var key: Data = Data()
+
+    public var rangeEnd: Data = Data()
+
+    public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    public init() {}
+  }
+
+  public init() {}
+
+  fileprivate var _caller: Configsync_V1_ProvenCaller? = nil
+}
+
+public nonisolated struct Configsync_V1_ReportRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// A random number that stays the same for the life of the process.
+  public var reporter: Int64 = 0
+
+  /// It grows with each new report.
+  public var sequence: UInt64 = 0
+
+  /// The records and trial markers, as JSON; empty if they have not changed.
+  public var report: Data = Data()
+
+  /// Silence after which the reporter is forgotten or lost.
+  public var lifetimeSeconds: Int64 = 0
+
+  public var farewell: Configsync_V1_ReportRequest.Farewell = .none
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public nonisolated enum Farewell: SwiftProtobuf.Enum, Swift.CaseIterable {
+    public typealias RawValue = Int
+    case none // = 0
+
+    /// The reporter exits, and is forgotten.
+    case exit // = 1
+
+    /// The reporter's service has crashed. If it had a candidate, it counts as lost.
+    case crash // = 2
+    case UNRECOGNIZED(Int)
+
+    public init() {
+      self = .none
+    }
+
+    public init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .none
+      case 1: self = .exit
+      case 2: self = .crash
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    public var rawValue: Int {
+      switch self {
+      case .none: return 0
+      case .exit: return 1
+      case .crash: return 2
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    public static let allCases: [Configsync_V1_ReportRequest.Farewell] = [
+      .none,
+      .exit,
+      .crash,
+    ]
+
+  }
+
+  public init() {}
+}
+
+public nonisolated struct Configsync_V1_ReportResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The report that the relay has taken. If it has trial markers, they are in the store.
+  public var sequence: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct Configsync_V1_ListConsumersRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct Configsync_V1_ListConsumersResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// A list of consumer records, as JSON.
+  public var records: Data = Data()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 public nonisolated struct Configsync_V1_LoginRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -471,6 +755,411 @@ nonisolated extension Configsync_V1_ReplaceResponse: SwiftProtobuf.Message, Swif
   }
 
   public static func ==(lhs: Configsync_V1_ReplaceResponse, rhs: Configsync_V1_ReplaceResponse) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Configsync_V1_RightsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RightsRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}token\0\u{1}certificate\0\u{1}proven\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.caller != nil {try decoder.handleConflictingOneOf()}
+          self.caller = .token(v)
+        }
+      }()
+      case 2: try {
+        var v: Configsync_V1_RightsRequest.Certificate?
+        var hadOneofValue = false
+        if let current = self.caller {
+          hadOneofValue = true
+          if case .certificate(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.caller = .certificate(v)
+        }
+      }()
+      case 3: try {
+        var v: Configsync_V1_ProvenCaller?
+        var hadOneofValue = false
+        if let current = self.caller {
+          hadOneofValue = true
+          if case .proven(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.caller = .proven(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.caller {
+    case .token?: try {
+      guard case .token(let v)? = self.caller else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    }()
+    case .certificate?: try {
+      guard case .certificate(let v)? = self.caller else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .proven?: try {
+      guard case .proven(let v)? = self.caller else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Configsync_V1_RightsRequest, rhs: Configsync_V1_RightsRequest) -> Bool {
+    if lhs.caller != rhs.caller {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Configsync_V1_RightsRequest.Certificate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = Configsync_V1_RightsRequest.protoMessageName + ".Certificate"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}common_name\0\u{1}uris\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.commonName) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.uris) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.commonName.isEmpty {
+      try visitor.visitSingularStringField(value: self.commonName, fieldNumber: 1)
+    }
+    if !self.uris.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.uris, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Configsync_V1_RightsRequest.Certificate, rhs: Configsync_V1_RightsRequest.Certificate) -> Bool {
+    if lhs.commonName != rhs.commonName {return false}
+    if lhs.uris != rhs.uris {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Configsync_V1_ProvenCaller: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ProvenCaller"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}groups\0\u{3}proven_at\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.user) }()
+      case 2: try { try decoder.decodeRepeatedBytesField(value: &self.groups) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.provenAt) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.user.isEmpty {
+      try visitor.visitSingularBytesField(value: self.user, fieldNumber: 1)
+    }
+    if !self.groups.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.groups, fieldNumber: 2)
+    }
+    if self.provenAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.provenAt, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Configsync_V1_ProvenCaller, rhs: Configsync_V1_ProvenCaller) -> Bool {
+    if lhs.user != rhs.user {return false}
+    if lhs.groups != rhs.groups {return false}
+    if lhs.provenAt != rhs.provenAt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Configsync_V1_RightsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RightsResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}auth_enabled\0\u{1}version\0\u{1}refusal\0\u{1}detail\0\u{1}caller\0\u{3}is_root\0\u{3}is_relay\0\u{1}readable\0\u{1}visible\0\u{1}writable\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.authEnabled) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.version) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.refusal) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.detail) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._caller) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isRoot) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isRelay) }()
+      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.readable) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.visible) }()
+      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.writable) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.authEnabled != false {
+      try visitor.visitSingularBoolField(value: self.authEnabled, fieldNumber: 1)
+    }
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 2)
+    }
+    if self.refusal != .none {
+      try visitor.visitSingularEnumField(value: self.refusal, fieldNumber: 3)
+    }
+    if !self.detail.isEmpty {
+      try visitor.visitSingularStringField(value: self.detail, fieldNumber: 4)
+    }
+    try { if let v = self._caller {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if self.isRoot != false {
+      try visitor.visitSingularBoolField(value: self.isRoot, fieldNumber: 6)
+    }
+    if self.isRelay != false {
+      try visitor.visitSingularBoolField(value: self.isRelay, fieldNumber: 7)
+    }
+    if !self.readable.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.readable, fieldNumber: 8)
+    }
+    if !self.visible.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.visible, fieldNumber: 9)
+    }
+    if !self.writable.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.writable, fieldNumber: 10)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Configsync_V1_RightsResponse, rhs: Configsync_V1_RightsResponse) -> Bool {
+    if lhs.authEnabled != rhs.authEnabled {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.refusal != rhs.refusal {return false}
+    if lhs.detail != rhs.detail {return false}
+    if lhs._caller != rhs._caller {return false}
+    if lhs.isRoot != rhs.isRoot {return false}
+    if lhs.isRelay != rhs.isRelay {return false}
+    if lhs.readable != rhs.readable {return false}
+    if lhs.visible != rhs.visible {return false}
+    if lhs.writable != rhs.writable {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Configsync_V1_RightsResponse.Refusal: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NONE\0\u{1}UNKNOWN_USER\0\u{1}INVALID_TOKEN\0\u{1}DENIED\0")
+}
+
+nonisolated extension Configsync_V1_RightsResponse.Range: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = Configsync_V1_RightsResponse.protoMessageName + ".Range"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}range_end\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.key) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.rangeEnd) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.key.isEmpty {
+      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 1)
+    }
+    if !self.rangeEnd.isEmpty {
+      try visitor.visitSingularBytesField(value: self.rangeEnd, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Configsync_V1_RightsResponse.Range, rhs: Configsync_V1_RightsResponse.Range) -> Bool {
+    if lhs.key != rhs.key {return false}
+    if lhs.rangeEnd != rhs.rangeEnd {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Configsync_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ReportRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reporter\0\u{1}sequence\0\u{1}report\0\u{3}lifetime_seconds\0\u{1}farewell\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.reporter) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.sequence) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.report) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.lifetimeSeconds) }()
+      case 5: try { try decoder.decodeSingularEnumField(value: &self.farewell) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.reporter != 0 {
+      try visitor.visitSingularInt64Field(value: self.reporter, fieldNumber: 1)
+    }
+    if self.sequence != 0 {
+      try visitor.visitSingularUInt64Field(value: self.sequence, fieldNumber: 2)
+    }
+    if !self.report.isEmpty {
+      try visitor.visitSingularBytesField(value: self.report, fieldNumber: 3)
+    }
+    if self.lifetimeSeconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.lifetimeSeconds, fieldNumber: 4)
+    }
+    if self.farewell != .none {
+      try visitor.visitSingularEnumField(value: self.farewell, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Configsync_V1_ReportRequest, rhs: Configsync_V1_ReportRequest) -> Bool {
+    if lhs.reporter != rhs.reporter {return false}
+    if lhs.sequence != rhs.sequence {return false}
+    if lhs.report != rhs.report {return false}
+    if lhs.lifetimeSeconds != rhs.lifetimeSeconds {return false}
+    if lhs.farewell != rhs.farewell {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Configsync_V1_ReportRequest.Farewell: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NONE\0\u{1}EXIT\0\u{1}CRASH\0")
+}
+
+nonisolated extension Configsync_V1_ReportResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ReportResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sequence\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.sequence) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.sequence != 0 {
+      try visitor.visitSingularUInt64Field(value: self.sequence, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Configsync_V1_ReportResponse, rhs: Configsync_V1_ReportResponse) -> Bool {
+    if lhs.sequence != rhs.sequence {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Configsync_V1_ListConsumersRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ListConsumersRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Configsync_V1_ListConsumersRequest, rhs: Configsync_V1_ListConsumersRequest) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Configsync_V1_ListConsumersResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ListConsumersResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}records\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.records) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.records.isEmpty {
+      try visitor.visitSingularBytesField(value: self.records, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Configsync_V1_ListConsumersResponse, rhs: Configsync_V1_ListConsumersResponse) -> Bool {
+    if lhs.records != rhs.records {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -31,11 +31,13 @@ package final class GRPCListener: Sendable {
   /// - Parameters:
   ///   - identity: the server's certificate, for addresses with TLS.
   ///   - servesHTTPOverHTTP2: true if `http` also gets the HTTP/2 requests that are not gRPC calls.
+  ///   - refused: is called for each connection above the limit.
   /// - Throws: the operating system's error if one of them can't be bound; then none is.
   package init(
     services: GRPCServices, http: HTTPHandler? = nil, webSocket: WebSocketService? = nil,
     addresses: [ListenAddress], sockets: [String] = [], identity: TLSIdentity? = nil,
-    threads: Int, limits: GRPCLimits = GRPCLimits(), servesHTTPOverHTTP2: Bool = false
+    threads: Int, limits: GRPCLimits = GRPCLimits(), servesHTTPOverHTTP2: Bool = false,
+    refused: @escaping @Sendable () -> Void = {}
   ) async throws {
     let group = MultiThreadedEventLoopGroup(numberOfThreads: threads)
     self.group = group
@@ -52,7 +54,10 @@ package final class GRPCListener: Sendable {
             // Without a limit, clients could use up the file descriptors that the disk needs.
             let count = open.add(channel)
             channel.closeFuture.whenComplete { _ in open.remove(channel) }
-            guard count <= limits.connections else { throw TooManyConnections() }
+            guard count <= limits.connections else {
+              refused()
+              throw TooManyConnections()
+            }
             if isSecure {
               guard let identity else { throw TLSFailure.noCertificate }
               try identity.secure(accepted: channel)
@@ -91,6 +96,9 @@ package final class GRPCListener: Sendable {
     channels = bound
   }
 
+  /// The number of open connections.
+  package var connectionCount: Int { connections.count }
+
   /// Stops accepting connections and calls, ends streaming calls, and waits up to
   /// `GRPCLimits.drainSeconds` for unary calls. Then closes the connections that are left.
   package func drain() async {
@@ -125,6 +133,7 @@ struct DrainEvent: Sendable {}
 private final class Connections: Sendable {
   private let open = Mutex<[ObjectIdentifier: any Channel]>([:])
 
+  var count: Int { open.withLock { $0.count } }
   var all: [any Channel] { open.withLock { Array($0.values) } }
 
   /// - Returns: the number of open connections, this one included.

@@ -12,7 +12,7 @@ struct HeaderField: Sendable {
   /// The fields that a call's metadata has.
   private static let metadata = [
     "grpc-encoding", "grpc-timeout", "token", "authorization", "hasleader", "configsync-secrets",
-    "configsync-detail",
+    "configsync-detail", "configsync-progress", "configsync-stale",
   ].map(HeaderField.init)
 
   /// Returns the field of the metadata with a name; nil if the server does not use it.

@@ -32,6 +32,11 @@ public struct PeerCertificate: Hashable, Sendable {
   ///
   /// - Parameter byCommonName: takes the CN, as etcd does, instead of the one URI (SPIFFE).
   public func user(byCommonName: Bool) -> String? {
+    PeerCertificate.user(commonName: commonName, uris: uris, byCommonName: byCommonName)
+  }
+
+  /// Returns the user of a certificate with these names.
+  package static func user(commonName: String?, uris: [String], byCommonName: Bool) -> String? {
     if byCommonName { return commonName }
     return uris.count == 1 ? uris[0] : nil
   }

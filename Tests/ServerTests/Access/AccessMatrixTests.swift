@@ -21,7 +21,7 @@ import Testing
 /// certificate that is no good ends in the handshake, before any method: `TLSIdentityTests` has those.
 struct AccessMatrixTests {
   /// A user by the rights on `/a/`. `nobody` shows a certificate of the authority, and is no user.
-  private enum User: String, CaseIterable {
+  enum User: String, CaseIterable {
     case nobody, idle, reader, writer, both, root
 
     /// The reference: what the table says that a user may do.
@@ -76,10 +76,8 @@ struct AccessMatrixTests {
   /// Calls a method as a user.
   ///
   /// - Returns: true if the cluster has refused the user.
-  private func isRefused(
-    _ path: String, _ row: AccessRow, _ peer: PeerCertificate, _ services: GRPCServices
-  ) async -> Bool {
-    let call = GRPCCall(path: path, metadata: [:], peer: peer)
+  static func isRefused(_ call: GRPCCall, _ row: AccessRow, _ services: GRPCServices) async -> Bool
+  {
     if case .failure(let status) = await services.unary(call, row.request) {
       guard status.code == .unimplemented, status.message.contains("streaming") else {
         return Self.isRefusal(status.message)
@@ -142,17 +140,20 @@ struct AccessMatrixTests {
     let root = try User.root.certificate(of: authority, in: folder.path)
     for user in User.allCases {
       let certificate = try user.certificate(of: authority, in: folder.path)
-      try await grantLeases(services, as: root)
+      try await Self.grantLeases(services) { GRPCCall(path: $0, metadata: [:], peer: root) }
       for path in paths.filter({ $0 != last }) + [last] {
         let row = try #require(AccessRow.all[path])
-        let isRefused = await isRefused(path, row, certificate, services)
+        let isRefused = await Self.isRefused(
+          GRPCCall(path: path, metadata: [:], peer: certificate), row, services)
         #expect(isRefused != user.may(row.need), "\(user) calls \(path), which needs \(row.need)")
       }
     }
   }
 
   /// Creates the leases of the rows, each with a key.
-  private func grantLeases(_ services: GRPCServices, as root: PeerCertificate) async throws {
+  ///
+  /// - Parameter asRoot: returns root's call of a method.
+  static func grantLeases(_ services: GRPCServices, asRoot: (String) -> GRPCCall) async throws {
     for lease in [AccessRow.lease, AccessRow.lease + 1] {
       let grant = Etcdserverpb_LeaseGrantRequest.with { ($0.id, $0.ttl) = (lease, 600) }
       let put = Etcdserverpb_PutRequest.with {
@@ -160,10 +161,10 @@ struct AccessMatrixTests {
       }
       // The lease may be there from the user before.
       _ = await services.unary(
-        GRPCCall(path: "/etcdserverpb.Lease/LeaseGrant", metadata: [:], peer: root),
+        asRoot("/etcdserverpb.Lease/LeaseGrant"),
         try grant.serializedBytes())
       _ = try await services.unary(
-        GRPCCall(path: "/etcdserverpb.KV/Put", metadata: [:], peer: root), try put.serializedBytes()
+        asRoot("/etcdserverpb.KV/Put"), try put.serializedBytes()
       ).get()
     }
   }

@@ -109,6 +109,8 @@ extension AccessRow {
     "configsync.v1.Configuration/Authors": .init(
       .read, Configsync_V1_AuthorsRequest.with { $0.versions = [.with { $0.key = key }] }),
     "configsync.v1.Configuration/Login": .init(.nothing, Configsync_V1_LoginRequest()),
+    // Of these users only root is as good as a relay.
+    "configsync.v1.Configuration/Rights": .init(.root, Configsync_V1_RightsRequest()),
     "configsync.v1.Configuration/Origin": .init(.anyUser, Configsync_V1_OriginRequest()),
     // The changes are for another revision of the permissions, so nothing is done.
     "configsync.v1.Configuration/Publish": .init(

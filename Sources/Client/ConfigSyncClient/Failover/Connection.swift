@@ -23,12 +23,26 @@ final class Connection: Sendable {
   private static let quietTime = Duration.seconds(30)
   private static let answerTime = Duration.seconds(120)
 
+  /// Refused calls after which a relay replaces a connection. etcd resets the stream of each, and gRPC's library takes
+  /// 200 resets within ten seconds for an attack.
+  private static let refusalsPerConnection: Int = 150
+  private static let refusalWindow: Duration = .seconds(10)
+
+  private struct Use {
+    var refusals: Int = 0
+    var lastRefusal: ContinuousClock.Instant = .now
+    var isRetained: Bool = false
+    var isClosing: Bool = false
+  }
+
   /// The endpoint as the caller wrote it.
   let endpoint: String
   let target: Target
   let socket: SocketState
   let recipient: TokenRecipient
   let client: GRPCClient<ConnectionTransport>
+  private let login: Login
+  private let use: Mutex<Use> = Mutex(Use())
   private let lastConfirmation: Mutex<ContinuousClock.Instant?> = Mutex(nil)
 
   /// Starts to connect.
@@ -65,6 +79,7 @@ final class Connection: Sendable {
     self.socket = socket
     self.recipient = recipient
     self.client = client
+    self.login = login
     socket.onRetirement { client.beginGracefulShutdown() }
     // The task is unstructured so that closing a client never waits for a silent peer. It ends
     // with the socket.
@@ -83,6 +98,45 @@ final class Connection: Sendable {
   var confirmedAt: ContinuousClock.Instant? {
     get { lastConfirmation.withLock { $0 } }
     set { lastConfirmation.withLock { $0 = newValue } }
+  }
+
+  /// Keeps the connection open beyond the end of its client, until `release`.
+  func retain() { use.withLock { $0.isRetained = true } }
+
+  func release() {
+    let isClosing: Bool = use.withLock { use in
+      use.isRetained = false
+      return use.isClosing
+    }
+    if isClosing { socket.close() }
+  }
+
+  /// Closes the connection, or if it is retained, once it is released.
+  func close() {
+    let isRetained: Bool = use.withLock { use in
+      use.isClosing = true
+      return use.isRetained
+    }
+    if !isRetained { socket.close() }
+  }
+
+  /// Makes a call without the client, and again after a new login if the token has expired.
+  func loggedIn(_ call: () async throws -> Void) async throws {
+    do {
+      try await call()
+    } catch  where login.discardToken(after: ClientError(error, on: self)) {
+      try await login.ensure(on: self)
+      try await call()
+    }
+  }
+
+  func noteRefusal() {
+    let refusals: Int = use.withLock { use in
+      let isRecent: Bool = exchange(&use.lastRefusal, with: .now) + Connection.refusalWindow > .now
+      use.refusals = isRecent ? use.refusals + 1 : 1
+      return use.refusals
+    }
+    if refusals == Connection.refusalsPerConnection { drain() }
   }
 
   /// Accepts no further calls, and closes once the calls in flight have ended.

@@ -127,7 +127,7 @@ final class ConnectionPool: Sendable {
       state.preferred = nil
       return exchange(&state.connections, with: [])
     }
-    for connection in connections { connection.socket.close() }
+    for connection in connections { connection.close() }
   }
 
   /// Returns the open connection to `target`, or else a new one; nil if the pool is closed.

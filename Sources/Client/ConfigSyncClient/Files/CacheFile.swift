@@ -1,11 +1,5 @@
-// The file is one line, and then its body:
-//
-//     configsync-cache 1 FORM DIGEST
-//
-// DIGEST is the SHA-256 of the body in base64. With the FORM `plain` the body is `Content` as JSON. With `encrypted`
-// it is nonce, ciphertext and tag of the same by AES-256-GCM, whose key comes from the key file by HKDF-SHA256.
+// The content of the `CheckedFile` is `Content` as JSON.
 import ConfigModel
-import Crypto
 import Foundation
 import HostSystem
 
@@ -62,25 +56,21 @@ struct CacheFile: Sendable {
 
   private enum Secrets { case omitted, included }
 
-  private static let format = "configsync-cache 1"
-  private static let keyBytes = 32
-
   let settings: ConsumerSettings.Cache
+
+  private var file: CheckedFile {
+    var keyFile: String?
+    if case .encrypted(let path) = settings.secrets { keyFile = path }
+    return CheckedFile(path: settings.file, keyFile: keyFile, format: "configsync-cache 1")
+  }
 
   /// - Parameter secrets: the names that the user has called secret. If one is misspelt, no plain file is written.
   func write(_ keys: ConfigKeys, secrets: [String] = []) throws {
-    let key = try key()
-    if key == nil, let mistake = keys.mistake(in: secrets) {
+    if file.keyFile == nil, let mistake = keys.mistake(in: secrets) {
       throw problem("was not written: the secret \(mistake)")
     }
-    let content: Content = Content(keys, secrets: key == nil ? .omitted : .included)
-    var body = try ReservedKeys.encode(content)
-    if let key {
-      let sealed = try AES.GCM.seal(body, using: key)
-      body = Array(sealed.nonce) + Array(sealed.ciphertext) + Array(sealed.tag)
-    }
-    let head = CacheFile.head(key == nil ? "plain" : "encrypted", Data(body))
-    try StagedFile(head + body, for: settings.file, .ownerOnly).commit()
+    let content: Content = Content(keys, secrets: file.keyFile == nil ? .omitted : .included)
+    try file.write(try ReservedKeys.encode(content))
     if settings.secrets == .required, content.allItems.contains(where: \.isSecret) {
       throw problem("omits secrets, so it can't be used at startup: configure a key file")
     }
@@ -88,7 +78,7 @@ struct CacheFile: Sendable {
 
   /// - Throws: `FileProblem` unless the file has all keys of this prefix that the service needs.
   func read(prefix: String, others: [String] = []) throws -> ConfigKeys {
-    let body = Array(try body())
+    let body: [UInt8] = try file.read()
     guard let content: Content = try? ReservedKeys.decode(from: body) else {
       throw problem("is corrupt")
     }
@@ -107,46 +97,5 @@ struct CacheFile: Sendable {
     return keys
   }
 
-  private func body() throws -> Data {
-    let resolved: String = URL(filePath: settings.file).resolvingSymlinksInPath().path
-    guard let attributes = try? FileManager.default.attributesOfItem(atPath: resolved),
-      let bytes = FileManager.default.contents(atPath: settings.file)
-    else { throw FileProblem(failedTo: "read", settings.file) }
-    guard let owner = (attributes[.ownerAccountID] as? NSNumber)?.uint32Value,
-      let mode = (attributes[.posixPermissions] as? NSNumber)?.intValue,
-      owner == geteuid() || owner == 0, mode & 0o022 == 0
-    else {
-      throw problem("is writable by other users")
-    }
-    let body = Data(bytes.drop { $0 != UInt8(ascii: "\n") }.dropFirst())
-    if bytes.starts(with: CacheFile.head("plain", body)) { return body }
-    guard bytes.starts(with: CacheFile.head("encrypted", body)) else {
-      throw problem("is corrupt, or not in the format '\(CacheFile.format)'")
-    }
-    guard let key = try key() else { throw problem("is encrypted, but no key file is configured") }
-    guard let opened = try? AES.GCM.open(.init(combined: body), using: key) else {
-      throw problem("is encrypted with a different key")
-    }
-    return opened
-  }
-
-  private func key() throws -> SymmetricKey? {
-    guard case .encrypted(let file) = settings.secrets else { return nil }
-    guard let bytes = FileManager.default.contents(atPath: file) else {
-      let reason: String = String(cString: strerror(errno))
-      throw FileProblem("can't read \(SecretPath.display(file)): \(reason)")
-    }
-    guard bytes.count >= CacheFile.keyBytes else {
-      throw FileProblem("the key file '\(file)' is shorter than \(CacheFile.keyBytes) bytes")
-    }
-    return HKDF<SHA256>.deriveKey(
-      inputKeyMaterial: SymmetricKey(data: bytes), info: Data(CacheFile.format.utf8),
-      outputByteCount: CacheFile.keyBytes)
-  }
-
-  private static func head(_ form: String, _ body: Data) -> [UInt8] {
-    Array("\(format) \(form) \(Data(SHA256.hash(data: body)).base64EncodedString())\n".utf8)
-  }
-
-  private func problem(_ text: String) -> FileProblem { FileProblem("'\(settings.file)' \(text)") }
+  private func problem(_ text: String) -> FileProblem { file.problem(text) }
 }

@@ -4,6 +4,7 @@ import HostSystem
 import Logging
 import NIOConcurrencyHelpers
 import ServiceLifecycle
+import StoreModel
 import Synchronization
 
 /// Brings the revisions of a prefix to a function, one at a time, and tells the store what the function has said.
@@ -85,6 +86,7 @@ package final class Consumer: Sendable {
     let cause: any Error
     do {
       let keys = try await PrefixFollower(client: client, settings: settings).load()
+      if keys.isStale { try await checkAgainstCache(stale: keys) }
       guard let rejection = await receive(keys) else { return }
       cause = rejection
     } catch {
@@ -250,6 +252,17 @@ package final class Consumer: Sendable {
     await fallBackFromCandidate()
     trial.withLockedValue { $0.canary?.noteLive(.rejected) }
     return reason
+  }
+
+  /// Throws if the cache has newer keys than a relay that can't reach the cluster.
+  private func checkAgainstCache(stale keys: ConfigKeys) async throws {
+    let cached: ConfigKeys? = try? await onFileThread {
+      try self.cache?.read(prefix: self.settings.prefix, others: self.settings.otherPrefixes)
+    }
+    guard let cached, cached.cluster == keys.cluster, cached.revision > keys.revision else {
+      return
+    }
+    throw ClientError(.unreachable, "the relay can't reach the cluster", cause: .noLeader)
   }
 
   private func startFromCache(because cause: any Error) async throws {

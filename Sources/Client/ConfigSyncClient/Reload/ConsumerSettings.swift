@@ -1,4 +1,4 @@
-import ConfigModel
+package import ConfigModel
 import Crypto
 import Foundation
 import HostSystem
@@ -78,18 +78,13 @@ public struct ConsumerSettings: Sendable {
   var canaryProfile: CanaryProfile? {
     guard let instance, followsChanges else { return nil }
     let name: String = instance == Self.hostAndProcess ? Self.host : instance
-    let draw: UInt64 = SHA256.hash(data: Data(name.utf8)).prefix(8).reduce(0) {
-      $0 << 8 | UInt64($1)
-    }
-    return CanaryProfile(
-      name: oneLine(name, bytes: ConsumerLimits.reasonBytes), draw: Draw(draw), labels: labels,
-      leaseSeconds: Int(leaseSeconds))
+    return CanaryProfile(name: name, labels: labels, leaseSeconds: Int(leaseSeconds))
   }
 
   private static var hostAndProcess: String { "\(host):\(getpid())" }
 
   /// `ProcessInfo.hostName` would ask the name service, which may be down with the cluster.
-  private static var host: String {
+  package static var host: String {
     var name = [CChar](repeating: 0, count: 256)
     gethostname(&name, name.count - 1)
     let host = name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }
@@ -103,6 +98,18 @@ public struct ConsumerSettings: Sendable {
     if let client { return try await body(client) }
     return try await withConfigClient(
       endpoints: endpoints, credentials: credentials, tls: tls, timeout: timeout, body)
+  }
+}
+
+extension CanaryProfile {
+  /// Creates the profile of an instance whose draw is the hash of its name.
+  package init(name: String, labels: [String: String], leaseSeconds: Int) {
+    let draw: UInt64 = SHA256.hash(data: Data(name.utf8)).prefix(8).reduce(0) {
+      $0 << 8 | UInt64($1)
+    }
+    self.init(
+      name: oneLine(name, bytes: ConsumerLimits.reasonBytes), draw: Draw(draw), labels: labels,
+      leaseSeconds: leaseSeconds)
   }
 }
 

@@ -24,11 +24,12 @@ struct PrefixFollower: Sendable {
 
   private var reader: PrefixReader { PrefixReader(client: client, settings: settings) }
 
-  /// Reads the live keys by a linearizable read, so that they are never older than those before.
+  /// Reads the live keys for a start: by a linearizable read, or from a relay that can't reach the cluster.
   func load() async throws -> ConfigKeys {
     var settings: ConsumerSettings = settings
     settings.followsChanges = false
-    return try await PrefixReader(client: client, settings: settings).load().keys
+    return try await PrefixReader(client: client, settings: settings, staleness: .accepted).load()
+      .keys
   }
 
   /// Follows the keys until the task is cancelled.

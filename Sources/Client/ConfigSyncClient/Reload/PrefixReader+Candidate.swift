@@ -59,7 +59,7 @@ extension PrefixReader {
         staged.ranges.append(range)
       }
       var layer: ConfigKeys = reading.keys
-      staged.prefixes[index].changes = apply(items, to: &layer)
+      staged.prefixes[index].changes = layer.apply(candidate: items, secrets: settings.secrets)
       staged.layers.append(layer)
     }
     return staged
@@ -91,46 +91,6 @@ extension PrefixReader {
       return try await client.range(range, at: revision, secrets: .marked).items
     } catch let error as ClientError where error.cause == .permissionDenied {
       return nil
-    }
-  }
-
-  /// Changes the keys of one prefix as the promotion of a candidate would.
-  func apply(_ items: [ClientItem], to keys: inout ConfigKeys) -> CanaryState.Prefix.Changes {
-    var result: CanaryState.Prefix.Changes = .absent
-    for item in items {
-      guard let key: CandidateKey = CandidateKey(item.key) else { continue }
-      if case .selection = key { continue }
-      guard item.isReadable, let change: CandidateChange = CandidateChange(stored: item.value)
-      else { return .unreadable }
-      result = .readable
-      var entry: ConfigKeys.Entry?
-      if case .put(let bytes, let mark) = change {
-        // A user who can't read the live marks would guess the types after the promotion, too.
-        entry = ConfigKeys.Entry(
-          bytes, isSecret: item.secrecy != .plain, mark: keys.lacksMarks ? nil : mark)
-      }
-      set(entry, for: key, in: &keys)
-    }
-    return result
-  }
-
-  private func set(_ entry: ConfigKeys.Entry?, for key: CandidateKey, in keys: inout ConfigKeys) {
-    var entry: ConfigKeys.Entry? = entry
-    switch key {
-    case .change(let key) where key.count < keys.prefix.utf8.count:
-      if isSecret(name: keys.ownKey, below: "") { entry?.isSecret = true }
-      keys.own = entry
-    case .change(let key):
-      guard let name: ExactText = keys.name(of: key) else { return }
-      if isSecret(name: "\(name)", below: keys.prefix) { entry?.isSecret = true }
-      keys.entries[name] = entry
-    case .folderMark(let folder):
-      guard folder.count > keys.prefix.utf8.count,
-        let name: ExactText = keys.name(of: folder.dropLast())
-      else { return }
-      if entry?.mark == .map { keys.maps.insert(name) } else { keys.maps.remove(name) }
-    case .selection:
-      return
     }
   }
 }

@@ -14,6 +14,7 @@ struct PrefixReader: Sendable {
 
   let client: ConfigClient
   let settings: ConsumerSettings
+  var staleness: ConfigClient.Staleness = .refused
 
   /// Reads by linearizable reads, so that the keys are never older than those before.
   func load() async throws -> Reading {
@@ -51,22 +52,7 @@ struct PrefixReader: Sendable {
   @discardableResult func readMarks(into keys: inout ConfigKeys) async throws -> Bool {
     let range: ClientRange = .prefix(Array(TypeMark.key(for: keys.prefix).utf8))
     let found: ClientRangeResult? = try await ifPermitted(range, at: keys.revision)
-    keys.lacksMarks = found == nil
-    var marks: [ExactText: TypeMark] = [:]
-    for item in found?.items ?? [] {
-      guard let name = keys.name(of: Array(item.key.dropFirst(TypeMark.prefix.utf8.count))) else {
-        continue
-      }
-      marks[name] = TypeMark(stored: item.value)
-      if marks[name] == nil { keys.lacksMarks = true }
-    }
-    for (name, entry) in keys.entries where entry.mark != marks[name] {
-      keys.entries[name]?.mark = marks[name]
-    }
-    keys.maps = Set(
-      marks.filter { $0.key.isFolder && $0.value == .map }.keys.map {
-        ExactText(String(decoding: $0.bytes.dropLast(), as: UTF8.self))
-      })
+    keys.set(marks: found?.items)
     return found != nil
   }
 
@@ -118,16 +104,29 @@ struct PrefixReader: Sendable {
     -> [ClientItem]
   {
     let revision: Int64 = reading.keys.revision
-    var found: ClientRangeResult = try await client.range(range, at: revision, secrets: .marked)
+    var found: ClientRangeResult = try await read(range, at: revision, secrets: .marked)
     if !found.items.allSatisfy(\.isReadable) {
       // This read moves on to a member that has the master key, or fails with the reason.
-      _ = try await client.range(range, at: revision, secrets: .opened)
-      found = try await client.range(range, at: revision, secrets: .marked)
+      _ = try await read(range, at: revision, secrets: .opened)
+      found = try await read(range, at: revision, secrets: .marked)
     }
     if revision == 0 { reading.keys.revision = found.revision }
     reading.keys.cluster = found.cluster
+    if found.isStale { reading.keys.isStale = true }
     reading.valueRanges.append(range)
     return found.items
+  }
+
+  private func read(_ range: ClientRange, at revision: Int64, secrets: ClientSecrets) async throws
+    -> ClientRangeResult
+  {
+    let found: ClientRangeResult = try await client.range(
+      range, at: revision, secrets: secrets, staleness: staleness)
+    // A relay with --serve-stale answers without being asked to.
+    guard staleness == .accepted || !found.isStale else {
+      throw ClientError(.unreachable, "the relay can't reach the cluster", cause: .noLeader)
+    }
+    return found
   }
 
   private func entry(of item: ClientItem, name: String, below folder: String) throws
@@ -142,7 +141,7 @@ struct PrefixReader: Sendable {
     -> ClientRangeResult?
   {
     do {
-      return try await client.range(range, at: revision)
+      return try await read(range, at: revision, secrets: .opened)
     } catch let error as ClientError where error.cause == .permissionDenied {
       return nil
     }

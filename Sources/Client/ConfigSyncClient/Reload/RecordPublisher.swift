@@ -6,7 +6,8 @@ import Logging
 import NIOConcurrencyHelpers
 import StoreModel
 
-/// Keeps the record of a consumer in the store, under a lease. Its failures never hold up a reload.
+/// Keeps the record of a consumer in the store: through its relay if it has one, and otherwise under a lease. Its
+/// failures never hold up a reload.
 final class RecordPublisher: Sendable {
   /// The keys that the store must have for an instance.
   struct Publication: Equatable, Sendable {
@@ -37,21 +38,26 @@ final class RecordPublisher: Sendable {
   private let settings: ConsumerSettings
   private let state = NIOLockedValueBox(State())
   private let wakes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let relay: ReportStream
 
-  init(_ settings: ConsumerSettings) { self.settings = settings }
+  init(_ settings: ConsumerSettings) {
+    self.settings = settings
+    relay = ReportStream(lifetime: .seconds(settings.leaseSeconds))
+  }
 
   private var leaseSeconds: Int64 { settings.leaseSeconds }
 
   /// Replaces the record that is to be sent.
   func publish(_ publication: Publication) {
     state.withLockedValue { ($0.publication, $0.isUnsent) = (publication, true) }
+    relay.wake()
     wakes.continuation.yield()
   }
 
   /// Sends records and renews the lease until the task is cancelled.
   ///
   /// - Parameter marked: is called each time that the markers of a trial have been written.
-  func run(_ client: ConfigClient, marked: (CanaryState.Trial) -> Void) async {
+  func run(_ client: ConfigClient, marked: @escaping @Sendable (CanaryState.Trial) -> Void) async {
     async let _ = every(.seconds(leaseSeconds) / 3) {
       self.state.withLockedValue { state in
         (state.isRenewalDue, state.isUnsent) = (true, state.isUnsent || state.isInDoubt)
@@ -64,12 +70,24 @@ final class RecordPublisher: Sendable {
     var expiryWarning: ExpiryWarning = ExpiryWarning()
     for await _ in wakes.stream {
       expiryWarning.check(expiry: client.certificateExpiry, logger: settings.logger)
+      let hasReported: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
       do {
+        // Nothing can be sent before the first record.
+        guard state.withLockedValue({ $0.publication != nil }) else { continue }
+        _ = try await reportToRelay(client) { trial in
+          hasReported.withLockedValue { $0 = true }
+          if let trial { marked(trial) }
+          return true
+        }
         if let trial: CanaryState.Trial = try await send(client) { marked(trial) }
         backoff.reset()
         hasWarned = false
       } catch {
         guard !Task.isCancelled else { return }
+        if hasReported.withLockedValue({ $0 }) {
+          backoff.reset()
+          hasWarned = false
+        }
         let delay: Duration = backoff.next()
         let isDenied = (error as? ClientError)?.cause == .permissionDenied
         if !hasWarned, isDenied || backoff.failures >= ConsumerLimits.failuresUntilAlert {
@@ -91,13 +109,20 @@ final class RecordPublisher: Sendable {
       state.publication?.marker = nil
       return state.lease.take()
     }
-    do { _ = try await send(client) } catch { warn(error) }
+    do {
+      let isReported: Bool =
+        try await previous == nil ? reportToRelay(client) { _ in false } : false
+      if !isReported { _ = try await send(client) }
+    } catch {
+      warn(error)
+    }
     // If this fails, the previous record expires.
     if let previous { try? await client.revokeLease(previous) }
   }
 
   /// Removes the record, even if the task is cancelled.
   func withdraw(_ client: ConfigClient?, markers: Markers = .deleted) async {
+    await relay.end(with: markers == .kept ? .crash : .exit)
     guard let lease = state.withLockedValue({ $0.lease }) else { return }
     let keys: [[UInt8]] = markers == .kept ? [] : state.withLockedValue { $0.markerKeys }
     let deletion: ClientTransaction = ClientTransaction(fences: [], puts: [], deletes: keys)
@@ -114,6 +139,35 @@ final class RecordPublisher: Sendable {
       }
     }
     .result
+  }
+
+  /// Reports to the endpoint for as long as `confirmed` returns true, if it is a relay.
+  ///
+  /// - Parameter confirmed: gets the trial, if any, whose markers the store has.
+  /// - Returns: false if the consumer must write its records itself.
+  private func reportToRelay(
+    _ client: ConfigClient, confirmed: @escaping @Sendable (CanaryState.Trial?) -> Bool
+  ) async throws -> Bool {
+    guard state.withLockedValue({ $0.lease == nil }) else { return false }
+    do {
+      try await relay.run(client, current: { self.report(client) }, confirmed: confirmed)
+      return true
+    } catch let error as ClientError where error.kind == .refused || !relay.hasRelay {
+      try Task.checkCancellation()
+      await relay.end(with: .exit)
+      return false
+    }
+  }
+
+  private func report(_ client: ConfigClient) -> (ConsumerReport, CanaryState.Trial?)? {
+    guard var publication: Publication = state.withLockedValue({ $0.publication }) else {
+      return nil
+    }
+    publication.record.certificateExpiry = client.certificateExpiry?.formatted(.iso8601)
+    let markers: [TrialMarker] = publication.marker?.markers(of: publication.record.instance) ?? []
+    return (
+      ConsumerReport(records: recordsByPrefix(publication), markers: markers), publication.marker
+    )
   }
 
   /// - Returns: the trial whose markers were written.
@@ -177,10 +231,8 @@ final class RecordPublisher: Sendable {
     if let trial: CanaryState.Trial = publication.marker {
       guard let fence: StoreTransaction.Fence = publication.fence else { return nil }
       transaction.fences = [(fence.key, fence.modRevision)]
-      for prefix in trial.prefixes {
-        let marker: TrialMarker = TrialMarker(
-          instance: publication.record.instance, prefix: prefix, of: trial.selection)
-        let key: [UInt8] = Array(ReservedKeys.trial(of: prefix, lease: lease).utf8)
+      for marker in trial.markers(of: publication.record.instance) {
+        let key: [UInt8] = Array(ReservedKeys.trial(of: marker.prefix, lease: lease).utf8)
         transaction.puts.append((key, try ReservedKeys.encode(marker)))
       }
     }

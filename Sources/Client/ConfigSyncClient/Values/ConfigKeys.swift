@@ -26,6 +26,8 @@ public struct ConfigKeys: Hashable, Sendable {
   public internal(set) var revision: Int64
   /// Id of the cluster that counts the revision.
   var cluster: UInt64 = 0
+  /// True if a relay has served the keys while it could not reach the cluster.
+  var isStale: Bool = false
   /// True if the consumer has had secrets, or expects some. Its errors may quote them even if these keys have none.
   var isBesideSecrets = false
   package var entries: [ExactText: Entry] = [:]

@@ -37,14 +37,10 @@ extension Session {
     return status
   }
 
-  /// Returns the `cancel_reason` of a refused watch. A response has no trailer, so the cause is on a second line, and
-  /// only for a client that asks for it: etcd's clients compare the whole text.
+  /// Returns the `cancel_reason` of a refused watch.
   func refusal(of request: Etcdserverpb_WatchCreateRequest, by error: any Error) async -> String {
     let status: GRPCStatus = await explainingDenial(explainingToken(GRPCStatus(error))) { request }
-    guard call.metadata["configsync-detail"] == "true", let detail: String = status.detail else {
-      return status.goText
-    }
-    return status.goText + "\n" + detail
+    return status.cancelReason(for: call)
   }
 
   /// The reason why the client's certificate stands for no user; nil without a certificate.

@@ -2,17 +2,21 @@ import Cluster
 import Encryption
 import EtcdProtos
 import Foundation
-import GRPCServer
+package import GRPCServer
 import Store
 
 /// The form in which a call gets encrypted values: its header `configsync-secrets`.
-enum SecretsView: String, Sendable {
+package enum SecretsView: String, Sendable {
   /// Values are decrypted, and the call fails if one can't be. Clients of etcd get this.
   case opened
   /// A range says of each value whether it is encrypted, and leaves out those that can't be decrypted.
   case marked
   /// Values are `(sealed)`, which needs no master key.
   case hidden
+
+  package init(of call: GRPCCall) {
+    self = call.metadata["configsync-secrets"].flatMap(SecretsView.init(rawValue:)) ?? .opened
+  }
 }
 
 extension Session {

@@ -1,19 +1,35 @@
-import EtcdProtos
-import Store
+package import EtcdProtos
+package import Store
 import SwiftProtobuf
 
 // The responses that are sent most often.
 
 /// The header of a response, which each one has.
-struct ResponseHeader {
+package struct ResponseHeader: Sendable {
   var clusterID: UInt64
   var memberID: UInt64
   /// 0 where etcd sends none.
   var revision: Int64
   var term: UInt64
 
+  package init(clusterID: UInt64, memberID: UInt64, revision: Int64, term: UInt64) {
+    self.clusterID = clusterID
+    self.memberID = memberID
+    self.revision = revision
+    self.term = term
+  }
+
+  package var message: Etcdserverpb_ResponseHeader {
+    var header: Etcdserverpb_ResponseHeader = Etcdserverpb_ResponseHeader()
+    header.clusterID = clusterID
+    header.memberID = memberID
+    header.revision = revision
+    header.raftTerm = term
+    return header
+  }
+
   /// The bytes of etcd's `ResponseHeader`.
-  var encoded: [UInt8] {
+  package var encoded: [UInt8] {
     var bytes: [UInt8] = []
     bytes.reserveCapacity(44)
     func append(_ tag: UInt8, _ number: UInt64) {
@@ -35,7 +51,7 @@ extension TransactionResult {
   /// - Parameters:
   ///   - revision: the store's revision after the transaction.
   ///   - header: the bytes of the response's header.
-  func encoded(revision: Int64, header: [UInt8]) throws -> [UInt8] {
+  package func encoded(revision: Int64, header: [UInt8]) throws -> [UInt8] {
     var seen = firstRevision(own: revision)
     let put = try Etcdserverpb_ResponseOp.bytes(of: .put(previous: nil), seen: &seen, own: revision)
     seen = firstRevision(own: revision)

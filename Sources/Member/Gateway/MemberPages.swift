@@ -23,24 +23,29 @@ struct HealthQuestion {
   }
 }
 
-extension HTTPGateway {
-  private static let plain: HTTPHeaders = typed("text/plain; charset=utf-8")
+/// The health, version and metrics of a member.
+struct MemberPages: Sendable {
+  private static let plain: HTTPHeaders = HTTPGateway.typed("text/plain; charset=utf-8")
+
+  let services: GRPCServices
+  let probe: MemberProbe
+  let moreMetrics: @Sendable () async -> String
 
   func answerPlain(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async throws {
     guard request.method == .GET || request.method == .HEAD else {
       return try await writer.respond(
-        .methodNotAllowed, HTTPGateway.plain, Array("Method Not Allowed\n".utf8))
+        .methodNotAllowed, MemberPages.plain, Array("Method Not Allowed\n".utf8))
     }
     let parts = request.path.split(separator: "/")
     switch parts.first {
     case "version":
-      let text = "{\"etcdserver\":\"\(servedEtcdVersion)\",\"etcdcluster\":\"3.5.0\"}"
+      let text: String = HTTPGateway.versionText
       try await writer.respond(.ok, HTTPGateway.typed("application/json"), Array(text.utf8))
     case "health": try await answerHealth(request, writer)
     case "livez":
-      try await answerChecks(HTTPGateway.liveness, parts.dropFirst().first, request, writer)
+      try await answerChecks(MemberPages.liveness, parts.dropFirst().first, request, writer)
     case "readyz":
-      try await answerChecks(HTTPGateway.readiness, parts.dropFirst().first, request, writer)
+      try await answerChecks(MemberPages.readiness, parts.dropFirst().first, request, writer)
     case "metrics":
       let own: String = Metrics.text(
         try probe.figures(), calls: services.counts, traffic: services.traffic)
@@ -48,7 +53,7 @@ extension HTTPGateway {
       try await writer.respond(
         .ok, HTTPGateway.typed("text/plain; version=0.0.4; charset=utf-8"), Array(text.utf8))
     default:
-      try await writer.respond(.notFound, HTTPGateway.plain, Array("404 page not found\n".utf8))
+      try await writer.respond(.notFound, MemberPages.plain, Array("404 page not found\n".utf8))
     }
   }
 
@@ -58,7 +63,7 @@ extension HTTPGateway {
     let reason = await unhealthy(HealthQuestion(query: request.query))
     let text = "{\"health\":\"\(reason == nil)\",\"reason\":\(JSONText.quoted(reason ?? ""))}"
     try await writer.respond(
-      reason == nil ? .ok : .serviceUnavailable, HTTPGateway.plain, Array(text.utf8))
+      reason == nil ? .ok : .serviceUnavailable, MemberPages.plain, Array(text.utf8))
   }
 
   private func unhealthy(_ question: HealthQuestion) async -> String? {
@@ -105,7 +110,7 @@ extension HTTPGateway {
     let chosen = checks.filter { only == nil || $0.name == only.map(String.init) }
     guard !chosen.isEmpty else {
       return try await writer.respond(
-        .notFound, HTTPGateway.plain, Array("404 page not found\n".utf8))
+        .notFound, MemberPages.plain, Array("404 page not found\n".utf8))
     }
     var lines = ""
     var isWell = true
@@ -123,6 +128,6 @@ extension HTTPGateway {
     let wantsAll = request.query.split(separator: "&").contains { $0.hasPrefix("verbose") }
     let text = isWell ? (wantsAll ? lines : "") + "ok\n" : lines
     try await writer.respond(
-      isWell ? .ok : .serviceUnavailable, HTTPGateway.plain, Array(text.utf8))
+      isWell ? .ok : .serviceUnavailable, MemberPages.plain, Array(text.utf8))
   }
 }
