@@ -19,6 +19,7 @@ enum Group: String {
   case client = "Sources/Client"
   case console = "Sources/Console"
   case shared = "Sources/Shared"
+  case top = "Sources"
   case tests = "Tests"
 }
 
@@ -217,6 +218,13 @@ targets += module(
     logging, nioHTTP1,
   ])
 targets += module(
+  "Relay", in: .top,
+  [
+    "BinaryCoding", "ConfigModel", "ConfigSyncClient", "EtcdAPI", "EtcdProtos", "GRPCServer",
+    "Gateway", "HostSystem", "Identity", "MetricsText", "Sidecar", "Store", "StoreModel",
+    "TextCoding", crypto, lifecycle, logging, nioHTTP1, protobuf,
+  ])
+targets += module(
   "ServerSettings", in: .member,
   ["OpenID", "Compiler", "ConfigModel", "Encryption", "HostSystem", "KeyServices"])
 targets += module(
@@ -231,7 +239,8 @@ targets += module(
   ],
   testing: [
     "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "EtcdProtos", "GitSource",
-    "ConfigSyncProvider", "Sidecar", configuration, "KeyServices", "Reconciler", protobuf, grpcCore,
+    "ConfigSyncProvider", "Sidecar", configuration, "KeyServices", "Reconciler", "Relay", protobuf,
+    grpcCore,
     grpcProtobuf, grpcTransport, grdb,
   ])
 
@@ -275,7 +284,7 @@ targets += [
       "Reconciler", "Sealing",
       "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "Records",
       "StoreModel",
-      "ServerSettings", "GRPCServer", nioHTTP1,
+      "Relay", "ServerSettings", "GRPCServer", nioHTTP1,
       argumentParser,
       lifecycle, logging, signals,
     ],
@@ -304,6 +313,7 @@ targets += [
       "Install",
       "Members",
       "Recovery",
+      "Relays",
       "Rollouts",
       "Secrets",
       "gitea.sh",

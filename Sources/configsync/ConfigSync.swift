@@ -37,7 +37,10 @@ struct ConfigSync: AsyncParsableCommand {
         ]),
       CommandGroup(
         name: "Deliver to services",
-        subcommands: [ExecCommand.self, RenderCommand.self, FlagsCommand.self, WaitCommand.self]),
+        subcommands: [
+          ExecCommand.self, RenderCommand.self, FlagsCommand.self, RelayCommand.self,
+          WaitCommand.self,
+        ]),
       CommandGroup(
         name: "Troubleshoot",
         subcommands: [

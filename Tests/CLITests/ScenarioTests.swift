@@ -166,6 +166,26 @@ struct RolloutCommandScenarioTests {
   @Test func besideADaemon() async throws { try await run("Rollouts/apply-beside-daemon") }
 }
 
+private let hasNewestEtcd: Bool = FileManager.default.fileExists(
+  atPath: repository.path + "/.build-etcd/newest/usr/bin/etcd")
+
+@Suite(.serialized) struct RelayScenarioTests {
+  @Test(arguments: ["outage", "permissions", "limits", "history"])
+  func alone(_ name: String) async throws { try await run("Relays/" + name) }
+
+  @Test(.enabled(if: hasNewestEtcd), arguments: ["restore", "etcd-permissions"])
+  func inFrontOfEtcd(_ name: String) async throws { try await run("Relays/" + name) }
+
+  @Test(.enabled(if: pythonOfClient("browser") != nil)) func inChromium() async throws {
+    try await run("Relays/console")
+  }
+}
+
+@Suite(.serialized) struct RelayedServiceScenarioTests {
+  @Test(arguments: ["http", "languages", "python-rejects"])
+  func overHTTP(_ name: String) async throws { try await run("Relays/" + name) }
+}
+
 struct ImportScenarioTests {
   @Test func fromFilesAndAMember() async throws { try await run("Import/files") }
 

@@ -14,7 +14,7 @@ import Testing
     "TextCoding": ["Foundation"],
     "Raft": ["DequeModule"],
     "RaftLog": ["BinaryCoding", "Glibc", "Raft"],
-    "Store": ["BinaryCoding", "Dispatch", "Foundation", "GRDB", "GRDBSQLite"],
+    "Store": ["BinaryCoding", "DequeModule", "Dispatch", "Foundation", "GRDB", "GRDBSQLite"],
     "Cluster": ["Dispatch", "Glibc", "HeapModule", "Logging", "Raft", "RaftLog", "Store"],
     "PeerTransport": [
       "HostNetwork", "HostSystem", "BinaryCoding", "Cluster", "Dispatch", "Foundation", "Identity",
@@ -99,6 +99,12 @@ import Testing
       "Identity", "Logging", "MetricsText", "PeerTransport", "Raft", "RaftLog", "ServiceLifecycle",
       "Store",
     ],
+    "Relay": [
+      "BinaryCoding", "ConfigModel", "ConfigSyncClient", "Crypto", "EtcdAPI", "EtcdProtos",
+      "Foundation", "GRPCServer", "Gateway", "HostSystem", "Identity", "Logging", "MetricsText",
+      "NIOHTTP1", "ServiceLifecycle", "Sidecar", "Store", "StoreModel", "SwiftProtobuf",
+      "TextCoding",
+    ],
     "ServerSettings": [
       "OpenID", "Compiler", "ConfigModel", "Encryption", "Foundation", "HostSystem", "KeyServices",
     ],
@@ -111,7 +117,7 @@ import Testing
       "Foundation", "GitSource", "Identity", "Jsonnet", "Logging", "Reconciler", "Server",
       "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar", "Importer",
       "BugReport", "Console", "MemberConsole", "UnixSignals", "Records", "StoreModel",
-      "ServerSettings",
+      "Relay", "ServerSettings",
     ],
     "Console": [
       "OpenID", "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",

@@ -15,7 +15,7 @@ struct BugReportCommand: AsyncParsableCommand {
       """)
 
   /// The files of the Debian package.
-  private static let usualSettings = ["member.env", "run.env", "run.yaml"].map {
+  private static let usualSettings = ["member.env", "relay.env", "run.env", "run.yaml"].map {
     "/etc/configsync/" + $0
   }
 

@@ -35,6 +35,14 @@ extension ConfigClient {
     return times
   }
 
+  /// Returns the running relays; nil if there are none.
+  func relays(_ consistency: ClientConsistency) async throws -> [RelayRecord]? {
+    let folder: ClientRange = .prefix(Array(ReservedKeys.consumers().utf8))
+    let items: [ClientItem] = try await range(folder, consistency).items
+    let relays: [RelayRecord] = RelayRecord.all(in: items.map { ($0.key, $0.value) })
+    return relays.isEmpty ? nil : relays
+  }
+
   private func readableConsumers(_ consistency: ClientConsistency) async throws -> [ConsumerRecord]?
   {
     do {

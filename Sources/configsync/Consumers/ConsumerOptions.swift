@@ -55,18 +55,23 @@ struct ConsumerOptions: ParsableArguments {
     guard !noRecord || (label.isEmpty && recordTTL == nil) else {
       throw ValidationError("--label and --record-ttl can't be combined with --no-record")
     }
-    guard recordTTL.map({ ConsumerOptions.recordTTLs.contains($0.duration) }) != false else {
-      throw ValidationError("--record-ttl must be between 2s and 1h")
-    }
-    _ = try labels()
+    try recordTTL.map(ConsumerOptions.check(recordTTL:))
+    _ = try ConsumerOptions.labels(in: label)
   }
 
   /// etcd grants no shorter lease. A step of a rollout bakes for at least as long as the lease.
   private static let recordTTLs: ClosedRange<Duration> = .seconds(2) ... .seconds(3600)
 
-  private func labels() throws -> [String: String] {
+  static func check(recordTTL: TimeSpan) throws {
+    guard recordTTLs.contains(recordTTL.duration) else {
+      throw ValidationError("--record-ttl must be between 2s and 1h")
+    }
+  }
+
+  /// Reads the values of `--label`.
+  static func labels(in texts: [String]) throws -> [String: String] {
     var labels: [String: String] = [:]
-    for text in label {
+    for text in texts {
       let parts: [Substring] = text.split(separator: "=", maxSplits: 1)
       // An unset variable in a script must not silently keep the instance out of a step.
       guard parts.count == 2, !text.hasPrefix("=") else {
@@ -99,7 +104,7 @@ struct ConsumerOptions: ParsableArguments {
     (settings.credentials, settings.tls) = (try cluster.credentials(), cluster.tls)
     (settings.secrets, settings.logger) = (secret, logger)
     if noRecord || !instance.isEmpty { settings.instance = noRecord ? nil : instance }
-    settings.labels = try labels()
+    settings.labels = try ConsumerOptions.labels(in: label)
     if let recordTTL { settings.recordLifetime = recordTTL.duration }
     return settings
   }

@@ -1,11 +1,12 @@
 import Compiler
 import ConfigModel
 
-/// Number of consumers in a table. JSON has all.
-private let mostConsumers = 20
-
 /// Prints consumers, those that have rejected a revision first, and then each reason once.
-func printConsumers(_ records: [ConsumerRecord], _ style: HumanRenderer.Style) {
+///
+/// - Parameter mostConsumers: the number of rows. JSON has all.
+func printConsumers(
+  _ records: [ConsumerRecord], _ style: HumanRenderer.Style, atMost mostConsumers: Int = 20
+) {
   guard !records.isEmpty else { return }
   let shown = (records.filter { $0.rejected != nil } + records.filter { $0.rejected == nil })
     .prefix(mostConsumers)
@@ -21,13 +22,14 @@ func printConsumers(_ records: [ConsumerRecord], _ style: HumanRenderer.Style) {
   printTable(
     [["CONSUMER", "PREFIX", "REVISION", "SINCE", "REJECTED"]] + rows.map { $0.map(printableLine) })
   if records.count > shown.count {
-    print("and \(records.count - shown.count) more: use -o json to list all")
+    let hidden: Int = records.map(\.weight).reduce(0, +) - shown.map(\.weight).reduce(0, +)
+    print("and \(hidden) more: use -o json to list all")
   }
   var told: Set<String> = []
   for record in shown {
     guard let reason = record.reason, let rejected = record.rejected, told.insert(reason).inserted
     else { continue }
-    let others = records.count { $0.reason == reason } - 1
+    let others = records.filter { $0.reason == reason }.map(\.weight).reduce(0, +) - record.weight
     let who = printableLine(record.instance) + (others > 0 ? " and \(others) more" : "")
     print()
     print(style.red("\(who) rejected revision \(rejected.revision):"))

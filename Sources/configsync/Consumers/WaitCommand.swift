@@ -111,7 +111,7 @@ struct WaitCommand: AsyncParsableCommand {
       let obstacle =
         rollout.behind.isEmpty
         ? "expected \(counted(wanted, "consumer")) of \(consumers ?? ""), found \(rollout.readyInstances)"
-        : "still waiting for \(counted(rollout.behind.count, "consumer"))"
+        : "still waiting for \(counted(ConsumerRecord.countInstances(of: rollout.behind), "consumer"))"
       progress.obstacle.withLock { $0 = obstacle }
       return rollout.isDecided(minimumInstances: wanted)
     } catch let error as ClientError where error.kind != .refused {

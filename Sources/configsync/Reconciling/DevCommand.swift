@@ -10,6 +10,7 @@ import KeyServices
 import Logging
 import MemberConsole
 import Reconciler
+import Relay
 import Server
 
 struct DevCommand: AsyncParsableCommand {
@@ -40,6 +41,12 @@ struct DevCommand: AsyncParsableCommand {
       reach it has full access.
       """)
   var listenHost = environment("LISTEN_HOST", "127.0.0.1")
+
+  @Option(
+    help:
+      "A URL at which to serve GET /config/v1/PREFIX as a relay does, such as http://127.0.0.1:2391."
+  )
+  var listenHttp: String = environment("LISTEN_HTTP", "")
 
   @Option(help: "How often to poll the repository.")
   var interval = environment("INTERVAL", TimeSpan(.seconds(1)))
@@ -100,14 +107,32 @@ struct DevCommand: AsyncParsableCommand {
           try Task.checkCancellation()
           logger.notice("ready", metadata: ["endpoints": "\(endpoints.joined(separator: ","))"])
           ClusterOptions.warnAboutCurrentContext(besides: endpoints, to: logger)
-          try await ClusterOptions.withClient(endpoints) { client in
-            let lease = EtcdSourceLease(client, takesOver: true)
-            try await lease.whileKept { try await daemon.run(client, lease: lease) }
-          }
+          try await deliver(by: daemon, to: endpoints)
         }
         // The first error ends the whole group.
         while try await group.next() != nil {}
       }
+    }
+  }
+
+  /// Runs the reconciler, and the relay if there is one.
+  private func deliver(by daemon: ReconcilerDaemon, to endpoints: [String]) async throws {
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      group.addTask {
+        try await ClusterOptions.withClient(endpoints) { client in
+          let lease = EtcdSourceLease(client, takesOver: true)
+          try await lease.whileKept { try await daemon.run(client, lease: lease) }
+        }
+      }
+      if !listenHttp.isEmpty {
+        var settings: RelaySettings = RelaySettings(endpoints: endpoints, prefixes: ["/"])
+        settings.name = "dev"
+        settings.httpURLs = [listenHttp]
+        let relay: RelayServer = RelayServer(
+          settings, logger: logging.makeLogger("configsync.relay"))
+        group.addTask { try await relay.run() }
+      }
+      while try await group.next() != nil {}
     }
   }
 

@@ -1,8 +1,10 @@
 import ArgumentParser
 import Compiler
+import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Records
+import StoreModel
 
 struct StatusCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -19,6 +21,8 @@ struct StatusCommand: AsyncParsableCommand {
   @OptionGroup var form: OutputOptions
   @Flag(help: "Also show a table of members.")
   var members = false
+  @Flag(help: "Only list the consumers that report to the relay at --endpoints.")
+  var consumers: Bool = false
   @Option(help: "The number of events to show.")
   var events = 5
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
@@ -31,14 +35,17 @@ struct StatusCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    guard !consumers else { return try await listConsumersOfRelay() }
     let limit = events
     let status = try await cluster.withClientOfAllMembers { client in
       let health: ClusterHealth = try await client.health(depth: .status)
       let report: HealthReport = try await client.healthReport(of: health)
       guard report.hasRecords else { return ClusterStatus(report, lastPolls: [:], events: []) }
-      return ClusterStatus(
+      var status: ClusterStatus = ClusterStatus(
         report, lastPolls: try await client.lastPolls(in: report),
         events: try await client.records(health.consistency).events(atMost: limit))
+      if report.consumers != nil { status.relays = try await client.relays(health.consistency) }
+      return status
     }
     try form.show(status) {
       StatusPrinter(style: color.style()).show(status, withMembers: members)
@@ -53,5 +60,20 @@ struct StatusCommand: AsyncParsableCommand {
         .unknown,
         "the cluster has no leader: start its other members. This status is from a single member")
     }
+  }
+
+  private func listConsumersOfRelay() async throws {
+    let records: [ConsumerRecord] = try await cluster.withClient { client in
+      do {
+        return try await client.consumersOfRelay()
+      } catch let error as ClientError where error.cause == .unsupported {
+        throw CommandFailure(.unknown, "--consumers needs the endpoint of a relay")
+      }
+    }
+    try form.show(records) {
+      print("\(counted(ConsumerRecord.countInstances(of: records), "consumer")) at this relay")
+      printConsumers(records, color.style(), atMost: .max)
+    }
+    if records.contains(where: { $0.rejected != nil }) { throw CommandFailure(.no, "") }
   }
 }

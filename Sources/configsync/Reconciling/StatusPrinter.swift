@@ -39,6 +39,7 @@ struct StatusPrinter {
       print()
       print(missingMarkGrant(on: prefix, of: source.name))
     }
+    if let relays: [RelayRecord] = status.relays { printRelays(relays) }
     printConsumers(status.consumers ?? [], style)
     printHealth(status.health)
     guard !status.events.isEmpty else { return }
@@ -71,6 +72,19 @@ struct StatusPrinter {
       for line in lines.dropFirst() { print("  " + line) }
     }
     for part in health.unchecked { print("  not checked: \(printableLine(part))") }
+  }
+
+  private func printRelays(_ relays: [RelayRecord]) {
+    print()
+    printTable(
+      [["RELAY", "UPSTREAM", "PREFIXES", "CONSUMERS", "LAG"]]
+        + relays.map { relay in
+          [
+            relay.name, relay.parent ?? "cluster", relay.prefixes.joined(separator: ","),
+            String(relay.consumers),
+            relay.lagSeconds == 0 ? "in sync" : "up to \(relay.lagSeconds)s",
+          ].map(printableLine)
+        })
   }
 
   private func printMembers(_ members: [ClusterStatus.Member]) {

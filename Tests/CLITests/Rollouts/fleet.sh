@@ -7,10 +7,13 @@
 #   eventually phase_is approval
 #   same "$(have_seen v2)" 'api-1'
 #
-# STORE=etcd runs a scenario on etcd. DEADLINES=1 makes `within` enforce its limit.
+# STORE=etcd runs a scenario on etcd, and RELAYS=1 puts the instances behind two chained relays.
+# DEADLINES=1 makes `within` enforce its limit.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "${BASH_SOURCE[0]%/*}/../scenario.sh"
+# shellcheck source=Tests/CLITests/Relays/relay.sh
+. "${BASH_SOURCE[0]%/*}/../Relays/relay.sh"
 close_inherited
 instances=()
 
@@ -130,8 +133,13 @@ supervise() { # NAME PROGRAM...
 # BINARY replaces the program.
 start_instance() { # SERVICE-N [FLAG...]
   local files=$work/$1 command
+  if [ -n "${RELAYS:-}" ] && [ -z "${relays[zone]:-}" ]; then
+    start_relay region 5 --prefix /
+    via region start_relay zone 6 --prefix /
+  fi
   command=("${BINARY:-$program}" "${KIND:-render}" --prefix "${PREFIX:-/production/${1%-*}/}")
   command+=(--instance "$(instance_name "$1")" "${@:2}")
+  [ -z "${RELAYS:-}" ] || command+=(--endpoints "${relays[zone]}")
   if [ "${KIND:-render}" = exec ]; then
     command+=(--quiet-period 0 --settle-time 1s -- sh "$work/service" "$files.seen")
   else

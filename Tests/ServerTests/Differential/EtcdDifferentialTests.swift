@@ -10,7 +10,7 @@ import Testing
 /// `DIFFERENTIAL_REQUESTS` sets their number, `DIFFERENTIAL_SEED` the seed.
 @Suite(.serialized)
 struct EtcdDifferentialTests {
-  private static func setting(_ name: String) -> Int? {
+  static func setting(_ name: String) -> Int? {
     ProcessInfo.processInfo.environment[name].flatMap(Int.init)
   }
 
@@ -21,34 +21,40 @@ struct EtcdDifferentialTests {
     defer { if let panic = etcd.stop() { Issue.record("etcd has ended: \(panic)") } }
     let reference = etcd.endpoint
     let count = EtcdDifferentialTests.setting("DIFFERENTIAL_REQUESTS") ?? 5000
-    let seed = EtcdDifferentialTests.setting("DIFFERENTIAL_SEED") ?? 1
     try await ClusterFixture(count: 1).run { cluster in
-      var requests = RandomRequests(seed: UInt64(seed))
-      var sent = 0
-      while sent < count, !Task.isCancelled {
-        let last = min(count, sent + EtcdDifferentialTests.requestsOfAConnection)
-        let own = try ServerUnderTest(cluster.fixture.endpoints[0])
-        let other = try ServerUnderTest(reference)
-        let isEqual = try await withThrowingTaskGroup(of: Void.self) { group in
-          for server in [own, other] {
-            group.addTask { try await server.client.runConnections() }
-          }
-          if sent == 0 {
-            await other.untilItLeads()
-            await own.untilItLeads()
-          }
-          var isEqual = await EtcdDifferentialTests.compare(
-            own, with: other, sent + 1...last, &requests)
-          if isEqual {
-            isEqual = await EtcdDifferentialTests.compareWatches(own, other, &requests)
-          }
-          for server in [own, other] { server.client.beginGracefulShutdown() }
-          try await group.waitForAll()
-          return isEqual
+      try await EtcdDifferentialTests.compare(
+        cluster.fixture.endpoints[0], with: reference, count: count)
+    }
+  }
+
+  /// Sends requests to two empty servers, and records an issue at the first difference.
+  static func compare(_ endpoint: String, with reference: String, count: Int) async throws {
+    let seed = EtcdDifferentialTests.setting("DIFFERENTIAL_SEED") ?? 1
+    var requests = RandomRequests(seed: UInt64(seed))
+    var sent = 0
+    while sent < count, !Task.isCancelled {
+      let last = min(count, sent + EtcdDifferentialTests.requestsOfAConnection)
+      let own = try ServerUnderTest(endpoint)
+      let other = try ServerUnderTest(reference)
+      let isEqual = try await withThrowingTaskGroup(of: Void.self) { group in
+        for server in [own, other] {
+          group.addTask { try await server.client.runConnections() }
         }
-        guard isEqual else { return }
-        sent = last
+        if sent == 0 {
+          await other.untilItLeads()
+          await own.untilItLeads()
+        }
+        var isEqual = await EtcdDifferentialTests.compare(
+          own, with: other, sent + 1...last, &requests)
+        if isEqual {
+          isEqual = await EtcdDifferentialTests.compareWatches(own, other, &requests)
+        }
+        for server in [own, other] { server.client.beginGracefulShutdown() }
+        try await group.waitForAll()
+        return isEqual
       }
+      guard isEqual else { return }
+      sent = last
     }
   }
 

@@ -1,0 +1,127 @@
+import BinaryCoding
+import ConfigModel
+import ConfigSyncClient
+import Crypto
+import Foundation
+import NIOHTTP1
+import Sidecar
+import Store
+
+/// The JSON of a prefix at one revision, live and with a rollout's candidate. All requests share it.
+struct PrefixContent: Sendable {
+  struct Version: Sendable {
+    /// The hash in the ETag, which is the same on all relays.
+    let tag: String
+    let body: [UInt8]
+    let keys: ConfigKeys
+  }
+
+  let position: ConsumerRecord.Position
+  let hasSecrets: Bool
+  let live: Result<Version, ConfigProblem>
+  /// The selection and the state of the candidate; nil if the relay does not follow candidates.
+  private(set) var staged: CanaryState.Prefix?
+  /// Nil unless there is a selection.
+  private(set) var candidate: Result<Version, ConfigProblem>?
+
+  init(of folder: String, in replica: Replica, settings: RelaySettings) {
+    let state: ReplicaState = replica.newest
+    func items(below mirror: String) -> [ReplicaItem]? {
+      let range: KeyRange = KeyRange(folder: mirror + folder)
+      return replica.covers(range) ? state.items(in: range) : nil
+    }
+    let values: [ReplicaItem] = items(below: "") ?? []
+    let marks: [ClientItem]? = items(below: TypeMark.prefix)?.map(\.opened)
+    func keys(_ convert: (ReplicaItem) -> ClientItem) -> ConfigKeys {
+      ConfigKeys(
+        folder: folder, revision: state.revision.rawValue, values: values.map(convert), marks: marks
+      )
+    }
+    var opened: ConfigKeys = keys(\.opened)
+    var hashed: ConfigKeys = opened.hasSecrets ? keys { $0.hashed(of: replica.cluster) } : opened
+    hasSecrets = opened.hasSecrets
+    position = ConsumerRecord.Position(
+      revision: state.revision.rawValue, keys: opened.count, since: Date().formatted(.iso8601))
+    if let withheld: ReplicaItem = values.first(where: { $0.value == nil }) {
+      live = .failure(
+        ConfigProblem(.serviceUnavailable, settings.explainWithheldSecret(withheld.item.key)))
+    } else {
+      live = PrefixContent.version(of: opened, hashing: hashed)
+    }
+    guard case .success = live, let changes: [ReplicaItem] = items(below: CandidateKeys.prefix)
+    else { return }
+    staged = CanaryState.Prefix(
+      name: folder, selection: state.selection(for: folder), changes: .absent)
+    guard staged?.selection != nil else { return }
+    staged?.changes = opened.apply(candidate: changes.map(\.opened))
+    _ = hashed.apply(candidate: changes.map { $0.hashed(of: replica.cluster, keepingTag: true) })
+    candidate = PrefixContent.version(of: opened, hashing: hashed)
+  }
+
+  /// The content for an instance that must not get a candidate any more.
+  var withoutCandidate: PrefixContent {
+    var content: PrefixContent = self
+    content.staged?.selection = nil
+    content.staged?.changes = .absent
+    content.candidate = nil
+    return content
+  }
+
+  /// The content for an instance that may not read candidates.
+  var unstaged: PrefixContent {
+    var content: PrefixContent = withoutCandidate
+    content.staged = nil
+    return content
+  }
+
+  /// Returns a service's reason for a rejection without the secrets that it may quote.
+  func redacting(_ reason: String) -> String {
+    let versions: [ConfigKeys] = [live, candidate].compactMap { try? $0?.get().keys }
+    var all: ConfigKeys = ConfigKeys(prefix: "")
+    all.others = versions
+    return all.redacting(reason)
+  }
+
+  private static func version(of keys: ConfigKeys, hashing hashed: ConfigKeys)
+    -> Result<Version, ConfigProblem>
+  {
+    guard keys.count > 0 else {
+      return .failure(ConfigProblem(.notFound, "there are no keys below \(oneLine(keys.prefix))"))
+    }
+    var writer: ByteWriter = ByteWriter()
+    for (name, entry) in hashed.sorted {
+      writer.write(name)
+      writer.write(entry.bytes)
+      writer.write(entry.isSecret)
+      writer.write(CandidateChange.tag(for: entry.mark))
+    }
+    for name in hashed.maps.sorted() { writer.write(name.bytes) }
+    let tag: String = SHA256.hash(data: writer.bytes).prefix(16).map { String(format: "%02x", $0) }
+      .joined()
+    do {
+      return .success(
+        Version(tag: tag, body: Array(try FileFormat.json.text(of: keys).utf8), keys: keys))
+    } catch {
+      return .failure(ConfigProblem(.unprocessableEntity, keys.redacting("\(error)")))
+    }
+  }
+}
+
+extension ReplicaItem {
+  fileprivate var opened: ClientItem {
+    ClientItem(
+      key: item.key.bytes, value: value ?? [],
+      secrecy: secret == nil ? .plain : value == nil ? .locked : .encrypted)
+  }
+
+  /// Returns the item with its revision in place of a secret, since a hash would let anyone test guesses of the value.
+  ///
+  /// - Parameter keepingTag: true for a candidate's value, whose first byte is not part of the secret.
+  fileprivate func hashed(of cluster: UInt64, keepingTag: Bool = false) -> ClientItem {
+    var hashed: ClientItem = opened
+    guard secret != nil else { return hashed }
+    hashed.value =
+      hashed.value.prefix(keepingTag ? 1 : 0) + Array("\(cluster).\(item.modRevision)".utf8)
+    return hashed
+  }
+}

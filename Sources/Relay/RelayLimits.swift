@@ -1,0 +1,76 @@
+import HostSystem
+
+/// The fixed limits and intervals of a relay. `RelaySettings` has those that flags change.
+enum RelayLimits {
+  /// Time between two linearizable reads by which the relay confirms its replica.
+  static let heartbeat: Duration = .seconds(2)
+  /// Time without a confirmation after which the cluster counts as unreachable, and another endpoint is tried.
+  static let silence: Duration = .seconds(6)
+  /// Pause between progress requests while events or readers wait. etcd drops a request while a watch is behind.
+  static let progressRetry: Duration = .milliseconds(20)
+  static let reconnect: Backoff = Backoff(initial: .milliseconds(100), maximum: .seconds(2))
+  /// Time that a start waits for the cluster before it serves the saved replica.
+  static let firstAttempt: Duration = .seconds(1)
+  /// Time between two attempts to read ranges or secrets that the cluster has refused, and between two checks for
+  /// a compaction.
+  static let accessRetry: Duration = .seconds(30)
+  /// The resolution of all other timers.
+  static let tick: Duration = .milliseconds(100)
+  /// Ranges for which the relay remembers that they had no change before its history. Beyond that, it forgets all.
+  static let gaps: Int = 10_000
+  /// Keys in one read of the cluster.
+  static let pageKeys: Int64 = 5_000
+  /// The oldest etcd whose progress notifications never overtake events.
+  static let oldestEtcd: [Int] = [3, 5, 13]
+
+  /// Linearizable reads that wait for the cluster. Further ones are refused.
+  static let waitingReads: Int = 100_000
+  /// Event loops of a listener. More load needs more relays.
+  static let threads: Int = 2
+  /// The largest response that is built on an event loop.
+  static let smallAnswerBytes: Int = 64 << 10
+
+  /// Shortest time between two saves of the replica.
+  static let savePause: Duration = .seconds(5)
+  /// Time after which a replica is saved even if only its revision has changed.
+  static let revisionSavePause: Duration = .seconds(300)
+
+  /// Time for which the cluster's verdict on a token holds. Twice that before an outage, it holds during the outage.
+  static let tokenLifetime: Duration = .seconds(60)
+  /// Time after which the permissions of a caller that has made no request are forgotten.
+  static let permitLifetime: Duration = .seconds(86_400)
+  /// Tokens, callers and probes that are cached, each. Further ones are checked at every request.
+  static let cachedCallers: Int = 100_000
+  /// Callers that are being checked at the cluster. Further ones are refused.
+  static let pendingChecks: Int = 20_000
+  /// Callers that are checked at a time after the permissions have changed.
+  static let parallelChecks: Int = 32
+  /// The age of the permissions above which a denial is confirmed with the cluster.
+  static let denialAge: Duration = .milliseconds(100)
+
+  /// Shortest time between two summaries, and between two that differ only in counts and names.
+  static let summaryPause: Duration = .milliseconds(500)
+  static let countsPause: Duration = .seconds(5)
+  /// Named instances in a summary that make the next one wait a second longer.
+  static let namesPerSecond: Int = 25_000
+  /// Time for which summaries name few instances after the cluster has refused one as too large.
+  static let terseTime: Duration = .seconds(60)
+  /// Operations in one transaction; etcd allows 128.
+  static let operations: Int = 100
+  /// Reporters for each allowed connection. Further ones are refused.
+  static let reportersPerConnection: Int = 10
+  /// The size of a consumer's report. A larger one is refused.
+  static let reportBytes: Int = 1 << 20
+  /// The longest silence that a reporter may ask for.
+  static let reporterLifetime: Duration = .seconds(3600)
+  /// Time for the last summary at a shutdown.
+  static let farewell: Duration = .seconds(3)
+
+  /// The longest `wait` of an HTTP request. A longer one is cut.
+  static let longestWait: Duration = .seconds(300)
+  /// Prefixes whose JSON is cached. Beyond that, the cache is emptied.
+  static let cachedPrefixes: Int = 10_000
+  /// The size of an instance's name, and of all its labels. A request with more is refused.
+  static let nameBytes: Int = 256
+  static let labelBytes: Int = 1024
+}

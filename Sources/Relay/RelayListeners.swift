@@ -1,0 +1,132 @@
+import ConfigSyncClient
+import Foundation
+import GRPCServer
+import Gateway
+import HostSystem
+import Identity
+import NIOHTTP1
+import Synchronization
+
+/// The listeners of a relay: for the etcd API, for `/config/v1`, and for health and metrics.
+final class RelayListeners: Sendable {
+  let identity: TLSIdentity?
+  private let settings: RelaySettings
+  private let clients: [ListenURL]
+  private let http: [ListenURL]
+  private let metrics: [ListenURL]
+  private let limit: Int
+  private let open: Mutex<[GRPCListener]> = Mutex([])
+  private let bound: Mutex<RelayServer.Ports> = Mutex(RelayServer.Ports())
+
+  /// Checks the settings without binding anything.
+  init(_ settings: RelaySettings) throws {
+    self.settings = settings
+    clients = try settings.clientURLs.map(ListenURL.init)
+    http = try settings.httpURLs.map(ListenURL.init)
+    metrics = try settings.metricsURLs.map(ListenURL.init)
+    guard !settings.trustsLocalCallers || (clients + http).allSatisfy(\.isLocal) else {
+      throw RelayError(
+        "--trust-local gives every caller the relay's permissions, so the relay must listen on a "
+          + "loopback address or a Unix socket")
+    }
+    let isSecure: Bool = (clients + http + metrics).contains { $0.address?.isSecure == true }
+    guard isSecure == !settings.listenerTLS.isEmpty,
+      !isSecure || !settings.listenerTLS.certificateFile.isEmpty
+    else {
+      throw RelayError(
+        "an https listen URL needs --cert-file and --key-file, and those need such a URL")
+    }
+    var tls: TLSSettings = settings.listenerTLS
+    tls.applicationProtocols = ["h2", "http/1.1"]
+    identity = isSecure ? try TLSIdentity(tls) : nil
+    limit = max(
+      1, min(settings.maxConnections, DescriptorLimit.forClients(of: DescriptorLimit.raise())))
+  }
+
+  var ports: RelayServer.Ports { bound.withLock { $0 } }
+
+  func start(serving relay: RunningRelay) async throws {
+    let pages: RelayPages = RelayPages(running: relay) { [self] in
+      (open.withLock { $0.map(\.connectionCount).max() ?? 0 }, limit)
+    }
+    let services: GRPCServices = relay.services { [self] in advertisedURLs }
+    let gateway: HTTPGateway = HTTPGateway(services: services) { try await pages.answer($0, $1) }
+    let clientPorts: [Int] = try await listen(on: clients, relay: relay, services: services) {
+      await gateway.answer($0, $1)
+    }
+    bound.withLock { $0.clients = clientPorts }
+    let httpPorts: [Int] = try await listen(on: http, relay: relay) { request, writer in
+      // After an error the response is incomplete, and the server closes the connection.
+      if request.path.hasPrefix(ConfigRequest.root) {
+        try? await relay.resource.answer(request, writer)
+      } else {
+        try? await pages.answer(request, writer)
+      }
+    }
+    bound.withLock { $0.http = httpPorts }
+    let metricsPorts: [Int] = try await listen(on: metrics, relay: relay, isPublic: true) {
+      try? await pages.answer($0, $1)
+    }
+    bound.withLock { $0.metrics = metricsPorts }
+  }
+
+  func shutDown() async {
+    await open.withLock { exchange(&$0, with: []) }.forEach(atATime: .max) { listener in
+      // The process is about to end anyway.
+      try? await listener.shutDown()
+    }
+  }
+
+  private var advertisedURLs: [String] {
+    guard settings.advertisedURLs.isEmpty else { return settings.advertisedURLs }
+    return zip(clients.compactMap(\.address), ports.clients).map { address, port in
+      let host: String =
+        ["0.0.0.0", "::"].contains(address.host) ? ConsumerSettings.host : address.host
+      return
+        "\(address.isSecure ? "https" : "http")://\(host.contains(":") ? "[\(host)]" : host):\(port)"
+    }
+  }
+
+  /// - Parameter isPublic: true if the listener serves no keys.
+  private func listen(
+    on urls: [ListenURL], relay: RunningRelay, services: GRPCServices = GRPCServices(),
+    isPublic: Bool = false, _ handler: @escaping HTTPHandler
+  ) async throws -> [Int] {
+    guard !urls.isEmpty else { return [] }
+    var limits: GRPCLimits = GRPCLimits()
+    limits.connections = limit
+    let refusesBrowsers: Bool = settings.trustsLocalCallers && !isPublic
+    let guarded: HTTPHandler = { request, writer in
+      guard refusesBrowsers, RelayListeners.mayComeFromPage(request) else {
+        return await handler(request, writer)
+      }
+      let text: String = "with --trust-local, a request needs a loopback Host and no Origin\n"
+      try? await writer.respond(.forbidden, ["content-type": "text/plain"], Array(text.utf8))
+    }
+    do {
+      let listener: GRPCListener = try await GRPCListener(
+        services: services, http: guarded, addresses: urls.compactMap(\.address),
+        sockets: urls.compactMap(\.socket), identity: identity,
+        threads: isPublic ? 1 : RelayLimits.threads,
+        limits: limits, servesHTTPOverHTTP2: true
+      ) { relay.parts.clientLog.refuse(at: .connections) }
+      open.withLock { $0.append(listener) }
+      return listener.ports
+    } catch {
+      let places: [String] = urls.map {
+        $0.address.map { "\($0.host):\($0.port)" } ?? $0.socket ?? ""
+      }
+      throw RelayError(
+        "can't listen on \(places.joined(separator: ", ")): \(ListenProblem.text(of: error))")
+    }
+  }
+
+  /// Returns true for a request that a web page may have caused, directly or by DNS rebinding.
+  private static func mayComeFromPage(_ request: HTTPRequest) -> Bool {
+    guard request.connection?.address != nil else { return false }
+    let host: String = request.headers.first(name: "host") ?? "localhost"
+    let name: Substring =
+      host.hasPrefix("[") ? host.dropFirst().prefix { $0 != "]" } : host.prefix { $0 != ":" }
+    return request.headers.contains(name: "origin") || !ListenURL.isLoopback(host: String(name))
+  }
+}

@@ -1,0 +1,73 @@
+import EtcdAPI
+import GRPCServer
+import Store
+import SwiftProtobuf
+import TextCoding
+
+/// The parts that all services of a relay share.
+struct RelayParts: Sendable {
+  let settings: RelaySettings
+  let scope: RelayScope
+  let keeper: ReplicaKeeper
+  let authority: Authority
+  let forwarder: Forwarder
+  let gaps: HistoryGaps
+  let clientLog: ClientLog
+
+  /// The reason why the relay can serve no read; nil if it can.
+  var obstacle: String? {
+    guard keeper.served != nil else { return "the relay has no replica: \(keeper.problem)" }
+    return authority.obstacle.map { "the relay can't check its callers: \($0)" }
+  }
+
+  /// Checks a read or a watch that must be forwarded. If it spans more than a prefix, that is mostly a mistake.
+  func checkForwarding(of range: KeyRange, by call: GRPCCall) throws(GRPCStatus) {
+    guard scope.overlaps(range) else { return }
+    let keys: String = KeyRangeText.describe(key: range.wire.start, end: range.wire.end)
+    clientLog.noteWideRead(of: keys)
+    // The relay would report that its client runs the candidate.
+    guard settings.isCanary, SecretsView(of: call) == .opened else { return }
+    throw GRPCStatus(
+      .failedPrecondition,
+      "configsync: \(keys) reaches beyond the canary relay's --prefix, so it would bypass the candidate"
+    )
+  }
+
+  /// Returns a unary method. An error that `body` throws becomes the status of the call.
+  func unary(
+    runs place: GRPCMethod.Place = .elsewhere,
+    _ body: @escaping @Sendable (GRPCCall, [UInt8]) async throws -> [UInt8]
+  ) -> GRPCMethod {
+    .unary(
+      { [keeper] call, request in
+        do {
+          try keeper.checkLeader(call)
+          return .success(try await body(call, request))
+        } catch {
+          return .failure(GRPCStatus(error))
+        }
+      }, runs: place)
+  }
+
+  func streaming(
+    _ body:
+      @escaping @Sendable (GRPCCall, AsyncStream<[UInt8]>, GRPCResponseWriter) async throws -> Void
+  ) -> GRPCMethod {
+    .streaming { call, requests, writer in
+      do {
+        try await body(call, requests, writer)
+        return .ok
+      } catch {
+        return GRPCStatus(error)
+      }
+    }
+  }
+}
+
+func decode<Request: Message>(_ bytes: [UInt8]) throws(GRPCStatus) -> Request {
+  do {
+    return try Request(serializedBytes: bytes)
+  } catch {
+    throw GRPCStatus(.internalError, "grpc: error unmarshalling request")
+  }
+}

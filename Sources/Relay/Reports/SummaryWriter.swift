@@ -1,0 +1,142 @@
+import ConfigModel
+import ConfigSyncClient
+import EtcdProtos
+import Foundation
+import Store
+import SwiftProtobuf
+
+/// Writes a top-level relay's summaries to the store. Records have a lease, and markers outlive it.
+///
+/// One task at a time may call it.
+actor SummaryWriter {
+  private struct Entry: Equatable {
+    var value: [UInt8]
+    var lease: Int64
+  }
+
+  private struct Lease {
+    var id: Int64
+    var renewedAt: ContinuousClock.Instant
+    /// The replica at the time of the grant. After a restore, the same lease may have older records.
+    var replica: ObjectIdentifier?
+  }
+
+  private let upstream: Upstream
+  private let keeper: ReplicaKeeper
+  private var lease: Lease?
+  /// A lease whose writes are in doubt. It is revoked once another one has the records.
+  private var retired: Int64?
+  /// The keys that the store may have, by prefix. An entry is nil if its write is in doubt.
+  private var written: [ExactText: [ExactText: Entry?]] = [:]
+
+  init(upstream: Upstream, keeper: ReplicaKeeper) {
+    self.upstream = upstream
+    self.keeper = keeper
+  }
+
+  var hasLease: Bool { lease != nil }
+
+  /// Renews the lease if that is due, and writes what has changed.
+  func write(_ report: ConsumerReport) async throws {
+    let id: Int64 = try await currentLease()
+    do {
+      try await replace(with: try entries(of: report, lease: id))
+    } catch {
+      // A write that is still in flight fails once its lease is gone.
+      if !(error is RawStatus), retired == nil { retired = lease.take()?.id }
+      throw error
+    }
+    // If this fails, the lease expires.
+    if let old: Int64 = retired.take() { try? await upstream.client.revokeLease(old) }
+  }
+
+  func removeAll() async throws {
+    try await replace(with: [:])
+    if let id: Int64 = lease.take()?.id { try await upstream.client.revokeLease(id) }
+  }
+
+  private func currentLease() async throws -> Int64 {
+    let lifetime: Duration = upstream.settings.recordLifetime
+    let replica: ObjectIdentifier? = keeper.served.map { ObjectIdentifier($0.replica) }
+    if let known: Lease = lease, known.replica != nil, known.replica != replica {
+      retired = lease.take()?.id
+    }
+    if let known: Lease = lease {
+      lease?.replica = replica
+      guard known.renewedAt.duration(to: .now) > lifetime / 4 else { return known.id }
+      let now: ContinuousClock.Instant = .now
+      if try await upstream.client.renewLease(known.id) != nil {
+        lease?.renewedAt = now
+        return known.id
+      }
+    }
+    let id: Int64 = try await upstream.client.grantLease(seconds: lifetime.components.seconds).id
+    lease = Lease(id: id, renewedAt: .now, replica: replica)
+    return id
+  }
+
+  private func entries(of report: ConsumerReport, lease: Int64) throws
+    -> [ExactText: [ExactText: Entry?]]
+  {
+    var entries: [ExactText: [ExactText: Entry?]] = [:]
+    func add(_ value: some Encodable, under prefix: String, suffix: String = "", lease owner: Int64)
+      throws
+    {
+      let key: String = ReservedKeys.consumer(of: prefix, lease: lease) + suffix
+      entries[ExactText(prefix), default: [:]][ExactText(key)] = Entry(
+        value: try ReservedKeys.encode(value), lease: owner)
+    }
+    for record in report.records { try add(record, under: record.prefix, lease: lease) }
+    for marker in report.markers {
+      try add(marker, under: marker.prefix, suffix: TrialMarker.suffix, lease: 0)
+    }
+    try add(
+      report.relays, under: upstream.scope.folders[0], suffix: RelayRecord.suffix, lease: lease)
+    return entries
+  }
+
+  /// Writes few transactions. The record and the marker of a prefix change in the same one.
+  private func replace(with wanted: [ExactText: [ExactText: Entry?]]) async throws {
+    var request: Etcdserverpb_TxnRequest = Etcdserverpb_TxnRequest()
+    var included: [ExactText] = []
+    let changed: [ExactText] = Set(wanted.keys).union(written.keys).sorted()
+      .filter { wanted[$0] != written[$0] }
+    for prefix in changed {
+      request.success += operations(from: written[prefix] ?? [:], to: wanted[prefix] ?? [:])
+      included.append(prefix)
+      guard request.success.count >= RelayLimits.operations || prefix == changed.last else {
+        continue
+      }
+      let before: [ExactText: [ExactText: Entry?]] = written
+      for prefix in included {
+        written[prefix] = (written[prefix] ?? [:]).merging(wanted[prefix] ?? [:]) { $1 }
+          .mapValues { _ in nil }
+      }
+      do {
+        let _: Etcdserverpb_TxnResponse = try await upstream.call(
+          "/etcdserverpb.KV/Txn", request, kind: .write)
+      } catch let refusal as RawStatus {
+        written = before
+        throw refusal
+      }
+      for prefix in exchange(&included, with: []) { written[prefix] = wanted[prefix] }
+      request.success = []
+    }
+  }
+
+  private func operations(from old: [ExactText: Entry?], to new: [ExactText: Entry?])
+    -> [Etcdserverpb_RequestOp]
+  {
+    Set(old.keys).union(new.keys).sorted().filter { old[$0] != new[$0] }.map { key in
+      var operation: Etcdserverpb_RequestOp = Etcdserverpb_RequestOp()
+      guard let entry: Entry = new[key] ?? nil else {
+        operation.requestDeleteRange.key = Data(key.bytes)
+        return operation
+      }
+      operation.requestPut.key = Data(key.bytes)
+      operation.requestPut.value = Data(entry.value)
+      operation.requestPut.lease = entry.lease
+      return operation
+    }
+  }
+}
