@@ -18,7 +18,7 @@ package struct SimulationResult: Sendable {
 }
 
 /// Simulation of one seed. It begins with random walks of the Raft core alone, and in some seeds with rollouts on
-/// a model of the store. Then members run under faults while clients use them. Finally the faults
+/// a model of the store, and with a tree of relays. Then members run under faults while clients use them. Finally the faults
 /// end, and the records are checked.
 package struct Simulation: Sendable {
   /// Maximum virtual time, in microseconds, until a cluster is at rest after the faults.
@@ -43,6 +43,7 @@ package struct Simulation: Sendable {
       for (event, times) in rollouts.coverage { world.checks.count(event, times: times) }
       if let failure: String = rollouts.failure { world.fail("on the model, \(failure)") }
     }
+    if world.failure == nil { mixRelays(into: world) }
     if let failure = world.failure {
       return SimulationResult(
         failure: failure, trace: world.trace, events: 0, simulatedSeconds: 0, answered: 0,
@@ -78,6 +79,23 @@ package struct Simulation: Sendable {
     return SimulationResult(
       failure: world.failure, trace: world.trace, events: world.events,
       simulatedSeconds: Int(world.now / 1_000_000), answered: 0, coverage: world.checks.coverage)
+  }
+
+  /// Runs only the seed's tree of relays.
+  package func runRelays() -> SimulationResult {
+    let relays: RelayWorkload = RelayWorkload(seed: options.seed)
+    var failure: String?
+    do { try relays.run() } catch { failure = "\(error)" }
+    return SimulationResult(
+      failure: failure, trace: relays.trace, events: 0, simulatedSeconds: 0, answered: 0,
+      coverage: relays.coverage)
+  }
+
+  private func mixRelays(into world: World) {
+    let relays: SimulationResult = runRelays()
+    world.mix(relays.trace)
+    for (event, times) in relays.coverage { world.checks.count(event, times: times) }
+    if let failure: String = relays.failure { world.fail(failure) }
   }
 
   private func walk(_ world: World) {

@@ -1,0 +1,124 @@
+import Store
+
+/// A tree of relays with clients, under writes, compactions, restores, broken streams and crashes.
+///
+/// Documentation/internals/testing.md lists the invariants.
+final class RelayWorkload {
+  private static let faultySteps: Int = 3_000
+  /// Steps without faults within which every relay and client must have caught up.
+  private static let calmSteps: Int = 100_000
+
+  private let seed: UInt64
+  private var random: SeededRandom
+  private let cluster: ModelCluster = ModelCluster()
+  private var relays: [SimulatedRelay] = []
+  private var clients: [RelayClient] = []
+  private let hasRestores: Bool
+  private var violation: RelayViolation?
+  private(set) var coverage: [String: Int] = [:]
+
+  init(seed: UInt64) {
+    self.seed = seed
+    random = SeededRandom(seed: seed, purpose: "relays")
+    hasRestores = random.happens(permille: 500)
+    for _ in 0..<random.number(in: 1...5) {
+      let parent: SimulatedRelay? = random.happens(permille: 700) ? random.pick(from: relays) : nil
+      relays.append(
+        SimulatedRelay(following: parent ?? cluster, historyBytes: random.spread(10_000, 1_000_000))
+        {
+          [unowned self] in coverage[$0, default: 0] += 1
+        })
+    }
+    clients = (ModelCluster.ranges + [.single("/a/1")]).map { RelayClient(of: $0, in: cluster) }
+  }
+
+  /// A number that differs if the run does.
+  var trace: UInt64 { random.next() }
+
+  /// - Throws: `RelayViolation`.
+  func run() throws {
+    // Waiting readers and open streams refer to each other.
+    defer { for relay in relays { relay.crash() } }
+    for _ in 0..<RelayWorkload.faultySteps {
+      if random.happens(permille: 40) { cluster.write(&random) }
+      if random.happens(permille: 12) { disturb() }
+      if random.happens(permille: 50) { try read() }
+      try step()
+    }
+    try settle()
+    coverage["events through relays"] = clients.reduce(0) { $0 + $1.events }
+    var summaries: SummaryWorkload = SummaryWorkload(seed: seed)
+    try summaries.run()
+    coverage["groups with unnamed instances"] = summaries.unnamed
+  }
+
+  private func step() throws {
+    if random.happens(permille: 200) {
+      try random.pick(from: clients)?.step(among: relays, &random)
+    } else {
+      try random.pick(from: relays)?.step(&random)
+    }
+    if let violation { throw violation }
+  }
+
+  private func disturb() {
+    guard let relay: SimulatedRelay = random.pick(from: relays) else { return }
+    switch random.number(in: 1...12) {
+    case 1, 2: relay.disconnect()
+    case 3: relay.timeOut()
+    case 4: relay.crash()
+    case 5, 6, 7: relay.save()
+    case 8, 9: cluster.compact(&random)
+    case 10 where hasRestores:
+      cluster.restore(&random)
+      coverage["restores below relays", default: 0] += 1
+    default: random.pick(from: clients)?.disconnect()
+    }
+  }
+
+  /// Starts a linearizable read, and makes a serializable one at a recent revision.
+  private func read() throws {
+    guard let relay: SimulatedRelay = random.pick(from: relays) else { return }
+    let timelines: Int = cluster.timelines.count
+    let floor: Revision = cluster.current.revision
+    relay.readLinearizably { [unowned self] replica in
+      // A read that overlaps a restore may see either side of it.
+      guard let replica, timelines == cluster.timelines.count else { return }
+      coverage["linearizable reads at relays", default: 0] += 1
+      guard replica.revision < floor || !isTrue(replica.newest, in: cluster.current) else { return }
+      violation = RelayViolation(
+        3, "a read that began at revision \(floor) gets an older or another state")
+    }
+    guard let replica: Replica = relay.replica else { return }
+    let revision: Revision = Revision(replica.revision.rawValue - Int64(random.spread(0, 20)))
+    guard let state: ReplicaState = replica.state(at: revision) else { return }
+    guard
+      cluster.timelines.contains(where: { $0.cluster == replica.cluster && isTrue(state, in: $0) })
+    else {
+      throw RelayViolation(1, "the keys at revision \(revision) are not those of the cluster")
+    }
+  }
+
+  private func isTrue(_ state: ReplicaState, in timeline: ModelCluster.Timeline) -> Bool {
+    ModelCluster.ranges.allSatisfy {
+      timeline.items(in: $0, at: state.revision) == state.items(in: $0)
+    }
+  }
+
+  private func settle() throws {
+    for number in 0..<RelayWorkload.calmSteps {
+      if number.isMultiple(of: 200) {
+        let areRelaysCurrent: Bool = relays.allSatisfy { relay in
+          relay.replica.map {
+            $0.revision == cluster.current.revision && isTrue($0.newest, in: cluster.current)
+          } == true
+        }
+        if areRelaysCurrent, clients.allSatisfy(\.isCurrent) { return }
+        // These are the heartbeats.
+        for relay in relays { relay.readLinearizably { _ in } }
+      }
+      try step()
+    }
+    throw RelayViolation(5, "a relay or a client does not catch up")
+  }
+}
