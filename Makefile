@@ -151,7 +151,7 @@ rollout-fleet: setup
 	$(RELEASE) --product configsync
 	@Tests/Benchmarks/rollouts.py
 
-# One member with 9,000 watch connections, beside etcd: its put rate, and the time until a commit has reached them all.
+# A member and relays with up to 100,000 clients, beside etcd and its proxy.
 fleet: setup
 	$(RELEASE) --product configsync
 	@Tests/Benchmarks/fleet.py

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Measures one member with thousands of watch connections, beside etcd.
+"""Measures a member and relays with thousands of clients, beside etcd and its gRPC proxy.
 
-usage: fleet.py [--connections N] [--rounds N]
+usage: fleet.py [--connections N] [--rounds N] [--only PART,...]
 
-Exits with 1 if the member misses a target. CONFIGSYNC_PROGRAM names another build.
+Exits with 1 if a target is missed. CONFIGSYNC_PROGRAM names another build.
 """
 
 import argparse
@@ -13,11 +13,12 @@ import select
 import socket
 import statistics
 import sys
-import tempfile
 import time
+from collections.abc import Callable
 from contextlib import ExitStack
 from multiprocessing.connection import Connection as Pipe
 
+import fleet_relays as relays
 from bench import load
 from cluster import PROGRAM, Cluster, etcd_name, etcd_program
 from operations import OPERATIONS, prefix, service_key
@@ -147,70 +148,88 @@ class Audience:
         return end - begin
 
 
-def start(name: str, command: list[str], stack: ExitStack) -> tuple[Cluster, str]:
-    """Starts one member, and returns it with its directory."""
-    folder = stack.enter_context(tempfile.TemporaryDirectory())
-    cluster = Cluster(name, command, 1, folder)
-    stack.callback(cluster.stop)
-    return cluster, folder
-
-
-def summary(ratios: list[float]) -> str:
-    """Formats a median with its spread."""
-    return f"{statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
-
-
-def kept_rates(name: str, command: list[str], count: int, rounds: int) -> list[float]:
-    """Prints and returns the put rates with idle watches, relative to a member without any."""
+def kept_rates(command: list[str], count: int, rounds: int) -> dict[str, list[float]]:
+    """Returns the put rates with idle watches for each load, relative to a member without any."""
     with ExitStack() as stack:
-        empty, folder = start(name, command, stack)
-        watched, _ = start(name, command, stack)
+        empty, folder = relays.start_store(command, stack)
+        watched, _ = relays.start_store(command, stack)
         watch(watched.leader(), list(range(count)), stack)
-        medians = []
+        ratios: dict[str, list[float]] = {shape: [] for shape in PUTS}
         for shape, puts in PUTS.items():
-            ratios = []
             for number in range(rounds):
                 order = (empty, watched) if number % 2 else (watched, empty)
                 rates = {one: load(one, OPERATIONS["put"], shape, puts, folder) for one in order}
-                ratios.append(rates[watched] / rates[empty])
-            print(f"| {name} | put rate beside idle watches, {shape} | {summary(ratios)} |")
-            medians.append(statistics.median(ratios))
-        return medians
+                ratios[shape].append(rates[watched] / rates[empty])
+        return ratios
 
 
-def fan_out(name: str, command: list[str], count: int, rounds: int) -> float:
-    """Prints and returns the time of a commit to all connections, relative to a bare loop."""
+def idle_watches(count: int, rounds: int) -> bool:
+    """Compares the put rates that a member and etcd keep."""
+    etcd = etcd_program()
+    own, other = (kept_rates(one, count, rounds) for one in ([PROGRAM, "server"], [etcd]))
+    name = etcd_name(etcd)
+    verdicts = [
+        relays.row(
+            f"a member's put rate with {count:,} idle watch connections, {shape}",
+            f"{relays.spread(own[shape], '')}; {name}: {relays.spread(other[shape], '')}",
+            str(KEPT_RATE),
+            statistics.median(own[shape]) >= KEPT_RATE,
+        )
+        for shape in PUTS
+    ]
+    return all(verdicts)
+
+
+def fan_out(command: list[str], count: int, rounds: int) -> tuple[float, str]:
+    """Returns the time of a commit to all connections relative to a bare loop, and its text."""
     with ExitStack() as stack:
         bare = BareLoop(count, stack)
-        audience = Audience(start(name, command, stack)[0], count, stack)
+        audience = Audience(relays.start_store(command, stack)[0], count, stack)
         times = [(audience.seconds(), bare.seconds()) for _ in range(rounds + 1)][1:]
     ratios = [own / floor for own, floor in times]
-    own, floor = (1000 * statistics.median(column) for column in zip(*times, strict=True))
-    what = f"commit to all connections, {own:.0f} ms; bare loop {floor:.0f} ms"
-    print(f"| {name} | {what} | {summary(ratios)} |")
-    return statistics.median(ratios)
+    own = 1000 * statistics.median(own for own, _ in times)
+    return statistics.median(ratios), f"{own:.0f} ms, {relays.spread(ratios, ' times')}"
+
+
+def busy_watches(count: int, rounds: int) -> bool:
+    """Compares the times in which a member and etcd deliver a commit."""
+    etcd = etcd_program()
+    (ratio, own), (_, other) = (
+        fan_out(one, count, rounds) for one in ([PROGRAM, "server"], [etcd])
+    )
+    what = f"a member's commit of ten keys to {count:,} connections, against a bare loop"
+    found = f"{own}; {etcd_name(etcd)}: {other}"
+    return relays.row(what, found, f"{FAN_OUT_RATIO} times", ratio <= FAN_OUT_RATIO)
 
 
 def main() -> None:
-    """Measures the member and etcd."""
+    """Runs the measurements, and prints their table."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--connections", type=int, default=9000)
+    parser.add_argument("--connections", type=int, default=9000, help="of the member")
     parser.add_argument("--rounds", type=int, default=9)
+    parser.add_argument("--only", default="", help="names of parts, separated by commas")
     options = parser.parse_args()
     _, descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if descriptors < 2 * options.connections + 500:
-        sys.exit(f"fleet: the open file limit of {descriptors} is too low; use fewer --connections")
+    if descriptors < max(2 * options.connections, 10_000) + 500:
+        sys.exit(f"fleet: the open file limit of {descriptors} is too low")
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
-    size = (options.connections, options.rounds)
-
-    print("| store | measure | ratio |\n| --- | --- | --- |")
-    kept = kept_rates("configsync", [PROGRAM, "server"], *size)
-    ratio = fan_out("configsync", [PROGRAM, "server"], *size)
-    etcd = etcd_program()
-    kept_rates(etcd_name(etcd), [etcd], *size)
-    fan_out(etcd_name(etcd), [etcd], *size)
-    if min(kept) < KEPT_RATE or ratio > FAN_OUT_RATIO:
-        sys.exit(f"fleet: the targets are {KEPT_RATE} for puts, and {FAN_OUT_RATIO} for a commit")
+    parts: dict[str, Callable[[], bool]] = {
+        "idle": lambda: idle_watches(options.connections, options.rounds),
+        "member": lambda: busy_watches(options.connections, options.rounds),
+        "proxy": lambda: relays.beside_the_proxy(options.rounds),
+        "tiers": lambda: relays.two_tiers(options.rounds),
+        "http": lambda: relays.long_polls(options.rounds),
+        "reports": lambda: relays.summaries(options.rounds),
+        "rollout": relays.rollout,
+        "move": relays.move,
+        "offline": lambda: relays.offline_start(options.rounds),
+    }
+    chosen = options.only.split(",") if options.only else list(parts)
+    if not set(chosen) <= set(parts):
+        sys.exit(f"fleet: the parts are {', '.join(parts)}")
+    print("| measure | result | target | |\n| --- | --- | --- | --- |")
+    if missed := [name for name in chosen if not parts[name]()]:
+        sys.exit(f"fleet: a target was missed in: {', '.join(missed)}")
 
 
 if __name__ == "__main__":
