@@ -4,8 +4,6 @@ import HostSystem
 enum RelayLimits {
   /// Time between two linearizable reads by which the relay confirms its replica.
   static let heartbeat: Duration = .seconds(2)
-  /// Time without a confirmation after which the cluster counts as unreachable, and another endpoint is tried.
-  static let silence: Duration = .seconds(6)
   /// Pause between progress requests while events or readers wait. etcd drops a request while a watch is behind.
   static let progressRetry: Duration = .milliseconds(20)
   static let reconnect: Backoff = Backoff(initial: .milliseconds(100), maximum: .seconds(2))

@@ -27,10 +27,12 @@ package struct RelayServer: Sendable {
   package func run(started: @escaping @Sendable (Ports) -> Void = { _ in }) async throws {
     let listeners: RelayListeners = try RelayListeners(settings)
     try await withConfigClient(
-      endpoints: settings.endpoints, credentials: settings.credentials, tls: settings.upstreamTLS
+      endpoints: settings.endpoints, credentials: settings.credentials, tls: settings.upstreamTLS,
+      timeout: settings.requestTimeout
     ) { own in
-      try await withConfigClient(endpoints: settings.endpoints, tls: settings.upstreamTLS) {
-        anonymous in
+      try await withConfigClient(
+        endpoints: settings.endpoints, tls: settings.upstreamTLS, timeout: settings.requestTimeout
+      ) { anonymous in
         let relay: RunningRelay = try RunningRelay(
           settings, own: own, anonymous: anonymous, logger: logger)
         var failure: (any Error)?

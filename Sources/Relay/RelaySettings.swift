@@ -43,6 +43,10 @@ package struct RelaySettings: Sendable {
   /// The limit of each listener.
   package var maxConnections: Int = 10_000
   package var maxWaitingRequests: Int = 10_000
+  /// Time without a confirmation after which the cluster counts as unreachable, and another endpoint is tried.
+  package var upstreamTimeout: Duration = .seconds(6)
+  /// The deadline of a call to the upstream.
+  package var requestTimeout: Duration = .seconds(10)
   /// The silence after which the relay, or an instance that polls over HTTP, counts as gone.
   package var recordLifetime: Duration = .seconds(30)
   /// Time without an event after which a watch gets a progress notification, if it asked for them.

@@ -23,7 +23,7 @@ final class RunningRelay: Sendable {
   {
     let scope: RelayScope = RelayScope(prefixes: settings.prefixes)
     let upstream: Upstream = Upstream(client: own, scope: scope, settings: settings)
-    let keeper: ReplicaKeeper = ReplicaKeeper()
+    let keeper: ReplicaKeeper = ReplicaKeeper(timeout: settings.upstreamTimeout)
     let authority: Authority = Authority(
       upstream: upstream, keeper: keeper, probes: AccessProbes(client: anonymous, keeper: keeper),
       logger: logger)

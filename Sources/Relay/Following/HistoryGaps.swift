@@ -103,7 +103,7 @@ final class HistoryGaps: Sendable {
       group.addTask {
         await every(RelayLimits.progressRetry) { send.yield(Upstream.progressRequest) }
       }
-      group.addTask { try await Task.sleep(for: RelayLimits.silence) }
+      group.addTask { try await Task.sleep(for: self.keeper.timeout) }
       group.addTask {
         try await self.upstream.client.stream(call, requests: requests) { bytes in
           let response: Etcdserverpb_WatchResponse = try decode(bytes)

@@ -25,6 +25,7 @@ final class ReplicaKeeper: Sendable {
   private typealias Reader = CheckedContinuation<Result<Served, GRPCStatus>, Never>?
 
   private struct State {
+    let timeout: Duration
     var served: Served?
     /// The revision that the replica and its view have reached.
     var applied: Revision = Revision(0)
@@ -38,13 +39,17 @@ final class ReplicaKeeper: Sendable {
     var rounds: ReadRounds<Reader> = ReadRounds()
     var wake: AsyncStream<Void>.Continuation?
 
-    var isOnline: Bool { hasHadContact && contact.duration(to: .now) < RelayLimits.silence }
+    var isOnline: Bool { hasHadContact && contact.duration(to: .now) < timeout }
   }
 
   /// The relay's id in headers and in the member list.
   let id: UInt64 = UInt64.random(in: 1 ... .max)
-  private let state: Mutex<State> = Mutex(State())
+  private let state: Mutex<State>
 
+  /// - Parameter timeout: the time without a confirmation after which the cluster counts as unreachable.
+  init(timeout: Duration) { state = Mutex(State(timeout: timeout)) }
+
+  var timeout: Duration { state.withLock { $0.timeout } }
   var served: Served? { state.withLock { $0.served } }
   var isOnline: Bool { state.withLock { $0.isOnline } }
   /// The last time at which the replica was known to be current.

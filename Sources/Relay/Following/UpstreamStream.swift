@@ -7,7 +7,7 @@ import Store
 import SwiftProtobuf
 import Synchronization
 
-/// One watch stream to the upstream, with the reads that confirm what it delivers.
+/// A watch stream to the upstream, with the reads that confirm what it delivers.
 final class UpstreamStream: Sendable {
   private struct State {
     var feed: ReplicaFeed
@@ -251,7 +251,7 @@ final class UpstreamStream: Sendable {
         keeper.addHeartbeat()
       }
       let lastWork: ContinuousClock.Instant = state.withLock { $0.isBusy ? .now : $0.lastWork }
-      guard max(lastWork, keeper.contact).duration(to: .now) < RelayLimits.silence else {
+      guard max(lastWork, keeper.contact).duration(to: .now) < keeper.timeout else {
         throw RelayError("the upstream does not respond")
       }
     }

@@ -40,11 +40,11 @@ package final class GRPCListener: Sendable {
     refused: @escaping @Sendable () -> Void = {}
   ) async throws {
     let group = MultiThreadedEventLoopGroup(numberOfThreads: threads)
-    self.group = group
     let open = Connections()
     let executors = EventLoopExecutors(group)
     let budget = RequestBudget(limit: limits.requestBytes)
-    (connections, drainSeconds, self.executors) = (open, limits.drainSeconds, executors)
+    (self.group, self.executors) = (group, executors)
+    (connections, drainSeconds) = (open, limits.drainSeconds)
     func bootstrap(isSecure: Bool) -> ServerBootstrap {
       ServerBootstrap(group: group)
         .serverChannelOption(.backlog, value: 1024)
@@ -65,8 +65,8 @@ package final class GRPCListener: Sendable {
             try channel.pipeline.syncOperations.addHandler(
               ProtocolChoice(
                 services: services, http: http, webSocket: webSocket, limits: limits,
-                budget: budget,
-                executor: executors[channel.eventLoop], servesHTTPOverHTTP2: servesHTTPOverHTTP2))
+                budget: budget, executor: executors[channel.eventLoop],
+                servesHTTPOverHTTP2: servesHTTPOverHTTP2))
           }
         }
     }
@@ -78,14 +78,12 @@ package final class GRPCListener: Sendable {
             bootstrap(isSecure: address.isSecure)
           }
         })
-      bound = listening.channels
-      ports = listening.ports
+      (bound, ports) = (listening.channels, listening.ports)
       for path in sockets {
         // A socket file that an earlier process left behind would make this bind fail.
-        bound.append(
-          try await bootstrap(isSecure: false)
-            .bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true)
-            .get())
+        let binding: EventLoopFuture<any Channel> = bootstrap(isSecure: false)
+          .bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true)
+        bound.append(try await binding.get())
       }
     } catch {
       for channel in bound { channel.close(promise: nil) }

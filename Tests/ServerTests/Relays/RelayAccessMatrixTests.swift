@@ -48,7 +48,8 @@ struct RelayAccessMatrixTests {
         try await withConfigClient(endpoints: [parent], credentials: Self.root, timeout: .patience)
         { own in
           try await withConfigClient(endpoints: [parent], timeout: .patience) { anonymous in
-            let settings: RelaySettings = RelaySettings(endpoints: [parent], prefixes: ["/a/"])
+            var settings: RelaySettings = RelaySettings(endpoints: [parent], prefixes: ["/a/"])
+            settings.upstreamTimeout = .patience
             let relay: RunningRelay = try RunningRelay(
               settings, own: own, anonymous: anonymous, logger: .quiet)
             let (attempts, attempted) = AsyncStream.makeStream(of: Void.self)

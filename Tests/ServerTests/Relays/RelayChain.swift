@@ -26,6 +26,8 @@ func withRelays(
   settings.credentials = credentials
   settings.clientURLs = ["http://127.0.0.1:0"]
   settings.writesRecords = false
+  settings.upstreamTimeout = .patience
+  settings.requestTimeout = .patience
   let server: RelayServer = RelayServer(settings, logger: .quiet)
   let (ports, started) = AsyncStream.makeStream(of: Int.self)
   try await withThrowingTaskGroup(of: Void.self) { group in

@@ -8,7 +8,7 @@ final class SimulatedRelay: RelayUpstream {
     init(reply: @escaping (Replica?) -> Void) { self.reply = reply }
   }
 
-  /// One attempt to follow the upstream.
+  /// An attempt to follow the upstream.
   private final class Link {
     var watch: (any UpstreamWatch)?
     var start: ReplicaFeed.Position?
