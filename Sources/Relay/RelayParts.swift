@@ -4,8 +4,8 @@ import Store
 import SwiftProtobuf
 import TextCoding
 
-/// The parts that all services of a relay share.
-struct RelayParts: Sendable {
+/// The parts that all services of a relay share. As a struct, it would be copied into the frames of each stream's tasks.
+final class RelayParts: Sendable {
   let settings: RelaySettings
   let scope: RelayScope
   let keeper: ReplicaKeeper
@@ -13,6 +13,19 @@ struct RelayParts: Sendable {
   let forwarder: Forwarder
   let gaps: HistoryGaps
   let clientLog: ClientLog
+
+  init(
+    settings: RelaySettings, scope: RelayScope, keeper: ReplicaKeeper, authority: Authority,
+    forwarder: Forwarder, gaps: HistoryGaps, clientLog: ClientLog
+  ) {
+    self.settings = settings
+    self.scope = scope
+    self.keeper = keeper
+    self.authority = authority
+    self.forwarder = forwarder
+    self.gaps = gaps
+    self.clientLog = clientLog
+  }
 
   /// The reason why the relay can serve no read; nil if it can.
   var obstacle: String? {

@@ -7,9 +7,9 @@ import Identity
 enum Credential: Hashable, Sendable {
   case none
   case token(String)
-  case certificate(Configsync_V1_RightsRequest.Certificate)
+  indirect case certificate(Configsync_V1_RightsRequest.Certificate)
   /// The caller that a token has proven before.
-  case proven(Configsync_V1_ProvenCaller)
+  indirect case proven(Configsync_V1_ProvenCaller)
 
   /// The token of a forwarded request whose caller has none. Without one, the cluster would take the relay's
   /// certificate for the caller's.

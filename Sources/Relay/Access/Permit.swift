@@ -6,7 +6,7 @@ import Store
 import TextCoding
 
 /// The permissions of a caller at one version.
-struct Permit: Sendable {
+final class Permit: Sendable {
   /// The secrets that a caller sees in a read.
   enum Sight: Sendable {
     case all
