@@ -81,7 +81,9 @@ def start_tiers(upstream: str, stack: ExitStack) -> list[str]:
 def start_proxy(etcd: str, upstream: str, folder: str, stack: ExitStack) -> Process:
     """Starts etcd's gRPC proxy, and waits until it is ready."""
     (port,) = free_ports(1)
-    flags = ["--endpoints", upstream, "--listen-addr", f"127.0.0.1:{port}", "--data-dir", folder]
+    address = f"127.0.0.1:{port}"
+    flags = ["--endpoints", upstream, "--listen-addr", address, "--advertise-client-url", address]
+    flags += ["--data-dir", folder]
     proxy = Process([etcd, "grpc-proxy", "start", *flags], port, stack)
     proxy.wait_for("/health")
     return proxy
