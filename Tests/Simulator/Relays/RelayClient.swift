@@ -29,16 +29,13 @@ final class RelayClient {
 
   private var sortedKeys: [ReplicaItem]? { keys?.values.sorted { $0.item.key < $1.item.key } }
 
-  func disconnect() {
-    watch = nil
-    // As with etcd, a revision means nothing once the cluster has been restored.
-    if cluster.timelines.count > 1 { keys = nil }
-  }
+  func disconnect() { watch = nil }
 
   func step(among relays: [SimulatedRelay], _ random: inout SeededRandom) throws {
     guard let watch else {
       guard let replica: Replica = random.pick(from: relays)?.replica else { return }
-      if keys == nil {
+      // As with etcd, a revision means nothing once the cluster has been restored.
+      if keys == nil || cluster.timelines.count > 1 {
         revision = replica.revision
         keys = Dictionary(
           uniqueKeysWithValues: replica.newest.items(in: range).map { ($0.item.key, $0) })
