@@ -101,6 +101,7 @@ serve_plain() {
 serve() { serve_plain --encryption-config "$work/encryption.yaml"; }
 
 # Starts etcd 3.5.1, or the program that OTHER_ETCD names.
+# shellcheck disable=SC2120 # Scenarios pass flags.
 serve_etcd() {
   background server "${OTHER_ETCD:-$("$project/Scripts/etcd35.sh" etcd)}" --data-dir "$work/data" --log-level error \
     --listen-client-urls "$CONFIGSYNC_ENDPOINTS" --advertise-client-urls "$CONFIGSYNC_ENDPOINTS" \

@@ -35,7 +35,7 @@ eventually says 22 'needs the role configsync-relay' page region /readyz
 configsync auth role add configsync-relay >/dev/null
 configsync auth user give-role "$user/relay" configsync-relay >/dev/null
 eventually page region /readyz
-zone() { as relay via region start_relay zone 3 --prefix /app/ --data-dir "$work/zone" "${listener[@]}" "$@"; }
+zone() { as relay via region start_relay zone 3 --prefix /app/ --data-dir "$work/zone" "${listener[@]}"; }
 zone
 
 via zone as api has /app/api/password hush-first
