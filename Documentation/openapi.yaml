@@ -204,7 +204,9 @@ components:
         text/plain:
           schema: {type: string}
     NotFound:
-      description: The prefix is outside the relay's `--prefix`, or has no keys. The request does not wait.
+      description: >-
+        The prefix is outside the relay's `--prefix`, or has no keys. With `If-None-Match`, a request for a prefix
+        without keys first waits for some.
       headers: *common
       content: *error
     MethodNotAllowed:
