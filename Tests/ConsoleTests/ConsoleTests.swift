@@ -23,6 +23,12 @@ struct ConsoleTests {
     #expect(WebFile.all.values.reduce(0) { $0 + $1.deflated.count } < 50_000)
   }
 
+  @Test func scriptsAreServedWithoutTheirTypeAnnotations() {
+    let code: String = "/** @type {A} */ (a) /* b */\n/** Prose. */\n"
+    let script: [UInt8] = Array(("  /** @param {A} a */\n" + code).utf8)
+    #expect(WebFile.withoutAnnotations(script: script) == Array(("\n" + code).utf8))
+  }
+
   @Test func aSetHasTheKeysOfItsSpans() {
     let keys: [KeyBytes] = [[0], [1], [1, 0], [1, 255], [2], [255], [255, 1]]
     let spans = keys.flatMap { start in (keys + [nil]).map { KeySpan(from: start, to: $0) } }

@@ -19,21 +19,36 @@ struct WebFile: Sendable {
     })
 
   let bytes: [UInt8]
+  /// The file as it is served.
+  let body: [UInt8]
   let deflated: [UInt8]
   private let type: String
   private let tag: String
 
   private init(_ path: String, _ bytes: [UInt8]) {
     self.bytes = bytes
+    body = path.hasSuffix(".js") ? WebFile.withoutAnnotations(script: bytes) : bytes
     type =
       (WebFile.types[String(path.split(separator: ".").last ?? "")] ?? "text/plain")
       + "; charset=utf-8"
-    tag = "W/\"\(String(base64URL: SHA256.hash(data: bytes)))\""
-    var size = compressBound(uLong(bytes.count))
+    tag = "W/\"\(String(base64URL: SHA256.hash(data: body)))\""
+    var size = compressBound(uLong(body.count))
     var packed = [UInt8](repeating: 0, count: Int(size))
-    let result = compress2(&packed, &size, bytes, uLong(bytes.count), Z_BEST_COMPRESSION)
+    let result = compress2(&packed, &size, body, uLong(body.count), Z_BEST_COMPRESSION)
     precondition(result == Z_OK, "a file fits zlib's bound")
     deflated = Array(packed[..<Int(size)])
+  }
+
+  /// Empties the lines that only annotate types for the checker. The other lines keep their numbers.
+  static func withoutAnnotations(script: [UInt8]) -> [UInt8] {
+    let lines: [String] = String(decoding: script, as: UTF8.self)
+      .split(separator: "\n", omittingEmptySubsequences: false).map { line in
+        let text: Substring = line.drop { $0 == " " }
+        let isAnnotation: Bool =
+          text.hasPrefix("/** @") && text.hasSuffix("*/") && !text.dropLast().contains("*/")
+        return isAnnotation ? "" : String(line)
+      }
+    return Array(lines.joined(separator: "\n").utf8)
   }
 
   func reply(to request: HTTPRequest) -> Reply {
@@ -44,7 +59,7 @@ struct WebFile: Sendable {
       return Reply(status: .notModified, headers: headers)
     }
     guard request.headers[canonicalForm: "accept-encoding"].contains("deflate") else {
-      return Reply(headers: headers, body: bytes)
+      return Reply(headers: headers, body: body)
     }
     headers.add(name: "content-encoding", value: "deflate")
     return Reply(headers: headers, body: deflated)
