@@ -85,6 +85,7 @@ struct AuditLogTests {
   @Test func everyAdministrativeMethodIsWritten() {
     let reads: Set = [
       "AuthStatus", "UserGet", "UserList", "RoleGet", "RoleList", "Hash", "HashKV", "Status",
+      "Rights",
     ]
     let administrative = AccessRow.all.filter { $0.value.isAudited }.keys
     let expected = AccessRow.all.filter { path, row in
