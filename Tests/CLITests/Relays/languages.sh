@@ -34,12 +34,14 @@ all_reject() { # VERSION SIZE
 GOCACHE=$work/go CGO_ENABLED=0 go build -o "$work/follow" "$examples/follow.go"
 javac -J-XX:TieredStopAtLevel=1 -cp /usr/share/java/gson.jar -d "$work/java" "$examples/Follow.java"
 
+# The test runner blocks signals, and children inherit that.
+unblocked=(env --default-signal=TERM)
 serve_plain
 start_edge
 background go "$work/follow" "$url"
-background python python3 "$examples/follow.py" "$url"
-background java java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "/usr/share/java/gson.jar:$work/java" Follow "$url"
-background node node "$examples/follow.mjs" "$url"
+background python "${unblocked[@]}" python3 "$examples/follow.py" "$url"
+background java "${unblocked[@]}" java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "/usr/share/java/gson.jar:$work/java" Follow "$url"
+background node "${unblocked[@]}" node "$examples/follow.mjs" "$url"
 instances=$(for name in "${languages[@]}"; do echo "$HOSTNAME:${pids[$name]}"; done | LC_ALL=C sort | xargs)
 
 # The prefix has no keys yet, and its first version is invalid.
