@@ -40,6 +40,13 @@ struct WatchPermits: WatchGate {
     }
   }
 
+  func passesUnchanged(_ history: EventHistory, to id: WatchID, origin: WatchOrigin) -> Bool {
+    guard !broken.contains(id), !history.containsItem(where: \.isEncrypted) else { return false }
+    let version: AuthVersion = session.member.store.auth.version
+    guard version.isEnabled else { return true }
+    return allowed[id].map { $0.number == origin.number && $0.version == version } ?? false
+  }
+
   /// Returns the session that reveals a delivery. If the caller may no longer read the range of its
   /// watch, cancels the watch and returns nil.
   private mutating func reader(for delivery: WatchDelivery, of stream: WatchStream) async

@@ -8,6 +8,8 @@ import SwiftProtobuf
 package protocol WatchGate: Sendable {
   /// Returns a delivery as the caller is to see it; nil if it must not be sent.
   mutating func released(_ delivery: WatchDelivery, of stream: WatchStream) async -> WatchDelivery?
+  /// Returns true if `released` would return the events as they are. False is always safe.
+  func passesUnchanged(_ history: EventHistory, to id: WatchID, origin: WatchOrigin) -> Bool
   /// Returns the reason why a watch was cancelled, and forgets it.
   mutating func takeReason(of id: WatchID) -> String?
 }
@@ -38,7 +40,9 @@ package struct WatchSender: Sendable {
     var gate: Gate = gate
     let confirmsEvents: Bool = call.metadata[WatchSender.progressHeader] == "true"
     let read: WatchStream.Reader = { read in try await offEventLoop { try read() } }
-    while let deliveries = try await stream.next(readingWith: read) {
+    while let deliveries = try await stream.next(
+      readingWith: read, shortcut: confirmsEvents ? nil : shortcut(to: writer, through: gate))
+    {
       var bytes: Int = 0
       for case .events(_, let history, _) in deliveries { bytes += history.byteCount }
       if confirmsEvents, bytes > 0 { stream.requestProgress() }
@@ -51,6 +55,21 @@ package struct WatchSender: Sendable {
         try await send(deliveries, of: stream, to: writer, &gate)
         return gate
       }
+    }
+  }
+
+  private func shortcut(to writer: GRPCResponseWriter, through gate: some WatchGate)
+    -> WatchShortcut
+  {
+    WatchShortcut(schedule: writer.schedule) { id, history, origin in
+      guard history.byteCount <= WatchSender.lightBytes,
+        gate.passesUnchanged(history, to: id, origin: origin)
+      else { return false }
+      var events: EventResponses = EventResponses(encoder: encoder) { header($0).encoded }
+      // If encoding fails, the task tries again and reports the error.
+      let responses: [[UInt8]]? = try? events.responses(
+        to: id, with: history, origin.request.delivery)
+      return responses.map(writer.sendNow) ?? false
     }
   }
 

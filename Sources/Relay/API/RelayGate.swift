@@ -44,6 +44,13 @@ struct RelayGate: WatchGate {
     }
   }
 
+  func passesUnchanged(_ history: EventHistory, to id: WatchID, origin: WatchOrigin) -> Bool {
+    guard !broken.contains(id), let known, known.generation == session.relay.authority.generation,
+      (try? known.permit.check(watchOf: origin.request.range)) != nil
+    else { return false }
+    return view == .hidden || !history.hasHiddenValues
+  }
+
   mutating func takeReason(of id: WatchID) -> String? { session.takeReason(of: id) }
 
   private mutating func permit() async throws(GRPCStatus) -> Permit {
@@ -109,12 +116,5 @@ struct RelayGate: WatchGate {
 }
 
 extension EventHistory {
-  fileprivate var hasHiddenValues: Bool {
-    batches.contains { batch in
-      batch.events.contains { event in
-        if case .put(let item) = event.change, item.value == ReplicaItem.hidden { return true }
-        return event.previous?.value == ReplicaItem.hidden
-      }
-    }
-  }
+  fileprivate var hasHiddenValues: Bool { containsItem { $0.value == ReplicaItem.hidden } }
 }

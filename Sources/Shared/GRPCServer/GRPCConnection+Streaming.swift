@@ -1,6 +1,10 @@
 import NIOCore
 
 extension GRPCConnection {
+  /// Number of streams up to which a response is flushed at once, while the connection's state is in the CPU's
+  /// cache. With more, the responses of a turn of the event loop share one system call.
+  private static let fewStreams: Int = 4
+
   func start(_ call: GRPCStream, _ body: @escaping GRPCMethod.Streaming) {
     guard let loop = context?.eventLoop, let client else { return }
     let bound = NIOLoopBound(self, eventLoop: loop)
@@ -10,6 +14,8 @@ extension GRPCConnection {
     let requests = RequestQueue(limits: limits)
     call.requests = requests
     let writer = GRPCResponseWriter(on: executor) { messages in
+      bound.value.writeAndFlushIfReady(GRPCMessageReader.frame(messages), stream: id)
+    } transmit: { messages in
       let framed = GRPCMessageReader.frame(messages)
       if loop.inEventLoop, bound.value.writeIfReady(framed, stream: id) { return }
       try await client.write { bound.value.write(framed, stream: id, $0) }
@@ -21,6 +27,13 @@ extension GRPCConnection {
         bound.value.finish(call, status)
       }
     }
+  }
+
+  private func writeAndFlushIfReady(_ bytes: [UInt8], stream: Int32) -> Bool {
+    guard streams.count <= GRPCConnection.fewStreams else {
+      return writeIfReady(bytes, stream: stream)
+    }
+    return flushing { writeIfReady(bytes, stream: stream) }
   }
 
   /// Sends the bytes and returns true, unless the caller would have to wait for the client.

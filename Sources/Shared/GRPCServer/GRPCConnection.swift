@@ -148,6 +148,16 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     }
   }
 
+  /// Runs `body` and flushes its output, unless a flush is already scheduled.
+  func flushing<Value>(_ body: () -> Value) -> Value {
+    guard !isFlushScheduled else { return body() }
+    isFlushScheduled = true
+    let value: Value = body()
+    isFlushScheduled = false
+    flush()
+    return value
+  }
+
   // MARK: - Events of the session
 
   func began(stream: Int32) {

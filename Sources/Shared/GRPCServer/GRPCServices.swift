@@ -99,9 +99,9 @@ package struct GRPCServices: Sendable {
     switch method(at: call.path) {
     case .failure(let status): return status
     case .success(.streaming(let body)):
-      let writer = GRPCResponseWriter { messages in
+      let writer = GRPCResponseWriter(transmit: { messages in
         for message in messages { try await send(message) }
-      }
+      })
       return await body(call, requests, writer)
     case .success(.unary): return GRPCStatus(.unimplemented, "\(call.path) is a unary method")
     }

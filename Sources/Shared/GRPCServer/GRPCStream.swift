@@ -131,32 +131,3 @@ extension TimeAmount {
     self = .nanoseconds(min(seconds, 1 << 32) * 1_000_000_000 + attoseconds / 1_000_000_000)
   }
 }
-
-/// The sender of a streaming call's responses.
-package struct GRPCResponseWriter: Sendable {
-  private let transmit: @Sendable ([[UInt8]]) async throws -> Void
-  /// The executor of the connection's event loop, if it has one. A task that runs there sends without a
-  /// thread switch, and must never block.
-  package let executor: (any TaskExecutor)?
-
-  /// - Parameter transmit: sends messages, and returns once the client is ready for more.
-  init(
-    on executor: (any TaskExecutor)? = nil,
-    _ transmit: @escaping @Sendable ([[UInt8]]) async throws -> Void
-  ) {
-    self.executor = executor
-    self.transmit = transmit
-  }
-
-  /// Sends one message, and waits while the client is slow to read.
-  ///
-  /// - Throws: `GRPCStatus` if the call has ended.
-  package func send(_ message: [UInt8]) async throws {
-    try await transmit([message])
-  }
-
-  /// Sends several messages in order. With many small messages this is much faster than `send`.
-  package func send(all messages: [[UInt8]]) async throws {
-    if !messages.isEmpty { try await transmit(messages) }
-  }
-}

@@ -30,6 +30,16 @@ package struct EventHistory: Hashable, Sendable {
   /// The approximate size of the events.
   package var byteCount: Int { encoding?.byteCount ?? batches.reduce(0) { $0 + $1.byteCount } }
 
+  /// Returns true if a new or a previous version in any event satisfies the predicate.
+  package func containsItem(where predicate: (KeyValue) -> Bool) -> Bool {
+    batches.contains { batch in
+      batch.events.contains { event in
+        if case .put(let item) = event.change, predicate(item) { return true }
+        return event.previous.map(predicate) ?? false
+      }
+    }
+  }
+
   package static func == (one: EventHistory, other: EventHistory) -> Bool {
     one.next == other.next && one.batches == other.batches
   }

@@ -5,15 +5,33 @@ package final class WatchStream: Identifiable, Sendable {
   /// A function that runs a blocking read of the store.
   package typealias Reader = (@escaping @Sendable () throws -> Void) async throws -> Void
 
+  /// The task that is suspended in `next`. The thread that takes it out of the state must resume it or put it
+  /// back, and until then is the only one to take deliveries.
+  private final class Waiter: Sendable {
+    let stream: WatchStream
+    let continuation: CheckedContinuation<Void, Never>
+    let shortcut: WatchShortcut?
+
+    init(
+      stream: WatchStream, continuation: CheckedContinuation<Void, Never>, shortcut: WatchShortcut?
+    ) {
+      self.stream = stream
+      self.continuation = continuation
+      self.shortcut = shortcut
+    }
+  }
+
   private struct State {
     var table: WatchTable
     /// The number of the last publication that the table has taken.
     var publication: UInt64
-    var waiter: CheckedContinuation<Void, Never>?
+    var waiter: Waiter?
     var isFollower: Bool = false
     var isClosed = false
     /// True if the stream closes once the waiting deliveries are taken.
     var isRetired: Bool = false
+
+    var isIdle: Bool { !isClosed && !isRetired && !table.hasWork }
 
     mutating func take(_ newest: Publication) {
       guard newest.number > publication else { return }
@@ -139,10 +157,29 @@ package final class WatchStream: Identifiable, Sendable {
   }
 
   func receive(_ publication: Publication) {
-    state.withLock { state in
+    let waiter: Waiter? = state.withLock { state in
       state.take(publication)
       return state.table.hasWork ? state.waiter.take() : nil
-    }?.resume()
+    }
+    guard let waiter else { return }
+    let isScheduled: Bool? = waiter.shortcut?.schedule { waiter.stream.takeShortcut(of: waiter) }
+    if isScheduled != true { waiter.continuation.resume() }
+  }
+
+  /// Sends a lone change in place of the waiter, and resumes the waiter for anything else.
+  private func takeShortcut(of waiter: Waiter) {
+    // The lock is not held while sending: a failed write cancels the task, which closes this stream.
+    guard
+      case .events(let id, let history, let origin)? = state.withLock({
+        $0.isClosed ? nil : $0.table.loneDelivery
+      }), waiter.shortcut?.send(id, history, origin) == true
+    else { return waiter.continuation.resume() }
+    let isIdle: Bool = state.withLock { state in
+      state.table.removeFirstDelivery(bytes: history.byteCount)
+      if state.isIdle { state.waiter = waiter }
+      return state.waiter != nil
+    }
+    if !isIdle { waiter.continuation.resume() }
   }
 
   package func close() {
@@ -156,9 +193,13 @@ package final class WatchStream: Identifiable, Sendable {
 
   /// Waits for the next deliveries and returns them; returns nil once the stream is closed.
   ///
-  /// - Parameter read: runs the reads of watches that are behind. By default they block the caller's thread.
+  /// - Parameters:
+  ///   - read: runs the reads of watches that are behind. By default they block the caller's thread.
+  ///   - shortcut: may send changes while this call waits. The call doesn't return those.
   /// - Throws: SQLite's error if the store can't be read.
-  package func next(readingWith read: Reader = { try $0() }) async throws -> [WatchDelivery]? {
+  package func next(readingWith read: Reader = { try $0() }, shortcut: WatchShortcut? = nil)
+    async throws -> [WatchDelivery]?
+  {
     while true {
       let next: WatchTable.Next? = takeNext()
       switch next {
@@ -166,7 +207,7 @@ package final class WatchStream: Identifiable, Sendable {
       case .deliver(let deliveries): return deliveries
       case .read(let id, let origin, let start):
         try await read { try self.catchUp(id, origin, from: start) }
-      case .idle: await wait()
+      case .idle: await wait(shortcut: shortcut)
       }
     }
   }
@@ -202,13 +243,13 @@ package final class WatchStream: Identifiable, Sendable {
     }
   }
 
-  private func wait() async {
+  private func wait(shortcut: WatchShortcut?) async {
     await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
+        let waiter: Waiter = Waiter(stream: self, continuation: continuation, shortcut: shortcut)
         let mustWait = state.withLock { state in
-          let isIdle =
-            !state.isClosed && !state.isRetired && !state.table.hasWork && !Task.isCancelled
-          if isIdle { state.waiter = continuation }
+          let isIdle: Bool = state.isIdle && !Task.isCancelled
+          if isIdle { state.waiter = waiter }
           return isIdle
         }
         if !mustWait { continuation.resume() }
@@ -222,6 +263,6 @@ package final class WatchStream: Identifiable, Sendable {
     state.withLock { state in
       defer { state.waiter = nil }
       return state.waiter
-    }?.resume()
+    }?.continuation.resume()
   }
 }

@@ -71,6 +71,17 @@ struct WatchTable: Sendable {
 
   var waiting: Int { pending.count }
 
+  /// The waiting delivery, if there is exactly one.
+  var loneDelivery: WatchDelivery? { pending.count == 1 ? pending[0] : nil }
+
+  /// Removes the oldest delivery, which was sent without `takeNext`.
+  ///
+  /// - Parameter bytes: the size of its events.
+  mutating func removeFirstDelivery(bytes: Int) {
+    pending.removeFirst()
+    pendingBytes -= bytes
+  }
+
   /// True if `takeNext` would not return `idle`.
   var hasWork: Bool { isProgressDue || !pending.isEmpty || !behind.isEmpty }
 
