@@ -211,17 +211,18 @@ public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
         left.skipChunk()
         right.skipChunk()
       }
-      switch (left.peek, right.peek) {
+      // Only keys are compared here, since copying a value may take many retains.
+      switch (left.key, right.key) {
       case (nil, nil): return
-      case (let before?, let after?) where before.key == after.key:
-        visit(after.key, before.value, after.value)
+      case (let before?, let after?) where before == after:
+        visit(after, left.value, right.value)
         left.advance()
         right.advance()
-      case (let before?, let after) where after.map({ before.key < $0.key }) ?? true:
-        visit(before.key, before.value, nil)
+      case (let before?, let after) where after.map({ before < $0 }) ?? true:
+        visit(before, left.value, nil)
         left.advance()
       case (_, let after?):
-        visit(after.key, nil, after.value)
+        visit(after, nil, right.value)
         right.advance()
       case (_?, nil): return
       }
@@ -253,6 +254,13 @@ extension SortedMap: Sequence {
       let chunk = chunks[place.chunk]
       return (chunk.keys[place.offset], chunk.values[place.offset])
     }
+
+    @inlinable
+    var key: Key? { place.chunk < chunks.count ? chunks[place.chunk].keys[place.offset] : nil }
+
+    /// - Precondition: `key` is not nil.
+    @inlinable
+    var value: Value { chunks[place.chunk].values[place.offset] }
 
     @inlinable
     mutating func advance() {

@@ -1,3 +1,4 @@
+import BinaryCoding
 import ConfigModel
 
 /// The text of one file, which converts between byte offsets and places. From `decode` it is valid
@@ -29,7 +30,7 @@ struct SourceText {
         ))
       return nil
     }
-    if let offset = text.bytes.firstIndex(of: 0) {
+    if let offset = text.bytes.withUnsafeBytes({ $0.offset(of: 0) }) {
       diagnostics.append(
         Diagnostic(
           .textNUL, at: text.span(offset, offset), "a NUL character can't be published",
@@ -53,23 +54,26 @@ struct SourceText {
     self.file = file
     self.bytes = bytes
     var starts = [0]
-    for (offset, byte) in bytes.enumerated() where byte == UInt8(ascii: "\n") {
-      starts.append(offset + 1)
+    var before = [0]
+    bytes.withUnsafeBytes { bytes in
+      while let end: Int = bytes.offset(of: UInt8(ascii: "\n"), from: starts[starts.count - 1]) {
+        starts.append(end + 1)
+      }
+      for start in stride(from: 0, to: bytes.count, by: SourceText.blockBytes) {
+        let block = UnsafeRawBufferPointer(rebasing: bytes[start...].prefix(SourceText.blockBytes))
+        before.append(before[before.count - 1] + block.continuationCount)
+      }
     }
     lineStarts = starts
-    var before = [0]
-    for start in stride(from: 0, to: bytes.count, by: SourceText.blockBytes) {
-      let block = bytes[start..<min(start + SourceText.blockBytes, bytes.count)]
-      before.append(before[before.count - 1] + block.count { $0 & 0xc0 == 0x80 })
-    }
     continuations = before
   }
 
   /// Returns the number of characters that begin before `offset`.
   private func characters(before offset: Int) -> Int {
+    guard continuations.last != 0 else { return offset }
     let block = offset / SourceText.blockBytes
     let rest = bytes[(block * SourceText.blockBytes)..<offset]
-    return offset - continuations[block] - rest.count { $0 & 0xc0 == 0x80 }
+    return offset - continuations[block] - rest.withUnsafeBytes(\.continuationCount)
   }
 
   /// Returns the place of the byte at `offset`.
@@ -190,15 +194,7 @@ struct SourceText {
   ///
   /// - Complexity: O(*n*), and many times faster than the library's search.
   static func contains(_ sought: [UInt8], in bytes: [UInt8]) -> Bool {
-    bytes.withUnsafeBufferPointer { bytes in
-      sought.withUnsafeBufferPointer { sought in
-        guard let first = sought.first, bytes.count >= sought.count else { return sought.isEmpty }
-        for start in 0...(bytes.count - sought.count) where bytes[start] == first {
-          if (1..<sought.count).allSatisfy({ bytes[start + $0] == sought[$0] }) { return true }
-        }
-        return false
-      }
-    }
+    bytes.withUnsafeBytes { $0.contains(sequence: sought) }
   }
 }
 

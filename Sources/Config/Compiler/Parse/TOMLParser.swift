@@ -151,7 +151,7 @@ enum TOMLParser {
         events.removeFirst()
         return ConfigValue(.sequence(items), at: span)
       case ctoml_string:
-        if event.text.utf8.contains(0) {
+        if event.text.contains(byte: 0) {
           diagnostics.append(
             Diagnostic(.textNUL, at: span, "a NUL character can't be published"))
         }

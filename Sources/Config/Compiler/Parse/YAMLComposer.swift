@@ -323,7 +323,7 @@ struct YAMLComposer {
   private mutating func scalar(
     _ value: String, isPlain: Bool, tag: String?, _ event: YAMLEvent
   ) -> Node {
-    if value.utf8.contains(0) {
+    if value.contains(byte: 0) {
       report(.textNUL, span(event), "a NUL character can't be published")
     }
     var node = Node(

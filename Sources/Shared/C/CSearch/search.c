@@ -15,3 +15,8 @@ void csearch_lower(void *target, const void *source, size_t count) {
 bool csearch_contains(const void *text, size_t count, const void *word, size_t length) {
   return length <= count && memmem(text, count, word, length) != NULL;
 }
+
+size_t csearch_offset(const void *text, size_t count, unsigned char byte) {
+  const char *found = memchr(text, byte, count);
+  return found == NULL ? count : (size_t)(found - (const char *)text);
+}
