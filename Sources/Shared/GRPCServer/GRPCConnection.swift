@@ -29,6 +29,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   private var lastOutputBytes = 4096
   /// Streams of unary calls that began in the current read.
   private var begun: [Int32] = []
+  var held: HeldCalls?
   /// Request bytes that the calls of this connection hold.
   private(set) var share: RequestShare
   var pings: PingPolicy
@@ -95,6 +96,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     // Most unary requests are complete after one read and need no timer.
     for stream in begun { if let call = streams[stream], !call.hasEnded { setPatience(of: call) } }
     begun.removeAll(keepingCapacity: true)
+    startBarrier()
     flush()
   }
 
@@ -104,6 +106,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     let open = streams.values
     (streams, self.context) = ([:], nil)
     share.giveBack()
+    startBarrier()
     for stream in open { stream.end(GRPCStatus(.cancelled, "the connection is closed")) }
     keepAlive?.cancel()
     session = nil
@@ -243,12 +246,16 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     guard call.plain == nil else { return startPlainRequest(call) }
     let cut = GRPCStatus(.internalError, "the request ended in the middle of a message")
     guard call.reader.isEmpty else { return finish(call, cut) }
-    guard case .unary(let body, let place) = call.method else { return }
+    guard case .unary(let body, let place, let shortcut) = call.method else { return }
     guard let request = call.unaryRequest else { return finish(call, cut) }
     let isLight = place == .onEventLoop && request.count <= limits.lightRequestBytes
     // The task owns the request while it runs.
     call.unaryRequest = nil
-    start(call, request, body, on: isLight ? executor : nil)
+    let head: GRPCCall = GRPCCall(
+      path: call.path, metadata: call.metadata, peer: peer, over: client)
+    let unary: UnaryCall = UnaryCall(
+      stream: stream, head: head, request: request, body: body, isLight: isLight)
+    run(unary, on: call, shortcut: shortcut)
   }
 
   /// Tells `pings` that a frame has left. If the response is complete before the request is, also
@@ -282,45 +289,6 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   }
 
   // MARK: - Calls
-
-  private func start(
-    _ call: GRPCStream, _ request: [UInt8], _ body: @escaping GRPCMethod.Unary,
-    on executor: EventLoopExecutor?
-  ) {
-    guard let loop = context?.eventLoop, let client else { return }
-    let bound = NIOLoopBound(self, eventLoop: loop)
-    let id = call.id
-    let head = GRPCCall(
-      path: call.path, metadata: call.metadata, peer: peer,
-      over: client)
-    let work = { @Sendable in
-      let result = await body(head, request)
-      if loop.inEventLoop {
-        bound.value.answer(id, result, head.answer)
-      } else if !client.perform({ bound.value.answer(id, result, head.answer) }) {
-        head.answer.lose()
-      }
-    }
-    // The stream owns this task and cancels it when the client leaves or the deadline passes. A light
-    // call begins at once, and is often answered before this function returns.
-    call.task =
-      executor.map { Task.immediate(executorPreference: $0, operation: work) }
-      ?? Task(operation: work)
-  }
-
-  private func answer(
-    _ stream: Int32, _ result: Result<[UInt8], GRPCStatus>, _ answer: UndeliveredAnswer
-  ) {
-    guard let call = streams[stream], call.status == nil else { return answer.lose() }
-    call.task = nil
-    switch result {
-    case .success(let message):
-      call.append(message: message)
-      respond(call)
-      finish(call, .ok)
-    case .failure(let status): finish(call, status)
-    }
-  }
 
   /// Sends what the call has appended to its output.
   func respond(_ call: GRPCStream) {

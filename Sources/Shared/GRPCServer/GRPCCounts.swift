@@ -35,14 +35,14 @@ final class CountedMethod: Sendable {
   /// The wrapped method, which counts each call.
   var method: GRPCMethod {
     switch body {
-    case .unary(let body, let place):
+    case .unary(let body, let place, let shortcut):
       .unary(
         { [self] call, request in
-          state.withLock { $0.started += 1 }
+          if call.barrier == nil { state.withLock { $0.started += 1 } }
           let result = await body(call, request)
           if case .failure(let status) = result { ended(status) } else { ended(.ok) }
           return result
-        }, runs: place)
+        }, runs: place, shortcut: shortcut.map(counted))
     case .streaming(let body):
       .streaming { [self] call, requests, writer in
         state.withLock { $0.started += 1 }
@@ -51,6 +51,24 @@ final class CountedMethod: Sendable {
         return status
       }
     }
+  }
+
+  /// Returns a shortcut that counts a call as started before its barrier, and only then.
+  private func counted(_ shortcut: UnaryShortcut) -> UnaryShortcut {
+    UnaryShortcut(
+      attempt: { [self] call, request in
+        let outcome: UnaryShortcut.Outcome = shortcut.attempt(call, request)
+        if case .declined = outcome { return outcome }
+        state.withLock { counts in
+          if call.barrier == nil { counts.started += 1 }
+          if case .answered = outcome { counts.handled[GRPCStatus.Code.ok.rawValue] += 1 }
+        }
+        return outcome
+      }, barrier: shortcut.barrier,
+      abandon: { [self] in
+        shortcut.abandon()
+        state.withLock { $0.handled[GRPCStatus.Code.cancelled.rawValue] += 1 }
+      })
   }
 
   /// Counts the end of a call. If the client has left or the deadline has passed, the call counts

@@ -12,6 +12,8 @@ package struct GRPCCall: Sendable {
   package var connection: ClientConnection?
   /// True if the call is a stream of gRPC's library for Go, which etcd's own tools use.
   package var isStreamFromGo = false
+  /// The result of the barrier that the method's shortcut asked for; nil if none has run.
+  package internal(set) var barrier: Result<Void, GRPCStatus>?
   package let answer = UndeliveredAnswer()
 
   package init(
@@ -32,7 +34,7 @@ package enum GRPCMethod: Sendable {
   package typealias Streaming =
     @Sendable (GRPCCall, AsyncStream<[UInt8]>, GRPCResponseWriter) async -> GRPCStatus
 
-  case unary(Unary, runs: Place = .elsewhere)
+  case unary(Unary, runs: Place = .elsewhere, shortcut: UnaryShortcut? = nil)
   case streaming(Streaming)
 
   /// The threads that run the method.
@@ -84,7 +86,7 @@ package struct GRPCServices: Sendable {
   package func unary(_ call: GRPCCall, _ request: [UInt8]) async -> Result<[UInt8], GRPCStatus> {
     switch method(at: call.path) {
     case .failure(let status): .failure(status)
-    case .success(.unary(let body, _)): await body(call, request)
+    case .success(.unary(let body, _, _)): await body(call, request)
     case .success(.streaming):
       .failure(GRPCStatus(.unimplemented, "\(call.path) is a streaming method"))
     }
