@@ -2,7 +2,8 @@
 """Measures what encryption at rest costs, and rotates the master key while secrets are read.
 
 Three members, each alone, get the same requests in turn: one without a master key, one that
-encrypts other keys, and one that encrypts the keys of the requests.
+encrypts other keys, and one that encrypts the keys of the requests. The second one also has a
+prefix of 100 keys with five secrets.
 
 usage: encryption.py [--rounds N] [--seconds S]
 """
@@ -22,7 +23,17 @@ from pathlib import Path
 
 from bench import compare, measure
 from cluster import PROGRAM, Cluster
-from operations import CONFIGURATION, KEY, OPERATIONS, VALUE_BYTES, Operation, frame, transaction
+from operations import (
+    CONFIGURATION,
+    KEY,
+    OPERATIONS,
+    VALUE_BYTES,
+    Operation,
+    frame,
+    prefix,
+    service_key,
+    transaction,
+)
 
 ROWS = [
     ("put", OPERATIONS["put"], "1x1"),
@@ -32,6 +43,8 @@ ROWS = [
     ("read of 100 keys", CONFIGURATION["100 keys"], "10x10"),
 ]
 ROTATIONS = 20
+MIXED_SERVICE = 13
+FIVE_SECRETS = [service_key(MIXED_SERVICE, number).decode() for number in range(10, 100, 20)]
 
 
 def command(cluster: Cluster, *arguments: str) -> None:
@@ -40,7 +53,7 @@ def command(cluster: Cluster, *arguments: str) -> None:
     subprocess.run([PROGRAM, *arguments, *flags], check=True, stdout=subprocess.DEVNULL)
 
 
-def configure(path: Path, prefix: str, keys: list[int]) -> list[str]:
+def configure(path: Path, prefixes: list[str], keys: list[int]) -> list[str]:
     """Writes an --encryption-config with numbered master keys, and returns a server's command."""
     files = [path.with_name(f"{number}.key") for number in keys]
     for file in files:
@@ -48,7 +61,7 @@ def configure(path: Path, prefix: str, keys: list[int]) -> list[str]:
             keygen = [PROGRAM, "secret", "master", "keygen", "--out", str(file)]
             subprocess.run(keygen, check=True, stdout=subprocess.DEVNULL)
     masters = [{"local": {"file": file.name}} for file in files]
-    settings = {"apiVersion": "configsync/v1", "masterKeys": masters, "prefixes": [prefix]}
+    settings = {"apiVersion": "configsync/v1", "masterKeys": masters, "prefixes": prefixes}
     path.with_suffix(".next").write_text(json.dumps(settings))
     path.with_suffix(".next").rename(path)
     return [PROGRAM, "server", "--encryption-config", str(path)]
@@ -63,27 +76,33 @@ def read(connection: http.client.HTTPConnection) -> None:
         sys.exit(f"bench: a secret was not read: {answer!r}")
 
 
+def ratio(rates: list[float], plain: list[float]) -> str:
+    """Returns the median of the rounds' ratios, with their range."""
+    ratios = [rate / base for rate, base in zip(rates, plain, strict=True)]
+    return f"{statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
+
+
 def costs(folder: str, options: argparse.Namespace) -> None:
     """Prints the rates with encryption as ratios to those without."""
     clusters = [Cluster("plain", [PROGRAM, "server"], 1, folder)]
     try:
-        for name, prefix in [("others", "/other"), ("encrypted", "/")]:
-            clusters.append(Cluster(name, configure(Path(folder, name), prefix, [0]), 1, folder))
+        for name, prefixes in [("others", ["/other", *FIVE_SECRETS]), ("encrypted", ["/"])]:
+            clusters.append(Cluster(name, configure(Path(folder, name), prefixes, [0]), 1, folder))
         for cluster in clusters:
             command(cluster, "put", "/other", "value")
-            measure(cluster, Operation("Txn", frame(transaction(11, 0, 100))), "1x1", 1, folder)
+            for service in (11, MIXED_SERVICE):
+                fill = Operation("Txn", frame(transaction(service, 0, 100)))
+                measure(cluster, fill, "1x1", 1, folder)
         print(
             f"{'request':<18}{'load':<7}{'plain':>10}  other keys encrypted  these keys encrypted"
         )
         for name, operation, shape in ROWS:
             plain, *others = compare(clusters, operation, shape, options, folder).values()
             row = f"{name:<18}{shape:<7}{statistics.median(plain):>8.0f}/s"
-            for rates in others:
-                ratios = [rate / base for rate, base in zip(rates, plain, strict=True)]
-                row += (
-                    f"   {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
-                )
-            print(row, flush=True)
+            print(row, *(ratio(rates, plain) for rates in others), sep="   ", flush=True)
+        mixed = Operation("Range", frame(prefix(MIXED_SERVICE)), 3)
+        plain, rates = compare(clusters[:2], mixed, "10x10", options, folder).values()
+        print(f"read of 100 keys with 5 secrets, 10x10: {ratio(rates, plain)}", flush=True)
         read(http.client.HTTPConnection(clusters[-1].leader()))
     finally:
         for cluster in clusters:
@@ -94,7 +113,7 @@ def rotate(cluster: Cluster, path: Path) -> None:
     """Replaces the master key again and again, and writes the key under each new data key."""
     for number in range(ROTATIONS):
         for keys in ([number, number + 1], [number + 1]):
-            configure(path, "/", keys)
+            configure(path, ["/"], keys)
             command(cluster, "secret", "master", "rotate")
             command(cluster, "put", KEY.decode(), "x" * VALUE_BYTES)
 
@@ -111,7 +130,7 @@ def read_until(end: Future[None], endpoint: str) -> int:
 def rotation(folder: str) -> None:
     """Reads a secret from each of three members while their master key is replaced."""
     path = Path(folder, "rotating")
-    cluster = Cluster("rotating", configure(path, "/", [0]), 3, folder)
+    cluster = Cluster("rotating", configure(path, ["/"], [0]), 3, folder)
     try:
         command(cluster, "put", KEY.decode(), "x" * VALUE_BYTES)
         start = time.monotonic()

@@ -82,6 +82,69 @@ struct EncryptedClusterTests {
     }
   }
 
+  /// The first read decrypts, and later ones are rewritten from the cache. Values of 5,000 bytes are stored
+  /// outside the key tree's leaves, and those of 70,000 make a response too large for the event loop.
+  @Test(.timeLimit(.minutes(10))) func cachedSecretsGiveTheSameResponses() async throws {
+    try await Setup().fixture().run { cluster in
+      try await Self.with(cluster.fixture.endpoints[0]) { client in
+        var expected: [[UInt8]: [UInt8]] = [:]
+        for size in [0, 1, 127, 128, 5_000, 70_000] {
+          for prefix in ["/plain/", "/secret/", "/unencrypted/"] {
+            let key: [UInt8] = Array("\(prefix)\(size)".utf8)
+            expected[key] = [UInt8](repeating: 0xf7, count: size)
+            _ = try await client.put(key, [UInt8](repeating: 0xf7, count: size))
+          }
+          let all: ClientRange = .prefix(Array("/".utf8))
+          let decrypted = try await client.range(all, secrets: .marked).items
+          #expect(try await client.range(all, secrets: .marked).items == decrypted)
+          let secrets: [Bool] = decrypted.map { $0.key.starts(with: "/secret/".utf8) }
+          #expect(decrypted.map { $0.secrecy == .encrypted } == secrets)
+          let opened = try await client.range(all).items
+          #expect(opened.count == expected.count)
+          #expect(opened.allSatisfy { $0.value == expected[$0.key] && $0.secrecy != .encrypted })
+          let hidden = try await client.range(all, secrets: .hidden).items
+          #expect(hidden.map { $0.value == Array("(sealed)".utf8) } == secrets)
+        }
+      }
+    }
+  }
+
+  /// Puts that the store refuses, because another member's came first, must be retried and applied once.
+  @Test(.timeLimit(.minutes(10)), arguments: [1, 3]) func concurrentPutsOfAKeyAreEachAppliedOnce(
+    members: Int
+  ) async throws {
+    try await Setup().fixture().run { cluster in
+      let key: [UInt8] = Array("/secret/busy".utf8)
+      let endpoints: [String] = cluster.fixture.endpoints
+      // With fewer puts than attempts, none can lose all of its own.
+      let count: Int = members == 1 ? 200 : EncryptionLimits.attempts - 2
+      _ = try await Self.with(endpoints[0]) { try await $0.put(key, [255]) }
+      try await withThrowingTaskGroup { group in
+        for member in 0..<members {
+          group.addTask {
+            try await Self.with(endpoints[member]) { client in
+              try await withThrowingTaskGroup { puts in
+                for number in stride(from: member, to: count, by: members) {
+                  puts.addTask {
+                    let revision = try await client.put(key, [UInt8(number)])
+                    let stored = try await client.range(.key(key), at: revision).items
+                    #expect(stored.map(\.value) == [[UInt8(number)]])
+                  }
+                }
+                try await puts.waitForAll()
+              }
+            }
+          }
+        }
+        try await group.waitForAll()
+      }
+      let version: Int64 = try await Self.with(endpoints[0]) {
+        try await $0.range(.key(key)).items[0].version
+      }
+      #expect(version == Int64(count) + 1)
+    }
+  }
+
   @Test(.timeLimit(.minutes(10))) func clientsOfAllMembersCountByComparingAnEncryptedValue()
     async throws
   {

@@ -160,13 +160,15 @@ package final class ClusterMember: Sendable, TransportDelegate {
 
   /// Proposes a change and waits until this member has applied it.
   ///
-  /// - Parameter caller: the client whose permissions are checked, as they are when the change is
-  ///   applied.
+  /// - Parameters:
+  ///   - caller: the client whose permissions are checked, as they are when the change is applied.
+  ///   - queued: is called once the change is ahead of any that this member proposes later; not if it is
+  ///     refused before.
   /// - Throws: `ClusterError.timedOut` if the change was not applied in time. It may still take
   ///   effect later.
   package func propose(
     _ action: Command.Action, for caller: Caller = .cluster,
-    changing change: MembershipChange? = nil
+    changing change: MembershipChange? = nil, queued: () -> Void = {}
   ) async throws(ClusterError) -> Outcome {
     try checkAllKnow(action)
     let request = numbers.nextRequest()
@@ -193,6 +195,7 @@ package final class ClusterMember: Sendable, TransportDelegate {
       case .waits:
         let proposal = Proposal(id: number, payload: payload, change: change)
         if !inbox.offer(.raft(.proposed([proposal]))) { fail(number, with: .overloaded) }
+        queued()
       }
     }
     if case .failure = result { counting.withLock { $0.failedProposals += 1 } }

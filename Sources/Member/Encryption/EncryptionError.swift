@@ -40,6 +40,12 @@ package enum EncryptionLimits {
   package static let attempts = 32
   /// Writes that wait at one member for earlier ones of the same encrypted key. More are refused.
   static let waitingWrites = 1_000
+  /// Bytes of a value that is encrypted on the event loop, without waiting for earlier puts of its key. A longer
+  /// one waits for them.
+  package static let pipelinedBytes: Int = 16 << 10
+  /// Approximate bytes of decrypted values, with their ciphertexts, that a member caches. At the limit, the cache
+  /// is emptied. An entry above an eighth of it is not cached.
+  static let cachedBytes: Int = 16 << 20
   /// Longest time between two checks of a master key that is unavailable.
   static let retryInterval = Duration.seconds(2)
 }

@@ -12,7 +12,9 @@ extension Keyring {
   private static let saltBytes = 32
 
   /// Encrypts a value for one version of a key.
-  func encrypt(_ value: [UInt8], for key: Key, _ incarnation: KeyIncarnation) throws -> [UInt8] {
+  package func encrypt(_ value: [UInt8], for key: Key, _ incarnation: KeyIncarnation) throws
+    -> [UInt8]
+  {
     var encrypted = EncryptedValue(
       incarnation, Keyring.digest(of: value, at: key, by: content.newest))
     let salt = SymmetricKey(size: .bits256).withUnsafeBytes { Array($0) }
@@ -28,6 +30,7 @@ extension Keyring {
   /// - Throws: `EncryptionError.lost` if the value was changed, belongs to another key or version, or has a data
   ///   key that this keyring lacks.
   package func decrypt(_ item: KeyValue) throws(EncryptionError) -> [UInt8] {
+    if let known: [UInt8] = cachedPlaintext(of: item) { return known }
     guard let encrypted = EncryptedValue(item.value),
       encrypted.incarnation == KeyIncarnation(of: item),
       let dataKey = dataKey(encrypted.digest.dataKey),
@@ -36,8 +39,13 @@ extension Keyring {
         using: dataKey.derived("value", salt: encrypted.body.prefix(Keyring.saltBytes)),
         authenticating: associated(encrypted, item.key))
     else { throw .lost(item.key) }
-    return [UInt8](value)
+    let plaintext: [UInt8] = [UInt8](value)
+    cache.store(plaintext, of: item)
+    return plaintext
   }
+
+  /// Returns the value of an encrypted item, if this keyring has recently decrypted it.
+  package func cachedPlaintext(of item: KeyValue) -> [UInt8]? { cache.plaintext(of: item) }
 
   /// Returns the digest that the key has if its value is `value`.
   ///

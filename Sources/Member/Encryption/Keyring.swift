@@ -58,6 +58,7 @@ package struct Keyring: Sendable, CustomReflectable {
 
   package let generation: Int64
   let content: Content
+  var cache: PlaintextCache = PlaintextCache()
 
   package var customMirror: Mirror { Mirror(self, children: ["generation": generation]) }
   package var dataKeyCount: Int { content.former.count + 1 }

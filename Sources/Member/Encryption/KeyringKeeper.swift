@@ -74,6 +74,9 @@ package final class KeyringKeeper: Sendable {
     return try state.withLock { $0.health }.keyring(from: generation)
   }
 
+  /// The last keyring that opened; nil if none has, or after the grace period.
+  package var opened: Keyring? { state.withLock { $0.health.opened } }
+
   /// Returns an item with its value in clear text. During a rotation, older values need no master key.
   package func decrypt(_ item: KeyValue) async throws(EncryptionError) -> KeyValue {
     guard item.isEncrypted else { return item }

@@ -10,7 +10,7 @@ struct KVService: Sendable {
   let base: ServiceBase
 
   func register(in services: inout GRPCServices) {
-    services.add("/etcdserverpb.KV/Range", base.unary(range))
+    services.add("/etcdserverpb.KV/Range", base.unary(shortcut: rangeShortcut, range))
     services.add("/etcdserverpb.KV/Put", base.unary(put))
     services.add("/etcdserverpb.KV/DeleteRange", base.encodedUnary(runs: .onEventLoop, delete))
     services.add("/etcdserverpb.KV/Txn", base.unary(transact))
@@ -23,7 +23,11 @@ struct KVService: Sendable {
     let call = try request.get()
     if !call.isSerializable {
       try base.checkVoter()
-      try await base.member.readBarrier()
+      if let barrier: Result<Void, GRPCStatus> = session.call.barrier {
+        try barrier.get()
+      } else {
+        try await base.member.readBarrier()
+      }
     }
     let session = try await session.reading(.range(call.query))
     let stored =
@@ -34,13 +38,16 @@ struct KVService: Sendable {
       call.query.sort?.target == .value || EncryptedValue.mayOccur(in: stored)
     else { return stored }
     return try await offEventLoop {
+      if call.query.sort?.target != .value, let known = session.revealFromMemory(response: stored) {
+        return known
+      }
       var (response, revision) = try await session.revealedRange(call.query)
       response.header = base.header(revision: revision.rawValue)
       return try response.serializedBytes()
     }
   }
 
-  private func encode(_ answer: RangeAnswer) -> [UInt8] {
+  func encode(_ answer: RangeAnswer) -> [UInt8] {
     answer.response(header: base.encodedHeader(revision: answer.state.revision.rawValue))
   }
 

@@ -154,9 +154,10 @@ final class ServiceBase: Sendable {
 
   /// Returns a unary method for requests that are read without their message, on the event loop.
   func unary<Request: FastRequest>(
+    shortcut: UnaryShortcut? = nil,
     _ body: @escaping @Sendable (Result<Request, GRPCStatus>, Session) async throws -> [UInt8]
   ) -> GRPCMethod {
-    unary(Request.Wire.self, runs: .onEventLoop, reading: Request.read, body)
+    unary(Request.Wire.self, runs: .onEventLoop, shortcut: shortcut, reading: Request.read, body)
   }
 
   /// Returns a unary method that reads its requests by itself.
@@ -166,7 +167,7 @@ final class ServiceBase: Sendable {
   ///   - read: reads the bytes of a request as far as `body` needs it.
   func unary<Request: Message, Input: Sendable>(
     _ message: Request.Type, tellsOfItself: Bool = false,
-    runs place: GRPCMethod.Place = .elsewhere,
+    runs place: GRPCMethod.Place = .elsewhere, shortcut: UnaryShortcut? = nil,
     reading read: @escaping @Sendable ([UInt8]) throws(GRPCStatus) -> Input,
     _ body: @escaping @Sendable (Input, Session) async throws -> [UInt8]
   ) -> GRPCMethod {
@@ -199,7 +200,7 @@ final class ServiceBase: Sendable {
           return .failure(
             await status(of: error, in: session) { try? Request(serializedBytes: bytes) })
         }
-      }, runs: place)
+      }, runs: place, shortcut: shortcut)
   }
 
   private static func changes<Request: Message>(

@@ -83,13 +83,23 @@ final class Session: Sendable {
 
   /// Returns the user of the token or certificate, or throws the cause of the token's refusal.
   func provenCaller() async throws(TokenRefusal) -> Caller {
-    guard let token, !token.isEmpty else {
-      let auth = member.store.auth
-      // A certificate proves its user at every call, so the proof is as new as the permissions.
-      guard let certified, auth.users[AuthName(certified)] != nil else { return .nobody }
-      return .user(AuthName(certified), provenAt: auth.version.revision)
-    }
+    guard let token, !token.isEmpty else { return certifiedCaller }
     return try await base.tokens.caller(with: token)
+  }
+
+  private var certifiedCaller: Caller {
+    let auth = member.store.auth
+    // A certificate proves its user at every call, so the proof is as new as the permissions.
+    guard let certified, auth.users[AuthName(certified)] != nil else { return .nobody }
+    return .user(AuthName(certified), provenAt: auth.version.revision)
+  }
+
+  /// The result of `caller()`; nil if that would suspend or throw.
+  private var immediateCaller: Caller? {
+    if let known { return known }
+    guard member.store.isAuthEnabled else { return .nobody }
+    guard let token, !token.isEmpty else { return certifiedCaller }
+    return base.tokens.immediateCaller(with: token)
   }
 
   /// Returns the name by which the caller is limited: its user, else its address.
@@ -138,6 +148,9 @@ final class Session: Sendable {
       let outcome = try await member.propose(action.replacing(encrypted), for: caller)
       if case .failure(.staleEncryption) = outcome.result { throw StoreError.staleEncryption }
       return outcome
+    } beforeWaiting: {
+      guard case .put(let put) = action else { return nil }
+      return try await pipeline(put, for: caller)
     }
     return try await reveal(outcome)
   }
@@ -200,6 +213,11 @@ final class Session: Sendable {
   /// as they are stored.
   func smallAnswer(_ query: RangeQuery) async throws -> RangeAnswer? {
     try await member.store.smallAnswer(query, for: caller())
+  }
+
+  /// Returns the result of `smallAnswer`; nil if that would suspend or throw.
+  func immediateAnswer(_ query: RangeQuery) -> RangeAnswer? {
+    immediateCaller.flatMap { try? member.store.smallAnswer(query, for: $0) }
   }
 
   /// Returns the answer to a range request, as of the entries that this member has applied. Its values

@@ -17,6 +17,13 @@ protocol TokenScheme: Sendable {
 
   /// Returns the user of a token.
   func caller(with token: String) async throws(TokenRefusal) -> Caller
+
+  /// Returns the user of a valid token, if that takes only a lookup; otherwise nil.
+  func immediateCaller(with token: String) -> Caller?
+}
+
+extension TokenScheme {
+  func immediateCaller(with token: String) -> Caller? { nil }
 }
 
 /// Random tokens, which every member knows for as long as they are in use.
@@ -36,8 +43,12 @@ struct SimpleTokens: TokenScheme {
     return token
   }
 
+  func immediateCaller(with token: String) -> Caller? {
+    member.caller(with: SimpleTokens.digest(of: token))
+  }
+
   func caller(with token: String) async throws(TokenRefusal) -> Caller {
-    if let caller = member.caller(with: SimpleTokens.digest(of: token)) { return caller }
+    if let caller = immediateCaller(with: token) { return caller }
     if token.contains(".") {
       throw TokenRefusal(.malformed, "the token is neither a login token nor an OIDC token")
     }

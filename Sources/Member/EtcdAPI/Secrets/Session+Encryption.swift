@@ -31,9 +31,12 @@ extension Session {
   }
 
   /// Runs `body` with the encrypted operation, and again if it throws `StoreError.staleEncryption`.
+  ///
+  /// - Parameter beforeWaiting: may carry out a permitted operation that needs the keyring in another way.
   func encrypting<Value>(
     _ operation: Store.Operation, _ secretKeys: Set<Key> = [],
-    _ body: (Store.Operation) async throws -> Value
+    _ body: (Store.Operation) async throws -> Value,
+    beforeWaiting: () async throws -> Value? = { nil }
   ) async throws -> Value {
     guard !operation.putsCiphertext else {
       throw EncryptionError.refused(
@@ -47,6 +50,7 @@ extension Session {
         let keyring = turn == nil ? nil : try await encryption.keyring()
         return try await body(encrypt(operation, secretKeys, with: keyring))
       } catch let need as RequestEncryption.NeedsKeyring {
+        if let value: Value = try await beforeWaiting() { return value }
         guard await encryption.turns.begin(need.key) else { throw ClusterError.overloaded }
         turn = need.key
         try Task.checkCancellation()
@@ -87,8 +91,22 @@ extension Session {
       return try await encryption.keeper.decrypt(item)
     }
     var hidden = item
-    hidden.value = Array("(sealed)".utf8)
+    hidden.value = Session.hiddenValue
     return hidden
+  }
+
+  private static let hiddenValue: [UInt8] = Array("(sealed)".utf8)
+
+  /// Returns an encoded range response as the caller is to see it; nil if a value must be decrypted first.
+  func revealFromMemory(response stored: [UInt8]) -> [UInt8]? {
+    guard mayHaveSecrets, EncryptedValue.mayOccur(in: stored) else { return stored }
+    let view: SecretsView = secrets
+    let keyring: Keyring? = encryption.keeper.opened
+    return RangeAnswer.replacingSecrets(
+      in: stored, marking: view == .marked ? .secrecyField : .none
+    ) { item in
+      view == .hidden || masks(item.key) ? Session.hiddenValue : keyring?.cachedPlaintext(of: item)
+    }
   }
 
   private func masks(_ key: Key) -> Bool {

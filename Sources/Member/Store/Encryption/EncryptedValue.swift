@@ -42,6 +42,9 @@ public struct ValueDigest: Hashable, Sendable {
 
 package struct EncryptedValue: Sendable {
   private static let word: [UInt8] = [0xf7, 0x63, 0x73, 0x9d, 0x41, 0xe8, 0x2b, 1]
+  private static let wordAsNumber: UInt64 = word.withUnsafeBytes {
+    $0.loadUnaligned(as: UInt64.self)
+  }
   private static let mark = word + word
   private static let headerBytes = 72
 
@@ -84,13 +87,24 @@ package struct EncryptedValue: Sendable {
 
   /// Returns true if a value is encrypted, damaged or not.
   package static func isMarked(_ value: [UInt8]) -> Bool {
-    let size = word.count
+    value.withUnsafeBytes(isMarked(bytes:))
+  }
+
+  static func isMarked(bytes value: UnsafeRawBufferPointer) -> Bool {
+    let size: Int = MemoryLayout<UInt64>.size
+    let number: UInt64 = wordAsNumber
     func hasWord(at offset: Int) -> Bool {
-      value.indices.contains(offset) && value[offset] == word[0]
-        && value[offset...].starts(with: word)
+      offset >= 0 && offset + size <= value.count
+        && value.loadUnaligned(fromByteOffset: offset, as: UInt64.self) == number
     }
     return hasWord(at: 0) || hasWord(at: size) || hasWord(at: value.count - 2 * size)
       || hasWord(at: value.count - size)
+  }
+
+  /// Returns the first bytes of an encrypted value's body, which are random; nil if the value is too short.
+  package static func fingerprint(of value: [UInt8]) -> UInt64? {
+    guard value.count >= headerBytes + MemoryLayout<UInt64>.size else { return nil }
+    return value.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: headerBytes, as: UInt64.self) }
   }
 
   /// Returns false if an encoded response has no encrypted value.

@@ -16,6 +16,9 @@ struct ItemField {
   /// a neighbour.
   static let inlineValueBytes = 4 << 10
 
+  /// The tag of the field `kvs`.
+  static let tag: UInt8 = 0x12
+
   private(set) var key = 0..<0
   private(set) var createRevision: Int64 = 0
   private(set) var modRevision: Int64 = 0
@@ -33,6 +36,13 @@ struct ItemField {
     position += 2
     let count = Int(readNumber(bytes, &position))
     return UnsafeRawBufferPointer(rebasing: bytes[position..<position + count])
+  }
+
+  /// Returns the end of the field with a length, in a response, that begins at `start`.
+  static func end(in bytes: UnsafeRawBufferPointer, at start: Int) -> Int {
+    var position: Int = start + 1
+    let count: Int = Int(readNumber(bytes, &position))
+    return position + count
   }
 
   /// Reads the item that begins at `start` and ends before `end`.
@@ -141,8 +151,10 @@ struct ItemView {
   var fieldBytes: Int { answerBytes - (hasLongValue ? value.count : 0) }
 
   /// Writes the item as a leaf stores it, `fieldBytes` long.
-  func writeField(to writer: inout FieldWriter) {
-    writer.write(0x12, UInt64(messageBytes))
+  ///
+  /// - Parameter extraBytes: the size of further fields that the caller appends to the item.
+  func writeField(to writer: inout FieldWriter, extraBytes: Int = 0) {
+    writer.write(ItemField.tag, UInt64(messageBytes + extraBytes))
     writer.write(0x0a, UInt64(key.count))
     writer.write(key)
     writer.write(0x10, UInt64(bitPattern: createRevision))
@@ -159,6 +171,13 @@ struct ItemView {
   func write(to writer: inout FieldWriter) {
     writeField(to: &writer)
     if hasLongValue { writer.write(value) }
+  }
+
+  /// Writes the item as an answer has it, with further encoded fields.
+  func write(to writer: inout FieldWriter, followedBy fields: [UInt8]) {
+    writeField(to: &writer, extraBytes: fields.count)
+    if hasLongValue { writer.write(value) }
+    writer.write(fields)
   }
 }
 

@@ -15,6 +15,11 @@ struct IssuerTokens: TokenScheme {
     try await others.issue(to: user, provenAt: revision)
   }
 
+  func immediateCaller(with text: String) -> Caller? {
+    let token: String = IssuerTokens.withoutScheme(text)
+    return token.utf8.contains(UInt8(ascii: ".")) ? nil : others.immediateCaller(with: token)
+  }
+
   func caller(with text: String) async throws(TokenRefusal) -> Caller {
     let token: String = IssuerTokens.withoutScheme(text)
     guard token.utf8.contains(UInt8(ascii: ".")) else {
