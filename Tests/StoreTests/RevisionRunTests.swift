@@ -49,6 +49,9 @@ struct RevisionRunTests {
     var second: EventHistory = try #require(run.histories(for: WatchRequest(.single("k"))).first)
     #expect(try first.encoding?.bytes { [1] } == [1])
     #expect(try second.encoding?.bytes { [2] } == [1])
+    #expect(first.encoding?.response(to: 0) { [3] } == [3])
+    #expect(second.encoding?.response(to: 0) { [4] } == [3])
+    #expect(second.encoding?.response(to: 1) { [5] } == [5], "a response names its watch")
     second.batches[0].events[0].change = .delete("k", at: Revision(2))
     #expect(second.encoding == nil)
   }

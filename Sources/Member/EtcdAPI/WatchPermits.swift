@@ -41,7 +41,7 @@ struct WatchPermits: WatchGate {
   }
 
   func passesUnchanged(_ history: EventHistory, to id: WatchID, origin: WatchOrigin) -> Bool {
-    guard !broken.contains(id), !history.containsItem(where: \.isEncrypted) else { return false }
+    guard !broken.contains(id), !history.hasEncryptedValues else { return false }
     let version: AuthVersion = session.member.store.auth.version
     guard version.isEnabled else { return true }
     return allowed[id].map { $0.number == origin.number && $0.version == version } ?? false

@@ -65,11 +65,14 @@ package struct WatchSender: Sendable {
       guard history.byteCount <= WatchSender.lightBytes,
         gate.passesUnchanged(history, to: id, origin: origin)
       else { return false }
-      var events: EventResponses = EventResponses(encoder: encoder) { header($0).encoded }
+      func encode() throws -> [UInt8] {
+        var events: EventResponses = EventResponses(encoder: encoder) { header($0).encoded }
+        // A light change is too small for fragments.
+        return GRPCResponseWriter.frame(try events.responses(to: id, with: history, .whole))
+      }
       // If encoding fails, the task tries again and reports the error.
-      let responses: [[UInt8]]? = try? events.responses(
-        to: id, with: history, origin.request.delivery)
-      return responses.map(writer.sendNow) ?? false
+      let response: [UInt8]? = try? history.encoding?.response(to: id, encode: encode) ?? encode()
+      return response.map(writer.sendNow(framed:)) ?? false
     }
   }
 

@@ -13,8 +13,8 @@ extension GRPCConnection {
     head.isStreamFromGo = call.isFromGo
     let requests = RequestQueue(limits: limits)
     call.requests = requests
-    let writer = GRPCResponseWriter(on: executor) { messages in
-      bound.value.writeAndFlushIfReady(GRPCMessageReader.frame(messages), stream: id)
+    let writer = GRPCResponseWriter(on: executor) { framed in
+      bound.value.writeAndFlushIfReady(framed, stream: id)
     } transmit: { messages in
       let framed = GRPCMessageReader.frame(messages)
       if loop.inEventLoop, bound.value.writeIfReady(framed, stream: id) { return }

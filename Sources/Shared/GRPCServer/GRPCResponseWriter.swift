@@ -1,15 +1,15 @@
 /// The sender of a streaming call's responses.
 package struct GRPCResponseWriter: Sendable {
   private let transmit: @Sendable ([[UInt8]]) async throws -> Void
-  private let transmitNow: @Sendable ([[UInt8]]) -> Bool
+  private let transmitNow: @Sendable ([UInt8]) -> Bool
   private let loop: EventLoopExecutor?
 
   /// - Parameters:
-  ///   - transmitNow: sends messages on the event loop, or returns false.
+  ///   - transmitNow: sends framed messages on the event loop, or returns false.
   ///   - transmit: sends messages, and returns once the client is ready for more.
   init(
     on loop: EventLoopExecutor? = nil,
-    transmitNow: @escaping @Sendable ([[UInt8]]) -> Bool = { _ in false },
+    transmitNow: @escaping @Sendable ([UInt8]) -> Bool = { _ in false },
     transmit: @escaping @Sendable ([[UInt8]]) async throws -> Void
   ) {
     self.loop = loop
@@ -40,5 +40,8 @@ package struct GRPCResponseWriter: Sendable {
 
   /// Sends messages from work that was scheduled. Returns false, and sends none, if the call has ended or
   /// the client is slow to read.
-  package func sendNow(_ messages: [[UInt8]]) -> Bool { transmitNow(messages) }
+  package func sendNow(framed: [UInt8]) -> Bool { transmitNow(framed) }
+
+  /// Returns messages in the form that `sendNow` takes, which many calls can share.
+  package static func frame(_ messages: [[UInt8]]) -> [UInt8] { GRPCMessageReader.frame(messages) }
 }

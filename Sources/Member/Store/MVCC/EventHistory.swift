@@ -21,7 +21,7 @@ package struct EventHistory: Hashable, Sendable {
   /// Creates the history of one revision for many watches.
   init(sharing batch: EventBatch) {
     self.init(batches: [batch], next: batch.revision.next)
-    encoding = SharedEncoding(byteCount: batch.byteCount)
+    encoding = SharedEncoding(byteCount: batch.byteCount, hasEncryptedValues: hasEncryptedValues)
   }
 
   /// The last revision that was read.
@@ -29,6 +29,10 @@ package struct EventHistory: Hashable, Sendable {
 
   /// The approximate size of the events.
   package var byteCount: Int { encoding?.byteCount ?? batches.reduce(0) { $0 + $1.byteCount } }
+
+  package var hasEncryptedValues: Bool {
+    encoding?.hasEncryptedValues ?? containsItem(where: \.isEncrypted)
+  }
 
   /// Returns true if a new or a previous version in any event satisfies the predicate.
   package func containsItem(where predicate: (KeyValue) -> Bool) -> Bool {

@@ -21,6 +21,8 @@ final class RevisionRun: Sendable {
 
   private struct State {
     var selections: [Interest: [EventHistory]] = [:]
+    /// The newest selection, which is found without hashing the range.
+    var last: (interest: Interest, selection: [EventHistory])?
     /// The positions of all events, ascending by key; nil until they are needed.
     var byKey: [Position]?
   }
@@ -43,6 +45,7 @@ final class RevisionRun: Sendable {
     let interest: Interest = Interest(
       range: request.range, wantsPrevious: request.wantsPrevious, filters: request.filters)
     return state.withLock { state in
+      if let last = state.last, last.interest == interest { return last.selection }
       if let known: [EventHistory] = state.selections[interest] { return known }
       let candidates: [EventBatch] =
         touched.count > RevisionRun.scannedRanges ? batches(in: request.range, &state) : batches
@@ -52,6 +55,7 @@ final class RevisionRun: Sendable {
           ? nil : EventHistory(sharing: EventBatch(revision: batch.revision, events: events))
       }
       state.selections[interest] = selection
+      state.last = (interest, selection)
       return selection
     }
   }

@@ -159,20 +159,29 @@ struct WatchTable: Sendable {
       let last: Revision = run.batches.last?.revision
     else { return }
     published = last
+    // Most streams have a single watch, for which the lookup by range would be most of the work.
+    if watches.count == 1, run.touched.count == 1, let (id, watch) = watches.first {
+      if watch.request.range == run.touched.first {
+        publish(run, from: first, to: id, watch: watch)
+      }
+      return
+    }
     for id in ids(on: run.touched) {
-      guard let watch: Watch = watches[id], watch.isInStep else { continue }
-      // A full stream selects nothing, since the run would keep each selection in memory.
+      if let watch: Watch = watches[id] { publish(run, from: first, to: id, watch: watch) }
+    }
+  }
+
+  private mutating func publish(
+    _ run: RevisionRun, from first: Revision, to id: WatchID, watch: Watch
+  ) {
+    guard watch.isInStep else { return }
+    // A full stream selects nothing, since the run would keep each selection in memory.
+    guard pendingBytes <= WatchLimits.pendingBytes else { return leaveBehind(id, from: first) }
+    for history in run.histories(for: watch.request) where history.through >= watch.next {
       guard pendingBytes <= WatchLimits.pendingBytes else {
-        leaveBehind(id, from: first)
-        continue
+        return leaveBehind(id, from: history.through)
       }
-      for history in run.histories(for: watch.request) where history.through >= watch.next {
-        guard pendingBytes <= WatchLimits.pendingBytes else {
-          leaveBehind(id, from: history.through)
-          break
-        }
-        push(id, watch, history)
-      }
+      push(id, watch, history)
     }
   }
 
