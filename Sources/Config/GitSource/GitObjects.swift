@@ -4,7 +4,7 @@ import Synchronization
 /// An open libgit2 repository. Trees that were read from it keep it open, because they load the
 /// bytes of their files on demand.
 final class GitObjects: Sendable {
-  /// A libgit2 repository. It is used only while `state` is locked.
+  /// A libgit2 object. A repository is used only while `state` is locked.
   private struct Handle: @unchecked Sendable { let pointer: OpaquePointer }
 
   private struct State {
@@ -160,16 +160,31 @@ final class GitObjects: Sendable {
     }
   }
 
+  /// Returns the bytes of a blob. They are read outside the lock, since the object database is thread-safe, and
+  /// verifying their hash is a large part of a cold compilation.
   func blob(_ id: String) throws(GitError) -> [UInt8] {
-    try withRepository { repository throws(GitError) in
-      var oid = git_oid()
-      var blob: OpaquePointer?
-      git_oid_fromstr(&oid, id)
-      try check(git_blob_lookup(&blob, repository, &oid), "read the blob \(id)")
-      defer { git_blob_free(blob) }
-      return [UInt8](
-        UnsafeRawBufferPointer(
-          start: git_blob_rawcontent(blob), count: Int(git_blob_rawsize(blob))))
+    let database: Handle = try withRepository { repository throws(GitError) in
+      var database: OpaquePointer?
+      try check(git_repository_odb(&database, repository), "open the object database")
+      guard let database else { preconditionFailure("libgit2 has opened the database") }
+      return Handle(pointer: database)
     }
+    defer { git_odb_free(database.pointer) }
+    var oid: git_oid = git_oid()
+    var object: OpaquePointer?
+    git_oid_fromstr(&oid, id)
+    defer { git_odb_object_free(object) }
+    do throws(GitError) {
+      try check(git_odb_read(&object, database.pointer, &oid), "read the blob \(id)")
+      guard git_odb_object_type(object) == GIT_OBJECT_BLOB else {
+        throw .failed(operation: "read the blob \(id)", reason: "the object has another type")
+      }
+    } catch {
+      state.withLock { $0.hasFailed = true }
+      throw error
+    }
+    return [UInt8](
+      UnsafeRawBufferPointer(start: git_odb_object_data(object), count: git_odb_object_size(object))
+    )
   }
 }

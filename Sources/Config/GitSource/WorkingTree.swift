@@ -5,13 +5,14 @@ import HostSystem
 
 extension GitRepository {
   /// An entry of Git's index.
-  private struct TrackedFile {
+  struct TrackedFile {
     var path: String
     var objectID: String
     var kind: SourceTree.Kind
     /// True if a sparse checkout leaves the file out of the working tree. Its absence does not mean
     /// that it was deleted.
     var isSkipped: Bool
+    var status: IndexedStatus?
   }
 
   /// Returns the files that a commit after `git add -A` would hold: tracked files, even if
@@ -32,7 +33,8 @@ extension GitRepository {
         FileStatus(path: root + prefix + ".git") == nil
       else { return SourceTree([]) }
     }
-    let tracked = try trackedFiles().filter { directory.relative($0.path) != nil }
+    let indexed: [TrackedFile] = try trackedFiles()
+    let tracked = indexed.filter { directory.relative($0.path) != nil }
     var files: [SourceTree.File] = []
     for entry in tracked {
       if let file = file(at: entry.path, in: root) {
@@ -48,11 +50,12 @@ extension GitRepository {
     // `ConfigPath` compares bytes, while `String` takes canonically equivalent names for equal.
     let known = Set(tracked.map { ConfigPath(escaped: $0.path) })
     try collect(root, under: directory.prefix, depth: 0, without: known, into: &files)
-    for index in files.indices { files[index].path = directory.relative(files[index].path) ?? "" }
-    var tree: SourceTree = SourceTree(files)
     let attributes = directory.enclosingPrefixes.compactMap {
       file(at: $0 + ".gitattributes", in: root)
     }
+    identifyUnchanged(&files, attributes: attributes, by: indexed, in: root)
+    for index in files.indices { files[index].path = directory.relative(files[index].path) ?? "" }
+    var tree: SourceTree = SourceTree(files)
     if !attributes.isEmpty {
       tree.enclosure = SourceTree.Enclosure(prefix: directory.prefix, attributes: attributes)
     }
@@ -91,6 +94,8 @@ extension GitRepository {
 
   private func trackedFiles() throws(GitError) -> [TrackedFile] {
     try withRepository { repository throws(GitError) in
+      let indexPath: String = String(cString: git_repository_path(repository)) + "index"
+      let indexTime: Duration = FileStatus(resolving: indexPath)?.modificationTime ?? .zero
       var index: OpaquePointer?
       // libgit2 can't read an index that Git has split into two files (extension 'link'). Then no
       // file counts as tracked, and `.gitignore` decides about all files.
@@ -101,6 +106,12 @@ extension GitRepository {
         defer { git_index_free(index) }
         try check(git_repository_set_index(repository, index), "use an index")
         return []
+      }
+      if code != 0, lastReason().contains("'sdir'") {
+        throw .failed(
+          operation: "read the index",
+          reason:
+            "a sparse index is not supported; run 'git sparse-checkout reapply --no-sparse-index'")
       }
       try check(code, "read the index")
       defer { git_index_free(index) }
@@ -122,7 +133,8 @@ extension GitRepository {
         files.append(
           TrackedFile(
             path: path, objectID: GitRepository.hexadecimal(&id), kind: kind,
-            isSkipped: UInt32(entry.flags_extended) & GIT_INDEX_ENTRY_SKIP_WORKTREE.rawValue != 0))
+            isSkipped: UInt32(entry.flags_extended) & GIT_INDEX_ENTRY_SKIP_WORKTREE.rawValue != 0,
+            status: IndexedStatus(entry, indexTime: indexTime)))
       }
       return files
     }

@@ -18,8 +18,10 @@ package struct FileStatus: Sendable, Equatable {
   package let group: UInt32
   /// The time of the last change to the content or the metadata, since 1970.
   package let changeTime: Duration
+  /// The time of the last change to the content, since 1970. Programs can set it.
+  package let modificationTime: Duration
+  package let inode: UInt64
   private let device: dev_t
-  private let inode: ino_t
 
   /// Returns nil if the path can't be examined. A symbolic link is not followed.
   package init?(path: String) { self.init(reading: { lstat(path, $0) }) }
@@ -46,11 +48,13 @@ package struct FileStatus: Sendable, Equatable {
     group = status.st_gid
     #if os(Linux)
       changeTime = Duration(status.st_ctim)
+      modificationTime = Duration(status.st_mtim)
     #else
       changeTime = Duration(status.st_ctimespec)
+      modificationTime = Duration(status.st_mtimespec)
     #endif
     device = status.st_dev
-    inode = status.st_ino
+    inode = UInt64(status.st_ino)
   }
 
   package func isSameFile(as other: FileStatus) -> Bool {

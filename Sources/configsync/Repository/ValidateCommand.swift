@@ -4,6 +4,7 @@ import ConfigModel
 import Daemon
 import Foundation
 import GitSource
+import HostSystem
 
 struct ValidateCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -153,21 +154,14 @@ struct ValidateCommand: AsyncParsableCommand {
   }
 }
 
-/// Sizes and times of all files in a working tree, compared to notice changes.
+/// The status of all files in a working tree, compared to notice changes. It includes the change time, which
+/// `cp -p` and `rsync` can't preserve.
 private struct WorkingTreeState: Equatable {
-  private struct File: Equatable {
-    var size: Int
-    var changed: Date
-  }
-
-  private var files: [String: File] = [:]
+  private var files: [String: FileStatus] = [:]
 
   init(of folder: String) {
-    let keys: Set<URLResourceKey> = [
-      .fileSizeKey, .contentModificationDateKey, .isDirectoryKey,
-    ]
     let walk = FileManager.default.enumerator(
-      at: URL(fileURLWithPath: folder), includingPropertiesForKeys: Array(keys))
+      at: URL(fileURLWithPath: folder), includingPropertiesForKeys: nil)
     while let url = walk?.nextObject() as? URL {
       if url.lastPathComponent == ".git" {
         walk?.skipDescendants()
@@ -175,11 +169,8 @@ private struct WorkingTreeState: Equatable {
       }
       // If the file has just been deleted, leave it out: the state differs from the last one
       // anyway.
-      guard let values = try? url.resourceValues(forKeys: keys), values.isDirectory != true else {
-        continue
-      }
-      files[url.path] = File(
-        size: values.fileSize ?? 0, changed: values.contentModificationDate ?? .distantPast)
+      guard let status = FileStatus(path: url.path), status.kind != .directory else { continue }
+      files[url.path] = status
     }
   }
 }
