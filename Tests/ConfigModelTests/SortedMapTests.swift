@@ -18,6 +18,17 @@ import Testing
     #expect(Self.pairs(map.applying([(1, "a"), (2, nil), (3, "c")])) == ["1=a", "3=c"])
   }
 
+  @Test(arguments: [1, 2, 3, 7, 700])
+  func seekingFindsTheSameAsALookup(step: Int) {
+    let map = SortedMap<Int, String>(stride(from: 0, to: 3000, by: 3).map { ($0, "\($0)") })
+    var iterator: SortedMap<Int, String>.Iterator = map.makeIterator()
+    for key in stride(from: -2, to: 3010, by: step) {
+      #expect(iterator.seek(key, in: map) == map.first(from: key)?.key)
+      #expect(iterator.value(seeking: key, in: map) == map[key])
+    }
+    #expect(map.runs.flatMap(\.keys) == map.map(\.key))
+  }
+
   @Test func theFirstOfTheSameKeyCounts() {
     #expect(Self.pairs(SortedMap([(2, "a"), (1, "b"), (2, "c")])) == ["1=b", "2=a"])
   }

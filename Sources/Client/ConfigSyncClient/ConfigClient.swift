@@ -204,7 +204,27 @@ public final class ConfigClient: Sendable {
     created: @escaping @Sendable () -> Void = {},
     _ body: @escaping @Sendable (ClientBatch) async throws -> Bool
   ) async throws {
-    let cursor = WatchCursor(start)
+    try await watch(
+      range, at: WatchCursor(start), through: last, secrets: secrets, wantsPrevious: true,
+      created: created, body)
+  }
+
+  /// Watches for the next changes, with secrets hidden and without previous values. A member would have to look
+  /// each of those up if the watch resumes there.
+  package func watchKeys(
+    _ range: ClientRange, created: @escaping @Sendable () -> Void,
+    _ body: @escaping @Sendable (ClientBatch) async throws -> Bool
+  ) async throws {
+    try await watch(
+      range, at: WatchCursor(0), through: .max, secrets: .hidden, wantsPrevious: false,
+      created: created, body)
+  }
+
+  private func watch(
+    _ range: ClientRange, at cursor: WatchCursor, through last: Int64, secrets: ClientSecrets,
+    wantsPrevious: Bool, created: @escaping @Sendable () -> Void,
+    _ body: @escaping @Sendable (ClientBatch) async throws -> Bool
+  ) async throws {
     let wasOpened: Atomic<Bool> = Atomic(false)
     var backoff: Backoff = FailoverLimits.watchBackoff
     // Any member can deliver past changes.
@@ -213,7 +233,8 @@ public final class ConfigClient: Sendable {
       do {
         let continues: Bool = try await send(policy: policy) { connection in
           let call: WatchCall = WatchCall(
-            range: range, connection: connection, cursor: cursor, last: last, secrets: secrets)
+            range: range, connection: connection, cursor: cursor, last: last, secrets: secrets,
+            wantsPrevious: wantsPrevious)
           do {
             return try await call.run(
               created: {

@@ -15,6 +15,8 @@ public struct Compilation: Sendable {
   public var extent = Extent.whole
   /// The search that decides whether the commit is an exempt rollback; nil if that would change nothing.
   public var rollbackSearch: RollbackSearch?
+  /// An upper bound of the size of all keys and values; nil if they must be counted, as with references.
+  var byteCount: Int?
 
   /// The part of the tree that was compiled.
   public enum Extent: Hashable, Sendable {
@@ -55,7 +57,8 @@ public func compile(
   // The previous keys are needed even if no setting asks for them: an empty key space must not
   // delete them all, and a large one may change more than a transaction holds.
   let looksBack =
-    settings.looksBack || keySpace.count == 0 || CommitSize.isExceeded(by: keySpace)
+    settings.looksBack || keySpace.count == 0
+    || CommitSize.isExceeded(by: keySpace, atMost: compilation.byteCount)
   let last = history.last(looksBack: looksBack, cache, by: JsonnetDeadline())
   switch last {
   case .unknown(let reason):

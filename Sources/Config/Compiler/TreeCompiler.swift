@@ -218,6 +218,7 @@ struct TreeCompiler {
   private mutating func checkDocuments(
     _ schemas: inout SchemaStage, _ resolver: inout ReferenceResolver, isComplete: Bool
   ) {
+    schemas.prepare(units.flatMap(\.unit.documents))
     for index in units.indices where !units[index].unit.documents.isEmpty {
       units[index].unit.check(&schemas, &resolver, isComplete: isComplete)
     }

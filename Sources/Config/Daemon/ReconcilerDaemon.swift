@@ -64,11 +64,12 @@ public struct ReconcilerDaemon: Sendable {
       logger[metadataKey: "source"] = "\(entry.name)"
       let signers = file.signers
       try entry.rollout.checkFiles()
+      var options: ReconcileOptions = ReconcileOptions(
+        name: entry.name, history: entry.history, requiresSignatures: entry.requiresSignatures,
+        drift: entry.drift)
+      options.compilesAhead = true
       var followed: FollowedSource = FollowedSource(
-        name: entry.name, cache: try cache(entry.name),
-        options: ReconcileOptions(
-          name: entry.name, history: entry.history, requiresSignatures: entry.requiresSignatures,
-          drift: entry.drift),
+        name: entry.name, cache: try cache(entry.name), options: options,
         secrets: entry.secrets, interval: entry.interval, stallTimeout: stallTimeout, logger: logger
       ) {
         try opener.open(

@@ -63,6 +63,7 @@ struct ReconcileArguments: ParsableArguments {
       name: name, history: history, acceptsRewrite: acceptRewrite,
       requiresSignatures: requireSignatures, drift: drift)
     options.acceptsLostHead = acceptLostHead
+    options.compilesAhead = true
     return options
   }
 }

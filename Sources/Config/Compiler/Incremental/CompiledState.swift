@@ -31,7 +31,9 @@ struct CompiledState: Sendable {
     return Compilation(
       settings: settings, keySpace: KeySpace(items: keys.items), diagnostics: diagnostics,
       fileCount: fileCount,
-      deferredChecks: hasDeferred ? units.flatMap { $0.value.checks.flatMap(\.deferred) } : [])
+      deferredChecks: hasDeferred ? units.flatMap { $0.value.checks.flatMap(\.deferred) } : [],
+      byteCount: links.units.isEmpty
+        ? bytes - keys.items.count * CompilerLimits.keyOverheadBytes : nil)
   }
 }
 

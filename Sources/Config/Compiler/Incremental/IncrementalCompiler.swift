@@ -176,43 +176,14 @@ struct IncrementalCompiler {
   ///
   /// - Returns: the keys whose values may have changed.
   private mutating func mergeKeys() throws -> [ConfigPath] {
-    // Items are large, so they are hashed and sorted by their positions in `items`.
-    var items: [CompiledItem] = []
-    var edits: [ConfigPath: Int?] = [:]
-    for name in changed.keys {
-      for item in state.units[name]?.items ?? [] { edits.updateValue(nil, forKey: item.path) }
-    }
-    for unit in changed.values.compactMap(\.self) {
-      for item in unit.items {
-        // The key is taken if another unit gives it, or if this one gives it twice.
-        let isTaken = edits[item.path].map { $0 != nil } ?? (state.keys.items[item.path] != nil)
-        try require(!isTaken && !item.path.isReserved)
-        edits.updateValue(items.count, forKey: item.path)
-        items.append(item)
-      }
-    }
-    // Leaving out unchanged keys keeps their chunks shared, which every later comparison then skips.
-    var sorted: [(key: ConfigPath, value: CompiledItem?)] = []
-    for (path, position) in edits.sorted(by: { $0.key < $1.key }) {
-      let item: CompiledItem? = position.map { items[$0] }
-      if !isSame(item, at: path) { sorted.append((path, item)) }
-    }
-    next.keys.items = state.keys.items.applying(sorted.map { ($0.key, $0.value?.published) })
-    next.keys.special = state.keys.special.applying(
-      sorted.map { path, item in (path, item.flatMap { $0.isSpecial ? $0 : nil }) })
-    for (path, item) in sorted where item != nil && state.keys.items[path] == nil {
-      try require(next.keys.valueAbove(path) == nil && next.keys.firstBelow(path) == nil)
-    }
-    return sorted.map(\.key)
-  }
-
-  /// Returns whether a reference to a key still gives the same value.
-  private func isSame(_ item: CompiledItem?, at path: ConfigPath) -> Bool {
-    // A secret of SOPS has its whole file with it, which may have changed elsewhere.
-    guard let item, !item.isSpecial, item.secret == nil, state.keys.special[path] == nil,
-      let old = state.keys.items[path]
-    else { return false }
-    return old == item.published
+    let former: [ConfigPath] = changed.keys.flatMap { state.units[$0]?.items.map(\.path) ?? [] }
+    guard
+      let edits: KeyEdits = KeyEdits(
+        replacing: former, with: changed.values.flatMap { $0?.items ?? [] }, in: state.keys),
+      let keys: MergedKeys = edits.applied(to: state.keys)
+    else { throw NotPossible() }
+    next.keys = keys
+    return edits.paths
   }
 
   // MARK: - References

@@ -93,24 +93,32 @@ extension CompiledItem {
 
 /// A collector of the keys of all files. It reports keys that can't exist together.
 struct KeyMerger {
-  private var added: [CompiledItem] = []
+  /// The items of each file, which share their memory with the cache.
+  private var added: [[CompiledItem]] = []
   private(set) var diagnostics: [Diagnostic] = []
   /// Number of keys added so far, duplicates included.
-  var count: Int { added.count }
+  private(set) var count: Int = 0
 
-  mutating func add(_ items: [CompiledItem]) { added += items }
+  mutating func add(_ items: [CompiledItem]) {
+    added.append(items)
+    count += items.count
+  }
 
   /// Returns the keys, each with the value that was added first, and reports conflicts.
   mutating func merge() -> MergedKeys {
-    // The keys are mostly sorted already: files come by path and give their keys in order.
-    if !added.isAscending {
-      // Swift's sort is stable, so the value that was added first stays the first of its key.
-      added.sort { $0.path < $1.path }
+    // Items are large, so their positions are sorted.
+    var order: [(path: ConfigPath, file: Int32, item: Int32)] = []
+    order.reserveCapacity(count)
+    for (file, items) in added.enumerated() {
+      for item in items.indices { order.append((items[item].path, Int32(file), Int32(item))) }
     }
+    // Swift's sort is stable, so the value that was added first stays the first of its key.
+    order.sort { $0.path < $1.path }
     var items: [(key: ConfigPath, value: KeySpace.Item)] = []
-    items.reserveCapacity(added.count)
+    items.reserveCapacity(count)
     var special: [(key: ConfigPath, value: CompiledItem)] = []
-    for item in added {
+    for position in order {
+      let item: CompiledItem = added[Int(position.file)][Int(position.item)]
       if let first = items.last, first.key == item.path {
         reportTwice(item, first.value)
         continue
@@ -119,6 +127,8 @@ struct KeyMerger {
       if item.isSpecial { special.append((item.path, item)) }
     }
     added = []
+    order = []
+    count = 0
     let keys = MergedKeys(items: SortedMap(items), special: SortedMap(special))
     checkFolders(keys)
     return keys
@@ -166,11 +176,5 @@ struct KeyMerger {
           "'\(above)' is a value, so it can't contain '\(path)'",
           hint: "rename one of them", related: [.init(value.origin, "the value is here")]))
     }
-  }
-}
-
-extension [CompiledItem] {
-  fileprivate var isAscending: Bool {
-    zip(self, dropFirst()).allSatisfy { $0.path < $1.path }
   }
 }

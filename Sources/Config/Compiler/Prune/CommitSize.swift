@@ -14,8 +14,11 @@ enum CommitSize {
 
   /// Returns whether the keys are too many, or too large, to be written at once.
   ///
-  /// - Complexity: O(*n*) in keys.
-  static func isExceeded(by keySpace: KeySpace) -> Bool {
+  /// - Parameter bound: bytes that the keys and values don't exceed together, if that is known.
+  /// - Complexity: O(*n*) in keys, unless their number or `bound` decides.
+  static func isExceeded(by keySpace: KeySpace, atMost bound: Int? = nil) -> Bool {
+    guard keySpace.count <= changes else { return true }
+    if let bound, bound + keySpace.count * changeOverhead + recordBytes <= bytes { return false }
     var size = Size()
     for (path, item) in keySpace.items { size.add(path, item.value.count) }
     return size.isTooMuch

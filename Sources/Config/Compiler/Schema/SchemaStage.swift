@@ -1,8 +1,12 @@
 import ConfigModel
 import JSONSchema
+import Synchronization
 
 /// Checks documents against the schemas that configsync.yaml or the documents themselves name.
 struct SchemaStage {
+  /// The number of documents that a thread takes at a time.
+  private static let documentsPerTurn: Int = 8
+
   let shelf: SchemaShelf
   private let cache: CompileCache
   /// The findings that belong to no single document: errors in schemas, and the limit of steps.
@@ -49,6 +53,28 @@ struct SchemaStage {
       }
     }
     return check
+  }
+
+  /// Fills the cache on all processors, so that `check` finds its results there. It reports nothing, and stops
+  /// soon after the limit of steps.
+  func prepare(_ documents: [CheckedDocument]) {
+    var work: [(checked: CheckedDocument, schema: LoadedSchema)] = []
+    for checked in documents where checked.key != nil {
+      for name in checked.document.schemas {
+        guard case .file(let path) = name.target, shelf.isThere(path) else { continue }
+        work.append((checked, shelf.schema(at: path)))
+      }
+    }
+    let spent: Atomic<Int> = Atomic(steps)
+    _ = work.inParallel(stretch: SchemaStage.documentsPerTurn) { [cache] checked, schema in
+      guard spent.load(ordering: .relaxed) < CompilerLimits.schemaSteps,
+        case .value(let value) = checked.document.content, let program = schema.program
+      else { return }
+      let result: CompileCache.CheckResult = cache.check(of: checked.key, by: schema) {
+        SchemaStage.check(program, value, checked.document)
+      }
+      spent.add(result.steps, ordering: .relaxed)
+    }
   }
 
   private mutating func reportTooMuch() {

@@ -25,13 +25,20 @@ extension Settings {
   func ciphertextErrors(in items: SortedMap<ConfigPath, KeySpace.Item>, besides broken: Set<String>)
     -> [Diagnostic]
   {
+    let found: [[Int]] = items.runs.inParallel(stretch: 1) { run in
+      run.values.indices.filter {
+        CiphertextFormat.first(in: run.values[$0].value, besides: allowedCiphertext) != nil
+      }
+    }
     var errors: [Diagnostic] = []
-    for (key, item) in items {
-      guard let error = ciphertextError(in: item.value, of: key, at: item.origin),
-        !broken.contains(item.origin.file)
-      else { continue }
-      errors.append(error)
-      if errors.count == CompilerLimits.diagnosticsPerFile { break }
+    for (run, positions) in zip(items.runs, found) {
+      for position in positions where errors.count < CompilerLimits.diagnosticsPerFile {
+        let item: KeySpace.Item = run.values[position]
+        guard !broken.contains(item.origin.file),
+          let error = ciphertextError(in: item.value, of: run.keys[position], at: item.origin)
+        else { continue }
+        errors.append(error)
+      }
     }
     return errors.uniqueByPlace()
   }

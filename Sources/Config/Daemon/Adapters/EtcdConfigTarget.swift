@@ -100,8 +100,8 @@ public struct EtcdConfigTarget: ConfigTarget {
     try await EtcdConfigTarget.translating {
       // Changes from before the watch are not reported. Revision 0 without keys says that some may
       // have been missed.
-      try await client.watch(
-        .prefix(Array(prefix.utf8)), secrets: .hidden, created: { changed(0, []) }
+      try await client.watchKeys(
+        .prefix(Array(prefix.utf8)), created: { changed(0, []) }
       ) { batch in
         // A source with the prefix `/` also watches the program's records. They are not keys of the
         // source.

@@ -118,7 +118,11 @@ extension SchemaEvaluator {
     switch (size, value.content) {
     case (.minLength, .string(let text)), (.maxLength, .string(let text)):
       stepsLeft -= text.utf8.count / 16
-      (count, unit) = (text.unicodeScalars.count, "character")
+      var utf8: String = text
+      // Counting the bytes that begin a code point is several times as fast as decoding them.
+      (count, unit) = (
+        utf8.withUTF8 { $0.reduce(0) { $0 &+ ($1 & 0xc0 == 0x80 ? 0 : 1) } }, "character"
+      )
     case (.minItems, .sequence(let items)), (.maxItems, .sequence(let items)):
       (count, unit) = (items.count, "item")
     case (.minProperties, .map(let members)), (.maxProperties, .map(let members)):

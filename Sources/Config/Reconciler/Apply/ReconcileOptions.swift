@@ -42,6 +42,8 @@ public struct ReconcileOptions: Hashable, Sendable {
   public var staleness: String?
   /// Compares all keys with the commit that the store holds, even if there is no new commit.
   public var looksForDrift = true
+  /// Compiles the next commit on another thread while one is written. The result is the same.
+  package var compilesAhead: Bool = false
   /// The revision that the store's head must have; nil for any.
   var expectedHeadRevision: Int64?
   /// The revisions that the source's keys had when the plan was made that is applied now. If one of

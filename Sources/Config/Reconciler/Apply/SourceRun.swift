@@ -24,6 +24,8 @@ struct SourceRun {
   var report: ReconcileReport
   /// True if a commit is live, and writing the rest of its type marks has failed.
   var hasUnfinishedMarks: Bool = false
+  /// The task that compiles the next commit into the cache, while the current one is written.
+  private var lookahead: Task<Void, Never>?
 
   init(
     _ reconciler: SourceReconciler, _ options: ReconcileOptions, _ reader: StateReader,
@@ -104,6 +106,7 @@ struct SourceRun {
   ) async throws {
     let judge: CommitJudge = makeJudge()
     var rest: ArraySlice<CommitID> = commits[...]
+    defer { lookahead?.cancel() }
     while true {
       if let settings: RolloutSettings = try await gateSettings(before: rest.first) {
         guard try await passGate(&rest, under: settings, finished) else { break }
@@ -122,7 +125,8 @@ struct SourceRun {
       }
       let override = freeze == nil ? nil : options.freezeOverride
       let ready: CommitJudge.Verdict? = catchUp?.commit == commit ? catchUp?.verdict : nil
-      let result = try await settle(facts, by: judge, validated: ready, over: override)
+      let result = try await settle(
+        facts, by: judge, validated: ready, over: override, before: rest.first)
       report.count(result, of: commit)
       finished(facts, result)
     }
@@ -133,9 +137,11 @@ struct SourceRun {
   /// - Parameters:
   ///   - ready: the verdict, if the commit has been validated already.
   ///   - passage: the gate's changes of its records; nil if the source has no rollout settings.
+  ///   - next: the commit that follows, if it is known.
   mutating func settle(
     _ facts: CommitFacts, by judge: CommitJudge, validated ready: CommitJudge.Verdict?,
-    over freeze: CommitRecord.Override?, through passage: GatePassage? = nil
+    over freeze: CommitRecord.Override?, through passage: GatePassage? = nil,
+    before next: CommitID? = nil
   ) async throws -> CommitResult {
     if let rejection = actual.rejections[facts.commit] {
       return try await refuse(facts, [rejection.finding(of: facts.commit)])
@@ -144,11 +150,13 @@ struct SourceRun {
       return try await refuse(facts, known)
     }
     let start = clock.uptime()
+    await lookahead.take()?.value
     let verdict: CommitJudge.Verdict =
       if let ready { ready } else { try await judge.verdict(on: facts, after: actual.head) }
     let judged = clock.uptime()
     report.timings.compile += judged - start
     defer { report.timings.commit += clock.uptime() - judged }
+    if let next, verdict.compilation.keySpace != nil { compileAhead(next) }
     switch try await validate(verdict) {
     case .invalid(let diagnostics, let premises):
       return try await refuse(facts, diagnostics, after: verdict, given: premises)
@@ -158,6 +166,20 @@ struct SourceRun {
       report.prefix = verdict.compilation.settings.prefix
       gate.memory.declared = (facts.commit, verdict.compilation.settings.rollout)
       return .applied(revision: applied.revision, applied.plan)
+    }
+  }
+
+  private mutating func compileAhead(_ commit: CommitID) {
+    // An operator may have rejected a commit because compiling it does harm.
+    guard options.compilesAhead, actual.rejections[commit] == nil,
+      refusalCache.diagnostics(of: commit) == nil
+    else { return }
+    lookahead = Task { [source, cache] in
+      // Only the cache keeps the result. Any error comes up again when the commit is validated.
+      guard let tree: SourceTree = try? await source.tree(of: commit), !Task.isCancelled else {
+        return
+      }
+      _ = compileValues(tree, cache: cache)
     }
   }
 
