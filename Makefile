@@ -17,7 +17,7 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image arm64 installs production upgrade test scenario debian check demo bench soak daemon-history vault-expiry record-costs round-trip file-flags certificates sso forges rollouts rollout-fleet fleet kubernetes failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: setup build release package image arm64 installs production upgrade test scenario debian check demo bench bench-details soak daemon-history vault-expiry record-costs round-trip file-flags certificates sso forges rollouts rollout-fleet fleet kubernetes failures simulate search mutants fuzz coverage readers library api format protos
 .DEFAULT_GOAL := build
 
 setup:
@@ -94,8 +94,15 @@ check:
 demo: build
 	@Scripts/demo.sh
 
-# The console comes last: a slow machine misses its budgets, and that ends the run.
+# The table of Documentation/performance.md. FORMER=BINARY saves the build of the former release; FLAGS=--help lists more.
 bench: setup
+	@Scripts/setup-bench.sh
+	$(RELEASE) --product configsync
+	@Tests/Benchmarks/targets.py $(if $(FORMER),--former $(FORMER)) $(FLAGS)
+
+# The other figures of Documentation/internals/benchmarks.md.
+# The console comes last: a slow machine misses its budgets, and that ends the run.
+bench-details: setup
 	@Scripts/setup-bench.sh
 	$(RELEASE) --product configsync
 	$(RELEASE) --product compile-bench

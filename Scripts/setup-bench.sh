@@ -10,5 +10,9 @@ sudo=""
 command -v strace >/dev/null || $sudo apt-get install -y -qq strace >/dev/null \
   || echo "strace could not be installed: who waits for the disk is not looked at" >&2
 
+# An HTTP/2 server with nothing behind it, as the limit for reads.
+PATH=$PATH:/usr/sbin command -v nghttpd >/dev/null || $sudo apt-get install -y -qq nghttp2-server >/dev/null \
+  || echo "nghttp2-server could not be installed" >&2
+
 Scripts/newest-etcd.sh >/dev/null \
   || echo "the newest etcd could not be downloaded: the comparison is with the one of 'make setup'" >&2

@@ -274,7 +274,7 @@ def start_cluster(folder: str, is_etcd: bool) -> Cluster:
 
 
 def start_reconciler(
-    folder: str, url: str, cluster: Cluster, port: int, log: str
+    folder: str, url: str, cluster: Cluster, port: int, log: str, program: str = PROGRAM
 ) -> subprocess.Popen[bytes]:
     """Starts `configsync run`, which listens for webhooks and writes its log as JSON."""
     secret = os.path.join(folder, "secret")
@@ -291,7 +291,7 @@ def start_reconciler(
         "--log-format": "json",
         "--endpoints": ",".join(f"http://{endpoint}" for endpoint in cluster.endpoints),
     }
-    command = [PROGRAM, "run", *(part for flag in flags.items() for part in flag)]
+    command = [program, "run", *(part for flag in flags.items() for part in flag)]
     with open(log, "w") as output:
         return subprocess.Popen(command, stdout=output, stderr=subprocess.STDOUT)
 
