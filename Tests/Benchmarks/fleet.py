@@ -44,7 +44,9 @@ BARE_BYTES = 1000
 # Ten events with values of this size make a response of about BARE_BYTES.
 VALUE_BYTES = 60
 # Puts in one round, for each load in the form CONNECTIONSxSTREAMS.
-PUTS = {"1x1": 3000, "10x10": 30_000}
+PUTS = {"1x1": 1000, "10x10": 10_000}
+# The disk's speed drifts within seconds, so put rates are compared in more and shorter rounds.
+PUT_ROUNDS_FACTOR = 3
 END_STREAM = ACK = 1
 TIMEOUT_SECONDS = 60
 
@@ -156,7 +158,7 @@ def kept_rates(command: list[str], count: int, rounds: int) -> dict[str, list[fl
         watch(watched.leader(), list(range(count)), stack)
         ratios: dict[str, list[float]] = {shape: [] for shape in PUTS}
         for shape, puts in PUTS.items():
-            for number in range(rounds):
+            for number in range(PUT_ROUNDS_FACTOR * rounds):
                 order = (empty, watched) if number % 2 else (watched, empty)
                 rates = {one: load(one, OPERATIONS["put"], shape, puts, folder) for one in order}
                 ratios[shape].append(rates[watched] / rates[empty])
