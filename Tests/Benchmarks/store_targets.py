@@ -21,7 +21,7 @@ from promise import DELAY_SECONDS, seconds_of_a_put
 ITEM_BYTES = VALUE_BYTES + 40
 STORED_KEYS = 100_000
 # For each number of members: the work, the operation, the load, the keys in a response and the bar.
-ROWS = {
+ROWS: dict[int, list[tuple[str, Operation, str, int, float]]] = {
     1: [
         ("transaction of 100 puts", CONFIGURATION["100 puts"], "10x10", 0, 3),
         ("transaction of 10,000 puts", CONFIGURATION["10,000 puts"], "1x1", 0, 3),
