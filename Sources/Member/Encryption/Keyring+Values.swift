@@ -10,19 +10,32 @@ package import Store
 
 extension Keyring {
   private static let saltBytes = 32
+  private static let nonceBytes: Int = 12
 
   /// Encrypts a value for one version of a key.
   package func encrypt(_ value: [UInt8], for key: Key, _ incarnation: KeyIncarnation) throws
     -> [UInt8]
   {
-    var encrypted = EncryptedValue(
-      incarnation, Keyring.digest(of: value, at: key, by: content.newest))
-    let salt = SymmetricKey(size: .bits256).withUnsafeBytes { Array($0) }
-    let box = try AES.GCM.seal(
-      value, using: content.newest.derived("value", salt: salt),
+    var encrypted = EncryptedValue(incarnation, newDigest(of: value, at: key))
+    let random: [UInt8] = Keyring.randomBytes(count: Keyring.saltBytes + Keyring.nonceBytes)
+    let salt: ArraySlice<UInt8> = random.prefix(Keyring.saltBytes)
+    let box: AES.GCM.SealedBox = try AES.GCM.seal(
+      value, using: newestDerivation.key(for: "value", salt: salt),
+      nonce: AES.GCM.Nonce(data: random.suffix(Keyring.nonceBytes)),
       authenticating: associated(encrypted, key))
-    encrypted.body = salt + Data(box.nonce) + box.ciphertext + box.tag
+    guard let sealed: Data = box.combined else { preconditionFailure("the nonce has 12 bytes") }
+    encrypted.body.reserveCapacity(salt.count + sealed.count)
+    encrypted.body.append(contentsOf: salt)
+    sealed.withUnsafeBytes { encrypted.body.append(contentsOf: $0) }
     return encrypted.encoded
+  }
+
+  /// Returns up to 256 random bytes with one system call. The library makes one for every eight.
+  private static func randomBytes(count: Int) -> [UInt8] {
+    var bytes: [UInt8] = [UInt8](repeating: 0, count: count)
+    let status: Int32 = getentropy(&bytes, count)
+    precondition(status == 0, "the kernel provides random bytes")
+    return bytes
   }
 
   /// Returns the value of an encrypted item.
@@ -33,10 +46,10 @@ extension Keyring {
     if let known: [UInt8] = cachedPlaintext(of: item) { return known }
     guard let encrypted = EncryptedValue(item.value),
       encrypted.incarnation == KeyIncarnation(of: item),
-      let dataKey = dataKey(encrypted.digest.dataKey),
+      let derivation = derivation(from: encrypted.digest.dataKey),
       let value = try? AES.GCM.open(
         .init(combined: encrypted.body.dropFirst(Keyring.saltBytes)),
-        using: dataKey.derived("value", salt: encrypted.body.prefix(Keyring.saltBytes)),
+        using: derivation.key(for: "value", salt: encrypted.body.prefix(Keyring.saltBytes)),
         authenticating: associated(encrypted, item.key))
     else { throw .lost(item.key) }
     let plaintext: [UInt8] = [UInt8](value)
@@ -53,20 +66,26 @@ extension Keyring {
   func digest(of value: [UInt8], at key: Key, like current: KeyValue?) throws(EncryptionError)
     -> ValueDigest
   {
-    guard let current else { return Keyring.digest(of: value, at: key, by: content.newest) }
+    guard let current else { return newDigest(of: value, at: key) }
     // Decrypting proves that the stored digest is genuine.
     _ = try decrypt(current)
-    guard let dataKey = EncryptedValue(current.value).flatMap({ dataKey($0.digest.dataKey) }) else {
-      throw .lost(key)
-    }
-    return Keyring.digest(of: value, at: key, by: dataKey)
+    guard let dataKey: UInt64 = EncryptedValue(current.value)?.digest.dataKey,
+      let derivation: KeyDerivation = derivation(from: dataKey)
+    else { throw .lost(key) }
+    return ValueDigest(dataKey: dataKey, bytes: Keyring.code(of: value, at: key, by: derivation))
+  }
+
+  private func newDigest(of value: [UInt8], at key: Key) -> ValueDigest {
+    ValueDigest(
+      dataKey: content.newest.id, bytes: Keyring.code(of: value, at: key, by: newestDerivation))
   }
 
   /// The digest covers the key, so that a copy of the database does not show which keys have equal values.
-  private static func digest(of value: [UInt8], at key: Key, by dataKey: DataKey) -> ValueDigest {
-    let code = HMAC<SHA256>.authenticationCode(
-      for: value, using: dataKey.derived("digest", salt: key.bytes))
-    return ValueDigest(dataKey: dataKey.id, bytes: code.withUnsafeBytes { Array($0) })
+  private static func code(of value: [UInt8], at key: Key, by derivation: KeyDerivation) -> [UInt8]
+  {
+    HMAC<SHA256>.authenticationCode(
+      for: value, using: derivation.key(for: "digest", salt: key.bytes[...])
+    ).withUnsafeBytes { Array($0) }
   }
 
   private func associated(_ encrypted: EncryptedValue, _ key: Key) -> [UInt8] {

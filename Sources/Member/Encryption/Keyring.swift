@@ -13,11 +13,8 @@ package struct Keyring: Sendable, CustomReflectable {
     var id = UInt64.random(in: 0...UInt64.max)
     var seed = SymmetricKey(size: .bits256).withUnsafeBytes { Data($0) }
 
-    /// Derives a key by HKDF-Expand with SHA-256.
-    func derived(_ purpose: String, salt: some Sequence<UInt8> = []) -> SymmetricKey {
-      HKDF<SHA256>.expand(
-        pseudoRandomKey: seed, info: Array(purpose.utf8) + salt, outputByteCount: 32)
-    }
+    /// The key that encrypts the keyring's content.
+    var keyringKey: SymmetricKey { KeyDerivation(seed: seed).key(for: "keyring") }
   }
 
   struct Content: Codable, Sendable {
@@ -59,14 +56,24 @@ package struct Keyring: Sendable, CustomReflectable {
   package let generation: Int64
   let content: Content
   var cache: PlaintextCache = PlaintextCache()
+  /// The derivation from the newest data key, which every write needs twice.
+  let newestDerivation: KeyDerivation
+
+  init(generation: Int64, content: Content) {
+    self.generation = generation
+    self.content = content
+    newestDerivation = KeyDerivation(seed: content.newest.seed)
+  }
 
   package var customMirror: Mirror { Mirror(self, children: ["generation": generation]) }
   package var dataKeyCount: Int { content.former.count + 1 }
   package var sourcesWithHeldKeys: [String] { content.heldKeys.keys.sorted() }
   package func heldKeys(of source: String) -> [String] { content.heldKeys[source] ?? [] }
 
-  func dataKey(_ id: UInt64) -> DataKey? {
-    id == content.newest.id ? content.newest : content.former.last { $0.id == id }
+  /// Returns the derivation from a data key; nil if the keyring lacks that key.
+  func derivation(from dataKey: UInt64) -> KeyDerivation? {
+    if dataKey == content.newest.id { return newestDerivation }
+    return content.former.last { $0.id == dataKey }.map { KeyDerivation(seed: $0.seed) }
   }
 }
 
@@ -161,7 +168,7 @@ extension Keyring {
   init?(opening stored: StoredKeyring, dataKey: DataKey) {
     guard
       let json: Data = try? AES.GCM.open(
-        .init(combined: Wrapped(stored).content), using: dataKey.derived("keyring"),
+        .init(combined: Wrapped(stored).content), using: dataKey.keyringKey,
         authenticating: Array("\(stored.generation)".utf8)),
       let content: Content = try? JSONDecoder().decode(Content.self, from: json)
     else { return nil }
@@ -207,7 +214,7 @@ extension Keyring {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys
     let box = try AES.GCM.seal(
-      try encoder.encode(content), using: content.newest.derived("keyring"),
+      try encoder.encode(content), using: content.newest.keyringKey,
       authenticating: Array("\(generation)".utf8))
     let wrapped = Wrapped(
       wrappings: wrappings, content: Data(box.nonce) + box.ciphertext + box.tag)

@@ -83,7 +83,14 @@ package struct EncryptedValue: Sendable {
     return writer.bytes
   }
 
-  package var encoded: [UInt8] { header + body + EncryptedValue.mark }
+  package var encoded: [UInt8] {
+    var writer: ByteWriter = ByteWriter(
+      reservingCapacity: EncryptedValue.headerBytes + body.count + EncryptedValue.mark.count)
+    writer.write(raw: header)
+    writer.write(raw: body)
+    writer.write(raw: EncryptedValue.mark)
+    return writer.bytes
+  }
 
   /// Returns true if a value is encrypted, damaged or not.
   package static func isMarked(_ value: [UInt8]) -> Bool {
