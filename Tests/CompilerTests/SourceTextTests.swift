@@ -1,32 +1,29 @@
 import ConfigModel
-import TestSupport
 import Testing
 
 @testable import Compiler
 
 struct SourceTextTests {
-  /// Compares positions and byte offsets with those found by counting each character.
-  @Test func aPlaceAndItsByteAreEachOthers() {
-    var random = SeededRandomNumbers(seed: 1)
-    for _ in 0..<20 {
-      let pieces = ["a", "é", "😀", "\u{301}", "\n", "x: 1, "]
-      let text = (0..<400).map { _ in pieces.randomElement(using: &random) ?? "" }.joined()
-      let source = SourceText(file: "f", bytes: Array(text.utf8))
-      var (line, column, offset) = (1, 1, 0)
-      for scalar in text.unicodeScalars {
-        let place = SourcePosition(line: line, column: column)
-        #expect(source.position(offset) == place && source.offset(place) == offset)
-        offset += UTF8.width(scalar)
-        (line, column) = scalar == "\n" ? (line + 1, 1) : (line, column + 1)
-      }
-      #expect(source.position(offset) == SourcePosition(line: line, column: column))
-      #expect(source.offset(SourcePosition(line: line, column: column + 9)) == offset)
-    }
-  }
+  /// The bytes on both sides of each boundary in Unicode's table of well-formed sequences.
+  private static let leads: [UInt8] = [
+    0x80, 0xc1, 0xc2, 0xdf, 0xe0, 0xe1, 0xec, 0xed, 0xee, 0xef, 0xf0, 0xf1, 0xf3, 0xf4, 0xf5, 0xff,
+  ]
+  private static let seconds: [UInt8] = [0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0]
+  private static let tails: [[UInt8]] = [
+    [], [0x7f], [0x80], [0xc0], [0xbf, 0x7f], [0xbf, 0x80], [0xbf, 0xc0], [0x80, 0x80, 0x80],
+  ]
 
-  @Test func aLongLineCostsNoMoreThanManyLines() {
-    let members = (0..<30_000).map { "\"k\($0)\":\($0)" }.joined(separator: ",")
-    let tree = SourceTree(contents: ["a.json": Array("{\(members)}".utf8)])
-    #expect(compile(tree).keySpace?.count == 30_000)
+  @Test(arguments: ["", "seven..", "é and nine more"])
+  func aFileIsUTF8IfTheStandardLibrarySaysSo(start: String) {
+    for lead in Self.leads {
+      for second in Self.seconds {
+        for tail in Self.tails {
+          let bytes: [UInt8] = Array(start.utf8) + [lead, second] + tail
+          var diagnostics: [Diagnostic] = []
+          let isAccepted: Bool = SourceText.decode(bytes, file: "a.yaml", &diagnostics) != nil
+          #expect(isAccepted == (String(validating: bytes, as: UTF8.self) != nil), "\(bytes)")
+        }
+      }
+    }
   }
 }

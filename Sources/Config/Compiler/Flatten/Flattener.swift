@@ -348,16 +348,27 @@ extension ConfigValue {
   }
 
   /// The value with `${/` for each `$${/`, which is the escape for texts that look like references.
-  var unescaped: ConfigValue {
+  var unescaped: ConfigValue { mayHaveEscape ? unescapedCopy : self }
+
+  private var mayHaveEscape: Bool {
+    switch content {
+    case .string(let text): ReferenceText.isCandidate(text)
+    case .sequence(let items): items.contains { $0.mayHaveEscape }
+    case .map(let members): members.contains { $0.value.mayHaveEscape }
+    case .null, .boolean, .number, .secret: false
+    }
+  }
+
+  private var unescapedCopy: ConfigValue {
     var value = self
     switch content {
     case .string(let text): value.content = .string(ReferenceText.unescaped(text))
-    case .sequence(let items): value.content = .sequence(items.map(\.unescaped))
+    case .sequence(let items): value.content = .sequence(items.map(\.unescapedCopy))
     case .map(let members):
       value.content = .map(
         members.map { member in
           var member = member
-          member.value = member.value.unescaped
+          member.value = member.value.unescapedCopy
           return member
         })
     case .null, .boolean, .number, .secret: break

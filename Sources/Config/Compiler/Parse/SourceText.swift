@@ -124,6 +124,7 @@ struct SourceText {
   /// Returns whether a `%TAG` directive before a place has a `%` escape.
   func hasEscapedDirective(before position: SourcePosition) -> Bool {
     let head = bytes[..<offset(position)]
+    guard head.contains(UInt8(ascii: "%")) else { return false }
     return head.ranges(of: Array("%TAG".utf8)).contains { range in
       let before = head[..<range.lowerBound]
       guard before.isEmpty || SourceText.lineEnds.contains(where: before.hasSuffix) else {
@@ -154,19 +155,20 @@ struct SourceText {
   }
 
   private static func firstInvalidByte(_ bytes: [UInt8]) -> Int? {
-    if String(validating: bytes, as: UTF8.self) != nil { return nil }
-    var offset = 0
-    while offset < bytes.count {
-      let length = validSequence(bytes, at: offset)
-      if length == 0 { return offset }
-      offset += length
+    bytes.withUnsafeBytes { buffer in
+      var next: Int = 0
+      while let offset: Int = buffer.offsetOfNonASCII(from: next) {
+        let length: Int = validSequence(buffer, at: offset)
+        if length == 0 { return offset }
+        next = offset + length
+      }
+      return nil
     }
-    return nil
   }
 
   /// Returns the length of the well-formed UTF-8 sequence at `offset` (Unicode 15, table 3-7), or 0
   /// if there is none.
-  private static func validSequence(_ bytes: [UInt8], at offset: Int) -> Int {
+  private static func validSequence(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> Int {
     let lead = bytes[offset]
     let length: Int
     switch lead {

@@ -1,3 +1,4 @@
+import BinaryCoding
 public import ConfigModel
 
 /// A reader of the marked values of one file. It needs no key: it checks their form and their place.
@@ -81,10 +82,13 @@ struct SecretReader {
   /// Returns true if the text of a sealed value is among the bytes.
   static func hasCiphertext(_ bytes: some Collection<UInt8>) -> Bool {
     guard bytes.count > SealedValue.shortestPayload else { return false }
-    let bytes = Array(bytes)
-    return SourceText.contains(Array(SealedValue.mark.utf8), in: bytes)
-      && !SealedValue.ranges(in: bytes).isEmpty
+    let hasMark: Bool? = bytes.withContiguousStorageIfAvailable {
+      UnsafeRawBufferPointer($0).contains(sequence: sealedMark)
+    }
+    return hasMark != false && !SealedValue.ranges(in: Array(bytes)).isEmpty
   }
+
+  private static let sealedMark: [UInt8] = Array(SealedValue.mark.utf8)
 
   static func unmarked(at span: SourceSpan) -> Diagnostic {
     Diagnostic(

@@ -1,3 +1,4 @@
+import BinaryCoding
 import ConfigModel
 
 /// A pattern for whole paths, with the wildcards of .gitignore: `*.yaml` matches files at the top
@@ -34,6 +35,8 @@ struct Glob: Hashable, Sendable {
 
   let pattern: String
   private let alternatives: [[Token]]
+  /// For each alternative, its longest run of literal characters, which every match contains.
+  private let literals: [[UInt8]]
   /// Number of characters and wildcards in all alternatives together.
   let length: Int
   private let names: Names
@@ -59,6 +62,7 @@ struct Glob: Hashable, Sendable {
     }
     var scalars = Array(text)[...]
     alternatives = try Glob.parse(&scalars, depth: 0).map(Glob.tokens)
+    literals = alternatives.map(Glob.longestLiteral)
     length = alternatives.reduce(0) { $0 + $1.count }
     if !scalars.isEmpty { throw GlobError(description: "unmatched '}'") }
     guard length <= Glob.maximumTokens else {
@@ -68,14 +72,31 @@ struct Glob: Hashable, Sendable {
   }
 
   func matches(_ path: String) -> Bool {
-    // Compare both ends first: most paths already differ there.
+    // Compare the literal parts first: most paths already differ there.
     let scalars = path.unicodeScalars
-    let possible = alternatives.filter {
-      Glob.beginsAlike($0, scalars) && Glob.beginsAlike($0.reversed(), scalars.reversed())
+    var bytes: String = path
+    let possible: [Int] = alternatives.indices.filter { index in
+      bytes.withUTF8 { UnsafeRawBufferPointer($0).contains(sequence: literals[index]) }
+        && Glob.beginsAlike(alternatives[index], scalars)
+        && Glob.beginsAlike(alternatives[index].reversed(), scalars.reversed())
     }
     guard !possible.isEmpty else { return false }
     let text = Array(scalars)
-    return possible.contains { Glob.matches($0, text, hiding: names == .files ? "." : nil) }
+    return possible.contains {
+      Glob.matches(alternatives[$0], text, hiding: names == .files ? "." : nil)
+    }
+  }
+
+  private static func longestLiteral(in tokens: [Token]) -> [UInt8] {
+    var runs: [[UInt8]] = [[]]
+    for token in tokens {
+      if case .literal(let scalar) = token {
+        runs[runs.count - 1] += scalar.utf8
+      } else {
+        runs.append([])
+      }
+    }
+    return runs.max { $0.count < $1.count } ?? []
   }
 
   /// The literal start of the pattern, with a leading slash, up to the first wildcard, brace or
