@@ -40,9 +40,8 @@ private final class Connection: HTTP2SessionDelegate {
   func sentFrame(stream: Int32, endsStream: Bool) {}
   func pinged() {}
   func closed(stream: Int32) { readers[stream] = nil }
-  func provide(
-    stream: Int32, into target: UnsafeMutablePointer<UInt8>, capacity: Int
-  ) -> HTTP2Provided { .wait }
+  func provide(stream: Int32, capacity: Int) -> HTTP2Provided { .wait }
+  func move(count: Int, of stream: Int32, to output: inout ByteBuffer) -> Bool { false }
 }
 
 func fuzzHTTP2(_ bytes: [UInt8]) {
@@ -53,7 +52,7 @@ func fuzzHTTP2(_ bytes: [UInt8]) {
   for part in [preface, bytes] {
     do {
       try part.withUnsafeBytes { try session.receive($0) }
-      while try session.nextOutput() != nil {}
+      while try session.takeOutput() != nil {}
     } catch {
       return
     }

@@ -22,11 +22,13 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   private(set) var client: ClientConnection?
   var session: HTTP2Session?
   var context: ChannelHandlerContext?
-  var streams: [Int32: GRPCStream] = [:]
+  var streams: StreamTable = StreamTable()
   private var lastPath = LastPath()
+  /// The method of the last call, which the next one usually has, too.
+  private var lastMethod: (path: String, method: GRPCMethod)?
   private var isFlushScheduled = false
-  /// Bytes of the last output, for which the next one reserves memory.
-  private var lastOutputBytes = 4096
+  /// True within `channelRead`, whose output `channelReadComplete` flushes.
+  private var isReading: Bool = false
   /// Streams of unary calls that began in the current read.
   private var begun: [Int32] = []
   var held: HeldCalls?
@@ -74,7 +76,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
     isGoingAway = true
     session?.goAway(NGHTTP2_NO_ERROR, "the server is shutting down")
     // A streaming call may last for ever, so it is ended. Unary calls still get their answers.
-    for call in streams.values where call.isStreaming {
+    for call in streams.all where call.isStreaming {
       finish(call, GRPCStatus(.unavailable, "etcdserver: server stopped"))
     }
     flush()
@@ -83,6 +85,8 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let buffer = unwrapInboundIn(data)
     heardAt = .now()
+    isReading = true
+    defer { isReading = false }
     services.traffic.receive(buffer.readableBytes)
     do {
       try buffer.withUnsafeReadableBytes { try session?.receive($0) }
@@ -103,8 +107,8 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   func channelWritabilityChanged(context: ChannelHandlerContext) { flush() }
 
   func channelInactive(context: ChannelHandlerContext) {
-    let open = streams.values
-    (streams, self.context) = ([:], nil)
+    let open = streams.all
+    (streams, self.context) = (StreamTable(), nil)
     share.giveBack()
     startBarrier()
     for stream in open { stream.end(GRPCStatus(.cancelled, "the connection is closed")) }
@@ -119,30 +123,20 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
 
   func flush() {
     guard let context, let session, context.channel.isWritable else { return }
-    var output = ByteBuffer()
-    func write() {
-      if output.readableBytes == 0 { return }
-      lastOutputBytes = output.readableBytes
-      context.writeAndFlush(wrapOutboundOut(output), promise: nil)
-      output = ByteBuffer()
-    }
     do {
-      while context.channel.isWritable, let bytes = try session.nextOutput() {
-        if output.capacity == 0 { output.reserveCapacity(lastOutputBytes) }
-        output.writeBytes(bytes)
-        services.traffic.send(bytes.count)
-        if output.readableBytes > limits.streamBufferBytes { write() }
+      while context.channel.isWritable, let output: ByteBuffer = try session.takeOutput() {
+        services.traffic.send(output.readableBytes)
+        context.writeAndFlush(wrapOutboundOut(output), promise: nil)
       }
     } catch {
       return context.close(promise: nil)
     }
-    write()
     if session.isDone { context.close(promise: nil) }
   }
 
   /// Schedules one flush for all answers of this turn of the event loop.
   func scheduleFlush() {
-    guard !isFlushScheduled, let context else { return }
+    guard !isFlushScheduled, !isReading, let context else { return }
     isFlushScheduled = true
     let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
     context.eventLoop.execute {
@@ -166,7 +160,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   func began(stream: Int32) {
     // If an earlier frame of the same read has closed the connection, later frames begin no call.
     guard context != nil else { return }
-    streams[stream] = streams[stream] ?? GRPCStream(id: stream)
+    streams.open(id: stream)
     headerBlock.removeAll()
   }
 
@@ -184,7 +178,7 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   func receivedHeaders(stream: Int32) {
     guard let call = streams[stream], call.method == nil, call.status == nil else { return }
     guard call.isGRPC, call.plain == nil else { return beginPlainRequest(call) }
-    switch services.method(at: call.path) {
+    switch method(at: call.path) {
     case .failure(let status): finish(call, status)
     case .success(let method):
       call.method = method
@@ -195,6 +189,13 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
       case .unary: begun.append(stream)
       }
     }
+  }
+
+  private func method(at path: String) -> Result<GRPCMethod, GRPCStatus> {
+    if let lastMethod, lastMethod.path == path { return .success(lastMethod.method) }
+    let found: Result<GRPCMethod, GRPCStatus> = services.method(at: path)
+    if case .success(let method) = found { lastMethod = (path, method) }
+    return found
   }
 
   func received(data: UnsafeBufferPointer<UInt8>, stream: Int32) {
@@ -239,8 +240,9 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   }
 
   func ended(stream: Int32) {
-    streams[stream]?.hasEnded = true
-    guard let call = streams[stream], call.status == nil else { return }
+    guard let call: GRPCStream = streams[stream] else { return }
+    call.hasEnded = true
+    guard call.status == nil else { return }
     call.requests?.finish()
     call.endPatience()
     guard call.plain == nil else { return startPlainRequest(call) }
@@ -267,18 +269,15 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
   }
 
   func closed(stream: Int32) {
-    guard let call = streams.removeValue(forKey: stream) else { return }
+    guard let call = streams.remove(id: stream) else { return }
     dropRequest(of: call)
     call.end(GRPCStatus(.cancelled, "the client disconnected"))
   }
 
-  func provide(
-    stream: Int32, into target: UnsafeMutablePointer<UInt8>, capacity: Int
-  ) -> HTTP2Provided {
+  func provide(stream: Int32, capacity: Int) -> HTTP2Provided {
     guard let call = streams[stream] else { return .wait }
-    let count = call.take(into: target, capacity: capacity)
-    if call.outputBytes < limits.streamBufferBytes { call.resumeWriters() }
-    if call.outputBytes == 0, let status = call.status {
+    let count: Int = min(capacity, call.outputBytes)
+    if count == call.outputBytes, let status = call.status {
       return call.plain == nil ? .last(count, trailers: GRPCFields.trailers(status)) : .end(count)
     }
     if count == 0 {
@@ -286,6 +285,13 @@ final class GRPCConnection: ChannelInboundHandler, HTTP2SessionDelegate {
       return .wait
     }
     return .bytes(count)
+  }
+
+  func move(count: Int, of stream: Int32, to output: inout ByteBuffer) -> Bool {
+    guard let call: GRPCStream = streams[stream] else { return false }
+    call.move(count: count, to: &output)
+    if call.outputBytes < limits.streamBufferBytes { call.resumeWriters() }
+    return true
   }
 
   // MARK: - Calls

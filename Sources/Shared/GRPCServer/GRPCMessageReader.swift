@@ -42,6 +42,12 @@ struct GRPCMessageReader {
         .internalError, "grpc: Decompressor is not installed for grpc-encoding \"\(encoding)\"")
     }
     guard buffer.count - start >= prefix + length else { return nil }
+    if !isCompressed, buffer.count == prefix + length {
+      // The buffer has this message alone, as for every unary call, so it needs no copy.
+      buffer.removeFirst(prefix)
+      defer { buffer = [] }
+      return (buffer, prefix + length)
+    }
     defer {
       start += prefix + length
       if start == buffer.count {
@@ -54,7 +60,19 @@ struct GRPCMessageReader {
     return (isCompressed ? try gunzip(bytes, limit: limit) : Array(bytes), prefix + length)
   }
 
-  static func frame(_ message: [UInt8]) -> [UInt8] { frame([message]) }
+  /// Returns a message with its prefix, uncompressed.
+  static func frame(_ message: [UInt8]) -> [UInt8] {
+    let size: Int = prefixBytes + message.count
+    return [UInt8](unsafeUninitializedCapacity: size) { target, initialized in
+      let raw: UnsafeMutableRawBufferPointer = UnsafeMutableRawBufferPointer(target)
+      raw[0] = 0
+      raw.storeBytes(of: UInt32(message.count).bigEndian, toByteOffset: 1, as: UInt32.self)
+      message.withUnsafeBytes {
+        UnsafeMutableRawBufferPointer(rebasing: raw[prefixBytes...]).copyMemory(from: $0)
+      }
+      initialized = size
+    }
+  }
 
   /// Returns the prefix of a message that is not compressed.
   static func prefix(of message: [UInt8]) -> [UInt8] {

@@ -39,6 +39,7 @@ final class GRPCStream {
   init(id: Int32) { self.id = id }
 
   func append(_ bytes: [UInt8]) {
+    guard !bytes.isEmpty else { return }
     output.append(bytes[...])
     outputBytes += bytes.count
   }
@@ -55,23 +56,23 @@ final class GRPCStream {
     append(message)
   }
 
-  /// Moves output into `target`, as much as fits, and returns the number of bytes.
-  func take(into target: UnsafeMutablePointer<UInt8>, capacity: Int) -> Int {
-    var copied = 0
-    while copied < capacity, let first = output.first {
-      let count = min(capacity - copied, first.count)
-      first.prefix(count).withUnsafeBufferPointer {
-        if let base = $0.baseAddress { (target + copied).update(from: base, count: count) }
-      }
-      copied += count
-      if count == first.count {
+  /// Moves the next bytes of the output to `target`.
+  ///
+  /// - Precondition: `count` is at most `outputBytes`.
+  func move(count: Int, to target: inout ByteBuffer) {
+    precondition(count <= outputBytes, "a frame is longer than its stream's output")
+    var missing: Int = count
+    while missing > 0 {
+      let first: ArraySlice<UInt8> = output[0]
+      let moved: Int = first.prefix(missing).withUnsafeBytes { target.writeBytes($0) }
+      missing -= moved
+      if moved == first.count {
         output.removeFirst()
       } else {
-        output[0] = first.dropFirst(count)
+        output[0] = first.dropFirst(moved)
       }
     }
-    outputBytes -= copied
-    return copied
+    outputBytes -= count
   }
 
   /// Stores a header field if the server uses it. Returns false if the fields of the request
@@ -82,14 +83,12 @@ final class GRPCStream {
   ) -> Bool {
     headerBytes += name.count + value.count
     guard headerBytes <= limit else { return false }
-    if HeaderField.path.matches(name) {
-      path = lastPath.text(of: value)
-    } else if HeaderField.contentType.matches(name) {
-      isGRPC = value.starts(with: "application/grpc".utf8)
-    } else if HeaderField.userAgent.matches(name) {
-      isFromGo = value.starts(with: "grpc-go/".utf8)
-    } else if let field = HeaderField.metadata(named: name) {
-      metadata[field.name] = String(decoding: value, as: UTF8.self)
+    switch HeaderField(name: name) {
+    case .path: path = lastPath.text(of: value)
+    case .contentType: isGRPC = value.starts(withLiteral: "application/grpc")
+    case .userAgent: isFromGo = value.starts(withLiteral: "grpc-go/")
+    case .metadata(let name): metadata[name] = String(decoding: value, as: UTF8.self)
+    case nil: break
     }
     return true
   }

@@ -1,4 +1,5 @@
 import CNGHTTP2
+import NIOCore
 
 /// The connection's functions that an HTTP/2 session calls.
 protocol HTTP2SessionDelegate: AnyObject {
@@ -12,11 +13,11 @@ protocol HTTP2SessionDelegate: AnyObject {
   /// Handles a PING of the client.
   func pinged()
   func closed(stream: Int32)
-  /// Copies response data into `target`. After `.wait`, the session asks again only once `resume`
-  /// was called.
-  func provide(
-    stream: Int32, into target: UnsafeMutablePointer<UInt8>, capacity: Int
-  ) -> HTTP2Provided
+  /// Returns the length of the next DATA frame. After `.wait`, the session asks again only once
+  /// `resume` was called.
+  func provide(stream: Int32, capacity: Int) -> HTTP2Provided
+  /// Moves the bytes that `provide` has announced to `output`. Returns false if the stream is gone.
+  func move(count: Int, of stream: Int32, to output: inout ByteBuffer) -> Bool
 }
 
 enum HTTP2Provided {
@@ -74,12 +75,21 @@ final class HTTP2Session {
   private static let resetBurst: UInt64 = 2_000
   private static let resetsPerSecond: UInt64 = 500
 
+  private static let frameHeaderBytes: Int = 9
+
   private var session: OpaquePointer?
+  /// The frames that `takeOutput` is collecting.
+  private var output: ByteBuffer = ByteBuffer()
+  /// Bytes of the last output, for which the next one reserves memory.
+  private var lastOutputBytes: Int = 4096
+  /// Bytes of output above which no further frame is added.
+  private let outputLimit: Int
   /// The connection, which owns this session and so outlives it.
   private unowned let delegate: any HTTP2SessionDelegate
 
   init(limits: GRPCLimits, delegate: some HTTP2SessionDelegate) throws {
     self.delegate = delegate
+    outputLimit = limits.streamBufferBytes
     var callbacks: OpaquePointer?
     var option: OpaquePointer?
     guard nghttp2_session_callbacks_new(&callbacks) == 0, nghttp2_option_new(&option) == 0 else {
@@ -98,6 +108,7 @@ final class HTTP2Session {
     // nghttp2 keeps closed streams for priorities, which gRPC does not use.
     nghttp2_option_set_no_closed_streams(option, 1)
     HTTP2Session.setCallbacks(callbacks)
+    HTTP2Session.setSendCallbacks(callbacks)
     let own = Unmanaged.passUnretained(self).toOpaque()
     try check(nghttp2_session_server_new2(&session, callbacks, own, option))
     let settings = [
@@ -135,12 +146,35 @@ final class HTTP2Session {
     if taken < 0 { throw HTTP2Error(code: Int32(taken)) }
   }
 
-  /// Returns the next bytes to write, valid until the next call; nil if there are none.
-  func nextOutput() throws -> UnsafeBufferPointer<UInt8>? {
-    var pointer: UnsafePointer<UInt8>?
-    let count = nghttp2_session_mem_send(session, &pointer)
-    if count < 0 { throw HTTP2Error(code: Int32(count)) }
-    return count == 0 ? nil : UnsafeBufferPointer(start: pointer, count: count)
+  /// Returns the next frames to write, which exceed `streamBufferBytes` by at most one frame; nil if
+  /// there are none.
+  func takeOutput() throws -> ByteBuffer? {
+    while output.readableBytes <= outputLimit {
+      var pointer: UnsafePointer<UInt8>?
+      // DATA frames are not returned here: nghttp2 passes them to `appendDataFrame`.
+      let count: Int = nghttp2_session_mem_send(session, &pointer)
+      if count < 0 { throw HTTP2Error(code: Int32(count)) }
+      if count == 0 { break }
+      append(bytes: UnsafeRawBufferPointer(start: pointer, count: count))
+    }
+    guard output.readableBytes > 0 else { return nil }
+    lastOutputBytes = output.readableBytes
+    defer { output = ByteBuffer() }
+    return output
+  }
+
+  private func append(bytes: UnsafeRawBufferPointer) {
+    if output.capacity == 0 { output.reserveCapacity(lastOutputBytes) }
+    output.writeBytes(bytes)
+  }
+
+  /// Appends a DATA frame, whose payload comes straight from its stream, and returns nghttp2's code.
+  private func appendDataFrame(header: UnsafePointer<UInt8>, count: Int, stream: Int32) -> Int32 {
+    append(bytes: UnsafeRawBufferPointer(start: header, count: HTTP2Session.frameHeaderBytes))
+    guard delegate.move(count: count, of: stream, to: &output) else {
+      return NGHTTP2_ERR_CALLBACK_FAILURE.rawValue
+    }
+    return output.readableBytes > outputLimit ? NGHTTP2_ERR_PAUSE.rawValue : 0
   }
 
   /// True if the session has nothing left to read or write, and the connection may be closed.
@@ -152,10 +186,10 @@ final class HTTP2Session {
   /// otherwise the headers end the stream.
   func respond(stream: Int32, headers: HTTP2Fields, withData: Bool) {
     var provider = nghttp2_data_provider()
-    provider.read_callback = { _, stream, target, capacity, flags, _, context in
-      guard let context, let target, let flags else { return 0 }
+    provider.read_callback = { _, stream, _, capacity, flags, _, context in
+      guard let context, let flags else { return 0 }
       let session = Unmanaged<HTTP2Session>.fromOpaque(context).takeUnretainedValue()
-      return session.provide(stream, into: target, capacity: capacity, flags: flags)
+      return session.provide(stream, capacity: capacity, flags: flags)
     }
     // nghttp2 copies the fields, so they need not outlive this call.
     let code = withUnsafePointer(to: &provider) {
@@ -183,10 +217,10 @@ final class HTTP2Session {
   }
 
   private func provide(
-    _ stream: Int32, into target: UnsafeMutablePointer<UInt8>, capacity: Int,
-    flags: UnsafeMutablePointer<UInt32>
+    _ stream: Int32, capacity: Int, flags: UnsafeMutablePointer<UInt32>
   ) -> Int {
-    switch delegate.provide(stream: stream, into: target, capacity: capacity) {
+    flags.pointee |= NGHTTP2_DATA_FLAG_NO_COPY.rawValue
+    switch delegate.provide(stream: stream, capacity: capacity) {
     case .bytes(let count): return count
     case .wait: return Int(NGHTTP2_ERR_DEFERRED.rawValue)
     case .end(let count):
@@ -236,6 +270,15 @@ final class HTTP2Session {
       let endsStream = UInt32(header.flags) & NGHTTP2_FLAG_END_STREAM.rawValue != 0
       if endsStream, isHeaders || isData { delegate.ended(stream: header.stream_id) }
       return 0
+    }
+  }
+
+  private static func setSendCallbacks(_ callbacks: OpaquePointer?) {
+    nghttp2_session_callbacks_set_send_data_callback(callbacks) {
+      _, frame, header, count, _, context in
+      guard let frame, let header, let context else { return NGHTTP2_ERR_CALLBACK_FAILURE.rawValue }
+      return Unmanaged<HTTP2Session>.fromOpaque(context).takeUnretainedValue()
+        .appendDataFrame(header: header, count: count, stream: frame.pointee.hd.stream_id)
     }
     nghttp2_session_callbacks_set_on_frame_send_callback(callbacks) { _, frame, context in
       guard let header = frame?.pointee.hd, let context else { return 0 }

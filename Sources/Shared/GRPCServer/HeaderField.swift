@@ -1,31 +1,39 @@
+import Glibc
+
 /// A header field of a call that the server uses. Every call brings others, which are dropped.
-struct HeaderField: Sendable {
-  /// The name in lower case.
-  let name: String
-  private let bytes: [UInt8]
+enum HeaderField: Equatable {
+  case path
+  case contentType
+  case userAgent
+  /// A field of the call's metadata.
+  case metadata(name: String)
 
-  private init(_ name: String) { (self.name, bytes) = (name, Array(name.utf8)) }
-
-  static let path = HeaderField(":path")
-  static let contentType = HeaderField("content-type")
-  static let userAgent = HeaderField("user-agent")
-  /// The fields that a call's metadata has.
-  private static let metadata = [
-    "grpc-encoding", "grpc-timeout", "token", "authorization", "hasleader", "configsync-secrets",
-    "configsync-detail", "configsync-progress", "configsync-stale",
-  ].map(HeaderField.init)
-
-  /// Returns the field of the metadata with a name; nil if the server does not use it.
-  static func metadata(named name: UnsafeBufferPointer<UInt8>) -> HeaderField? {
-    metadata.first { $0.matches(name) }
+  /// Classifies a name in lower case; nil if the server does not use it.
+  init?(name: UnsafeBufferPointer<UInt8>) {
+    switch name {
+    case ":path": self = .path
+    case "content-type": self = .contentType
+    case "user-agent": self = .userAgent
+    case "grpc-encoding", "grpc-timeout", "token", "authorization", "hasleader",
+      "configsync-secrets", "configsync-detail", "configsync-progress", "configsync-stale":
+      self = .metadata(name: String(decoding: name, as: UTF8.self))
+    default: return nil
+    }
   }
+}
 
-  func matches(_ name: UnsafeBufferPointer<UInt8>) -> Bool { HeaderField.equal(bytes, name) }
+/// Matches bytes against a literal. Once inlined, a mismatch of the length costs one comparison.
+@inline(__always)
+private func ~= (literal: StaticString, bytes: UnsafeBufferPointer<UInt8>) -> Bool {
+  bytes.count == literal.utf8CodeUnitCount && bytes.starts(withLiteral: literal)
+}
 
-  /// Returns true if the bytes are the same. Each call is asked about a few names, so this compares the
-  /// lengths first.
-  static func equal(_ known: [UInt8], _ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
-    known.count == bytes.count && known.withUnsafeBufferPointer { $0.elementsEqual(bytes) }
+extension UnsafeBufferPointer<UInt8> {
+  /// Returns true if the bytes begin with a literal, which must have at least two characters.
+  @inline(__always)
+  func starts(withLiteral literal: StaticString) -> Bool {
+    guard let baseAddress, count >= literal.utf8CodeUnitCount else { return false }
+    return memcmp(baseAddress, literal.utf8Start, literal.utf8CodeUnitCount) == 0
   }
 }
 
@@ -35,7 +43,8 @@ struct LastPath {
   private var text = ""
 
   mutating func text(of value: UnsafeBufferPointer<UInt8>) -> String {
-    if !HeaderField.equal(bytes, value) {
+    guard let start: UnsafePointer<UInt8> = value.baseAddress, !value.isEmpty else { return "" }
+    if bytes.count != value.count || memcmp(bytes, start, value.count) != 0 {
       bytes = Array(value)
       text = String(decoding: value, as: UTF8.self)
     }

@@ -1,3 +1,4 @@
+import NIOCore
 import NIOHTTP1
 
 /// An HTTP/2 request that is not a gRPC call, while it is received and answered.
@@ -13,18 +14,23 @@ struct HeaderBlock {
   /// Fields of one request. A request with more is malformed.
   private static let maxFields: Int = 256
 
-  private var bytes: [UInt8] = []
+  private var bytes: ByteBuffer = ByteBuffer()
   private var lengths: [(name: Int, value: Int)] = []
 
   mutating func removeAll() {
-    bytes.removeAll(keepingCapacity: true)
+    bytes.clear()
     lengths.removeAll(keepingCapacity: true)
   }
 
   mutating func append(name: UnsafeBufferPointer<UInt8>, value: UnsafeBufferPointer<UInt8>) {
     guard lengths.count <= HeaderBlock.maxFields else { return }
-    bytes.append(contentsOf: name)
-    bytes.append(contentsOf: value)
+    let size: Int = name.count + value.count
+    bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: size) { target in
+      target.copyMemory(from: UnsafeRawBufferPointer(name))
+      UnsafeMutableRawBufferPointer(rebasing: target[name.count...])
+        .copyMemory(from: UnsafeRawBufferPointer(value))
+      return size
+    }
     lengths.append((name.count, value.count))
   }
 
@@ -32,11 +38,11 @@ struct HeaderBlock {
   /// sections 8.2 and 8.3). The session doesn't check them.
   func requestHead() -> HTTPRequestHead? {
     guard lengths.count <= HeaderBlock.maxFields,
-      !bytes.contains(where: { $0 < 0x20 && $0 != 0x09 })
+      !bytes.readableBytesView.contains(where: { $0 < 0x20 && $0 != 0x09 })
     else { return nil }
     var fields: HTTPHeaders = HTTPHeaders()
     var pseudo: [String: String] = [:]
-    var rest: ArraySlice<UInt8> = bytes[...]
+    var rest: ByteBufferView = bytes.readableBytesView
     for length in lengths {
       let name: String = String(decoding: rest.prefix(length.name), as: UTF8.self)
       rest = rest.dropFirst(length.name)

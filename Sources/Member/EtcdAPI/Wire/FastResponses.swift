@@ -30,18 +30,24 @@ package struct ResponseHeader: Sendable {
 
   /// The bytes of etcd's `ResponseHeader`.
   package var encoded: [UInt8] {
-    var bytes: [UInt8] = []
-    bytes.reserveCapacity(44)
-    func append(_ tag: UInt8, _ number: UInt64) {
-      guard number != 0 else { return }
-      bytes.append(tag)
-      bytes.append(number: number)
+    // Each of the four fields has a tag and up to ten bytes.
+    [UInt8](unsafeUninitializedCapacity: 44) { bytes, count in
+      func append(tag: UInt8, number: UInt64) {
+        guard number != 0 else { return }
+        bytes[count] = tag
+        count += 1
+        var rest: UInt64 = number
+        while rest != 0 {
+          bytes[count] = UInt8(truncatingIfNeeded: rest) & 0x7f | (rest < 0x80 ? 0 : 0x80)
+          count += 1
+          rest >>= 7
+        }
+      }
+      append(tag: 0x08, number: clusterID)
+      append(tag: 0x10, number: memberID)
+      append(tag: 0x18, number: UInt64(bitPattern: revision))
+      append(tag: 0x20, number: term)
     }
-    append(0x08, clusterID)
-    append(0x10, memberID)
-    append(0x18, UInt64(bitPattern: revision))
-    append(0x20, term)
-    return bytes
   }
 }
 
