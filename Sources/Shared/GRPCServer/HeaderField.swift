@@ -14,7 +14,7 @@ enum HeaderField: Equatable {
     case ":path": self = .path
     case "content-type": self = .contentType
     case "user-agent": self = .userAgent
-    case "grpc-encoding", "grpc-timeout", "token", "authorization", "hasleader",
+    case "grpc-encoding", "grpc-timeout", "token", "authorization", "hasleader", "flagd-selector",
       "configsync-secrets", "configsync-detail", "configsync-progress", "configsync-stale":
       self = .metadata(name: String(decoding: name, as: UTF8.self))
     default: return nil

@@ -46,18 +46,22 @@ sed -i 's/Variant: "on"/Variant: maybe/' production/flags/shop.yaml
 says 1 "has no variant 'maybe'" configsync validate
 change configsync.yaml '/flags/s/}/, checkFlags: false}/'
 says 1 "has no variant 'maybe'" rollout /production/
-fetch() { # SELECTOR
-  "$(python_of consumers)" - "127.0.0.1:${ports[2]}" "$1" <<'END'
+fetch() { # SELECTOR [SELECTOR IN THE HEADER]
+  "$(python_of consumers)" - "127.0.0.1:${ports[2]}" "$@" <<'END'
 import sys, grpc
 from openfeature.schemas.protobuf.flagd.sync.v1 import sync_pb2, sync_pb2_grpc
 stub = sync_pb2_grpc.FlagSyncServiceStub(grpc.insecure_channel(sys.argv[1]))
-print(stub.FetchAllFlags(sync_pb2.FetchAllFlagsRequest(selector=sys.argv[2])).flag_configuration)
+request = sync_pb2.FetchAllFlagsRequest(selector=sys.argv[2])
+headers = [("flagd-selector", selector) for selector in sys.argv[3:]]
+print(stub.FetchAllFlags(request, metadata=headers).flag_configuration)
 END
 }
 says 0 '"defaultVariant":"on"' fetch shop
 says 1 NOT_FOUND fetch other
 says 1 INVALID_ARGUMENT fetch set=app
 says 0 '{"flags":{}}' fetch flagSetId=typo
+says 0 '{"flags":{}}' fetch '' flagSetId=typo
+says 0 '"defaultVariant":"on"' fetch other shop
 logs flags "selector matches no flag"
 ends flags 0 TERM
 sed -i 's/ENABLED/enabled/' production/flags/shop.yaml
