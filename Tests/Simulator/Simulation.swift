@@ -308,6 +308,7 @@ private struct Run {
     }
     if let problem = reconciler?.verdict(truth) { world.fail(problem) }
     if let problem = world.differences { world.fail(problem) }
+    if let problem: String = TailCorruption(world: world).verdict() { world.fail(problem) }
   }
 
   func result() -> SimulationResult {

@@ -26,6 +26,7 @@ struct SimulationTests {
   @Test func faultsCanBeSwitchedOffAndEventsLimited() async throws {
     let calm = try await run(3, without: Set(Fault.allCases))
     #expect(calm.failure == nil)
+    #expect(calm.coverage["corrupt log tails", default: 0] > 0)
     #expect(calm.coverage["crashes"] ?? 0 <= 7, "members end with the world, and never before")
     #expect(try await run(3, events: 100).events == 100)
   }

@@ -121,6 +121,24 @@ final class SimulatedDisk: @unchecked Sendable {
     injected += 1
   }
 
+  /// Returns a disk with the durable content of this one, in which a bit of the log's last used byte
+  /// is flipped.
+  func copyWithCorruptTail() -> SimulatedDisk {
+    let copy: SimulatedDisk = SimulatedDisk(random: random)
+    let newest: String? = durableFiles.keys.filter { $0.hasSuffix(".log") }.max()
+    for (name, original) in durableFiles {
+      let node: Node = Node()
+      node.durable = original.durable
+      if name == newest, let last: Int = node.durable.lastIndex(where: { $0 != 0 }) {
+        node.durable[last] ^= 1
+      }
+      node.current = node.durable
+      copy.files[name] = node
+    }
+    copy.durableFiles = copy.files
+    return copy
+  }
+
   private static func put(_ bytes: [UInt8], at offset: Int, into content: inout [UInt8]) {
     let end = offset + bytes.count
     if content.count < end { content += [UInt8](repeating: 0, count: end - content.count) }
