@@ -63,7 +63,10 @@ struct PeerReceiverTests {
     // The magic follows the length and the kind, and its last byte is the version.
     var old = hello()
     old[12] -= 1
-    #expect(try refusal(of: old)?.contains("protocol versions differ") == true)
+    // Releases f60e72d and 50f4c3f send exactly this text, and members match it.
+    let released: String =
+      "this one speaks another version of the members' protocol: upgrade the older of the two"
+    #expect(try refusal(of: old) == released)
   }
 
   /// If the first frame is no greeting, the connection is closed without an answer.

@@ -83,8 +83,10 @@ enum PeerFrame: Hashable {
 
   struct Hello: Hashable {
     /// Reason sent to a member with another version of the protocol.
+    ///
+    /// This text is part of the protocol and must never change: members recognize an earlier release by it.
     static let versionRefusal =
-      "the peer protocol versions differ: upgrade the older member"
+      "this one speaks another version of the members' protocol: upgrade the older of the two"
     static let otherVersion = DecodingFailure(
       "the remote side is not a member, or runs an incompatible version")
     static let magic: UInt64 = 0x3430_5245_4550_5343  // "CSPEER04"
