@@ -160,7 +160,8 @@ struct ConfigSync: AsyncParsableCommand {
   }
 
   private static func run(arguments: [String]) async throws {
-    var command: any ParsableCommand = try parseAsRoot(arguments)
+    // In a debug build, the synchronous variant first inspects the flags of every command.
+    var command: any ParsableCommand = try await asyncParseAsRoot(arguments)
     // `help` must work even if a `CONFIGSYNC_…` variable is invalid.
     if type(of: command).configuration.commandName != "help" { try EnvironmentProblems.check() }
     try SecretArguments(arguments).checkWrittenPaths {

@@ -10,7 +10,7 @@ import Records
 extension BootstrapCommand {
   struct Finish: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
-      abstract: "Enable permissions once the members are running.",
+      commandName: "finish", abstract: "Enable permissions once the members are running.",
       discussion: """
         Waits for the members, creates the users and roles, enables permissions, and waits until \
         the first commit is live. Until then, the cluster accepts only the certificates in --dir. \

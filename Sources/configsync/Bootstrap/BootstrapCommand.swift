@@ -38,6 +38,7 @@ struct BootstrapCommand: AsyncParsableCommand {
 
   struct Generate: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
+      commandName: "generate",
       abstract: "Write each host's certificates, keys and settings, and your context.",
       discussion: """
         Run it in a clone of the repository. It writes one install script for each host, and adds \

@@ -8,6 +8,7 @@ struct AlarmCommand: AsyncParsableCommand {
 
   struct Disarm: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "disarm",
       abstract: "Clear the NOSPACE alarm so that the cluster accepts writes again.",
       discussion: """
         Free up space or raise the quota first: a member that still exceeds its quota raises the \

@@ -5,7 +5,7 @@ import Server
 extension AuthCommand {
   struct Audit: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print a member's audit log and verify its integrity.",
+      commandName: "audit", abstract: "Print a member's audit log and verify its integrity.",
       discussion: """
         Each member logs administrative and denied requests to its --audit-log file. Each line \
         contains the hash of the previous line. Store the hash of the latest line elsewhere: it is \

@@ -25,7 +25,7 @@ struct AuthCommand: AsyncParsableCommand {
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show whether permissions are enabled.",
+      commandName: "status", abstract: "Show whether permissions are enabled.",
       discussion: """
         Example:
           configsync auth status --user root
@@ -55,7 +55,7 @@ struct AuthCommand: AsyncParsableCommand {
 
   struct Enable: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Enable authentication and permissions.",
+      commandName: "enable", abstract: "Enable authentication and permissions.",
       discussion: """
         Example:
           configsync auth enable
@@ -71,7 +71,7 @@ struct AuthCommand: AsyncParsableCommand {
 
   struct Disable: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Disable permissions, giving all clients full access.",
+      commandName: "disable", abstract: "Disable permissions, giving all clients full access.",
       discussion: """
         Example:
           configsync auth disable --user root

@@ -4,7 +4,7 @@ import ConfigSyncClient
 extension AuthCommand {
   struct Init: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Create least-privilege users and roles for a source.",
+      commandName: "init", abstract: "Create least-privilege users and roles for a source.",
       discussion: """
         The users have no password and authenticate with client certificates. Existing users and \
         roles are kept, so the command is safe to rerun. Afterwards, run 'auth enable' to enable \

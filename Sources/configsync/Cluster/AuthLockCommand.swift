@@ -4,7 +4,7 @@ import ConfigSyncClient
 extension AuthUserCommand {
   struct Lock: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Lock out a user immediately, regardless of access.yaml.",
+      commandName: "lock", abstract: "Lock out a user immediately, regardless of access.yaml.",
       discussion: """
         The user's password, tokens and certificates stop working, and their watches and console \
         sessions are closed. This also works for an OIDC user who only has roles through a group. \
@@ -50,7 +50,7 @@ extension AuthUserCommand {
 
   struct Unlock: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Unlock a locked-out user.",
+      commandName: "unlock", abstract: "Unlock a locked-out user.",
       discussion: """
         The user's password, certificates and unexpired OIDC tokens work again, so replace any \
         stolen credentials first. Exits with 1 if the user was not locked out.

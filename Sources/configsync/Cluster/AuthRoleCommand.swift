@@ -12,7 +12,7 @@ struct AuthRoleCommand: AsyncParsableCommand {
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List all roles.",
+      commandName: "list", abstract: "List all roles.",
       discussion: """
         Example:
           configsync auth role list --user root
@@ -29,7 +29,7 @@ struct AuthRoleCommand: AsyncParsableCommand {
 
   struct Show: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show a role's permissions.",
+      commandName: "show", abstract: "Show a role's permissions.",
       discussion: """
         Example:
           configsync auth role show payments --user root
@@ -72,7 +72,7 @@ struct AuthRoleCommand: AsyncParsableCommand {
 
   struct Add: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add a role.",
+      commandName: "add", abstract: "Add a role.",
       discussion: """
         Example:
           configsync auth role add payments --user root
@@ -90,7 +90,7 @@ struct AuthRoleCommand: AsyncParsableCommand {
 
   struct Delete: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Delete a role and remove it from all users.",
+      commandName: "delete", abstract: "Delete a role and remove it from all users.",
       discussion: """
         Example:
           configsync auth role delete payments --user root
@@ -107,7 +107,7 @@ struct AuthRoleCommand: AsyncParsableCommand {
 
   struct Grant: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Grant a role read or write access to a key or prefix.",
+      commandName: "grant", abstract: "Grant a role read or write access to a key or prefix.",
       discussion: """
         Example:
           configsync auth role grant payments readwrite --prefix /production/payments/
@@ -132,6 +132,7 @@ struct AuthRoleCommand: AsyncParsableCommand {
 
   struct Revoke: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "revoke",
       abstract: "Revoke a role's permission on the exact key or prefix that was granted.",
       discussion: """
         Example:

@@ -13,7 +13,7 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List all users.",
+      commandName: "list", abstract: "List all users.",
       discussion: """
         Example:
           configsync auth user list --user root
@@ -37,7 +37,7 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct Show: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show a user's roles.",
+      commandName: "show", abstract: "Show a user's roles.",
       discussion: """
         Example:
           configsync auth user show alice --user root
@@ -56,7 +56,7 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct Add: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add a user. Prompts for a password if none is given.",
+      commandName: "add", abstract: "Add a user. Prompts for a password if none is given.",
       discussion: """
         Example:
           configsync auth user add alice
@@ -80,7 +80,7 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct Delete: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Delete a user and invalidate their tokens.",
+      commandName: "delete", abstract: "Delete a user and invalidate their tokens.",
       discussion: """
         Example:
           configsync auth user delete alice --user root
@@ -97,6 +97,7 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct Password: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "password",
       abstract: "Change a user's password and invalidate their existing tokens.",
       discussion: """
         Example:
@@ -117,7 +118,7 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct GiveRole: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Assign a role to a user.",
+      commandName: "give-role", abstract: "Assign a role to a user.",
       discussion: """
         Example:
           configsync auth user give-role alice payments --user root
@@ -137,7 +138,7 @@ struct AuthUserCommand: AsyncParsableCommand {
 
   struct TakeRole: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Remove a role from a user.",
+      commandName: "take-role", abstract: "Remove a role from a user.",
       discussion: """
         Example:
           configsync auth user take-role alice payments --user root

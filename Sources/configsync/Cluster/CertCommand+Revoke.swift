@@ -9,6 +9,7 @@ extension CertCommand {
 
   struct Revoke: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
+      commandName: "revoke",
       abstract: "Revoke certificates by adding them to the CA's revocation list (CRL).",
       discussion: """
         The CRL is replaced atomically and keeps its earlier entries. Copy it to the members, which \

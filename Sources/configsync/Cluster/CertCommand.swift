@@ -131,6 +131,7 @@ struct CertCommand: ParsableCommand {
 
   struct Issue: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "issue",
       abstract: "Issue a certificate for a user, a service or (with --member) a member.",
       discussion: """
         The certificate's URI SAN is spiffe://CLUSTER/user/NAME or spiffe://CLUSTER/member/NAME, \
@@ -172,6 +173,7 @@ struct CertCommand: ParsableCommand {
 
   struct Renew: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "renew",
       abstract: "Renew certificates issued by this CA, keeping their names and keys.",
       discussion: """
         Each file is replaced atomically, and running servers reload it within seconds.

@@ -10,7 +10,7 @@ struct EndpointCommand: AsyncParsableCommand {
 
   struct Health: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Check each member's health with a quorum read.",
+      commandName: "health", abstract: "Check each member's health with a quorum read.",
       discussion: """
         Exits with 1 if a member listed in --endpoints does not respond. The other members are \
         also shown.
@@ -52,6 +52,7 @@ struct EndpointCommand: AsyncParsableCommand {
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "status",
       abstract: "Show each member's revision, leader, term and database size.",
       discussion: """
         Example:

@@ -19,7 +19,7 @@ struct MemberCommand: AsyncParsableCommand {
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List all members.",
+      commandName: "list", abstract: "List all members.",
       discussion: """
         Example:
           configsync member list
@@ -35,7 +35,7 @@ struct MemberCommand: AsyncParsableCommand {
 
   struct Add: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add a member. Run this before you first start it.",
+      commandName: "add", abstract: "Add a member. Run this before you first start it.",
       discussion: """
         A learner replicates the log but does not vote, so it can catch up before it counts toward \
         quorum.
@@ -73,7 +73,7 @@ struct MemberCommand: AsyncParsableCommand {
 
   struct Remove: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Remove a member permanently.",
+      commandName: "remove", abstract: "Remove a member permanently.",
       discussion: """
         Example:
           configsync member remove 8211f1d0f64f3269
@@ -95,7 +95,7 @@ struct MemberCommand: AsyncParsableCommand {
 
   struct Update: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Update a member's peer URLs.",
+      commandName: "update", abstract: "Update a member's peer URLs.",
       discussion: """
         Example:
           configsync member update d --peer-urls http://10.0.0.9:2380
@@ -118,7 +118,7 @@ struct MemberCommand: AsyncParsableCommand {
 
   struct Promote: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Promote a learner that has caught up to a voting member.",
+      commandName: "promote", abstract: "Promote a learner that has caught up to a voting member.",
       discussion: """
         Example:
           configsync member promote d
@@ -142,7 +142,7 @@ struct MemberCommand: AsyncParsableCommand {
 extension MemberCommand {
   struct Replace: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Replace a voting member with a learner.",
+      commandName: "replace", abstract: "Replace a voting member with a learner.",
       discussion: """
         The learner is promoted and the old member is removed in a single change, so the number of \
         voters never drops. An interrupted change completes automatically; check the result with \

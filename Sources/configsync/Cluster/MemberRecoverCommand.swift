@@ -4,6 +4,7 @@ import ConfigSyncClient
 extension MemberCommand {
   struct Recover: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "recover",
       abstract: "Rejoin a member that lost its disk, with the same name and address.",
       discussion: """
         A member that has lost its data must not vote under its old ID. This command removes that \

@@ -4,6 +4,7 @@ import ConfigSyncClient
 extension MemberCommand {
   struct Wait: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "wait",
       abstract: "Wait until the named members are voting and have the same leader.",
       discussion: """
         Example:
@@ -25,7 +26,7 @@ extension MemberCommand {
 
   struct Prune: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Permanently remove all members except the named ones.",
+      commandName: "prune", abstract: "Permanently remove all members except the named ones.",
       discussion: """
         Members are removed one at a time, and only while all members of --keep are voting and \
         have the same leader. Running the command again is safe.

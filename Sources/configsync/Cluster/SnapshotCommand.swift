@@ -18,7 +18,7 @@ struct SnapshotCommand: AsyncParsableCommand {
 
   struct Save: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Save a snapshot of one member to a file.",
+      commandName: "save", abstract: "Save a snapshot of one member to a file.",
       discussion: """
         The file appears only after it is complete and synced to disk.
 
@@ -125,7 +125,7 @@ struct SnapshotCommand: AsyncParsableCommand {
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Verify a snapshot and summarize its contents.",
+      commandName: "status", abstract: "Verify a snapshot and summarize its contents.",
       discussion: """
         Example:
           configsync snapshot status backup.snapshot
@@ -152,6 +152,7 @@ struct SnapshotCommand: AsyncParsableCommand {
 
   struct Restore: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "restore",
       abstract: "Restore a snapshot to a data directory for a member of a new cluster.",
       discussion: """
         Also accepts etcd 3.4 and 3.5 snapshots and, with --skip-hash-check, etcd's member/snap/db \

@@ -31,7 +31,7 @@ struct ContextCommand: ParsableCommand {
 
   struct Add: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Save a cluster's endpoints and credentials as a context.",
+      commandName: "add", abstract: "Save a cluster's endpoints and credentials as a context.",
       discussion: """
         Saves the absolute paths of the files, not their content.
 
@@ -97,7 +97,7 @@ struct ContextCommand: ParsableCommand {
 
   struct Use: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Set the current context, for all shells.",
+      commandName: "use", abstract: "Set the current context, for all shells.",
       discussion: "To switch only this shell, set CONFIGSYNC_CONTEXT instead.")
 
     @Argument(help: "The context's name.") var name: String
@@ -118,7 +118,7 @@ struct ContextCommand: ParsableCommand {
     }
 
     static let configuration = CommandConfiguration(
-      abstract: "List the contexts, and mark the one in use.", aliases: ["ls"])
+      commandName: "list", abstract: "List the contexts, and mark the one in use.", aliases: ["ls"])
 
     @OptionGroup var form: OutputOptions
 
@@ -150,7 +150,7 @@ struct ContextCommand: ParsableCommand {
 
   struct Current: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print the name of the context in use.",
+      commandName: "current", abstract: "Print the name of the context in use.",
       discussion: "Exits with 1 if there is none."
     )
 
@@ -170,6 +170,7 @@ struct ContextCommand: ParsableCommand {
 
   struct Unset: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "unset",
       abstract: "Clear the current context, so that commands connect to 127.0.0.1:2379.")
 
     func run() throws {
@@ -180,6 +181,7 @@ struct ContextCommand: ParsableCommand {
 
   struct Remove: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "remove",
       abstract: "Remove a context. Its certificates and keys are not deleted.", aliases: ["rm"])
 
     @Argument(help: "The context's name.") var name: String

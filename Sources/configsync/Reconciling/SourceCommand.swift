@@ -11,7 +11,7 @@ struct SourceCommand: AsyncParsableCommand {
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List all sources.",
+      commandName: "list", abstract: "List all sources.",
       discussion: """
         Example:
           configsync source list
@@ -29,6 +29,7 @@ struct SourceCommand: AsyncParsableCommand {
 
   struct Remove: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "remove",
       abstract: "Delete a source's keys, roles and records, freeing its name and prefix.",
       discussion: """
         Stop the source's reconciler first, or it will apply the source again.

@@ -6,7 +6,7 @@ import Reconciler
 extension SourceCommand {
   struct Retire: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Mark a source as no longer needing a reconciler.",
+      commandName: "retire", abstract: "Mark a source as no longer needing a reconciler.",
       discussion: """
         A source whose reconciler has stopped is unhealthy until one runs again or the source is \
         retired. Its keys are kept, and 'apply' still works. Starting a reconciler reactivates the \

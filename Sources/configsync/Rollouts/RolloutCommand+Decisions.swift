@@ -39,6 +39,7 @@ struct RolloutChangeOptions: ParsableArguments {
 extension RolloutCommand {
   struct Promote: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "promote",
       abstract: "Approve a commit's current step, or skip the rest of its rollout.",
       discussion: """
         Exits with 1 if the commit is not awaiting approval or, with --skip, can't be applied. \
@@ -73,7 +74,7 @@ extension RolloutCommand {
 
   struct Abort: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Fail a staged commit and withdraw it from its canaries.",
+      commandName: "abort", abstract: "Fail a staged commit and withdraw it from its canaries.",
       discussion: """
         Later commits are held until one reverts or fixes it. Requires --reason.
 
@@ -96,6 +97,7 @@ extension RolloutCommand {
 
   struct Retry: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "retry",
       abstract: "Lift the hold after a failed rollout, and start again from the first step.",
       discussion: """
         Use it after a false alarm, or after a fix in another key. Requires --reason.

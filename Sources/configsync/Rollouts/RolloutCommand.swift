@@ -11,7 +11,7 @@ struct RolloutCommand: AsyncParsableCommand {
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show each rollout's step, canaries, checks and queue.",
+      commandName: "status", abstract: "Show each rollout's step, canaries, checks and queue.",
       discussion: """
         Exits with 1 if a rollout is stalled or has failed. Exit code 0 doesn't mean that a commit \
         is live: use 'configsync wait' for that.

@@ -10,7 +10,7 @@ struct MasterCommand: ParsableCommand {
 
   struct Keygen: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Generate a local master key.",
+      commandName: "keygen", abstract: "Generate a local master key.",
       discussion: """
         Every member needs this file. Store a copy separately from your backups.
 
@@ -30,6 +30,7 @@ struct MasterCommand: ParsableCommand {
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "status",
       abstract: "Check each member's master keys and show which version wraps the data key.",
       discussion: """
         Exits with 1 if a member has no master key or can't use it.
@@ -114,6 +115,7 @@ struct MasterCommand: ParsableCommand {
 
   struct Rotate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "rotate",
       abstract: "Generate a new data key and wrap it with the master keys in --encryption-config.",
       discussion: """
         To replace a master key, add the new key to every member's config file and rotate. Then \
@@ -148,6 +150,7 @@ struct MasterCommand: ParsableCommand {
 
   struct Reset: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "reset",
       abstract: "Start over with a new master key after the previous one is permanently lost.",
       discussion: """
         Existing encrypted values and private keys held by the cluster remain unreadable. \

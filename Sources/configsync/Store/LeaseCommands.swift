@@ -12,7 +12,7 @@ struct LeaseCommand: AsyncParsableCommand {
 
   struct Grant: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Grant a lease.",
+      commandName: "grant", abstract: "Grant a lease.",
       discussion: """
         Example:
           configsync lease grant 60
@@ -32,7 +32,7 @@ struct LeaseCommand: AsyncParsableCommand {
 
   struct Revoke: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Revoke a lease and delete its keys.",
+      commandName: "revoke", abstract: "Revoke a lease and delete its keys.",
       discussion: """
         Example:
           configsync lease revoke 3f2a9c5e
@@ -50,7 +50,7 @@ struct LeaseCommand: AsyncParsableCommand {
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List all leases.",
+      commandName: "list", abstract: "List all leases.",
       discussion: """
         Example:
           configsync lease list
@@ -66,7 +66,7 @@ struct LeaseCommand: AsyncParsableCommand {
 
   struct Show: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show a lease's remaining TTL and attached keys.",
+      commandName: "show", abstract: "Show a lease's remaining TTL and attached keys.",
       discussion: """
         Exits with 1 if the lease does not exist.
 
