@@ -3,15 +3,12 @@
 # The first call compiles them from Debian's source of the installed version.
 set -euo pipefail
 version=$(dpkg-query -W -f='${source:Version}' libjsonnet-dev)
-home=$(realpath "$(dirname "$0")/..")/.build/jsonnet-$version
+project=$(realpath "$(dirname "$0")/..")
+home=$project/.build/jsonnet-$version
 if [ ! -e "$home/ready" ]; then
-  mkdir -p "$home/lists/partial"
+  mkdir -p "$home"
   cd "$home"
-  # shellcheck disable=SC2016  # apt-get replaces the names.
-  apt-get indextargets --format 'deb-src $(REPO_URI) $(CODENAME) main' 'Created-By: Packages' 'Origin: Debian' \
-    | sort -u >sources.list
-  apt=(apt-get -qq "-oDir::Etc::SourceList=$home/sources.list" -oDir::Etc::SourceParts=- "-oDir::State::Lists=$home/lists")
-  { "${apt[@]}" update && "${apt[@]}" source "jsonnet=$version"; } >apt.log 2>&1 || { cat apt.log >&2 && false; }
+  "$project/Packaging/debian-source.sh" "jsonnet=$version"
   parts=$(echo jsonnet-*/third_party)
   yaml=$parts/rapidyaml/rapidyaml
   "${CXX:-g++}" -c -O2 -w -fPIC -fstack-protector-strong -std=c++11 -I "$yaml/src" -I "$yaml/ext/c4core/src" \

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Links the objects of a release build into one program that needs only the libraries of C and C++, and writes it to
-# dist/ with its debug symbols, notices, SBOM and checksums. decisions/0023-release.md has the reasons.
+# Links the objects of a release build into two binaries: one that needs only the C and C++ libraries, and a fully static
+# one. Writes them to dist/ with debug symbols, notices, SBOMs and checksums. decisions/0023-release.md has the reasons.
 # arm64.sh sets ARCHITECTURE, and SWIFT_RUNTIME to the directory of that architecture's static libraries.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -33,7 +33,8 @@ if [[ $("$triplet-pkg-config" --modversion libgit2) = 1.5.* ]]; then
   cp "$parts"/*.o "$work"
   libraries+=(jsonnet git2 http_parser pcre2-8 mbedcrypto)
 else
-  echo "release: this is not Debian 12, so the program needs this system's libgit2, libjsonnet and glibc" >&2
+  echo "release: this is not Debian 12, so the program needs this system's libgit2, libjsonnet and glibc," \
+    "and there is no static binary" >&2
 fi
 for name in "${libraries[@]}"; do
   archive=$(realpath -e "$($CC -print-file-name="lib${name/jemalloc/jemalloc_pic}.a")")
@@ -57,8 +58,18 @@ grep -vE "$sparse|\.swift\.o" $objects | xargs ar qc "$work/whole.a"
 linker=(--defsym=main=configsync_main --gc-sections --no-export-dynamic --icf=safe -O2 --as-needed --build-id=sha1
   -zpack-relative-relocs -zrelro -znow -znoexecstack -znostart-stop-gc)
 printf '%s\n' "${linker[@]}" --whole-archive "$work/whole.a" --no-whole-archive "$work/sparse.a" >"$work/linker"
-swiftc "${cross[@]}" -static-stdlib -use-ld=lld -no-toolchain-stdlib-rpath -o "$work/configsync" -L "$work/static" \
-  "$work"/{*.o,lib*.a} -Xclang-linker "-Wl,@$work/linker" "@$work/autolink" "${libraries[@]/#/-l}"
+link() { # OUTPUT ARGUMENT...
+  swiftc "${cross[@]}" -use-ld=lld -no-toolchain-stdlib-rpath -o "$@" -L "$work/static" \
+    "$work"/{*.o,lib*.a} -Xclang-linker "-Wl,@$work/linker" "@$work/autolink" "${libraries[@]/#/-l}"
+}
+publish() { # LINKED_BINARY PATH_IN_DIST FURTHER_ARCHIVE...
+  "$objcopy" --only-keep-debug --compress-debug-sections "$1" "$2.debug"
+  "$objcopy" --strip-all -R .comment -R .swift_ast -R .swift_modhash --add-gnu-debuglink="$2.debug" "$1" "$2"
+  chmod 644 "$2.debug"
+  Packaging/components.py "$2" "$runtime" "$work"/static/* "${@:3}"
+}
+
+link "$work/configsync" -static-stdlib
 for name in "${libraries[@]}"; do
   if readelf -d "$work/configsync" | grep "NEEDED.*lib${name}[-.]"; then exit 1; fi
 done
@@ -66,11 +77,16 @@ done
 for name in malloc calloc realloc free aligned_alloc posix_memalign memalign malloc_usable_size; do
   nm -D --defined-only "$work/configsync" | grep -w $name >/dev/null
 done
+publish "$work/configsync" "$program"
 
-"$objcopy" --only-keep-debug --compress-debug-sections "$work/configsync" "$program.debug"
-"$objcopy" --strip-all -R .comment -R .swift_ast -R .swift_modhash --add-gnu-debuglink="$program.debug" \
-  "$work/configsync" "$program"
-chmod 644 "$program.debug"
-Packaging/components.py "$program" "$runtime" "$work"/static/*
+if [ -e "$work/static/libgit2.a" ] && [ "$runtime" = "$own_runtime" ]; then
+  $CC -c -O2 -fPIC -Wall -Werror -o "$work/static_glibc.o" Packaging/static_glibc.c
+  link "$work/configsync-static" -static-executable -Xlinker --wrap=iconv_open
+  if readelf -ld "$work/configsync-static" | grep -E 'INTERP|NEEDED'; then exit 1; fi
+  mapfile -t system < <(for name in c stdc++ gcc; do $CC -print-file-name="lib$name.a"; done)
+  publish "$work/configsync-static" "$program-static" "${system[@]}"
+  cat Packaging/static-notice.txt "$program-static.notices.txt" /usr/share/common-licenses/{LGPL-2.1,GPL-3} >"$work/notices"
+  mv "$work/notices" "$program-static.notices.txt"
+fi
 Packaging/checksums.sh
 "$program" --version

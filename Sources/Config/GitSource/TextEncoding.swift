@@ -16,9 +16,15 @@ enum TextEncoding {
   /// - Returns: nil if the bytes are no text in that encoding, or if iconv does not know the
   ///   encoding.
   static func utf8(from bytes: [UInt8], in encoding: String) -> [UInt8]? {
-    // `UTF-16LE-BOM` and `UTF-16BE-BOM` are names of Git's own. For `UTF-16`, iconv reads the byte
-    // order mark.
-    let name = encoding.uppercased().hasSuffix("-BOM") ? "UTF-16" : encoding
+    guard let builtin = Builtin(named: encoding) else {
+      return convertWithIconv(bytes, from: encoding)
+    }
+    return builtin.decode(bytes).map { Array($0.utf8) }
+  }
+
+  static func isSupported(_ encoding: String) -> Bool { utf8(from: [UInt8](), in: encoding) != nil }
+
+  static func convertWithIconv(_ bytes: [UInt8], from name: String) -> [UInt8]? {
     guard let converter = iconv_open("UTF-8", name), converter != iconv_t(bitPattern: -1) else {
       return nil
     }

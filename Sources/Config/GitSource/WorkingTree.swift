@@ -195,7 +195,10 @@ extension GitRepository {
       guard let text = TextEncoding.utf8(from: bytes, in: encoding) else {
         throw .failed(
           operation: "read \(path)",
-          reason: "it is not valid \(encoding), the encoding set in .gitattributes")
+          reason: TextEncoding.isSupported(encoding)
+            ? "it is not valid \(encoding), the encoding set in .gitattributes"
+            : "this build does not support \(encoding), the encoding set in .gitattributes; "
+              + "commit the file, and pass --rev HEAD")
       }
       bytes = text
     }

@@ -21,8 +21,10 @@ struct ChildProgram: Sendable {
     }
   }
 
-  /// Exit codes of timeout(1): after the deadline, and if it had to kill the program.
-  private static let (overdueCode, killedCode): (Int32, Int32) = (124, 137)
+  /// The exit code of GNU's timeout(1) after the deadline.
+  private static let overdueCode: Int32 = 124
+  /// The exit codes after SIGKILL and SIGTERM. BusyBox's timeout(1) reports nothing else.
+  private static let killedCodes: [Int32] = [137, 143]
 
   /// Largest standard output, and largest error output, in bytes. A program that writes more is
   /// ended, and `run` throws.
@@ -52,7 +54,7 @@ struct ChildProgram: Sendable {
     let outcome = try await finish()
     let isOverdue =
       outcome.code == ChildProgram.overdueCode
-      || (outcome.code == ChildProgram.killedCode && start.duration(to: .now) >= deadline)
+      || (ChildProgram.killedCodes.contains(outcome.code) && start.duration(to: .now) >= deadline)
     if isOverdue { throw overdue }
     if outcome.code == 127, outcome.errorText.hasPrefix("timeout: ") {
       throw GitError.failed(
@@ -78,9 +80,11 @@ struct ChildProgram: Sendable {
     options.environment = path.merging(environment ?? options.environment) { $1 }
     options.group = .session
     options.input = .descriptor(descriptor)
+    // BusyBox has no long options, and some of its builds parse only whole seconds.
+    let seconds = Int((deadline / .seconds(1)).rounded(.up))
     do {
       let result: ProgramOutput = try await ChildProcess.output(
-        of: ["timeout", "--kill-after=2", "\(deadline / .seconds(1))", name] + arguments,
+        of: ["timeout", "-k", "2", "\(seconds)", name] + arguments,
         options: options, limit: ChildProgram.outputLimit)
       return Outcome(
         code: result.status, output: result.standardOutput,
