@@ -100,7 +100,7 @@ var targets: [Target] = [
   .target(name: "CWebFiles", path: "Sources/Shared/C/CWebFiles"),
   .target(name: "CBuildID", path: "Sources/Shared/C/CBuildID"),
   .target(
-    name: "TestSupport", path: "Tests/TestSupport",
+    name: "TestSupport", dependencies: ["HostProcess"], path: "Tests/TestSupport",
     exclude: [
       "Remotes/fault_proxy.py", "Remotes/forge.py", "Remotes/server_process.py",
     ],
@@ -361,7 +361,6 @@ if let only = Context.environment["ONLY"] {
 
 let package = Package(
   name: "configsync",
-  platforms: [.macOS(.v15)],
   products: targets.map(\.name).filter(["ConfigSyncClient", "ConfigSyncProvider"].contains)
     .map { .library(name: $0, targets: [$0]) },
   dependencies: [

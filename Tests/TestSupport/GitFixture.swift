@@ -46,35 +46,3 @@ public final class GitFixture: Sendable {
     return output.trimmingCharacters(in: .whitespacesAndNewlines)
   }
 }
-
-public struct CommandError: Error {
-  public var arguments: [String]
-  public var output: String
-
-  public init(arguments: [String], output: String) {
-    self.arguments = arguments
-    self.output = output
-  }
-}
-
-/// Runs a program, which is given by its name in PATH or by its own path. The output includes
-/// standard error.
-public func execute(
-  _ program: String, _ arguments: [String], input: String = "",
-  environment: [String: String] = [:]
-) throws -> (status: Int32, output: String) {
-  let process = Process()
-  process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-  process.arguments = [program] + arguments
-  process.environment = ProcessInfo.processInfo.environment.merging(environment) { $1 }
-  let (output, source) = (Pipe(), Pipe())
-  process.standardOutput = output
-  process.standardError = output
-  process.standardInput = source
-  try process.run()
-  source.fileHandleForWriting.write(Data(input.utf8))
-  try source.fileHandleForWriting.close()
-  let data = output.fileHandleForReading.readDataToEndOfFile()
-  process.waitUntilExit()
-  return (process.terminationStatus, String(decoding: data, as: UTF8.self))
-}

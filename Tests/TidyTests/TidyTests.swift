@@ -135,7 +135,7 @@ import Testing
       "Reconciler", "Records", "Store", "StoreModel",
     ],
     "simulate": ["ArgumentParser", "Foundation", "Simulator"],
-    "TestSupport": ["Foundation", "Testing"],
+    "TestSupport": ["Foundation", "HostProcess", "Testing"],
   ]
 
   /// Modules that may be imported in certain folders only.
