@@ -16,3 +16,6 @@ PATH=$PATH:/usr/sbin command -v nghttpd >/dev/null || $sudo apt-get install -y -
 
 Scripts/newest-etcd.sh >/dev/null \
   || echo "the newest etcd could not be downloaded: the comparison is with the one of 'make setup'" >&2
+
+[ -x .build-bench/cue/bin/cue ] || micromamba create -q -y -p "$PWD/.build-bench/cue" -c conda-forge cue >/dev/null \
+  || echo "cue could not be installed (from conda-forge, with micromamba): the part 'validate' can't run" >&2

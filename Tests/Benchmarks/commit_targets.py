@@ -14,16 +14,14 @@ from contextlib import ExitStack
 import floors
 import latency
 from bars import Row, alternate, figure, wait_until_quiet
-from cluster import PROGRAM, ROOT, Cluster, free_ports
+from cluster import PROGRAM, Cluster, free_ports
 from runs import Run
-from validators import SCHEMA, Sample, peer_program
 
 FORMER = "50f4c3f"
 FILES = 10_000
 COMMITS_PER_ROUND = 10
 LARGE_KEYS = 90_000
 LARGE_FILE = 1_000_000
-SAMPLE_FILES = 2000
 # The approximate size of a commit's transaction in the real history.
 COMMIT_BYTES = 4096
 
@@ -150,26 +148,6 @@ def validated(program: str, repository: str, *flags: str) -> Run:
     if run.code != 0 or not re.search(r"^valid: ", run.output, re.MULTILINE):
         run.fail()
     return run
-
-
-def validation(options: argparse.Namespace) -> Iterator[Row]:
-    """Measures `validate` with a schema, beside PyYAML and jsonschema."""
-    with tempfile.TemporaryDirectory() as folder:
-        sample = Sample(options.repository, SAMPLE_FILES, folder)
-        script = os.path.join(ROOT, "Tests", "Benchmarks", "python_validator.py")
-
-        def rate(program: str) -> float:
-            if program == PROGRAM:
-                return SAMPLE_FILES / validated(program, folder).seconds
-            run = Run([program, script, SCHEMA, *sample.names], folder)
-            if run.answer()["invalid"]:
-                run.fail()
-            return SAMPLE_FILES / run.seconds
-
-        ours, theirs = alternate((PROGRAM, peer_program("python")), options.rounds, rate)
-        parsing = floors.libyaml([os.path.join(folder, name) for name in sample.names])
-    floor = f"libyaml alone, one thread: {figure(SAMPLE_FILES / parsing, '/s')}"
-    yield Row("`validate`, 2,000 files with a schema", ours, "PyYAML", theirs, "/s", 5, floor)
 
 
 def compilation(options: argparse.Namespace) -> Iterator[Row]:

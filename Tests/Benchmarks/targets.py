@@ -13,6 +13,7 @@ import sys
 import tempfile
 from collections.abc import Callable, Iterator
 
+import command_targets
 import commit_targets
 import store_targets
 from bars import HEADER, Row
@@ -24,7 +25,8 @@ PARTS: dict[str, Callable[[argparse.Namespace], Iterator[Row]]] = {
     "secrets": store_targets.against_plaintext,
     "pushes": commit_targets.pushes,
     "history": commit_targets.history,
-    "validate": commit_targets.validation,
+    "startup": command_targets.startup,
+    "validate": command_targets.validation,
     "compile": commit_targets.compilation,
     "memory": store_targets.memory,
 }
