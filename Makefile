@@ -1,4 +1,4 @@
-# The commands of the project. `make test` and `make demo` set up what they need themselves.
+# The commands of the project; `make help` lists them. `make test` and `make demo` set up what they need themselves.
 SHELL := /bin/bash
 SWIFT_FILES = $(shell git ls-files -co --exclude-standard '*.swift' | grep -v '^Sources/Shared/EtcdProtos/')
 # Swift's own libraries are linked in: the program runs where there is no Swift, and calls to them take no detour.
@@ -17,92 +17,190 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 
-.PHONY: setup build release package image arm64 installs production upgrade test scenario debian check demo bench bench-details soak daemon-history vault-expiry record-costs round-trip file-flags certificates sso forges rollouts rollout-fleet fleet kubernetes failures simulate search mutants fuzz coverage readers library api format protos
+.PHONY: $(shell grep -oE '^[a-z0-9-]+:' Makefile | tr -d :)
 .DEFAULT_GOAL := build
 
-setup:
-	@Scripts/setup.sh
+##@ Everyday work
 
-build:
+help: ## List the targets.
+	@awk -F ':.*## ' '/^##@/ { print "\n" substr($$0, 5) } /^[a-z0-9-]+:.*## / { printf "  %-16s%s\n", $$1, $$2 }' Makefile
+
+build: ## Build .build/debug/configsync.
 	@Scripts/setup.sh --build
 	Scripts/with-precompiled.sh swift build --product configsync
 
-# The program as it is to be installed, in dist/.
-release:
+demo: build ## Run a local cluster through a failover and a withdrawn commit.
+	@Scripts/demo.sh
+
+test: $(if $(ONLY),,check) ## Run the linters, unit tests and main scenarios. ONLY=Raft tests one module, without linters.
+	@Scripts/setup.sh --test
+	Scripts/with-precompiled.sh swift build --build-tests
+	Scripts/test.py quick
+
+integration: setup ## Install the real neighbors and a browser, and run all other tests. It takes ONLY, too.
+	Scripts/with-precompiled.sh swift build --build-tests
+	Scripts/test.py integration
+
+scenario: setup build ## Run one CLI scenario: NAME=Consumers/exec.
+	@Scripts/scenario.sh '$(NAME)'
+	@echo '$(NAME) passed'
+
+check: ## Run only the linters.
+	@Scripts/setup.sh --test
+	@Scripts/check.sh $(SWIFT_FILES)
+
+format: ## Format the Swift, Python and JavaScript code.
+	@swift format -i --configuration .swift-format $(SWIFT_FILES)
+	@.build-check/bin/ruff format --config Scripts/pyproject.toml --quiet .
+	@cd Sources/Console/Web && ../../../.build-check/bin/biome check --write --linter-enabled=false . >/dev/null
+
+setup: ## Install every program that the tests use.
+	@Scripts/setup.sh
+
+protos: ## Regenerate the code for Sources/Shared/protos. Needs protoc.
+	Sources/Shared/protos/generate.sh
+
+##@ Releases
+
+release: ## Build the binaries in dist/.
 	@Scripts/setup.sh --build build-essential pkg-config
 	$(RELEASE) --product configsync
 	@Packaging/release.sh
 
-package: release
+package: release ## Build the Debian package.
 	@Scripts/setup.sh --build debhelper lintian
 	@Packaging/package.sh
 
-# Needs root.
-image: release
+image: release ## Build the container image. Needs root.
 	@Scripts/setup.sh --build buildah mmdebstrap
 	@Packaging/image.sh
 
-# Cross-compiles the binary, package and image for arm64, and tests them under QEMU. Needs root. Unfinished: see decision 0056.
-arm64:
+arm64: ## Cross-compile for arm64, and test under QEMU. Needs root. Unfinished: see decision 0056.
 	@Scripts/setup.sh --build buildah mmdebstrap qemu-user-static iproute2 etcd-client
 	@Packaging/arm64.sh $(RELEASE_FLAGS)
 	@ARCHITECTURE=arm64 Packaging/image.sh
 	@Tests/Installs/image.sh
 	@Tests/Installs/arm64.sh
 
-# Installs the package in new roots of Debian, and runs the image. Needs root.
-installs: package image
+installs: package image static-tour ## Test the package, the image and the static binary in new roots. Needs root.
 	@Scripts/setup.sh --build iproute2 systemd-container
 	@Tests/Installs/debian.sh bookworm
 	@Tests/Installs/debian.sh trixie
 	@Tests/Installs/image.sh
 
-# Runs the production guide on three hosts that boot systemd; `make test` runs it without systemd. Needs root.
-production: setup build
+static-tour: release ## Run the README's tour with the static binary, in a root without libraries. Needs root.
+	@Scripts/setup.sh --build iproute2 busybox-static etcd-client
+	@Tests/Installs/static.sh
+
+production: setup build ## Run the production guide on three hosts that boot systemd. Needs root.
 	@Scripts/setup.sh --build systemd-container dbus
 	@Tests/Installs/production.sh .build/debug/configsync
 
-# Replaces three members of a released commit under writes. FORMER=PROGRAM saves building it.
-FROM ?= 50f4c3f
-upgrade: setup release
-	@Tests/Benchmarks/upgrade.py $(FROM) $(FORMER)
-
-# ONLY=Raft tests one module and what it needs. With CI=true, a skipped test fails the run unless it is listed.
-# Swift Testing starts all tests at once by default, and their servers then wait for minutes for a processor.
-test: export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH ?= $(shell echo $$((3 * $$(nproc))))
-test: setup check
-ifeq ($(CI),true)
-	@rm -f .build/test-events.jsonl
-	Scripts/with-precompiled.sh swift test --event-stream-output-path .build/test-events.jsonl
-	@Scripts/skips.py .build/test-events.jsonl Tests/allowed-skips.txt
-else
-	Scripts/with-precompiled.sh swift test
-endif
-
-# One CLI scenario, without building the test targets: `make scenario NAME=Consumers/exec`.
-scenario: setup build
-	@Scripts/scenario.sh '$(NAME)'
-	@echo '$(NAME) passed'
-
-# Build and tests on another release of Debian: `make debian RELEASE_NAME=trixie`. Needs root.
-debian:
+debian: ## Build and test on another Debian release: RELEASE_NAME=trixie. Needs root.
 	@Scripts/debian.sh $(or $(RELEASE_NAME),trixie)
 
-check:
-	@Scripts/check.sh $(SWIFT_FILES)
+##@ Compatibility
 
-demo: build
-	@Scripts/demo.sh
+api: ## Check the library's public API against the last release.
+	@Scripts/setup.sh --build
+	Scripts/with-precompiled.sh swift build --target ConfigSyncProvider
+	@Scripts/api.py
 
-# The table of Documentation/performance.md. FORMER=BINARY saves the build of the former release; FLAGS=--help lists more.
-bench: setup
-	@Scripts/setup-bench.sh
+library: ## Build the Swift library as a dependency, and its documentation.
+	@Scripts/library.sh
+
+FROM ?= 50f4c3f
+upgrade: setup release ## Upgrade three members from release FROM under writes. FORMER=BINARY saves building it.
+	@Tests/Benchmarks/upgrade.py $(FROM) $(FORMER)
+
+##@ Consensus and storage
+
+SEEDS ?= 200
+FIRST ?= 1
+simulate: setup ## Run simulated clusters under faults: SEEDS=2000 FIRST=1 WITH=wipes.
+	$(RELEASE) --product simulate
+	.build/release/simulate --first $(FIRST) --seeds $(SEEDS) --with "$(WITH)"
+
+search: setup ## Visit every state of a small cluster, within bounds.
+	$(RELEASE) --product simulate
+	.build/release/simulate search --terms 2 --proposals 1 --crashes 1 --messages 1 --disks immediate
+	.build/release/simulate search --terms 2 --proposals 1 --crashes 0 --changes 1 --messages 1 --disks immediate
+	.build/release/simulate search --terms 3 --proposals 2 --crashes 1 --changes 1 --messages 2 --disks slow --states 2000000
+
+mutants: setup ## Plant known bugs one at a time. The simulator must find each.
+	@Scripts/mutants.py
+
+fuzz: setup ## Fuzz each decoder for ten minutes, or for SECONDS_EACH.
+	@SECONDS_EACH=$(or $(SECONDS_EACH),600) Scripts/fuzz.sh
+
+coverage: setup ## Fail if the tests of Raft and RaftLog cover less than 95 % of their lines.
+	@Scripts/coverage.py
+
+##@ Long forms of integration tests
+
+COMMITS ?= 5000
+soak: setup ## Fetch COMMITS commits. Memory and descriptors must stay flat.
 	$(RELEASE) --product configsync
+	@ulimit -n 256 && Tests/Benchmarks/soak.py --commits $(COMMITS)
+
+daemon-history: setup ## Kill and race reconcilers over 500 real commits.
+	LONG_HISTORY=1 Scripts/with-precompiled.sh swift test --filter DaemonProcessTests
+
+record-costs: setup ## Compare the bytes that commands read at 1,000 and at 100,000 commits.
+	$(RELEASE) --product configsync
+	@Tests/Benchmarks/record_costs.py
+
+forges: setup build ## Run all pull request scenarios against Gitea.
+	@for script in $$(grep -l '^#!' Tests/CLITests/Forges/*.sh); do \
+		Scripts/scenario.sh "Forges/$${script##*/}" && echo "$${script##*/} passed" || exit; done
+
+rollouts: setup $(if $(PROGRAM),,build) ## Run all staged rollout scenarios. PROGRAM=BINARY saves the build.
+	@Scripts/rollouts.sh $(abspath $(PROGRAM))
+
+rollout-fleet: setup ## Roll out 220 commits to 200 instances while processes are killed.
+	$(RELEASE) --product configsync
+	@Tests/Benchmarks/rollouts.py
+
+round-trip: setup build ## Render random documents, or FILES=DIRECTORY, in every format and read them back.
+	@DOCUMENTS=$(or $(DOCUMENTS),300) SEED=$(or $(SEED),1) FILES='$(abspath $(FILES))' Scripts/scenario.sh Consumers/round-trip
+
+readers: setup release ## Run 32 library clients under the thread sanitizer while leaders are killed.
+	swift build --sanitize thread --scratch-path .build-threads --product reload-bench
+	@Tests/Benchmarks/reload.py --kill-leaders 60 --clients-program .build-threads/debug/reload-bench
+
+failures: setup build ## Inject failures, and time how soon each is reported.
+	@Tests/Monitoring/failures.py .build/debug/configsync
+
+kubernetes: setup build ## Run the chart under a real control plane. FORMER=BINARY is the release to upgrade from.
+	@Scripts/control-plane.sh
+	@FROM=$(FROM) FORMER='$(abspath $(FORMER))' Scripts/scenario.sh Install/control-plane
+
+certificates: setup build ## Compare the verdicts of etcd and configsync on generated certificates.
+	@.build-etcd/clients/secrets/bin/python -B Tests/Certificates/differential.py .build/debug/configsync "$$(Scripts/newest-etcd.sh)" $(SETUPS)
+
+sso: export ROTATIONS ?= 3
+sso: setup build ## Sign in at two real OIDC issuers, across key rotations.
+	@Scripts/glewlwyd.sh >/dev/null
+	@Scripts/scenario.sh Console/sso-vault
+	@Scripts/scenario.sh Console/sso-glewlwyd
+	@Scripts/scenario.sh Console/login-plaintext
+	@echo 'single sign-on passed'
+
+vault-expiry: setup build ## Read secrets with Vault tokens that last 10 seconds. DURATION=60 is a shorter run.
+	@AUTH=token Scripts/scenario.sh Secrets/vault-expiry
+	@AUTH=approle Scripts/scenario.sh Secrets/vault-expiry
+
+file-flags: setup build ## Pass a secret to every flag that names a file. CASES=exhaustive tries more.
+	@CASES=$(or $(CASES),all) Scripts/scenario.sh Secrets/file-flags
+
+##@ Benchmarks
+
+bench: setup release ## Print the tables of Documentation/performance.md. FORMER=BINARY saves a build; see FLAGS=--help.
+	@Scripts/setup-bench.sh
 	@Tests/Benchmarks/targets.py $(if $(FORMER),--former $(FORMER)) $(FLAGS)
 
-# The other figures of Documentation/internals/benchmarks.md.
 # The console comes last: a slow machine misses its budgets, and that ends the run.
-bench-details: setup
+bench-details: setup ## Print the figures of Documentation/internals/benchmarks.md.
 	@Scripts/setup-bench.sh
 	$(RELEASE) --product configsync
 	$(RELEASE) --product compile-bench
@@ -116,121 +214,6 @@ bench-details: setup
 	@Tests/Benchmarks/reload.py
 	@.build-etcd/clients/browser/bin/python Tests/Benchmarks/console.py
 
-# One daemon fetches 5,000 commits, and its resources and those of the members must stay flat. `make test` has a short form.
-COMMITS ?= 5000
-soak: setup
-	$(RELEASE) --product configsync
-	@ulimit -n 256 && Tests/Benchmarks/soak.py --commits $(COMMITS)
-
-# Kills and races daemons over 500 real commits, on a member and on etcd. `make test` has a short form.
-daemon-history: setup
-	LONG_HISTORY=1 Scripts/with-precompiled.sh swift test --filter DaemonProcessTests
-
-# Commands and a daemon's start must read at most twice as many bytes at 100,000 commits as at 1,000.
-record-costs: setup
-	$(RELEASE) --product configsync
-	@Tests/Benchmarks/record_costs.py
-
-# Random documents, or with FILES=FOLDER real files, must come back from every format of `render` as they were committed.
-round-trip: setup build
-	@DOCUMENTS=$(or $(DOCUMENTS),300) SEED=$(or $(SEED),1) FILES='$(abspath $(FILES))' Scripts/scenario.sh Consumers/round-trip
-
-# Signs in to the console and with `login` at two real OIDC issuers, across three key rotations each.
-sso: export ROTATIONS ?= 3
-sso: setup build
-	@Scripts/glewlwyd.sh >/dev/null
-	@Scripts/scenario.sh Console/sso-vault
-	@Scripts/scenario.sh Console/sso-glewlwyd
-	@Scripts/scenario.sh Console/login-plaintext
-	@echo 'single sign-on passed'
-
-# Pull requests at a real Gitea. `make test` runs only the short scenarios.
-forges: setup build
-	@for script in $$(grep -l '^#!' Tests/CLITests/Forges/*.sh); do \
-		Scripts/scenario.sh "Forges/$${script##*/}" && echo "$${script##*/} passed" || exit; done
-
-# All scenarios of staged rollouts, with their deadlines. `make test` runs three. PROGRAM=BINARY saves the build.
-rollouts: setup $(if $(PROGRAM),,build)
-	@Scripts/rollouts.sh $(abspath $(PROGRAM))
-
-# 200 instances get 200 good and 20 bad commits while reconcilers and members are killed; then withdrawals are timed.
-rollout-fleet: setup
-	$(RELEASE) --product configsync
-	@Tests/Benchmarks/rollouts.py
-
-# A member and relays with up to 100,000 clients, beside etcd and its proxy.
-fleet: setup
+fleet: setup ## Measure relays with up to 100,000 clients, beside etcd's proxy.
 	$(RELEASE) --product configsync
 	@Tests/Benchmarks/fleet.py
-
-# Generated certificates must get the same verdicts from etcd and from configsync. `make test` has a short form.
-certificates: setup build
-	@.build-etcd/clients/secrets/bin/python -B Tests/Certificates/differential.py .build/debug/configsync "$$(Scripts/newest-etcd.sh)" $(SETUPS)
-
-# Secrets must stay readable for five minutes with Vault tokens that last 10 seconds. DURATION=60 is a shorter run.
-vault-expiry: setup build
-	@AUTH=token Scripts/scenario.sh Secrets/vault-expiry
-	@AUTH=approle Scripts/scenario.sh Secrets/vault-expiry
-
-# Passes a marked secret to every flag and setting that names a file; `make test` takes a sample.
-# CASES=exhaustive tries each flag at every command, and every shape of secret.
-file-flags: setup build
-	@CASES=$(or $(CASES),all) Scripts/scenario.sh Secrets/file-flags
-
-# The chart's life cycle under a real control plane. FORMER=PROGRAM is the released binary to upgrade from.
-kubernetes: setup build
-	@Scripts/control-plane.sh
-	@FROM=$(FROM) FORMER='$(abspath $(FORMER))' Scripts/scenario.sh Install/control-plane
-
-# Injects failures, and prints how long `status`, `check`, the console and Prometheus take to report each.
-failures: setup build
-	@Tests/Monitoring/failures.py .build/debug/configsync
-
-# 32 readers of the Swift library under the thread sanitizer, while the leader is killed every five seconds.
-readers: setup release
-	swift build --sanitize thread --scratch-path .build-threads --product reload-bench
-	@Tests/Benchmarks/reload.py --kill-leaders 60 --clients-program .build-threads/debug/reload-bench
-
-# The Swift library as another package gets it, and its documentation.
-library:
-	@Scripts/library.sh
-
-# Fails if the library's public API has a breaking change since the last release.
-api:
-	@Scripts/setup.sh --build
-	Scripts/with-precompiled.sh swift build --target ConfigSyncProvider
-	@Scripts/api.py
-
-# SEEDS=2000 FIRST=1 WITH=wipes: simulated clusters under faults; a failing seed says how to replay it.
-SEEDS ?= 200
-FIRST ?= 1
-simulate: setup
-	$(RELEASE) --product simulate
-	.build/release/simulate --first $(FIRST) --seeds $(SEEDS) --with "$(WITH)"
-
-# Every state of a small cluster, within bounds; see Documentation/internals/testing.md.
-search: setup
-	$(RELEASE) --product simulate
-	.build/release/simulate search --terms 2 --proposals 1 --crashes 1 --messages 1 --disks immediate
-	.build/release/simulate search --terms 2 --proposals 1 --crashes 0 --changes 1 --messages 1 --disks immediate
-	.build/release/simulate search --terms 3 --proposals 2 --crashes 1 --changes 1 --messages 2 --disks slow --states 2000000
-
-# The lines of Raft and RaftLog that their tests run; fails below 95 %.
-coverage: setup
-	@Scripts/coverage.py
-
-# Each decoder of bytes from outside for ten minutes, two at a time: `make fuzz SECONDS_EACH=60`.
-fuzz: setup
-	@SECONDS_EACH=$(or $(SECONDS_EACH),600) Scripts/fuzz.sh
-
-# Plants known bugs one at a time: the simulator must find each.
-mutants: setup
-	@Scripts/mutants.py
-
-format:
-	@swift format -i --configuration .swift-format $(SWIFT_FILES)
-	@.build-check/bin/ruff format --config Scripts/pyproject.toml --quiet .
-	@cd Sources/Console/Web && ../../../.build-check/bin/biome check --write --linter-enabled=false . >/dev/null
-
-protos:
-	Sources/Shared/protos/generate.sh

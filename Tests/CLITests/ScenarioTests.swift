@@ -22,6 +22,20 @@ private func run(_ scenario: String) async throws {
   #expect(status == 0, "\(output.suffix(4000))")
 }
 
+/// The product's main job, from a commit to a service. `make test` runs these scenarios, and
+/// `make integration` runs all others.
+struct MainJobScenarioTests {
+  @Test func commitsReachAService() async throws { try await run("Consumers/exec") }
+  @Test func refusal() async throws { try await run("Health/sources") }
+  @Test func failover() async throws { try await run("Failover/leader") }
+  @Test func rollback() async throws { try await run("Recovery/rollback") }
+  @Test func audit() async throws { try await run("Audit/compaction") }
+  @Test func relay() async throws { try await run("Relays/outage") }
+
+  @Test(.serialized, arguments: ["01-good-commit", "02-rejection"])
+  func rollout(_ name: String) async throws { try await run("Rollouts/" + name) }
+}
+
 @Suite(.serialized) struct SecretScenarioTests {
   @Test(arguments: ["git", "plaintext", "reconcile", "store", "backup"])
   func alone(_ name: String) async throws { try await run("Secrets/" + name) }
@@ -42,7 +56,7 @@ private func run(_ scenario: String) async throws {
 }
 
 @Suite(.serialized) struct ConsumerScenarioTests {
-  @Test(arguments: ["exec", "render", "scripts", "cache", "outages", "examples", "lock", "labels"])
+  @Test(arguments: ["render", "scripts", "cache", "outages", "examples", "lock", "labels"])
   func alone(_ name: String) async throws { try await run("Consumers/" + name) }
 }
 
@@ -94,7 +108,7 @@ private func run(_ scenario: String) async throws {
 }
 
 @Suite(.serialized) struct HealthScenarioTests {
-  @Test(arguments: ["members", "records", "sources", "certificates"])
+  @Test(arguments: ["members", "records", "certificates"])
   func alone(_ name: String) async throws { try await run("Health/" + name) }
 
   @Test(
@@ -120,8 +134,7 @@ private func run(_ scenario: String) async throws {
 }
 
 @Suite(.serialized) struct AuditScenarioTests {
-  @Test(arguments: ["compaction", "costs"])
-  func alone(_ name: String) async throws { try await run("Audit/" + name) }
+  @Test func costs() async throws { try await run("Audit/costs") }
 
   @Test(.enabled(if: pythonOfClient("etcd3") != nil)) func onEtcd() async throws {
     try await run("Audit/etcd")
@@ -129,8 +142,7 @@ private func run(_ scenario: String) async throws {
 }
 
 @Suite(.serialized) struct RecoveryScenarioTests {
-  @Test(arguments: ["rollback", "restore"])
-  func alone(_ name: String) async throws { try await run("Recovery/" + name) }
+  @Test func restore() async throws { try await run("Recovery/restore") }
 
   @Test func costOfAccessChanges() async throws { try await run("Health/access") }
 }
@@ -156,11 +168,6 @@ struct RequiredCheckScenarioTests {
   }
 }
 
-@Suite(.serialized) struct RolloutScenarioTests {
-  @Test(arguments: ["01-good-commit", "02-rejection"])
-  func withTenInstances(_ name: String) async throws { try await run("Rollouts/" + name) }
-}
-
 struct RolloutCommandScenarioTests {
   @Test func inEachPhase() async throws { try await run("Rollouts/commands") }
   @Test func besideADaemon() async throws { try await run("Rollouts/apply-beside-daemon") }
@@ -170,7 +177,7 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
   atPath: repository.path + "/.build-etcd/newest/usr/bin/etcd")
 
 @Suite(.serialized) struct RelayScenarioTests {
-  @Test(arguments: ["outage", "permissions", "limits", "history"])
+  @Test(arguments: ["permissions", "limits", "history"])
   func alone(_ name: String) async throws { try await run("Relays/" + name) }
 
   @Test(.enabled(if: hasNewestEtcd), arguments: ["restore", "etcd-permissions"])

@@ -157,7 +157,7 @@ BASE: dict[str, str] = {
     "login": "--oidc-issuer-url $CLOSED --oidc-client-id c",
 }
 
-# The cases of `make test`: one for each of the main functions that read or write such a file.
+# The cases that CI runs: one for each of the main functions that read or write such a file.
 SAMPLE: str = "|".join(
     [
         r"^get (CONFIGSYNC_KEY|token-file) ",
