@@ -124,9 +124,9 @@ Scripts/newest-etcd.sh >/dev/null 2>&1 || echo "the newest etcd could not be unp
 
 quietly Scripts/prometheus.sh || not_installed "Prometheus"
 
-# Programs that neither Debian nor PyPI has, as PACKAGE:PROGRAM. Debian 12's Node can't read .env files.
+# Programs that neither Debian nor PyPI has, as PACKAGE:PROGRAM. Debian 12's Node and Git are too old for some tests.
 for pair in vault:vault traefik:traefik kubernetes-helm:helm docker-compose:docker-compose nodejs:node \
-  gitea:gitea actionlint:actionlint; do
+  gitea:gitea actionlint:actionlint git:git; do
   package=${pair%:*} name=${pair#*:}
   if [ ! -x ".build-etcd/$name/bin/$name" ] \
     && ! quietly micromamba create -q -y -p "$PWD/.build-etcd/$name" -c conda-forge "$package"; then

@@ -105,6 +105,10 @@ struct MainJobScenarioTests {
   func alone(_ name: String) async throws { try await run("Daemon/" + name) }
 
   @Test(.needsNamespaces) func asProcessOne() async throws { try await run("Daemon/orphans") }
+
+  @Test(.enabled(if: isInstalled("git"))) func withACurrentGit() async throws {
+    try await run("Daemon/git-formats")
+  }
 }
 
 @Suite(.serialized) struct HealthScenarioTests {

@@ -74,22 +74,20 @@ struct IndexedStatusTests {
     #expect(try file().objectID == nil)
   }
 
-  @Test func newAttributesApplyToUnchangedFiles() throws {
+  @Test func newAttributesApplyOnlyToChangedFiles() throws {
     try git.commit(["a.yaml": "x: 1\r\n"], "second")
     try setModificationTime(of: ".git/index", to: .now + 60)
     try #require(try file().objectID != nil)
     try git.write([".gitattributes": "*.yaml text\n"])
-    #expect(try file().bytes() == Array("x: 1\n".utf8))
+    #expect(try file().bytes() == Array("x: 1\r\n".utf8))
+    #expect(try git.run("add", "--all", "--dry-run") == "add '.gitattributes'")
+    try git.write(["a.yaml": "x: 22\r\n"])
+    #expect(try file().bytes() == Array("x: 22\n".utf8))
   }
 
-  @Test func aSparseIndexIsRefusedWithTheFix() throws {
+  @Test func aSparseIndexIsRead() throws {
     try git.commit(["d/b.yaml": "x: 1\n"], "second")
     try git.run("sparse-checkout", "set", "--cone", "--sparse-index", "e")
-    let error: GitError? = #expect(throws: GitError.self) {
-      try GitRepository(git.path).workingTree()
-    }
-    #expect(error.map { "\($0)".contains("reapply --no-sparse-index") } == true)
-    try git.run("sparse-checkout", "reapply", "--no-sparse-index")
     #expect(try GitRepository(git.path).workingTree().file(at: "d/b.yaml") != nil)
   }
 }

@@ -94,7 +94,8 @@ extension GitRepository {
     let outcome = try await ChildProgram(
       purpose: "write the commit", name: "git",
       arguments: place + ["-c", "i18n.commitEncoding=UTF-8", "commit-tree", undoing.tree]
-        + ["-p", undoing.parent.text, "-F", message] + (signsCommits ? ["-S"] : []),
+        + ["-p", undoing.parent.text, "-F", message]
+        + (setting("commit.gpgsign") == true ? ["-S"] : []),
       environment: nil, deadline: GitRepository.signingDeadline
     ).run()
     let id = String(decoding: outcome.output, as: UTF8.self).filter { !$0.isWhitespace }
@@ -110,50 +111,25 @@ extension GitRepository {
     return commit
   }
 
-  /// Arguments that name the repository to `git`. A bare one needs `--git-dir`, because Git may be
-  /// configured not to discover bare repositories (`safe.bareRepository`).
-  var place: [String] { isBare ? ["--git-dir", path] : ["-C", path] }
-
-  private var signsCommits: Bool {
-    objects.withPointer { repository in
-      var (configuration, value) = (OpaquePointer?.none, Int32(0))
-      guard git_repository_config_snapshot(&configuration, repository) == 0 else { return false }
-      defer { git_config_free(configuration) }
-      return git_config_get_bool(&value, configuration, "commit.gpgsign") == 0 && value != 0
-    }
-  }
-
   /// Moves the current branch to a commit that `write(_:)` has made, and updates the working tree.
   ///
   /// - Throws: `GitError` if the branch has got another commit since, or if a file of the working
   ///   tree is in the way.
   public func advance(to commit: CommitID) throws(GitError) {
-    try withRepository { repository throws(GitError) in
-      try GitRepository.withCommit(commit, in: repository) { handle throws(GitError) in
-        var (head, moved) = (OpaquePointer?.none, OpaquePointer?.none)
-        try check(git_repository_head(&head, repository), "read HEAD")
-        defer { git_reference_free(head) }
-        // Signing may have taken minutes. A commit that the branch got meanwhile must not be lost.
-        guard let tip = git_reference_target(head),
-          git_oid_equal(tip, git_commit_parent_id(handle, 0)) != 0
-        else {
-          throw .failed(
-            operation: "update the branch",
-            reason: "it received a new commit in the meantime; run the command again")
-        }
-        if git_repository_is_bare(repository) == 0 {
-          // Before the branch moves: if a file is in the way, nothing has changed yet.
-          var options = git_checkout_options()
-          git_checkout_options_init(&options, UInt32(GIT_CHECKOUT_OPTIONS_VERSION))
-          options.checkout_strategy = GIT_CHECKOUT_SAFE.rawValue
-          try check(git_checkout_tree(repository, handle, &options), "update the working tree")
-        }
-        try check(
-          git_reference_set_target(&moved, head, git_commit_id(handle), "rollback"),
-          "update the branch")
-        git_reference_free(moved)
-      }
+    let tip: CommitID = try resolve()
+    // Signing may have taken minutes. A commit that the branch got meanwhile must not be lost.
+    guard try isAncestor(tip, of: commit) else {
+      throw .failed(
+        operation: "update the branch",
+        reason: "it received a new commit in the meantime; run the command again")
     }
+    if !isBare {
+      // Before the branch moves: if a file is in the way, nothing has changed yet.
+      try git(["update-index", "-q", "--refresh"], to: "refresh the index")
+      try git(["read-tree", "-m", "-u", tip.text, commit.text], to: "update the working tree")
+    }
+    try git(
+      ["update-ref", "-m", "rollback", "HEAD", commit.text, tip.text], to: "update the branch")
   }
 
   func revertedTree(
@@ -197,20 +173,10 @@ extension GitRepository {
 
   private func checkCleanWorkingTree() throws(GitError) {
     guard !isBare else { return }
-    let changed = try withRepository { repository throws(GitError) in
-      var options = git_status_options()
-      git_status_options_init(&options, UInt32(GIT_STATUS_OPTIONS_VERSION))
-      options.show = GIT_STATUS_SHOW_INDEX_AND_WORKDIR
-      options.flags = 0
-      var list: OpaquePointer?
-      try check(git_status_list_new(&list, repository, &options), "read the working tree")
-      defer { git_status_list_free(list) }
-      return (0..<git_status_list_entrycount(list)).compactMap { index -> String? in
-        guard let entry = git_status_byindex(list, index) else { return nil }
-        let delta = entry.pointee.head_to_index ?? entry.pointee.index_to_workdir
-        return delta?.pointee.new_file.path.map { String(cString: $0) }
-      }
-    }
+    let changed: [String] = try gitRecords(
+      ["status", "--porcelain", "-z", "--untracked-files=no", "--no-renames"],
+      to: "read the working tree"
+    ).map { String($0.dropFirst("XY ".count)) }
     if !changed.isEmpty { throw .uncommittedChanges(paths: changed) }
   }
 }

@@ -12,6 +12,8 @@ public final class GitRepository: Sendable {
   /// The directory whose files are read and rolled back. Their paths are relative to it.
   public let directory: SourceDirectory
   let objects: GitObjects
+  /// True if the references are in a reftable, which only `git` can read.
+  let usesReftable: Bool
   /// The trees that were read last, newest at the end. `tree(of:)` derives the next one from the
   /// newest.
   let recentTrees = Mutex<[RecentTree]>([])
@@ -53,46 +55,12 @@ public final class GitRepository: Sendable {
     } else if path.contains("://") || GitRepository.isRemoteShorthand(path) {
       throw .notLocal(url: location)
     }
-    var repository: OpaquePointer?
-    var code = git_repository_open_ext(&repository, path, 0, nil)
-    // If `safe.directory` is not set, libgit2 1.5 reports the missing setting instead of the wrong
-    // owner.
-    if code == GIT_EOWNER.rawValue
-      || code == GIT_ENOTFOUND.rawValue && lastReason().contains("safe.directory")
-    {
-      guard GitRepository.trustsEveryOwner else {
-        throw .otherOwner(path: URL(fileURLWithPath: path).standardizedFileURL.path)
-      }
-      // libgit2 can switch the check of owners off only for the whole process.
-      try check(configsync_trust_every_owner(), "read safe.directory")
-      code = git_repository_open_ext(&repository, path, 0, nil)
-    }
-    guard code == 0, let repository else {
-      throw .notRepository(path: location, reason: lastReason())
-    }
     self.path = path
-    objects = GitObjects(repository)
+    objects = try GitRepository.open(path: path, location: location)
+    usesReftable = objects.withPointer {
+      access(String(cString: git_repository_commondir($0)) + "reftable/tables.list", F_OK) == 0
+    }
     addQuarantine()
-  }
-
-  /// True if the user's or the system's configuration has `safe.directory = *`. libgit2 itself
-  /// knows this value only from 1.7 on.
-  private static var trustsEveryOwner: Bool {
-    var configuration: OpaquePointer?
-    guard git_config_open_default(&configuration) == 0 else { return false }
-    defer { git_config_free(configuration) }
-    var isEvery = false
-    git_config_get_multivar_foreach(
-      configuration, "safe.directory", nil,
-      { entry, found in
-        guard let value = entry?.pointee.value, let found else { return 0 }
-        // An empty value cancels all values before it.
-        let text = String(cString: value)
-        let isEvery = found.assumingMemoryBound(to: Bool.self)
-        isEvery.pointee = text == "*" || (isEvery.pointee && !text.isEmpty)
-        return 0
-      }, &isEvery)
-    return isEvery
   }
 
   /// Makes pushed objects readable if this process runs in a `pre-receive` hook. Git keeps them in
@@ -150,101 +118,21 @@ public final class GitRepository: Sendable {
     objects.withPointer { git_repository_workdir($0).map { String(cString: $0) } }
   }
 
+  /// The directory with `HEAD` and the index, with a trailing slash.
+  var gitDirectory: String { objects.withPointer { String(cString: git_repository_path($0)) } }
+
+  /// Returns a Boolean setting of Git; nil if it is not set.
+  func setting(_ name: String) -> Bool? {
+    objects.withPointer { repository in
+      var configuration: OpaquePointer?
+      guard git_repository_config_snapshot(&configuration, repository) == 0 else { return nil }
+      defer { git_config_free(configuration) }
+      var value: Int32 = 0
+      return git_config_get_bool(&value, configuration, name) == 0 ? value != 0 : nil
+    }
+  }
+
   // MARK: - Commits
-
-  /// Returns the commit that a revision names: a branch, tag, id or anything that `git rev-parse`
-  /// accepts.
-  ///
-  /// Unlike in Git, a branch takes precedence over a tag of the same name, as in `GitMirror`.
-  public func resolve(_ revision: String = "HEAD") throws(GitError) -> CommitID {
-    let qualified: String = preferringBranch(revision)
-    return try withRepository { repository throws(GitError) in
-      if revision == "HEAD", git_repository_head_unborn(repository) == 1 {
-        throw .unbornBranch(name: GitRepository.headName(repository))
-      }
-      var object: OpaquePointer?
-      guard !GitRepository.isMissingReference(revision, in: repository),
-        git_revparse_single(&object, repository, qualified) == 0
-      else {
-        throw .unknownRevision(revision)
-      }
-      defer { git_object_free(object) }
-      var commit: OpaquePointer?
-      guard git_object_peel(&commit, object, GIT_OBJECT_COMMIT) == 0 else {
-        throw .unknownRevision(revision)
-      }
-      defer { git_object_free(commit) }
-      return GitRepository.id(git_object_id(commit))
-    }
-  }
-
-  /// Returns true if a revision can only be the name of a reference, and there is no such reference.
-  ///
-  /// libgit2 1.5 would go on to match it against a regular expression, and leaks memory on each
-  /// mismatch.
-  private static func isMissingReference(_ revision: String, in repository: OpaquePointer) -> Bool {
-    let mayBeID: Bool = revision.contains(#/(^|-g)[0-9a-fA-F]+$/#)
-    guard !mayBeID, revision != "@", git_reference_is_valid_name("refs/heads/" + revision) == 1
-    else { return false }
-    var reference: OpaquePointer?
-    defer { git_reference_free(reference) }
-    return git_reference_dwim(&reference, repository, revision) != 0
-  }
-
-  /// Returns the name of the branch that a revision names; nil if it names no branch. `HEAD` names
-  /// the branch that is checked out.
-  public func branchName(of revision: String) -> String? {
-    objects.withPointer { repository in
-      if revision == "HEAD" {
-        if git_repository_head_detached(repository) == 1 { return nil }
-        return GitRepository.headName(repository)
-      }
-      let name = revision.hasPrefix("refs/heads/") ? String(revision.dropFirst(11)) : revision
-      var reference: OpaquePointer?
-      guard git_reference_lookup(&reference, repository, "refs/heads/" + name) == 0 else {
-        return nil
-      }
-      git_reference_free(reference)
-      return name
-    }
-  }
-
-  /// Returns the full name of the branch or else the tag `name`; nil if there is neither.
-  package func reference(named name: String) -> String? {
-    guard name != "HEAD", !name.hasPrefix("refs/"), CommitID(name) == nil else { return nil }
-    return ["refs/heads/", "refs/tags/"].map { $0 + name }.first(where: hasValidReference)
-  }
-
-  /// Returns whether both a branch and a tag have this name.
-  public func isBranchAndTag(_ name: String) -> Bool {
-    hasValidReference("refs/heads/" + name) && hasValidReference("refs/tags/" + name)
-  }
-
-  /// Qualifies the name in a revision such as `main~2` if a tag would shadow a branch.
-  private func preferringBranch(_ revision: String) -> String {
-    let name: String = String(revision.prefix { !"~^".contains($0) })
-    guard reference(named: name) != nil, hasValidReference("refs/tags/" + name) else {
-      return revision
-    }
-    return (["refs/heads/", "refs/remotes/"].first { hasValidReference($0 + name) } ?? "")
-      + revision
-  }
-
-  private func hasValidReference(_ name: String) -> Bool {
-    objects.withPointer { repository in
-      var reference: OpaquePointer?
-      defer { git_reference_free(reference) }
-      return git_reference_lookup(&reference, repository, name) == 0
-    }
-  }
-
-  private static func headName(_ repository: OpaquePointer) -> String {
-    var reference: OpaquePointer?
-    guard git_reference_lookup(&reference, repository, "HEAD") == 0 else { return "HEAD" }
-    defer { git_reference_free(reference) }
-    let target = git_reference_symbolic_target(reference).map { String(cString: $0) } ?? "HEAD"
-    return target.hasPrefix("refs/heads/") ? String(target.dropFirst(11)) : target
-  }
 
   static func id(_ oid: UnsafePointer<git_oid>?) -> CommitID {
     guard let id = CommitID(hexadecimal(oid)) else { preconditionFailure("an object has an id") }
@@ -252,9 +140,10 @@ public final class GitRepository: Sendable {
   }
 
   static func hexadecimal(_ oid: UnsafePointer<git_oid>?) -> String {
-    var text = [CChar](repeating: 0, count: 41)
-    git_oid_tostr(&text, text.count, oid)
-    return String(decoding: text.prefix(40).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    String(unsafeUninitializedCapacity: 40) { digits in
+      digits.withMemoryRebound(to: CChar.self) { _ = git_oid_fmt($0.baseAddress, oid) }
+      return 40
+    }
   }
 
   private static func odb(of repository: OpaquePointer) -> OpaquePointer? {

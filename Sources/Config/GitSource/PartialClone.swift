@@ -36,19 +36,6 @@ extension GitRepository {
     try outcome.check("fetch the objects missing from the partial clone")
   }
 
-  /// True if the working tree holds only a part of the files (a sparse checkout).
-  public var isSparse: Bool {
-    objects.withPointer { repository in
-      var index: OpaquePointer?
-      guard git_repository_index(&index, repository) == 0 else { return false }
-      defer { git_index_free(index) }
-      return (0..<git_index_entrycount(index)).contains { position in
-        let entry = git_index_get_byindex(index, position)?.pointee
-        return UInt32(entry?.flags_extended ?? 0) & GIT_INDEX_ENTRY_SKIP_WORKTREE.rawValue != 0
-      }
-    }
-  }
-
   /// The name of the remote that holds the objects that a partial clone lacks; nil if the
   /// repository is no partial clone.
   private var promisor: String? {

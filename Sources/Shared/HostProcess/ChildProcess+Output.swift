@@ -45,6 +45,13 @@ extension ChildProcess {
     }
   }
 
+  /// Does the same as `output(of:options:limit:)` on this thread. It can't be cancelled.
+  package static func blockingOutput(of words: [String], options: Options, limit: Int) throws
+    -> ProgramOutput
+  {
+    try OutputCollector(words, options: options, limit: limit).collect()
+  }
+
   /// Interval at which a running program is checked for I/O.
   private static let activityInterval: Duration = .milliseconds(500)
 

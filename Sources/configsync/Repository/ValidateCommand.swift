@@ -138,15 +138,23 @@ struct ValidateCommand: AsyncParsableCommand {
 
   private func watchForever() async throws -> Never {
     var known: WorkingTreeState?
-    guard let folder = try folder.open().checkoutDirectory else {
+    let repository: GitRepository = try folder.open()
+    guard let folder = repository.checkoutDirectory else {
       throw CommandFailure(.unknown, "can't watch a bare repository")
     }
     while true {
-      let state = WorkingTreeState(of: folder)
+      // A branch without commits has no head.
+      let state = WorkingTreeState(of: folder, head: try? repository.resolve())
+      repository.closeFiles()
       if state != known {
         known = state
         if isatty(STDOUT_FILENO) == 1 { print("\u{1b}[2J\u{1b}[H", terminator: "") }
-        _ = try await show()
+        do {
+          _ = try await show()
+        } catch let error as CheckoutError {
+          // A file can disappear while it is read, as in a branch switch. The next change retries.
+          printError(ConfigSync.errorLine(printableLine("\(error)")))
+        }
         fflush(nil)
       }
       try await Task.sleep(for: .milliseconds(300))
@@ -158,8 +166,10 @@ struct ValidateCommand: AsyncParsableCommand {
 /// `cp -p` and `rsync` can't preserve.
 private struct WorkingTreeState: Equatable {
   private var files: [String: FileStatus] = [:]
+  private let head: CommitID?
 
-  init(of folder: String) {
+  init(of folder: String, head: CommitID?) {
+    self.head = head
     let walk = FileManager.default.enumerator(
       at: URL(fileURLWithPath: folder), includingPropertiesForKeys: nil)
     while let url = walk?.nextObject() as? URL {

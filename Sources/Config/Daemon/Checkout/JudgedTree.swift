@@ -25,7 +25,7 @@ package struct JudgedTree {
     do {
       let head = try JudgedTree.head(of: repository)
       // Git would commit the files that a sparse checkout leaves out.
-      if repository.isSparse { try await repository.fill(head.map { [$0] } ?? []) }
+      try await repository.fill(head.map { [$0] } ?? [])
       let tree = try repository.workingTree()
       try repository.requireSettings(in: tree)
       let commits: DirectoryHistory = DirectoryHistory(of: repository)

@@ -26,10 +26,6 @@ struct ChildProgram: Sendable {
   /// The exit codes after SIGKILL and SIGTERM. BusyBox's timeout(1) reports nothing else.
   private static let killedCodes: [Int32] = [137, 143]
 
-  /// Largest standard output, and largest error output, in bytes. A program that writes more is
-  /// ended, and `run` throws.
-  private static let outputLimit = 1 << 20
-
   /// The purpose of the program for error messages, as it goes on after "can't".
   var purpose: String
   /// The name of the program, which is looked up in `PATH`.
@@ -43,6 +39,9 @@ struct ChildProgram: Sendable {
   /// (SIGPIPE).
   var input: String?
   var deadline: Duration
+  /// Largest standard output, and largest error output, in bytes. A program that writes more is
+  /// ended, and `run` throws.
+  var outputLimit: Int = 1 << 20
 
   /// Runs the program in a session of its own. At the deadline, or if the task is cancelled, the
   /// program and the processes that it has started are ended.
@@ -51,47 +50,69 @@ struct ChildProgram: Sendable {
   ///   `outputLimit`; `CancellationError`. An exit code other than 0 is no error here.
   func run() async throws -> Outcome {
     let start = ContinuousClock.now
-    let outcome = try await finish()
-    let isOverdue =
-      outcome.code == ChildProgram.overdueCode
-      || (ChildProgram.killedCodes.contains(outcome.code) && start.duration(to: .now) >= deadline)
-    if isOverdue { throw overdue }
-    if outcome.code == 127, outcome.errorText.hasPrefix("timeout: ") {
-      throw GitError.failed(
-        operation: "run \(name)", reason: "'\(name)' was not found in PATH")
-    }
-    return outcome
-  }
-
-  private var overdue: GitError {
-    .failed(operation: purpose, reason: "timed out after \(deadline)")
-  }
-
-  /// The deadline is enforced by timeout(1), so that it holds even if this process is killed.
-  private func finish() async throws -> Outcome {
-    let descriptor: Int32 = open(input ?? "/dev/null", O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else {
-      let reason: String = String(cString: strerror(errno))
-      throw GitError.failed(operation: "run \(name)", reason: "its input can't be read: \(reason)")
-    }
+    let descriptor: Int32 = try openInput()
     defer { close(descriptor) }
-    var options: ChildProcess.Options = ChildProcess.Options()
-    let path: [String: String] = ["PATH": options.environment["PATH"] ?? "/usr/bin:/bin"]
-    options.environment = path.merging(environment ?? options.environment) { $1 }
-    options.group = .session
-    options.input = .descriptor(descriptor)
-    // BusyBox has no long options, and some of its builds parse only whole seconds.
-    let seconds = Int((deadline / .seconds(1)).rounded(.up))
+    let result: ProgramOutput
     do {
-      let result: ProgramOutput = try await ChildProcess.output(
-        of: ["timeout", "-k", "2", "\(seconds)", name] + arguments,
-        options: options, limit: ChildProgram.outputLimit)
-      return Outcome(
-        code: result.status, output: result.standardOutput,
-        errorText: String(decoding: result.standardError, as: UTF8.self))
+      result = try await ChildProcess.output(
+        of: words, options: options(input: descriptor), limit: outputLimit)
     } catch {
       try Task.checkCancellation()
       throw GitError.failed(operation: "run \(name)", reason: "\(error)")
     }
+    return try outcome(of: result, startedAt: start)
+  }
+
+  /// Does the same as `run` on this thread, for a command that only works on local files.
+  func runBlocking() throws(GitError) -> Outcome {
+    let start = ContinuousClock.now
+    let descriptor: Int32 = try openInput()
+    defer { close(descriptor) }
+    let result: ProgramOutput
+    do {
+      result = try ChildProcess.blockingOutput(
+        of: words, options: options(input: descriptor), limit: outputLimit)
+    } catch {
+      throw .failed(operation: "run \(name)", reason: "\(error)")
+    }
+    return try outcome(of: result, startedAt: start)
+  }
+
+  /// The deadline is enforced by timeout(1), so that it holds even if this process is killed.
+  /// BusyBox's has no long options, and some of its builds parse only whole seconds.
+  private var words: [String] {
+    ["timeout", "-k", "2", "\(Int((deadline / .seconds(1)).rounded(.up)))", name] + arguments
+  }
+
+  private func openInput() throws(GitError) -> Int32 {
+    let descriptor: Int32 = open(input ?? "/dev/null", O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else {
+      let reason = String(cString: strerror(errno))
+      throw .failed(operation: "run \(name)", reason: "its input can't be read: \(reason)")
+    }
+    return descriptor
+  }
+
+  private func options(input descriptor: Int32) -> ChildProcess.Options {
+    var options = ChildProcess.Options()
+    let path: [String: String] = ["PATH": options.environment["PATH"] ?? "/usr/bin:/bin"]
+    options.environment = path.merging(environment ?? options.environment) { $1 }
+    options.group = .session
+    options.input = .descriptor(descriptor)
+    return options
+  }
+
+  private func outcome(of result: ProgramOutput, startedAt start: ContinuousClock.Instant)
+    throws(GitError) -> Outcome
+  {
+    let isOverdue: Bool =
+      result.status == ChildProgram.overdueCode
+      || (ChildProgram.killedCodes.contains(result.status) && start.duration(to: .now) >= deadline)
+    if isOverdue { throw .failed(operation: purpose, reason: "timed out after \(deadline)") }
+    let errorText = String(decoding: result.standardError, as: UTF8.self)
+    if result.status == 127, errorText.hasPrefix("timeout: ") {
+      throw .failed(operation: "run \(name)", reason: "'\(name)' was not found in PATH")
+    }
+    return Outcome(code: result.status, output: result.standardOutput, errorText: errorText)
   }
 }
