@@ -146,6 +146,8 @@ struct MainJobScenarioTests {
 }
 
 @Suite(.serialized) struct RecoveryScenarioTests {
+  @Test func rollbackInATeam() async throws { try await run("Recovery/team-rollback") }
+
   @Test func restore() async throws { try await run("Recovery/restore") }
 
   @Test func costOfAccessChanges() async throws { try await run("Health/access") }

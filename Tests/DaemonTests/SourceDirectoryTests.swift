@@ -131,14 +131,14 @@ struct SourceDirectoryTests {
     try git.commit(["teams/b/app.yaml": "y: 3\n"], "Conflict with a revert of b")
     let repository: GitRepository = try open()
     for undoing in [
-      try repository.undoing(repository.resolve(both)),
-      try repository.restoring(repository.resolve(first)),
+      try await repository.undoing(both),
+      try await repository.restoring(first),
     ] {
       let written: String = try await repository.write(undoing).text
       #expect(try git.run("diff", "--name-only", "HEAD", written) == "teams/a/app.yaml")
       #expect(try git.run("show", written + ":teams/a/app.yaml") == "x: 1")
     }
-    #expect(try repository.undoing(repository.resolve()).changesNothing)
+    #expect(try await repository.undoing("HEAD").changesNothing)
   }
 
   @Test func aProposalWritesIntoTheDirectory() throws {

@@ -1,31 +1,79 @@
-import CLibGit2
+package import ConfigModel
 
+/// A branch of a clone's remote, as of the last fetch.
+package struct RemoteBranch: Sendable {
+  package let remote: String
+  package let name: String
+  package let tip: CommitID
+}
+
+/// Fetches and pushes with the user's own configuration and credentials.
 extension GitRepository {
-  private static let pushDeadline = Duration.seconds(120)
+  private static let transferDeadline: Duration = .seconds(120)
 
-  /// Runs `git push` for the checked-out branch, with the user's own configuration and credentials.
-  /// A bare repository without remotes is itself the destination, so there is nothing to push.
-  ///
-  /// - Throws: `GitError` with Git's message if nothing was pushed. If Git exceeds `pushDeadline`,
-  ///   the outcome is unknown.
-  public func push() async throws {
-    guard let branch = branchName(of: "HEAD") else {
-      throw GitError.failed(operation: "push", reason: "no branch is checked out")
+  package var hasRemote: Bool { gitLine("remote") != nil }
+
+  /// The remote's name for the branch that is checked out; nil if none is.
+  package var upstreamBranch: String? {
+    branchName(of: "HEAD").map { name in
+      String((gitLine("config", "branch.\(name).merge") ?? name).trimmingPrefix("refs/heads/"))
     }
-    if isBare, try await !hasRemotes() { return }
-    let outcome = try await ChildProgram(
-      purpose: "push", name: "git", arguments: place + ["push", "--porcelain"],
-      environment: nil, deadline: GitRepository.pushDeadline
-    ).run()
-    try outcome.check("push '\(branch)'")
   }
 
-  private func hasRemotes() async throws -> Bool {
+  /// Fetches a branch. `HEAD` stands for the remote's default branch.
+  package func fetch(branch: String) async throws -> RemoteBranch {
+    let remote: String = try remote(of: branch == "HEAD" ? defaultBranch ?? "main" : branch)
+    var name = String(branch.trimmingPrefix("refs/heads/"))
+    if name == "HEAD" {
+      let head: String = try await transfer(
+        ["ls-remote", "--symref", "--", remote, "HEAD"], to: "reach the remote")
+      name = head.firstMatch(of: #/^ref: refs/heads/(\S+)/#).map { String($0.1) } ?? name
+    }
+    try await transfer(
+      [
+        "fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "--", remote,
+        "refs/heads/" + name,
+      ],
+      to: "fetch '\(name)'")
+    let tip: CommitID = try resolve(gitLine("rev-parse", "--verify", "FETCH_HEAD") ?? "FETCH_HEAD")
+    return RemoteBranch(remote: remote, name: name, tip: tip)
+  }
+
+  /// Creates or advances one branch of a remote, without force.
+  ///
+  /// - Throws: `GitError` with Git's message. After a timeout, the outcome is unknown.
+  package func push(_ commit: CommitID, as branch: String, to remote: String) async throws {
+    let options: [String] = ["--quiet", "--no-follow-tags", "--recurse-submodules=no"]
+    try await transfer(
+      ["-c", "remote.\(remote).mirror=false", "push"] + options
+        + ["--", remote, "\(commit):refs/heads/\(branch)"], to: "push '\(branch)'")
+  }
+
+  /// Returns the URL of a remote, without credentials for HTTPS.
+  package func url(ofRemote remote: String) -> String {
+    (gitLine("remote", "get-url", "--", remote) ?? remote)
+      .replacing(#/^https://[^/]*@/#, with: "https://")
+  }
+
+  /// A bare repository without remotes is its own.
+  private func remote(of branch: String) throws(GitError) -> String {
+    for name in [branch, branchName(of: "HEAD") ?? branch] {
+      if let remote = gitLine("config", "branch.\(name).remote"), remote != "." { return remote }
+    }
+    if gitLine("config", "remote.origin.url") != nil { return "origin" }
+    guard let remote: String = gitLine("remote") ?? (isBare ? gitDirectory : nil) else {
+      throw .failed(operation: "push", reason: "the repository has no remote")
+    }
+    return remote
+  }
+
+  @discardableResult
+  private func transfer(_ arguments: [String], to purpose: String) async throws -> String {
     let outcome: ChildProgram.Outcome = try await ChildProgram(
-      purpose: "list the remotes", name: "git", arguments: place + ["remote"], environment: nil,
-      deadline: GitRepository.pushDeadline
+      purpose: purpose, name: "git", arguments: place + arguments, environment: nil,
+      deadline: GitRepository.transferDeadline
     ).run()
-    try outcome.check("list the remotes")
-    return !outcome.output.isEmpty
+    try outcome.check(purpose)
+    return String(decoding: outcome.output, as: UTF8.self)
   }
 }

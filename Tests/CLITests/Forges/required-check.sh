@@ -30,6 +30,16 @@ eventually has /production/api/replicas 4
 git fetch -q origin
 eventually has_status origin/main 'success: applied'
 
+# On the protected branch, a rollback takes a pull request.
+bad=$(revision_of /production/api/replicas)
+says 2 'replace --push with --pull-request' configsync rollback "$bad" --push
+CONFIGSYNC_FORGE_TOKEN=$(gitea_token bob write:repository) says 0 "not live yet: merge $gitea/ada/config/pulls/3" \
+  configsync rollback "$bad" --pull-request gitea --git-cacert "$gitea_ca"
+git fetch -q origin refs/pull/3/head
+eventually has_status FETCH_HEAD 'success: valid if merged'
+gitea_merge bob ada/config 3 merge
+eventually has /production/api/replicas 3
+
 # Gitea lets a token with write access edit anyone's comment. The first token can't read /user.
 echo First >"$work/plan.md"
 says 0 added in_actions "$invalid" "$(cat "$work/token")" configsync comment "$work/plan.md"

@@ -31,7 +31,7 @@ bad=$(revision_of /production/api/replicas)
 cd "$work"
 says 2 '--push is required' configsync rollback "$bad" --repo "$url"
 says 2 'no commit was applied at revision' configsync rollback $((bad + 1)) --repo "$url" --push
-says 2 'name one with --branch' configsync rollback HEAD --repo "$url" --push
+says 2 'name one with --branch' configsync rollback HEAD --repo "$url" --push --endpoints "http://127.0.0.1:${ports[3]}"
 says 0 pushed configsync rollback "$bad" --repo "$url" --push
 sync
 has /production/api/replicas 3
@@ -58,6 +58,8 @@ says 1 "commit 'rollbacks: exempt' to configsync.yaml, then run 'configsync roll
 says 1 '' grep -e --force "$work/commands.log"
 echo 'rollbacks: exempt' >>configsync.yaml
 commit
+says 1 "commit and push 'rollbacks: exempt'" configsync rollback "$bad" --push
+git push -q
 says 0 pushed configsync rollback "$bad" --push
 sync
 has /production/api/replicas 3

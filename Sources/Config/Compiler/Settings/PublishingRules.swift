@@ -21,7 +21,7 @@ struct PublishingRules {
 
   /// Returns whether configsync.yaml uses the file as a policy or a schema, so that it is not
   /// published.
-  private func isNamed(_ path: String) -> Bool {
+  func isNamed(_ path: String) -> Bool {
     if JsonnetStage.isJsonnet(path), settings.policies.contains(where: { $0.pattern.matches(path) })
     {
       return true

@@ -4,7 +4,8 @@ package import ConfigModel
 extension GitRepository {
   /// A change of the files of a commit.
   package enum Step: Sendable {
-    case revert(CommitID)
+    /// A root tree that `writeTree` has written.
+    case tree(String)
     case merge(CommitID)
     case write([UInt8], to: String)
   }
@@ -14,7 +15,7 @@ extension GitRepository {
 
   /// Writes a commit that no branch has.
   ///
-  /// - Throws: `GitError.conflicts` if the step meets other changes of the same lines.
+  /// - Throws: `GitError` if a merge meets other changes of the same lines.
   package func commit(_ step: Step, onto parent: CommitID, by author: String, message: String)
     throws(GitError) -> CommitID
   {
@@ -32,14 +33,10 @@ extension GitRepository {
           return try GitRepository.withCommit(other, in: repository) { second throws(GitError) in
             try write(GitRepository.merged(first, second, in: repository), [first, second])
           }
-        case .revert(let other):
-          let parents = try GitRepository.withCommit(other, in: repository) {
-            git_commit_parentcount($0)
-          }
-          guard parents > 0 else { throw .missingParent(commit: other.short) }
-          return try write(
-            revertedTree(other, isMerge: parents > 1, onto: parent, in: repository),
-            [first])
+        case .tree(let id):
+          var tree = git_oid()
+          git_oid_fromstr(&tree, id)
+          return try write(tree, [first])
         }
       }
     }
@@ -60,6 +57,22 @@ extension GitRepository {
     }
     try check(git_index_write_tree_to(&tree, index, repository), "write the tree")
     return tree
+  }
+
+  private static func conflicts(in index: OpaquePointer?) -> [String] {
+    var iterator: OpaquePointer?
+    guard git_index_conflict_iterator_new(&iterator, index) == 0 else { return [] }
+    defer { git_index_conflict_iterator_free(iterator) }
+    var paths: [String] = []
+    var (base, ours, theirs):
+      (
+        UnsafePointer<git_index_entry>?, UnsafePointer<git_index_entry>?,
+        UnsafePointer<git_index_entry>?
+      ) = (nil, nil, nil)
+    while git_index_conflict_next(&base, &ours, &theirs, iterator) == 0 {
+      if let path = (ours ?? theirs ?? base)?.pointee.path { paths.append(String(cString: path)) }
+    }
+    return paths.sorted()
   }
 
   private static func tree(

@@ -4,7 +4,7 @@ package import ConfigModel
 package final class TemporaryClone {
   private let scratch: ScratchFolder
   private let clone: BranchClone
-  private var branch: String = "HEAD"
+  package private(set) var branch: String = "HEAD"
 
   package var repository: GitRepository { clone.repository }
 
@@ -34,6 +34,8 @@ package final class TemporaryClone {
     _ = try await clone.git(["symbolic-ref", "HEAD", "refs/heads/" + branch])
   }
 
-  /// Advances the remote's current branch to a commit, without force.
-  package func push(_ commit: CommitID) async throws { try await clone.push(commit, as: branch) }
+  /// Creates or advances a branch of the remote, without force.
+  package func push(_ commit: CommitID, as name: String) async throws {
+    try await clone.push(commit, as: name)
+  }
 }

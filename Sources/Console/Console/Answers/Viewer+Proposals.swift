@@ -83,8 +83,11 @@ extension Viewer {
       throw ConsoleError(.impossible, "Only an applied commit can be rolled back.")
     }
     var problem: String?
-    if row.source.flatMap(repository) != nil {
-      do { return try await difference(.revert(commit), in: row.source) } catch {
+    if let source: String = row.source, row.source.flatMap(repository) != nil {
+      do {
+        let previous: CommitID? = try await records.liveCommit(of: source, before: revision)
+        return try await difference(.revert(commit, previous: previous), in: source)
+      } catch {
         problem = oneLine("\(error)")
       }
     }

@@ -7,7 +7,8 @@ import Reconciler
 /// A commit on top of the followed branch that no branch has yet, judged as the reconciler would.
 struct Proposal: Sendable {
   enum Wish: Hashable, Sendable {
-    case revert(CommitID)
+    /// Undoes the revision that replaced `previous` with a commit.
+    case revert(CommitID, previous: CommitID?)
     case merge(branch: String)
     case edit(ConfigPath, value: String)
   }
@@ -41,7 +42,7 @@ struct Proposal: Sendable {
     _ cache: CompileCache
   ) async throws {
     self.order = order
-    let commit = try Proposal.write(order, in: repository, cache)
+    let commit = try await Proposal.write(order, in: repository, cache)
     let tree = try repository.tree(of: commit)
     let history: GitConfigSource = GitConfigSource(repository)
     let judged: CommitID = try await history.resolve(commit.text)
@@ -83,16 +84,17 @@ struct Proposal: Sendable {
   }
 
   private static func write(_ order: Order, in repository: GitRepository, _ cache: CompileCache)
-    throws -> CommitID
+    async throws -> CommitID
   {
     func commit(_ step: GitRepository.Step, _ message: String) throws -> CommitID {
       try repository.commit(step, onto: order.tip, by: order.author, message: message + "\n")
     }
     switch order.wish {
-    case .revert(let undone):
-      return try commit(
-        .revert(undone),
-        "Revert \"\(repository.facts(of: undone).subject)\"\n\nThis reverts commit \(undone).")
+    case .revert(let undone, let previous):
+      let rollback = try await Rollback(
+        .revert(undone, previous: previous), onto: order.tip, in: repository, cache: cache)
+      if let mismatch: String = rollback.mismatch { throw ConsoleError(.impossible, mismatch) }
+      return try commit(.tree(rollback.tree), String(rollback.message.dropLast()))
     case .merge(let branch):
       guard let other = order.merged, try !repository.isAncestor(other, of: order.tip) else {
         return order.tip

@@ -1,0 +1,157 @@
+package import ConfigModel
+
+/// The files that undo a change, verified by the keys that they compile to.
+///
+/// Published files always go back. Any other file, such as a Jsonnet import or a schema, goes back
+/// only if the keys need it, so code and workflows stay as they are.
+package struct RollbackPlan {
+  /// The treatment of configsync.yaml's rules, access.yaml, policies and schemas.
+  package enum Rules: Sendable {
+    /// They are part of the change that the user has named.
+    case reverted
+    case kept
+  }
+
+  private typealias Edit = (path: String, file: SourceTree.File?)
+
+  package private(set) var tree: SourceTree
+  /// The files that must go back but conflict with a later change.
+  package private(set) var conflicts: [String] = []
+  /// The keys that `tree` would not give the right value.
+  package private(set) var deviations: [ConfigPath] = []
+  /// The files of the change that stay as they are.
+  package private(set) var untouched: [String] = []
+  /// The files that a later commit has changed, and those in which it changed the same lines.
+  private var merged: Set<String> = []
+  private var contested: Set<String> = []
+  private let cache: CompileCache
+
+  /// Plans to take the change from `before` to `after` out of `current`.
+  ///
+  /// - Throws: an error if a file can't be read.
+  package init(
+    before: SourceTree, after: SourceTree, current: SourceTree, rules: Rules, cache: CompileCache
+  ) throws {
+    self.cache = cache
+    tree = current
+    let old: Compilation = compileValues(before, cache: cache)
+    let new: Compilation = compileValues(after, cache: cache)
+    let changes: [SourceTree.Difference] = after.differences(from: before)
+    var required: [Edit] = []
+    var optional: [Edit] = []
+    // Invalid settings were never in force, so they have no rules to keep and publish nothing.
+    let newSettings: Settings? = readSettings(after)
+    let broken: Set<String> = new.invalidFiles
+    for change in changes {
+      let isRequired: Bool =
+        Self.isRequired(change.old, by: old.settings, rules: rules)
+        || Self.isRequired(change.new, by: newSettings ?? old.settings, rules: rules)
+      let isKept: Bool = rules == .kept && !broken.contains(change.path)
+      if isKept, change.path == Settings.accessFileName { continue }
+      if isKept, change.path == Settings.fileName, let file: SourceTree.File = change.new {
+        let text: [UInt8]? = try RollbackSettings.restoring(
+          change.old?.bytes() ?? [], in: file.bytes())
+        if let text { optional.append(Self.edit(change.path, to: text)) }
+      } else if let edit: Edit = try undo(change) {
+        if isRequired { required.append(edit) } else { optional.append(edit) }
+      } else if isRequired {
+        conflicts.append(change.path)
+      }
+    }
+    guard conflicts.isEmpty else { return }
+    tree = current.applying(required)
+    let target: Compilation = compileValues(tree.applying(optional), cache: cache)
+    let needed: [Edit] = target.keySpace == nil ? [] : needed(of: optional, on: tree, for: target)
+    tree = tree.applying(needed)
+    let edited = Set((required + needed).map { $0.path })
+    untouched = changes.map(\.path).filter { !edited.contains($0) }
+    verify(before: old.keySpace, after: new.keySpace, current: current, rules: rules)
+  }
+
+  /// A state that does not compile has no keys to compare, and was never live.
+  private mutating func verify(
+    before: KeySpace?, after: KeySpace?, current: SourceTree, rules: Rules
+  ) {
+    let compilation: Compilation = compileValues(tree, cache: cache)
+    guard let result: KeySpace = compilation.keySpace else {
+      conflicts = merged.intersection(compilation.invalidFiles).sorted()
+      return
+    }
+    if let before, let after, let now: KeySpace = compileValues(current, cache: cache).keySpace {
+      deviations = RollbackOutcome(
+        before: before, after: after, current: now, contestedFiles: contested
+      )
+      .deviations(of: result)
+    } else if let before, rules == .kept {
+      deviations = KeySpaceDiff(from: before, to: result).changes.map(\.key)
+    } else {
+      // A merge within lines is a guess, unless the keys confirm it.
+      conflicts = contested.subtracting(untouched).sorted()
+    }
+  }
+
+  private static func isRequired(_ file: SourceTree.File?, by settings: Settings, rules: Rules)
+    -> Bool
+  {
+    guard let path: String = file?.path else { return false }
+    let publishing = PublishingRules(settings: settings)
+    if publishing.name(ofPath: path).flatMap(publishing.encoding(of:)) != nil { return true }
+    return rules == .reverted
+      && ([Settings.fileName, Settings.accessFileName].contains(path) || publishing.isNamed(path)
+        || PolicyTests.isTest(path))
+  }
+
+  /// Returns the file without the change; nil if that conflicts with a later change.
+  private mutating func undo(_ change: SourceTree.Difference) throws -> Edit? {
+    let now: SourceTree.File? = tree.file(at: change.path)
+    let isUnchanged: Bool = [change.new, change.old].contains {
+      $0?.objectID == now?.objectID && $0?.kind == now?.kind
+    }
+    if isUnchanged { return (change.path, change.old) }
+    let files: [SourceTree.File] = [change.new, now, change.old].compactMap { $0 }
+    guard now != nil, change.new != nil,
+      files.allSatisfy({ $0.kind == .file && $0.byteCount <= CompilerLimits.fileBytes })
+    else { return nil }
+    // Of a file that the change added, only later additions remain.
+    let texts: [[UInt8]] = try files.map { try $0.bytes() } + [[]]
+    guard !texts.contains(where: { $0.contains(0) }) else { return nil }
+    for unit in [ThreeWayMerge.Granularity.lines, .words] {
+      if let text = ThreeWayMerge.text(base: texts[0], ours: texts[1], theirs: texts[2], by: unit) {
+        merged.insert(change.path)
+        return Self.edit(change.path, to: text)
+      }
+      contested.insert(change.path)
+    }
+    return nil
+  }
+
+  private static func edit(_ path: String, to text: [UInt8]) -> Edit {
+    (path, SourceTree.File(path: path, byteCount: text.count) { text })
+  }
+
+  /// Returns those of `edits` without which `base` does not compile to `target`.
+  ///
+  /// - Complexity: O(*k* log *n*) compilations, if *k* of *n* edits are needed.
+  private func needed(of edits: [Edit], on base: SourceTree, for target: Compilation) -> [Edit] {
+    guard !edits.isEmpty else { return [] }
+    let found: Compilation = compileValues(base, cache: cache)
+    if let keys: KeySpace = found.keySpace, let wanted: KeySpace = target.keySpace,
+      KeySpaceDiff(from: keys, to: wanted).changes.isEmpty,
+      found.diagnostics.hasErrors == target.diagnostics.hasErrors,
+      found.settings.publishesTypes == target.settings.publishesTypes
+    {
+      return []
+    }
+    guard edits.count > 1 else { return edits }
+    let second = Array(edits[(edits.count / 2)...])
+    let first: [Edit] = needed(
+      of: edits.dropLast(second.count), on: base.applying(second), for: target)
+    return first + needed(of: second, on: base.applying(first), for: target)
+  }
+}
+
+extension Compilation {
+  fileprivate var invalidFiles: Set<String> {
+    Set(diagnostics.filter { $0.severity == .error }.map(\.span.file))
+  }
+}

@@ -1,0 +1,116 @@
+/// Merges two versions of a sequence. Unlike in Git, adjacent changes do not conflict, so the
+/// caller has to verify the result.
+enum ThreeWayMerge {
+  /// The smallest parts of a text that can be changed independently.
+  enum Granularity { case lines, words }
+
+  private struct Edit<Element> {
+    var range: Range<Int>
+    var replacement: ArraySlice<Element>
+    var isOurs: Bool
+  }
+
+  /// A word with the name that its line assigns to, so that it matches no word of another setting.
+  private struct Field: Hashable {
+    var name: ArraySlice<UInt8>
+    var word: [UInt8]
+  }
+
+  /// The number of bytes at the start of a line in which its name is looked for.
+  private static let nameBytes: Int = 128
+
+  /// Returns nil if both versions change the same part in different ways.
+  static func text(base: [UInt8], ours: [UInt8], theirs: [UInt8], by granularity: Granularity)
+    -> [UInt8]?
+  {
+    let merged: [[UInt8]]? = merge(base: lines(base), ours: lines(ours), theirs: lines(theirs)) {
+      guard granularity == .words else { return nil }
+      return merge(base: fields($0), ours: fields($1), theirs: fields($2))?.map(\.word)
+        ?? merge(base: words($0), ours: words($1), theirs: words($2))
+    }
+    return merged.map { Array($0.joined()) }
+  }
+
+  /// - Parameter resolve: gets the three versions of a region that both sides have changed.
+  static func merge<Element: Hashable>(
+    base: [Element], ours: [Element], theirs: [Element],
+    resolve: ([Element], [Element], [Element]) -> [Element]? = { _, _, _ in nil }
+  ) -> [Element]? {
+    var pending: ArraySlice<Edit<Element>> =
+      (edits(from: base, to: ours, isOurs: true) + edits(from: base, to: theirs, isOurs: false))
+      .sorted { ($0.range.lowerBound, $0.range.count) < ($1.range.lowerBound, $1.range.count) }[...]
+    var result: [Element] = []
+    var position: Int = 0
+    while let first: Edit<Element> = pending.popFirst() {
+      var group: [Edit<Element>] = [first]
+      var region: Range<Int> = first.range
+      while let next: Edit<Element> = pending.first,
+        next.range.lowerBound < region.upperBound || next.range == region
+      {
+        group.append(pending.removeFirst())
+        region = region.lowerBound..<max(region.upperBound, next.range.upperBound)
+      }
+      let left: [Element] = apply(group.filter { $0.isOurs }, to: base[region])
+      let right: [Element] = apply(group.filter { !$0.isOurs }, to: base[region])
+      let original = Array(base[region])
+      guard
+        let merged: [Element] = trivial(base: original, ours: left, theirs: right)
+          ?? (region.isEmpty ? right + left : resolve(original, left, right))
+      else { return nil }
+      result += base[position..<region.lowerBound] + merged
+      position = region.upperBound
+    }
+    return result + base[position...]
+  }
+
+  /// Returns the merged value if at most one side has changed it, or both in the same way.
+  static func trivial<Value: Equatable>(base: Value, ours: Value, theirs: Value) -> Value? {
+    if ours == base { return .some(theirs) }
+    return theirs == base || theirs == ours ? .some(ours) : .none
+  }
+
+  private static func edits<Element: Hashable>(
+    from base: [Element], to new: [Element], isOurs: Bool
+  )
+    -> [Edit<Element>]
+  {
+    Alignment(from: base, to: new).changes.map {
+      Edit(range: $0.old, replacement: new[$0.new], isOurs: isOurs)
+    }
+  }
+
+  private static func apply<Element>(_ edits: [Edit<Element>], to region: ArraySlice<Element>)
+    -> [Element]
+  {
+    var result: [Element] = []
+    var position: Int = region.startIndex
+    for edit in edits {
+      result += region[position..<edit.range.lowerBound] + edit.replacement
+      position = edit.range.upperBound
+    }
+    return result + region[position...]
+  }
+
+  static func lines(_ text: [UInt8]) -> [[UInt8]] {
+    split(text) { previous, _ in previous == UInt8(ascii: "\n") }
+  }
+
+  private static func fields(_ lines: [[UInt8]]) -> [Field] {
+    lines.flatMap { line in
+      let name: ArraySlice<UInt8> = line.prefix(nameBytes).prefix { !":=".utf8.contains($0) }
+      return words([line]).map { Field(name: name, word: $0) }
+    }
+  }
+
+  private static func words(_ lines: [[UInt8]]) -> [[UInt8]] {
+    let separators = Set(" \t\r\n,:=/@{}[]\"'".utf8)
+    return split(Array(lines.joined())) { separators.contains($0) || separators.contains($1) }
+  }
+
+  private static func split(_ text: [UInt8], between isBoundary: (UInt8, UInt8) -> Bool)
+    -> [[UInt8]]
+  {
+    let starts: [Int] = text.indices.filter { $0 == 0 || isBoundary(text[$0 - 1], text[$0]) }
+    return zip(starts, starts.dropFirst() + [text.count]).map { Array(text[$0..<$1]) }
+  }
+}

@@ -1,0 +1,102 @@
+package import Compiler
+package import ConfigModel
+package import GitSource
+
+/// The content of a rollback commit, for the CLI and the console.
+package struct Rollback {
+  package enum Goal: Hashable, Sendable {
+    /// Undoes all changes from `previous` to the commit. The default is the commit's first parent.
+    case revert(CommitID, previous: CommitID? = nil)
+    /// Returns to the keys of a commit.
+    case restore(CommitID)
+  }
+
+  /// The number of names that a message lists.
+  private static let listedNames: Int = 5
+
+  package let parent: CommitID
+  /// The commit whose state the rollback returns to.
+  package let earlier: CommitID
+  package private(set) var message: String
+  /// The ID of the commit's root tree.
+  package private(set) var tree: String = ""
+  package private(set) var changesNothing: Bool = false
+  /// The files that the undone commits changed, and that the keys don't need.
+  package private(set) var untouched: [String] = []
+  private var deviations: [ConfigPath] = []
+  private var files: SourceTree
+
+  /// Prepares the rollback as a child of `parent`. No branch or working tree changes.
+  ///
+  /// - Parameter live: if set, a revert also undoes all commits after this one.
+  /// - Throws: `GitError.conflicts` if later commits have changed the same values.
+  package init(
+    _ goal: Goal, onto parent: CommitID, droppingAllAfter live: CommitID? = nil,
+    in repository: GitRepository, cache: CompileCache = CompileCache()
+  ) async throws {
+    self.parent = parent
+    var steps: [(before: CommitID, after: CommitID, rules: RollbackPlan.Rules)] = []
+    switch goal {
+    case .restore(let commit):
+      earlier = commit
+      steps = [(commit, parent, .kept)]
+      let subject: String = try repository.facts(of: commit).subject
+      message = "Roll back to \"\(subject)\"\n\nThis restores the state of commit \(commit).\n"
+    case .revert(let commit, let previous):
+      let facts: CommitFacts = try repository.facts(of: commit)
+      guard let before: CommitID = previous ?? facts.parents.first else {
+        throw GitError.missingParent(commit: commit.short)
+      }
+      earlier = before
+      message = Rollback.message(reverting: facts, since: before, droppingAllAfter: live)
+      if let live { steps.append((live, parent, .reverted)) }
+      if try live.map({ try repository.isAncestor(commit, of: $0) }) ?? true {
+        steps.append((before, commit, .reverted))
+      }
+    }
+    guard try repository.holds(earlier) else {
+      throw GitError.failed(
+        operation: "return to commit \(earlier.short)",
+        reason: "this clone lacks it; run 'git fetch origin \(earlier)'")
+    }
+    try await repository.fill([parent] + steps.flatMap { [$0.before, $0.after] })
+    files = try repository.tree(of: parent)
+    for (before, after, rules) in steps {
+      let plan = try RollbackPlan(
+        before: repository.tree(of: before), after: repository.tree(of: after), current: files,
+        rules: rules, cache: cache)
+      guard plan.conflicts.isEmpty else {
+        let paths: [String] = plan.conflicts.map { repository.directory.prefix + $0 }
+        throw GitError.conflicts(commit: after.short, paths: paths)
+      }
+      files = plan.tree
+      deviations += plan.deviations
+      untouched += plan.untouched.map { repository.directory.prefix + $0 }
+    }
+    try repository.requireSettings(in: files)
+    tree = try repository.writeTree(files, onto: parent)
+    changesNothing = try repository.facts(of: parent).tree == tree
+  }
+
+  /// The reason why the commit would not have the intended outcome; nil if it would.
+  package var mismatch: String? {
+    guard !deviations.isEmpty else { return nil }
+    return "undoing the files would give the wrong result for "
+      + "\(Rollback.list(deviations.map(\.text))): later commits override, change or reuse the "
+      + "values that are rolled back"
+  }
+
+  package static func list(_ names: [String]) -> String {
+    names.prefix(listedNames).joined(separator: ", ")
+      + (names.count > listedNames ? " and \(names.count - listedNames) more" : "")
+  }
+
+  private static func message(
+    reverting facts: CommitFacts, since before: CommitID, droppingAllAfter live: CommitID?
+  ) -> String {
+    "Revert \"\(facts.subject)\"\(live == nil ? "" : " and all waiting commits")\n\n"
+      + "This reverts commit \(facts.commit)"
+      + (before == facts.parents.first ? "" : ",\nwith the changes that it carried since \(before)")
+      + (live.map { ",\nand the commits after \($0)" } ?? "") + ".\n"
+  }
+}

@@ -1,0 +1,56 @@
+package import ConfigModel
+package import Records
+
+/// Says whether a rollback is live, and if not, which command makes it so.
+package struct RollbackProgress {
+  package enum Location: Equatable {
+    /// On the branch that the source follows, as far as that is known.
+    case published(branch: String)
+    /// Only in the clone.
+    case local
+    /// On a branch other than the one that the source follows.
+    case otherBranch(followed: String)
+    case pullRequest(url: String)
+  }
+
+  private let commit: CommitID
+  private let location: Location
+  private let source: SourceStatus?
+
+  /// - Parameter source: nil if the cluster is unreachable or has no source for the repository.
+  package init(of commit: CommitID, at location: Location, source: SourceStatus?) {
+    self.commit = commit
+    self.location = location
+    self.source = source
+  }
+
+  package var summary: String {
+    var steps: [String] = []
+    switch location {
+    case .otherBranch(let followed):
+      return "not live: the source follows '\(followed)'; repeat the rollback with --push"
+    case .pullRequest(let url): steps = ["merge \(url)"]
+    case .local: steps = ["run 'git push'"]
+    case .published(let branch) where source == nil:
+      return "not confirmed: the rollback is on '\(branch)', but no source was found that follows "
+        + "it; check with 'configsync wait --revision \(commit.short)'"
+    case .published: break
+    }
+    if let source {
+      let name: String = "--source \(source.name)"
+      if source.state?.kind == .suspended {
+        steps.append("run 'configsync resume \(name) --reason TEXT'")
+      } else if let state: StateRecord = source.state {
+        steps.append("see why the source is \(state.kind.rawValue) with 'configsync status'")
+      }
+      if source.reconciler == nil {
+        steps.append(
+          "run 'configsync apply \(name)' in an up-to-date clone (no reconciler is running)")
+      } else if steps.isEmpty {
+        steps.append(
+          "the reconciler applies it at its next poll, or now with 'configsync sync \(name)'")
+      }
+    }
+    return "not live yet: " + steps.joined(separator: ", then ")
+  }
+}

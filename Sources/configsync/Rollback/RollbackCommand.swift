@@ -1,0 +1,303 @@
+import ArgumentParser
+import Compiler
+import ConfigModel
+import Daemon
+import GitSource
+import Records
+
+struct RollbackCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "rollback", abstract: "Create a commit that reverts an earlier one.",
+    discussion: """
+      The new commit is reconciled like any other, so later syncs don't undo it. It changes only \
+      configuration, never code. If it would give other keys than intended, or the reconciler would \
+      refuse it, nothing is written. The last line of the output says whether the rollback is live.
+
+      With staged rollouts, a return to a recently live state is applied at once, unless it still \
+      contains commits that wait for their rollout. --with-waiting reverts those too.
+
+      A number is a revision, as shown by 'configsync log', and is undone with all commits that it \
+      carried. The cluster is required only for that and for --with-waiting. If --repo is a URL, the \
+      command uses a temporary clone, and requires --push or --pull-request.
+
+      Exits with 1 if the rollback conflicts with later changes or would be refused.
+
+      Examples:
+        configsync rollback 3f2a91c
+        configsync rollback --to v1.4
+        configsync rollback 42 --repo https://git.example.com/acme/config --push
+      """)
+
+  /// Trailer that allows a commit to delete more keys than the `prune` limit.
+  private static let pruneTrailer = "\nConfigsync-Allow-Prune: true\n"
+  /// Git abbreviates commit ids to at least this many digits, so a shorter number is a revision.
+  private static let shortestCommitID: Int = 7
+
+  @Option(help: "The Git repository: a path or a URL.")
+  var repo: String = environment("REPO", ".")
+
+  @Option(
+    help: ArgumentHelp(
+      "The source's directory, relative to the repository root. Other directories are not changed.",
+      valueName: "directory"))
+  var path: SourceDirectory = .root
+
+  @Argument(help: "The commit or revision to revert.")
+  var commit: String?
+
+  @Option(help: "Restore all keys as of this commit or revision instead. Newer rules stay.")
+  var to: String?
+
+  @Option(
+    help:
+      """
+      The branch to push to. Default: the one that the source follows, or else the current or \
+      default branch.
+      """)
+  var branch: String?
+
+  @Flag(
+    help: "Also revert all commits that are not live yet, so that no rollout delays the rollback.")
+  var withWaiting: Bool = false
+
+  @Option(
+    help:
+      "The source's name in the store. Default: the source that follows this repository.")
+  var source: String?
+
+  @Flag(help: "Allow the commit to delete more keys than the 'prune' limit.")
+  var allowPrune = false
+
+  @Flag(help: "Allow the commit to turn secrets into plaintext.")
+  var allowPlaintext: Bool = false
+
+  @Flag(help: "Write the commit without checking its result. The reconciler still validates it.")
+  var force = false
+
+  @Flag(help: "Add the commit, and nothing else, to the remote branch that the source follows.")
+  var push = false
+
+  @Option(
+    help: ArgumentHelp(
+      "Open a pull request instead, authenticating with CONFIGSYNC_FORGE_TOKEN.",
+      valueName: "provider"))
+  var pullRequest: ForgeKind?
+
+  @Option(help: "The Git provider's API URL, for --pull-request. Default: derived from the remote.")
+  var forgeApi: String?
+
+  @OptionGroup(title: "Git credentials (override your Git configuration)")
+  var git: GitCredentialOptions
+  @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+  var name: String { commit ?? to ?? "HEAD" }
+  private var publishes: Bool { push || pullRequest != nil }
+
+  func validate() throws {
+    guard (commit == nil) != (to == nil) else {
+      throw ValidationError("specify a commit to revert, or a commit to restore with --to")
+    }
+    guard branch == nil || publishes else {
+      throw ValidationError("--branch requires --push; otherwise, check out the branch instead")
+    }
+  }
+
+  func run() async throws {
+    do {
+      let clone: TemporaryClone? = try await cloneIfRemote()
+      defer { withExtendedLifetime(clone) {} }
+      try await run(in: clone?.repository ?? GitRepository(repo, directory: path), clone: clone)
+    } catch let error as GitError {
+      let isConflict = if case .conflicts = error { true } else { false }
+      throw CommandFailure(isConflict ? .no : .unknown, error.description)
+    }
+  }
+
+  private func cloneIfRemote() async throws -> TemporaryClone? {
+    guard try GitRemote(repo) != nil else { return nil }
+    guard publishes else {
+      throw CommandFailure(
+        .unknown, "--push is required when --repo is a URL, because the clone is temporary")
+    }
+    let credentials: GitCredentials? = git.credentials == GitCredentials() ? nil : git.credentials
+    return try await TemporaryClone(of: repo, with: credentials, directory: path)
+  }
+
+  private func run(in repository: GitRepository, clone: TemporaryClone?) async throws {
+    if !publishes { try repository.checkCleanWorkingTree() }
+    let revision: Int64? = revision(in: repository)
+    let current: String? = branch ?? (clone == nil ? repository.upstreamBranch : "HEAD")
+    let source: RollbackSource = try await findSource(
+      revision: revision, branch: current, in: repository)
+    let remote: Destination? =
+      publishes ? try await destination(for: source, in: repository, clone: clone) : nil
+    let tip: CommitID = try remote?.tip ?? repository.resolve()
+    let applied: AppliedCommit? = revision == nil ? nil : source.applied
+    let target: CommitID = try applied?.record.facts.commit ?? repository.resolve(name)
+    // After a force push, the state to restore may no longer be on the branch.
+    let mayBeElsewhere: Bool =
+      to != nil && (applied != nil || remote?.branch ?? current == current || clone != nil)
+    guard try mayBeElsewhere ? repository.holds(target) : repository.isAncestor(target, of: tip)
+    else {
+      let place: String =
+        remote.map { "the remote's branch '\(printableLine($0.branch))'" } ?? "this branch"
+      throw CommandFailure(
+        .unknown,
+        "\(printableLine(name)) is commit \(target.short), which \(place) does not contain; pull, or "
+          + "find the live commit with 'configsync log'")
+    }
+    let cache = CompileCache()
+    let rollback = try await Rollback(
+      to == nil
+        ? .revert(target, previous: applied == nil ? nil : source.previous) : .restore(target),
+      onto: tip,
+      droppingAllAfter: withWaiting && to == nil
+        ? source.liveCommit(below: tip, in: repository) : nil,
+      in: repository, cache: cache)
+    var outcome = Outcome(
+      rollback: rollback, target: target,
+      commit: try await write(rollback, of: target, in: repository, cache: cache) ?? tip,
+      location: location(of: remote, for: source, in: repository))
+    if outcome.commit != tip {
+      if let remote, let pullRequest {
+        outcome.location = .pullRequest(
+          url: try await propose(repository.facts(of: outcome.commit), to: remote, at: pullRequest))
+      } else if let remote {
+        try await push(outcome.commit, to: remote, from: repository)
+      } else {
+        try repository.advance(to: outcome.commit)
+      }
+    }
+    try report(outcome, of: source, in: repository, cache: cache)
+  }
+
+  private func location(
+    of remote: Destination?, for source: RollbackSource, in repository: GitRepository
+  )
+    -> RollbackProgress.Location
+  {
+    let current: String = remote?.branch ?? repository.branchName(of: "HEAD") ?? "HEAD"
+    if remote == nil || branch != nil, let followed = source.followedBranch(in: repository),
+      followed != current
+    {
+      return .otherBranch(followed: followed)
+    }
+    return remote == nil && repository.hasRemote ? .local : .published(branch: current)
+  }
+
+  /// Returns the revision that the command names; nil if it names something in Git.
+  private func revision(in repository: GitRepository) -> Int64? {
+    guard name.allSatisfy(\.isNumber) else { return nil }
+    var meanings: [String] = ["refs/tags/" + name, "refs/heads/" + name]
+    if name.count >= RollbackCommand.shortestCommitID { meanings.append(name) }
+    return meanings.allSatisfy { (try? repository.resolve($0)) == nil } ? Int64(name) : nil
+  }
+
+  private func findSource(revision: Int64?, branch: String?, in repository: GitRepository)
+    async throws -> RollbackSource
+  {
+    guard let revision else {
+      // A clone that is behind gets the commit only with the fetch.
+      let commit: CommitID? = try? repository.resolve(name)
+      let search: @Sendable () async throws -> RollbackSource = {
+        try await .find(named: source, commit: commit, branch: branch, of: repository, in: cluster)
+      }
+      return withWaiting ? try await search() : await .ifAvailable(search)
+    }
+    let found: RollbackSource = try await .find(revision: revision, in: cluster)
+    // A correction of drift has a revision too, but undoing it must not revert the whole commit.
+    guard let applied: AppliedCommit = found.applied,
+      to != nil || applied.revision == revision
+        || applied.record.earlier?.contains(revision) == true
+    else { throw RollbackSource.noCommit(at: revision) }
+    guard applied.record.directory == path.path else {
+      throw CommandFailure(
+        .unknown,
+        "revision \(revision) belongs to source '\(printableLine(applied.source))'; pass --path "
+          + printableLine(applied.record.directory ?? "."))
+    }
+    guard to != nil || found.previous != nil else {
+      throw CommandFailure(
+        .unknown,
+        "revision \(revision) is the source's first, so nothing was live before it; name a commit instead"
+      )
+    }
+    return found
+  }
+
+  /// Writes and validates the commit. No branch contains it yet.
+  ///
+  /// - Returns: nil if there is nothing to undo.
+  private func write(
+    _ rollback: Rollback, of target: CommitID, in repository: GitRepository, cache: CompileCache
+  )
+    async throws -> CommitID?
+  {
+    if !force, let mismatch: String = rollback.mismatch {
+      throw CommandFailure(
+        .no,
+        "nothing was written, because \(printableLine(mismatch)). To restore all keys instead, use "
+          + "--to \(rollback.earlier.short). To undo the files anyway, add --force")
+    }
+    guard !rollback.changesNothing else { return nil }
+    var message: String = rollback.message
+    if allowPrune { message += RollbackCommand.pruneTrailer }
+    if allowPlaintext {
+      message += (allowPrune ? "" : "\n") + "\(Declassification.trailer): true\n"
+    }
+    let written: CommitID = try await repository.writeCommit(
+      tree: rollback.tree, parent: rollback.parent, message: message)
+    if !force {
+      try await check(
+        written, of: target, returningTo: rollback.earlier, in: repository, cache: cache)
+    }
+    return written
+  }
+
+  /// - Throws: `CommandFailure` if the reconciler would refuse the commit.
+  private func check(
+    _ written: CommitID, of target: CommitID, returningTo earlier: CommitID,
+    in repository: GitRepository, cache: CompileCache
+  )
+    async throws
+  {
+    let refusal: RollbackRefusal?
+    do {
+      let judged: JudgedTree = try await JudgedTree(
+        of: written.text, in: repository, cache)
+      judged.noteMissingParent()
+      refusal = try await RollbackRefusal(
+        of: judged, commit: written,
+        returningTo: earlier, in: repository)
+    } catch {
+      // The commit is written even if it can't be checked: the operator may be handling an
+      // incident.
+      return printError(
+        "note: can't determine whether the reconciler will accept the commit: \(error)")
+    }
+    guard let refusal, let first = refusal.errors.first else { return }
+    let more: String = refusal.errors.count > 1 ? " (and \(refusal.errors.count - 1) more)" : ""
+    throw CommandFailure(
+      .no,
+      "nothing was written, because the reconciler would refuse this rollback: "
+        + "\(printableLine(path.prefix + first.span.file)): \(printableLine(first.message)) "
+        + "[\(first.code.rawValue)]\(more). \(advice(refusal.remedy, target: target))")
+  }
+
+  private func advice(_ remedy: RollbackRefusal.Remedy, target: CommitID) -> String {
+    switch remedy {
+    case .allowPrune: "To delete these keys, add --allow-prune"
+    case .allowPlaintext: "To publish the value in plaintext again, add --allow-plaintext"
+    case .exemptRollbacks:
+      "This rule limits the change, not its result. To exempt rollbacks from such rules, commit "
+        + "\(publishes ? "and push " : "")'rollbacks: exempt' to configsync.yaml, then run "
+        + "'\(command(for: target))'"
+    case .restoreRecentValues(let commits):
+      "'rollbacks: exempt' only covers values that were live in the last \(commits) commits. "
+        + "Make the change in smaller steps, or change the policy in the same commit"
+    case .fixErrors:
+      "Rollbacks are never exempt from this check. If another commit has caused the error, return "
+        + "to a revision from 'configsync log' with --to. Otherwise, fix it in a commit of your own"
+    }
+  }
+}

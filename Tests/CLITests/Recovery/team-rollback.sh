@@ -1,0 +1,66 @@
+#!/usr/bin/env bash
+# From a clone in any state, a rollback adds one commit to the followed branch, and says how to make it live.
+# shellcheck source=Tests/CLITests/scenario.sh
+source "${0%/*}/../scenario.sh"
+origin() { git -C "$work/origin.git" "$@"; }
+sync() { apply --repo "$work/origin.git" >/dev/null; }
+ship() { commit && git push -q; }
+
+printf 'root: config\n' >>configsync.yaml
+mkdir config src
+printf 'limit: 10\nregion: east\ntimeout: 5\n' >config/api.yaml
+echo one >src/main.c
+commit
+git init -q --bare -b main "$work/origin.git"
+git remote add origin "$work/origin.git"
+git push -qu origin main
+git clone -q --sparse "$work/origin.git" "$work/on-call"
+serve_plain
+sync
+good=$(revision_of /api/limit)
+says 2 "the source's first" configsync rollback "$good"
+
+# One revision carries a rejected commit, a broken one and its fix.
+sed -i 's/limit: 10/limit: 0/' config/api.yaml && ship
+configsync reject HEAD --reason 'too low' >/dev/null
+sed -i 's/east/[west/' config/api.yaml && echo two >src/main.c && ship
+sed -i 's/\[west/west/' config/api.yaml && ship
+sync || true
+has /api/limit 0
+bad=$(revision_of /api/limit)
+sed -i 's/timeout: 5/timeout: 6/' config/api.yaml && echo 'protect: [/api/limit]' >>configsync.yaml && ship
+sync
+tip=$(origin rev-parse main)
+
+# This clone is sparse, behind, on another branch, and has an unpushed commit and an edit.
+cd "$work/on-call"
+git switch -qc draft
+echo '# draft' >>configsync.yaml && commit
+echo '# edit' >>configsync.yaml
+says 2 "the remote's branch 'main' does not contain" configsync rollback HEAD --push
+configsync suspend --reason incident >/dev/null
+configsync rollback "$bad" --push >"$work/output"
+says 0 '0 added, 2 changed, 0 removed' cat "$work/output"
+says 0 "not live yet: run 'configsync resume --source acme" tail -n 1 "$work/output"
+same "$(origin rev-parse main^) $(origin branch --format='%(refname:short)')" "$tip main"
+same "$(git status --porcelain)" ' M configsync.yaml'
+configsync resume --reason over >/dev/null
+sync
+has /api/limit 10
+has /api/region east
+has /api/timeout 6
+says 0 "live: the source's live commit has these keys" configsync rollback "$bad" --push
+
+says 0 'configsync.yaml, src/main.c' configsync rollback --to "$good" --push
+sync
+has /api/timeout 5
+same "$(origin diff --name-only "$tip" main)" config/api.yaml
+
+# The key diff does not repeat a secret that was committed in plaintext.
+cd "$work/repository"
+git pull -q
+seal config/api.yaml token canary-secret
+commit
+sed -i 's/^token:.*/token: canary-secret/' config/api.yaml && commit
+says 0 '(hidden)' configsync rollback HEAD --endpoints "http://127.0.0.1:${ports[2]}"
+says 1 '' grep canary-secret "$work/commands.log"
