@@ -77,6 +77,10 @@ struct ReleasedErrorTests {
     let errors: [(any Error, Int, String, FailureCause, ClientError.Kind)] = [
       (EncryptionError.notConfigured, 9, "has no master key", .noMasterKey, .refused),
       (EncryptionError.lost("k"), 15, "configsync: the encrypted value of", .other, .refused),
+      (
+        GRPCStatus.withheld(because: EncryptionError.lost("k")), 2,
+        "configsync: the request was carried out", .other, .unknownOutcome
+      ),
       (StoreError.staleEncryption, 10, conflict, .overloaded, .unreachable),
       (
         EncryptionError.locked("x"), 9, "the master key is unavailable", .masterKeyUnavailable,

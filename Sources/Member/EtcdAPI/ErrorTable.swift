@@ -149,6 +149,12 @@ extension GRPCStatus {
     }
   }
 
+  /// The status of a write whose response can't be decrypted. Clients must not send it again.
+  static func withheld(because error: any Error) -> GRPCStatus {
+    GRPCStatus(
+      .unknown, "configsync: the request was carried out, but its response is withheld: \(error)")
+  }
+
   package static let serverStopped = GRPCStatus(.unavailable, "etcdserver: server stopped")
   package static let noLeader = GRPCStatus(.unavailable, "etcdserver: no leader")
   static let keyNotProvided = GRPCStatus(.invalidArgument, "etcdserver: key is not provided")

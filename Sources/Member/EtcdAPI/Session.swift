@@ -161,8 +161,7 @@ final class Session: Sendable {
     do {
       outcome.result = .success(try await result.mappingItems(reveal))
     } catch {
-      throw GRPCStatus(
-        .unknown, "configsync: the request was carried out, but its response is withheld: \(error)")
+      throw GRPCStatus.withheld(because: error)
     }
     return outcome
   }
