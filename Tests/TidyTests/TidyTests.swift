@@ -185,7 +185,7 @@ import Testing
     for source in try Self.targetSources() {
       targets.insert(source.target)
       let allowed = try #require(Self.imports[source.target], "no list for \(source.target)")
-      for line in source.lines {
+      for line in source.lines where line.mentions("import ") {
         guard let match = line.prefixMatch(of: statement) else { continue }
         let module = String(match.output.1)
         if module == "Synchronization" { continue }
@@ -210,7 +210,7 @@ import Testing
       for (number, line) in source.lines.enumerated() {
         // A requirement of a protocol has no closing brace, so the next function at the same
         // indentation starts the count again.
-        if let match = line.prefixMatch(of: declaration),
+        if line.mentions("func ", "init"), let match = line.prefixMatch(of: declaration),
           start == nil || match.output.1 == indent
         {
           start = number
@@ -230,7 +230,9 @@ import Testing
     let declaration = /(?:struct|class|enum|actor|protocol|typealias) (\w+)/
     for source in try Self.targetSources() {
       for (number, line) in source.lines.enumerated() {
-        guard let match = line.firstMatch(of: declaration) else { continue }
+        guard Self.bannedWords.contains(where: { line.mentions($0) }),
+          let match = line.firstMatch(of: declaration)
+        else { continue }
         let name = String(match.output.1)
         let words = name.matches(of: /[A-Z][a-z]+/).map { String($0.output) }
         for word in words where Self.bannedWords.contains(word) {
@@ -247,7 +249,7 @@ import Testing
     for folder in ["Sources", "Tests"] {
       for source in try Self.sources(in: folder) {
         for (number, line) in source.lines.enumerated() {
-          for mark in marks where line.contains(mark) {
+          for mark in marks where line.mentions(mark) {
             Issue.record("\(folder)/\(source.path):\(number + 1) holds '\(mark)'")
           }
         }
@@ -260,7 +262,8 @@ import Testing
     let vague = /^ *\/\/\/ (What|Who|Whoever|Those|One|Of|Nobody|Somebody)\b/
     for folder in ["Sources", "Tests"] {
       for source in try Self.sources(in: folder) {
-        for (number, line) in source.lines.enumerated() where line.contains(vague) {
+        for (number, line) in source.lines.enumerated()
+        where line.mentions("/// ") && line.prefixMatch(of: vague) != nil {
           let isFirst =
             number == 0
             || !source.lines[number - 1].drop { $0 == " " }.hasPrefix("///")
@@ -272,12 +275,19 @@ import Testing
 
   @Test func uncheckedSendabilityIsExplained() throws {
     for source in try Self.targetSources() {
-      for (number, line) in source.lines.enumerated() where line.contains("@unchecked Sendable") {
+      for (number, line) in source.lines.enumerated() where line.mentions("@unchecked Sendable") {
         let before = source.lines[max(0, number - 2)..<number]
         #expect(
           before.contains { $0.contains("//") },
           "\(source.path):\(number + 1) doesn't say what guards the state")
       }
     }
+  }
+}
+
+extension String {
+  /// Searches bytes, which is far faster than a regex or a comparison of characters.
+  fileprivate func mentions(_ words: String...) -> Bool {
+    words.contains { strstr(self, $0) != nil }
   }
 }
