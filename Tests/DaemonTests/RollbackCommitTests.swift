@@ -40,6 +40,17 @@ import Testing
     #expect(try await repository.restoring(revert.text).changesNothing)
   }
 
+  @Test func aRevertFollowsARenameThatKeepsTheKeys() async throws {
+    let git = try GitFixture()
+    try git.commit(["a.yaml": "x: 1\n"], "first")
+    let bad: String = try git.commit(["a.yaml": "x: 2\n"], "bad")
+    try git.run("mv", "a.yaml", "a.yml")
+    try git.commit([:], "rename")
+    let repository = try GitRepository(git.path)
+    try await repository.undo(repository.undoing(bad))
+    #expect(try git.run("grep", "x") == "a.yml:x: 1")
+  }
+
   @Test func aRevertIsSignedWhereGitSignsCommits() async throws {
     let git = try GitFixture()
     let folder = try TemporaryFolder()

@@ -21,8 +21,11 @@ extension GitRepository {
   }
 
   /// Fetches a branch. `HEAD` stands for the remote's default branch.
-  package func fetch(branch: String) async throws -> RemoteBranch {
-    let remote: String = try remote(of: branch == "HEAD" ? defaultBranch ?? "main" : branch)
+  ///
+  /// - Parameter remote: the default is the branch's upstream.
+  package func fetch(branch: String, from remote: String? = nil) async throws -> RemoteBranch {
+    let remote: String =
+      try remote ?? self.remote(of: branch == "HEAD" ? defaultBranch ?? "main" : branch)
     var name = String(branch.trimmingPrefix("refs/heads/"))
     if name == "HEAD" {
       let head: String = try await transfer(
@@ -53,6 +56,27 @@ extension GitRepository {
   package func url(ofRemote remote: String) -> String {
     (gitLine("remote", "get-url", "--", remote) ?? remote)
       .replacing(#/^https://[^/]*@/#, with: "https://")
+  }
+
+  /// Returns the remote for the repository at a URL or path; nil unless there is exactly one.
+  package func remote(at location: String) -> String? {
+    if isBare, GitRepository.isSame(gitDirectory, as: location) { return gitDirectory }
+    // Without remotes, there is no match.
+    let listing = String(
+      decoding: (try? git(["remote"], to: "list the remotes")) ?? [], as: UTF8.self)
+    let matches: [String] = listing.split(separator: "\n").map(String.init)
+      .filter { GitRepository.isSame(url(ofRemote: $0), as: location) }
+    return matches.count == 1 ? matches[0] : matches.first { url(ofRemote: $0) == location }
+  }
+
+  /// Compares two locations of repositories by their paths. A reconciler often reaches the same
+  /// server under another protocol, host name or path prefix.
+  package static func isSame(_ location: String, as other: String) -> Bool {
+    let paths: [[Substring]] = [location, other].map {
+      StatusAddress.path(in: $0.contains(":") ? $0 : ":" + $0).lowercased().split(separator: "/")
+        .filter { $0 != "." && $0 != ".." }.reversed()
+    }
+    return !paths.contains([]) && zip(paths[0], paths[1]).allSatisfy { $0 == $1 }
   }
 
   /// A bare repository without remotes is its own.

@@ -53,7 +53,8 @@ extension GitRepository {
     }
     if !isBare {
       // Before the branch moves: if a file is in the way, nothing has changed yet.
-      try git(["update-index", "-q", "--refresh"], to: "refresh the index")
+      // If the refresh fails, the update reports the cause.
+      _ = try? git(["update-index", "-q", "--refresh"], to: "refresh the index")
       try git(["read-tree", "-m", "-u", tip.text, commit.text], to: "update the working tree")
     }
     try git(

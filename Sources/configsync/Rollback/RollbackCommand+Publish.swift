@@ -32,7 +32,8 @@ extension RollbackCommand {
     }
     do {
       let remote: RemoteBranch = try await repository.fetch(
-        branch: followed ?? repository.upstreamBranch ?? "HEAD")
+        branch: followed ?? repository.upstreamBranch ?? "HEAD",
+        from: source.status?.repository.flatMap { repository.remote(at: $0) })
       return Destination(
         branch: remote.name, tip: remote.tip, url: repository.url(ofRemote: remote.remote)
       ) { try await repository.push($0, as: $1, to: remote.remote) }

@@ -91,7 +91,7 @@ struct RollbackCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   var name: String { commit ?? to ?? "HEAD" }
-  private var publishes: Bool { push || pullRequest != nil }
+  var publishes: Bool { push || pullRequest != nil }
 
   func validate() throws {
     guard (commit == nil) != (to == nil) else {
@@ -154,6 +154,7 @@ struct RollbackCommand: AsyncParsableCommand {
       droppingAllAfter: withWaiting && to == nil
         ? source.liveCommit(below: tip, in: repository) : nil,
       in: repository, cache: cache)
+    if !force { try checkOutcome(of: rollback, for: source, in: repository, cache: cache) }
     var outcome = Outcome(
       rollback: rollback, target: target,
       commit: try await write(rollback, of: target, in: repository, cache: cache) ?? tip,
@@ -182,6 +183,13 @@ struct RollbackCommand: AsyncParsableCommand {
     {
       return .otherBranch(followed: followed)
     }
+    if let remote, let followed: String = source.status?.repository,
+      ![remote.url, repository.workingDirectory ?? ""].contains(where: {
+        GitRepository.isSame($0, as: followed)
+      })
+    {
+      return .otherRepository(followed: followed)
+    }
     return remote == nil && repository.hasRemote ? .local : .published(branch: current)
   }
 
@@ -202,7 +210,14 @@ struct RollbackCommand: AsyncParsableCommand {
       let search: @Sendable () async throws -> RollbackSource = {
         try await .find(named: source, commit: commit, branch: branch, of: repository, in: cluster)
       }
-      return withWaiting ? try await search() : await .ifAvailable(search)
+      let found: RollbackSource = withWaiting ? try await search() : await .ifAvailable(search)
+      if let record: CommitRecord = found.status?.headRecord, record.directory != path.path {
+        throw CommandFailure(
+          .unknown,
+          "the source is in another directory; pass --path \(printableLine(record.directory ?? "."))"
+        )
+      }
+      return found
     }
     let found: RollbackSource = try await .find(revision: revision, in: cluster)
     // A correction of drift has a revision too, but undoing it must not revert the whole commit.
@@ -233,12 +248,6 @@ struct RollbackCommand: AsyncParsableCommand {
   )
     async throws -> CommitID?
   {
-    if !force, let mismatch: String = rollback.mismatch {
-      throw CommandFailure(
-        .no,
-        "nothing was written, because \(printableLine(mismatch)). To restore all keys instead, use "
-          + "--to \(rollback.earlier.short). To undo the files anyway, add --force")
-    }
     guard !rollback.changesNothing else { return nil }
     var message: String = rollback.message
     if allowPrune { message += RollbackCommand.pruneTrailer }
@@ -254,50 +263,4 @@ struct RollbackCommand: AsyncParsableCommand {
     return written
   }
 
-  /// - Throws: `CommandFailure` if the reconciler would refuse the commit.
-  private func check(
-    _ written: CommitID, of target: CommitID, returningTo earlier: CommitID,
-    in repository: GitRepository, cache: CompileCache
-  )
-    async throws
-  {
-    let refusal: RollbackRefusal?
-    do {
-      let judged: JudgedTree = try await JudgedTree(
-        of: written.text, in: repository, cache)
-      judged.noteMissingParent()
-      refusal = try await RollbackRefusal(
-        of: judged, commit: written,
-        returningTo: earlier, in: repository)
-    } catch {
-      // The commit is written even if it can't be checked: the operator may be handling an
-      // incident.
-      return printError(
-        "note: can't determine whether the reconciler will accept the commit: \(error)")
-    }
-    guard let refusal, let first = refusal.errors.first else { return }
-    let more: String = refusal.errors.count > 1 ? " (and \(refusal.errors.count - 1) more)" : ""
-    throw CommandFailure(
-      .no,
-      "nothing was written, because the reconciler would refuse this rollback: "
-        + "\(printableLine(path.prefix + first.span.file)): \(printableLine(first.message)) "
-        + "[\(first.code.rawValue)]\(more). \(advice(refusal.remedy, target: target))")
-  }
-
-  private func advice(_ remedy: RollbackRefusal.Remedy, target: CommitID) -> String {
-    switch remedy {
-    case .allowPrune: "To delete these keys, add --allow-prune"
-    case .allowPlaintext: "To publish the value in plaintext again, add --allow-plaintext"
-    case .exemptRollbacks:
-      "This rule limits the change, not its result. To exempt rollbacks from such rules, commit "
-        + "\(publishes ? "and push " : "")'rollbacks: exempt' to configsync.yaml, then run "
-        + "'\(command(for: target))'"
-    case .restoreRecentValues(let commits):
-      "'rollbacks: exempt' only covers values that were live in the last \(commits) commits. "
-        + "Make the change in smaller steps, or change the policy in the same commit"
-    case .fixErrors:
-      "Rollbacks are never exempt from this check. If another commit has caused the error, return "
-        + "to a revision from 'configsync log' with --to. Otherwise, fix it in a commit of your own"
-    }
-  }
 }

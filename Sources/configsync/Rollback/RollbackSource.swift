@@ -8,12 +8,15 @@ import Records
 struct RollbackSource: Sendable {
   /// Time that the cluster gets to respond if the rollback can do without it.
   private static let patience: Duration = .seconds(5)
+  /// The number of a clone's latest commits that are looked for among the records of a source.
+  private static let searchedCommits: Int = 20
 
   var status: SourceStatus?
   /// The record of the named commit or revision; nil if it was never applied.
   var applied: AppliedCommit?
   /// The commit that was live before that.
   var previous: CommitID?
+  var rejected: Set<CommitID> = []
   /// The sources that follow the repository, if there are several to choose from.
   var ambiguous: [String] = []
 
@@ -26,7 +29,8 @@ struct RollbackSource: Sendable {
       }
       return try await RollbackSource(
         status: records.status(of: applied.source), applied: applied,
-        previous: records.liveCommit(of: applied.source, before: revision))
+        previous: records.liveCommit(of: applied.source, before: revision),
+        rejected: records.latestRejections(of: applied.source))
     }
   }
 
@@ -45,16 +49,21 @@ struct RollbackSource: Sendable {
       let records: RecordReader = client.records()
       var found: [RollbackSource] = []
       for status in try await statuses(named: name, of: repository, in: records) {
-        guard let head = status.head, status.headRecord?.directory == repository.directory.path
+        guard status.head != nil,
+          name != nil || status.headRecord?.directory == repository.directory.path
         else { continue }
         var source = RollbackSource(status: status)
         if let commit, let applied = try await records.commit(commit, of: status.name) {
           source.applied = applied
           source.previous = try await records.liveCommit(of: status.name, before: applied.revision)
         }
-        if try name != nil || source.applied != nil || repository.holds(head.commit) {
-          found.append(source)
+        if name == nil, source.applied == nil,
+          try await !follows(status, repository, records: records)
+        {
+          continue
         }
+        source.rejected = try await records.latestRejections(of: status.name)
+        found.append(source)
       }
       let onBranch: [RollbackSource] = found.filter {
         $0.status?.branch == branch || $0.followedBranch(in: repository) == branch
@@ -77,6 +86,25 @@ struct RollbackSource: Sendable {
       defer { group.cancelAll() }
       return await group.next().flatMap { $0 } ?? RollbackSource()
     }
+  }
+
+  /// Returns true if the source has applied a commit of this clone, which may be behind.
+  private static func follows(
+    _ source: SourceStatus, _ repository: GitRepository, records: RecordReader
+  ) async throws -> Bool {
+    if let head = source.head, try repository.holds(head.commit) { return true }
+    let history = DirectoryHistory(of: repository)
+    let names: [String] = ["origin/" + (source.branch ?? "HEAD"), source.branch ?? "HEAD", "HEAD"]
+    var next: CommitID? = try names.lazy.compactMap { try? repository.resolve($0) }.first.flatMap {
+      try history.nearest(to: $0)
+    }
+    for _ in 0..<searchedCommits {
+      guard let commit: CommitID = next else { break }
+      if try await records.commit(commit, of: source.name) != nil { return true }
+      // A shallow clone lacks the parent.
+      next = try? history.facts(of: commit).parents.first
+    }
+    return false
   }
 
   private static func statuses(

@@ -56,9 +56,35 @@ sync
 has /api/timeout 5
 same "$(origin diff --name-only "$tip" main)" config/api.yaml
 
-# The key diff does not repeat a secret that was committed in plaintext.
+# A rejected commit on the branch does not go live with a rollback.
 cd "$work/repository"
 git pull -q
+sed -i 's/limit: 10/limit: 1/' config/api.yaml && ship
+sync
+sed -i 's/east/nowhere/' config/api.yaml && ship
+configsync reject HEAD --reason 'no such region' >/dev/null
+says 1 'add --with-waiting' configsync rollback HEAD~ --push
+
+# In a fork's clone, the rollback goes to the repository that the reconciler follows.
+background reconciler "$program" run --repo "$work/origin.git" --secret-key "$key" --interval 0.2
+eventually says 0 origin.git etcdctl get --prefix /.configsync/sources/acme/
+git clone -q --bare . "$work/fork.git"
+git remote set-url origin "$work/fork.git"
+git remote add upstream "$work/origin.git"
+says 0 "'configsync sync --source acme'" configsync rollback HEAD~ --push --with-waiting
+eventually has /api/limit 10
+has /api/region east
+
+# The root of a monorepo is not a source.
+git init -q -b main "$work/monorepo"
+(
+  cd "$work/monorepo"
+  mkdir team && echo 'apiVersion: configsync/v1' >team/configsync.yaml && commit
+  echo '{"version": 2}' >package.json && commit
+  says 2 'with --path: team' configsync rollback HEAD
+)
+
+# The key diff does not repeat a secret that was committed in plaintext.
 seal config/api.yaml token canary-secret
 commit
 sed -i 's/^token:.*/token: canary-secret/' config/api.yaml && commit

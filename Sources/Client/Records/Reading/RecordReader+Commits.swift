@@ -71,6 +71,16 @@ extension RecordReader {
     return found
   }
 
+  /// Returns the commits that were rejected most recently, at most `RecordLimits.page`.
+  package func latestRejections(of source: String) async throws -> Set<CommitID> {
+    var query = RecordQuery(prefix: ReservedKeys.rejections(of: source))
+    query.content = .keys
+    query.order = .newestFirst
+    query.limit = RecordLimits.page
+    let keys: [[UInt8]] = try await store.records(matching: query).records.map(\.key)
+    return Set(keys.compactMap { CommitID(String(decoding: $0.suffix(40), as: UTF8.self)) })
+  }
+
   /// Returns the commit that was live just before a revision; nil if the source had none.
   package func liveCommit(of source: String, before revision: Int64) async throws -> CommitID? {
     // A limit of 0 would mean no limit.

@@ -36,7 +36,8 @@ package struct RollbackPlan {
     tree = current
     let old: Compilation = compileValues(before, cache: cache)
     let new: Compilation = compileValues(after, cache: cache)
-    let changes: [SourceTree.Difference] = after.differences(from: before)
+    let changes: [SourceTree.Difference] = Self.followingRenames(
+      after.differences(from: before), from: after, to: current)
     var required: [Edit] = []
     var optional: [Edit] = []
     // Invalid settings were never in force, so they have no rules to keep and publish nothing.
@@ -90,6 +91,29 @@ package struct RollbackPlan {
     }
   }
 
+  /// Moves each edit of a file that has since got another extension or directory to its new path.
+  private static func followingRenames(
+    _ changes: [SourceTree.Difference], from after: SourceTree, to current: SourceTree
+  ) -> [SourceTree.Difference] {
+    func stem(_ path: String) -> String {
+      ConfigPath.stem(of: ConfigPath.segments(of: path).last ?? path)
+    }
+    let taken = Set(changes.map(\.path))
+    let added: [SourceTree.Difference] = current.differences(from: after).filter {
+      $0.old == nil && !taken.contains($0.path)
+    }
+    var byStem: [String: [SourceTree.Difference]] = Dictionary(grouping: added) { stem($0.path) }
+    return changes.map { change in
+      guard change.old != nil, change.new != nil, current.file(at: change.path) == nil,
+        let named: [SourceTree.Difference] = byStem[stem(change.path)],
+        let index: Int = named.count == 1
+          ? 0 : named.firstIndex(where: { $0.new?.objectID == change.new?.objectID })
+      else { return change }
+      byStem[stem(change.path)]?.remove(at: index)
+      return SourceTree.Difference(path: named[index].path, old: change.old, new: change.new)
+    }.sorted { $0.path.utf8.lexicographicallyPrecedes($1.path.utf8) }
+  }
+
   private static func isRequired(_ file: SourceTree.File?, by settings: Settings, rules: Rules)
     -> Bool
   {
@@ -107,7 +131,9 @@ package struct RollbackPlan {
     let isUnchanged: Bool = [change.new, change.old].contains {
       $0?.objectID == now?.objectID && $0?.kind == now?.kind
     }
-    if isUnchanged { return (change.path, change.old) }
+    var restored: SourceTree.File? = change.old
+    restored?.path = change.path
+    if isUnchanged { return (change.path, restored) }
     let files: [SourceTree.File] = [change.new, now, change.old].compactMap { $0 }
     guard now != nil, change.new != nil,
       files.allSatisfy({ $0.kind == .file && $0.byteCount <= CompilerLimits.fileBytes })

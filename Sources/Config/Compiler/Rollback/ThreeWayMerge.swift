@@ -10,30 +10,30 @@ enum ThreeWayMerge {
     var isOurs: Bool
   }
 
-  /// A word with the name that its line assigns to, so that it matches no word of another setting.
-  private struct Field: Hashable {
-    var name: ArraySlice<UInt8>
-    var word: [UInt8]
-  }
-
-  /// The number of bytes at the start of a line in which its name is looked for.
-  private static let nameBytes: Int = 128
+  /// The changes of both sides that are resolved together.
+  enum Grouping { case overlapping, touching }
 
   /// Returns nil if both versions change the same part in different ways.
   static func text(base: [UInt8], ours: [UInt8], theirs: [UInt8], by granularity: Granularity)
     -> [UInt8]?
   {
-    let merged: [[UInt8]]? = merge(base: lines(base), ours: lines(ours), theirs: lines(theirs)) {
-      guard granularity == .words else { return nil }
-      return merge(base: fields($0), ours: fields($1), theirs: fields($2))?.map(\.word)
-        ?? merge(base: words($0), ours: words($1), theirs: words($2))
+    let merged: [[UInt8]]? = merge(
+      base: lines(base), ours: lines(ours), theirs: lines(theirs), grouping: .touching
+    ) { base, ours, theirs in
+      if let byName = AssignmentMerge.merge(base: base, ours: ours, theirs: theirs) {
+        return byName
+      }
+      return merge(base: base, ours: ours, theirs: theirs) {
+        granularity == .words && !$0.isEmpty
+          ? merge(base: words($0), ours: words($1), theirs: words($2)) : nil
+      }
     }
     return merged.map { Array($0.joined()) }
   }
 
   /// - Parameter resolve: gets the three versions of a region that both sides have changed.
   static func merge<Element: Hashable>(
-    base: [Element], ours: [Element], theirs: [Element],
+    base: [Element], ours: [Element], theirs: [Element], grouping: Grouping = .overlapping,
     resolve: ([Element], [Element], [Element]) -> [Element]? = { _, _, _ in nil }
   ) -> [Element]? {
     var pending: ArraySlice<Edit<Element>> =
@@ -45,7 +45,8 @@ enum ThreeWayMerge {
       var group: [Edit<Element>] = [first]
       var region: Range<Int> = first.range
       while let next: Edit<Element> = pending.first,
-        next.range.lowerBound < region.upperBound || next.range == region
+        next.range.lowerBound < region.upperBound + (grouping == .touching ? 1 : 0)
+          || next.range == region
       {
         group.append(pending.removeFirst())
         region = region.lowerBound..<max(region.upperBound, next.range.upperBound)
@@ -55,7 +56,7 @@ enum ThreeWayMerge {
       let original = Array(base[region])
       guard
         let merged: [Element] = trivial(base: original, ours: left, theirs: right)
-          ?? (region.isEmpty ? right + left : resolve(original, left, right))
+          ?? resolve(original, left, right) ?? (region.isEmpty ? right + left : nil)
       else { return nil }
       result += base[position..<region.lowerBound] + merged
       position = region.upperBound
@@ -93,13 +94,6 @@ enum ThreeWayMerge {
 
   static func lines(_ text: [UInt8]) -> [[UInt8]] {
     split(text) { previous, _ in previous == UInt8(ascii: "\n") }
-  }
-
-  private static func fields(_ lines: [[UInt8]]) -> [Field] {
-    lines.flatMap { line in
-      let name: ArraySlice<UInt8> = line.prefix(nameBytes).prefix { !":=".utf8.contains($0) }
-      return words([line]).map { Field(name: name, word: $0) }
-    }
   }
 
   private static func words(_ lines: [[UInt8]]) -> [[UInt8]] {

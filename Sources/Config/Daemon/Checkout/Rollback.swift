@@ -86,6 +86,37 @@ package struct Rollback {
       + "values that are rolled back"
   }
 
+  /// Returns a rejected commit after `live` with a change that this rollback would make live.
+  package func carried(
+    of rejected: Set<CommitID>, after live: CommitID, in repository: GitRepository,
+    cache: CompileCache
+  ) throws -> CommitID? {
+    func keys(of commit: CommitID) throws -> KeySpace? {
+      compileValues(try repository.tree(of: commit), cache: cache).keySpace
+    }
+    guard !rejected.isEmpty, try repository.isAncestor(live, of: parent) else { return nil }
+    return try repository.firstParents(from: parent, until: live).filter(rejected.contains).first {
+      commit in
+      guard try !repository.isAncestor(commit, of: live), let now: KeySpace = try keys(of: live),
+        let result: KeySpace = compileValues(files, cache: cache).keySpace,
+        let new: KeySpace = try keys(of: commit)
+      else { return false }
+      let old: KeySpace = try repository.facts(of: commit).parents.first.flatMap(keys) ?? now
+      return KeySpaceDiff(from: old, to: new).changes.contains {
+        result[$0.key].hasValue(of: $0.new) && !now[$0.key].hasValue(of: $0.new)
+      }
+    }
+  }
+
+  /// The directories with a configsync.yaml, if the rollback treats their parent as a source without one.
+  package var nestedSources: [String] {
+    guard files.file(at: Settings.fileName) == nil else { return [] }
+    let suffix: String = "/" + Settings.fileName
+    return files.files.filter { $0.path.hasSuffix(suffix) }.map {
+      String($0.path.dropLast(suffix.count))
+    }
+  }
+
   package static func list(_ names: [String]) -> String {
     names.prefix(listedNames).joined(separator: ", ")
       + (names.count > listedNames ? " and \(names.count - listedNames) more" : "")

@@ -10,6 +10,8 @@ package struct RollbackProgress {
     case local
     /// On a branch other than the one that the source follows.
     case otherBranch(followed: String)
+    /// In a repository other than the one that the source follows, such as a fork.
+    case otherRepository(followed: String)
     case pullRequest(url: String)
   }
 
@@ -29,6 +31,9 @@ package struct RollbackProgress {
     switch location {
     case .otherBranch(let followed):
       return "not live: the source follows '\(followed)'; repeat the rollback with --push"
+    case .otherRepository(let followed):
+      return "not confirmed: the source follows \(followed), which is not where the rollback went; "
+        + "unless that is a mirror, repeat the rollback with --repo \(followed)"
     case .pullRequest(let url): steps = ["merge \(url)"]
     case .local: steps = ["run 'git push'"]
     case .published(let branch) where source == nil:
