@@ -25,7 +25,7 @@ mapfile -t python < <(git ls-files -co --exclude-standard '*.py')
 (cd Sources/Console/Web && tsc -p jsconfig.json && ../../../.build-check/bin/biome check --error-on-warnings .)
 
 mapfile -t shell < <(git ls-files -co --exclude-standard '*.sh' .ci/run 'Packaging/debian/p*' Packaging/debian/backup)
-shellcheck "${shell[@]}"
+printf '%s\0' "${shell[@]}" | xargs -0 -n 20 -P "$(nproc)" shellcheck --external-sources
 
 if command -v protoc >/dev/null && [ "${CHECK_PROTOS:-}" = 1 ]; then Sources/Shared/protos/generate.sh --check; fi
 for proto in Sources/Shared/protos/*.proto; do

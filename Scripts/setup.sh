@@ -8,11 +8,11 @@ set -euo pipefail
 libraries=(libgit2-dev libssl-dev libsqlite3-dev libnghttp2-dev libyaml-dev libjsonnet-dev
   libtomlplusplus-dev libcrypt-dev zlib1g-dev libjemalloc-dev)
 # For `make test`: the clients that tests call, the programs that sign and verify commits, and two linters.
-basics=(git curl iproute2 procps openssh-client gpgv gnupg openssl etcd-client jq jsonnet python3 python3-venv
+basics=(git curl iproute2 procps openssh-client gpgv gnupg openssl etcd-client jq python3 python3-venv
   shellcheck node-typescript)
 # h2load (nghttp2-client) is for benchmarks, age for the tests of secrets, and chromium for those of the console.
 # Go, the JDK and Gson build the clients in Examples/http.
-tools=("${basics[@]}" nghttp2-client age chromium golang-go default-jdk-headless libgoogle-gson-java)
+tools=("${basics[@]}" jsonnet nghttp2-client age chromium golang-go default-jdk-headless libgoogle-gson-java)
 # Servers that tests start themselves, on loopback: remotes to fetch from.
 servers=(openssh-server nginx-light fcgiwrap)
 

@@ -31,9 +31,8 @@ struct MainJobScenarioTests {
   @Test func rollback() async throws { try await run("Recovery/rollback") }
   @Test func audit() async throws { try await run("Audit/compaction") }
   @Test func relay() async throws { try await run("Relays/outage") }
-
-  @Test(.serialized, arguments: ["01-good-commit", "02-rejection"])
-  func rollout(_ name: String) async throws { try await run("Rollouts/" + name) }
+  @Test func promotion() async throws { try await run("Rollouts/01-good-commit") }
+  @Test func withdrawal() async throws { try await run("Rollouts/02-rejection") }
 }
 
 @Suite(.serialized) struct SecretScenarioTests {

@@ -51,9 +51,14 @@ says() { # CODE TEXT COMMAND...
 }
 
 # Repeats a command until it succeeds. The limit only ends a scenario that would hang.
+# The pause grows, since a command that is repeated through a long wait takes the processor from all other tests.
 eventually() {
-  local end=$((SECONDS + ${PATIENCE:-240}))
-  until "$@" >/dev/null 2>&1; do ((SECONDS < end)) || { "$@" && return; } || return; sleep 0.05; done
+  local end=$((SECONDS + ${PATIENCE:-240})) pause_ms=50
+  until "$@" >/dev/null 2>&1; do
+    ((SECONDS < end)) || { "$@" && return; } || return
+    sleep "${pause_ms}e-3"
+    [ -n "${DEADLINES:-}" ] || pause_ms=$((pause_ms < 500 ? pause_ms + 25 : pause_ms))
+  done
 }
 
 background() { # NAME PROGRAM...

@@ -16,7 +16,7 @@ public enum ExecutionLimits {
   /// Time after which a program's process group gets SIGTERM, and its test fails.
   public static let time: Duration = .seconds(960)
   /// Time between SIGTERM and SIGKILL, in which a script can stop its servers.
-  static let graceSeconds: Int = 5
+  static let grace: Duration = .seconds(5)
 }
 
 /// Runs a program, given by its path or its name in `PATH`. The output includes standard error.
@@ -38,13 +38,10 @@ public func execute(
   options.input = .file(try MemoryFile(Array(input.utf8)))
   options.output = .descriptor(pipe.fileHandleForWriting.fileDescriptor)
   options.error = options.output
-  let timeout: [String] = [
-    "/usr/bin/timeout", "--kill-after=\(ExecutionLimits.graceSeconds)",
-    "\(timeLimit / .seconds(1))",
-  ]
-  let child = try ChildProcess(timeout + [program] + arguments, options: options)
+  let child = try ChildProcess(["/usr/bin/env", program] + arguments, options: options)
   try pipe.fileHandleForWriting.close()
-  let (status, output): (Int32, String) = child.collect(from: pipe.fileHandleForReading)
+  let (status, output): (Int32, String) = child.collect(
+    from: pipe.fileHandleForReading, until: deadline)
   guard ContinuousClock.now < deadline else {
     throw CommandError(
       arguments: [program] + arguments,
@@ -55,7 +52,9 @@ public func execute(
 
 extension ChildProcess {
   /// Reads until the program has exited. A daemon that it started may keep the pipe open for longer.
-  fileprivate func collect(from pipe: FileHandle) -> (status: Int32, output: String) {
+  fileprivate func collect(from pipe: FileHandle, until deadline: ContinuousClock.Instant) -> (
+    status: Int32, output: String
+  ) {
     let exit = Pipe()
     Thread.detachNewThread { exit.fileHandleForWriting.write(Data([UInt8(self.block())])) }
     // The exit is polled first, so that everything written before it is seen.
@@ -63,13 +62,18 @@ extension ChildProcess {
       pollfd(fd: $0.fileDescriptor, events: Int16(POLLIN), revents: 0)
     }
     var output = Data()
-    while true {
-      guard poll(&sources, nfds_t(sources.count), -1) > 0 else { continue }
-      guard sources[1].revents != 0, case let chunk = pipe.availableData, !chunk.isEmpty else {
-        break
+    var signal: (number: Int32, due: ContinuousClock.Instant) = (SIGTERM, deadline)
+    repeat {
+      if signal.due <= .now {
+        send(signal.number)
+        signal = (SIGKILL, .now + ExecutionLimits.grace)
       }
+      poll(&sources, nfds_t(sources.count), max(1, Int32((signal.due - .now) / .milliseconds(1))))
+      guard sources[1].revents != 0 else { continue }
+      let chunk: Data = pipe.availableData
       output += chunk
-    }
+      if chunk.isEmpty { sources[1].fd = -1 }
+    } while sources[0].revents == 0 || sources[1].revents != 0
     let status: UInt8 = exit.fileHandleForReading.readData(ofLength: 1)[0]
     return (Int32(status), String(decoding: output, as: UTF8.self))
   }
