@@ -179,6 +179,8 @@ struct ConfigSync: AsyncParsableCommand {
 /// The end of a help text: the variables that set its flags.
 enum HelpVariables {
   static func text(for help: String) -> String {
+    // The version has no flags, and compiling the pattern is a large part of printing it.
+    guard help.utf8.contains(UInt8(ascii: "<")) else { return "" }
     let flags = Set(help.matches(of: /--([a-z][a-z-]+) </).map { String($0.output.1) })
     let names = flags.map { $0.uppercased().replacing("-", with: "_") }
       .filter(EnvironmentNames.wasRead).sorted()

@@ -34,6 +34,9 @@ public enum CiphertextFormat: String, Hashable, Sendable, CaseIterable {
         let last: Int = buffer.count - shortestBytes
         while offset <= last {
           if isStart[Int(buffer[offset]) << 8 | Int(buffer[offset + 1])],
+            CiphertextMarker.mayBegin(
+              with: UnsafeRawBufferPointer(buffer).loadUnaligned(
+                fromByteOffset: offset, as: UInt64.self)),
             let format = CiphertextMarker.format(in: bytes, at: offset), !allowed.contains(format)
           {
             return format
@@ -94,6 +97,16 @@ struct CiphertextMarker: Sendable {
   /// For each pair of bytes, true if a marker begins with it.
   static let isStart: [Bool] = all.reduce(into: Array(repeating: false, count: 1 << 16)) {
     $0[Int($1.text[0]) << 8 | Int($1.text[1])] = true
+  }
+
+  /// Returns false if no marker begins with these eight bytes. Prose has many of the pairs in `isStart`.
+  static func mayBegin(with bytes: UInt64) -> Bool {
+    beginnings.contains { bytes.littleEndian & $0.mask == $0.bytes }
+  }
+
+  private static let beginnings: [(bytes: UInt64, mask: UInt64)] = all.map { marker in
+    let start: [UInt8] = marker.text.prefix(8).reversed()
+    return (start.reduce(0) { $0 << 8 | UInt64($1) }, UInt64.max >> (64 - 8 * start.count))
   }
 
   private static let all: [CiphertextMarker] = plain + encoded

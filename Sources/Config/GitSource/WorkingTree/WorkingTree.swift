@@ -2,6 +2,7 @@ import CLibGit2
 public import ConfigModel
 import Foundation
 import HostSystem
+import Synchronization
 
 extension GitRepository {
   /// Returns the files that a commit after `git add -A` would hold: tracked files, even if
@@ -24,6 +25,15 @@ extension GitRepository {
       }
     }
     let tracked: [TrackedFile] = try trackedFiles().filter { directory.relative($0.path) != nil }
+    let listing = DispatchGroup()
+    let untracked = Mutex<Result<[String], GitError>>(.success([]))
+    listing.enter()
+    // Git scans the directories while this thread reads `HEAD`.
+    Thread.detachNewThread { [self] in
+      let found = Result { () throws(GitError) in try untrackedPaths(in: root, besides: tracked) }
+      untracked.withLock { $0 = found }
+      listing.leave()
+    }
     // If `HEAD` can't be read, the files only go without IDs.
     let head: SourceTree? = try? tree(of: resolve())
     var files: [SourceTree.File] = []
@@ -34,7 +44,8 @@ extension GitRepository {
         files.append(file)
       }
     }
-    for path in try untrackedPaths(in: root, besides: tracked) {
+    listing.wait()
+    for path in try untracked.withLock({ $0 }).get() {
       if path.hasSuffix("/") {
         files.append(GitRepository.submodule(at: String(path.dropLast())))
       } else if let file = file(at: path, in: root) {
