@@ -27,4 +27,12 @@ struct FetchFailureTests {
     let error = FetchFailure.error(text, ["relese"], remote)
     #expect(error.description.contains(cause), "\(error)")
   }
+
+  @Test(arguments: [(true, "rejected the password"), (false, "use --git-password-file")])
+  func aPromptMeansARejectionOnlyIfAPasswordWasSent(sentPassword: Bool, cause: String) throws {
+    let remote = try #require(try GitRemote("https://x/y.git"))
+    let error: GitError = FetchFailure.error(
+      "fatal: could not read Username", [], remote, sentPassword: sentPassword)
+    #expect(error.description.contains(cause))
+  }
 }

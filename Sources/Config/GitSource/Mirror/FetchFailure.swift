@@ -52,7 +52,9 @@ enum FetchFailure {
     ("mismatched algorithms", "SHA-256 repositories are not supported"),
   ]
 
-  static func error(_ text: String, _ names: [String], _ remote: GitRemote) -> GitError {
+  static func error(
+    _ text: String, _ names: [String], _ remote: GitRemote, sentPassword: Bool = false
+  ) -> GitError {
     let lines = text.split(whereSeparator: \.isNewline).map { line in
       String(
         line.unicodeScalars.map { scalar in
@@ -64,7 +66,10 @@ enum FetchFailure {
     if lines.contains(where: { $0.contains("couldn't find remote ref") }) {
       return .remoteLacks(name: names.joined(separator: ", "), host: remote.host)
     }
-    let cause = causes.first { cause in lines.contains { $0.contains(cause.sign) } }
+    // A password is sent as a header, so Git responds to its rejection by asking for a user name.
+    let rejected: [(sign: String, meaning: String)] =
+      sentPassword ? [("could not read Username", "the server rejected the password or token")] : []
+    let cause = (rejected + causes).first { cause in lines.contains { $0.contains(cause.sign) } }
     let said = lines.filter { line in
       line.hasPrefix("fatal: ") || line.hasPrefix("error: ") || line.contains("ssh: ")
         || cause.map { line.contains($0.sign) } == true

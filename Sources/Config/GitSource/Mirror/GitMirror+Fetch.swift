@@ -51,7 +51,10 @@ extension GitMirror {
         reason: "a fetch started by a previous process is still running; retry when it has finished"
       )
     }
-    guard outcome.code == 0 else { throw FetchFailure.error(outcome.errorText, names, remote) }
+    guard outcome.code == 0 else {
+      throw FetchFailure.error(
+        outcome.errorText, names, remote, sentPassword: credentials.passwordFile != nil)
+    }
   }
 
   /// Returns whether the remote has a reference with this full name; false if it can't be asked.
