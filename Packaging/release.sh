@@ -81,7 +81,8 @@ publish "$work/configsync" "$program"
 
 if [ -e "$work/static/libgit2.a" ] && [ "$runtime" = "$own_runtime" ]; then
   $CC -c -O2 -fPIC -Wall -Werror -o "$work/static_glibc.o" Packaging/static_glibc.c
-  link "$work/configsync-static" -static-executable -Xlinker --wrap=iconv_open
+  link "$work/configsync-static" -static-executable \
+    -Xclang-linker -Wl,--eh-frame-hdr,--wrap=iconv_open,--wrap=__register_frame_info,--wrap=__deregister_frame_info
   if readelf -ld "$work/configsync-static" | grep -E 'INTERP|NEEDED'; then exit 1; fi
   mapfile -t system < <(for name in c stdc++ gcc; do $CC -print-file-name="lib$name.a"; done)
   publish "$work/configsync-static" "$program-static" "${system[@]}"

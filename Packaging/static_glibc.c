@@ -18,3 +18,8 @@ iconv_t __wrap_iconv_open(const char *to, const char *from) {
   errno = EINVAL;
   return (iconv_t)-1;
 }
+
+// The startup code of a static binary registers its unwind tables, and libgcc then sorts them when jemalloc starts,
+// which doubles the startup time. Without the registration, it uses the linker's sorted index.
+void __wrap___register_frame_info(const void *tables, void *object) {}
+void *__wrap___deregister_frame_info(const void *tables) { return 0; }
