@@ -45,7 +45,7 @@ extension GitRepository {
 
   /// Git moves `core.bare` to `config.worktree` for sparse worktrees, and libgit2 1.5 ignores it.
   private static func isBareByWorktreeConfig(_ repository: OpaquePointer) -> Bool {
-    let file: String = String(cString: git_repository_path(repository)) + "config.worktree"
+    let file = String(cString: git_repository_path(repository)) + "config.worktree"
     var configuration: OpaquePointer?
     guard git_config_open_ondisk(&configuration, file) == 0 else { return false }
     defer { git_config_free(configuration) }

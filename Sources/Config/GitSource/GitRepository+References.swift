@@ -88,7 +88,7 @@ extension GitRepository {
 
   /// Qualifies the name in a revision such as `main~2` if a tag would shadow a branch.
   private func preferringBranch(_ revision: String) -> String {
-    let name: String = String(revision.prefix { !"~^".contains($0) })
+    let name = String(revision.prefix { !"~^".contains($0) })
     guard reference(named: name) != nil, hasValidReference("refs/tags/" + name) else {
       return revision
     }

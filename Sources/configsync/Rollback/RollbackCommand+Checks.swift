@@ -20,7 +20,7 @@ extension RollbackCommand {
       throw CommandFailure(
         .no,
         "nothing was written, because \(printableLine(mismatch)). To restore all keys instead, use "
-          + "--to \(rollback.earlier.short). To undo the files anyway, add --force")
+          + "--to \(rollback.earlier.short). To skip this check, add --force")
     }
     // A failed rollout holds later commits, so its commit can't come along.
     guard to == nil, !rollback.changesNothing, let status = source.status,
@@ -44,7 +44,7 @@ extension RollbackCommand {
   {
     let refusal: RollbackRefusal?
     do {
-      let judged: JudgedTree = try await JudgedTree(
+      let judged = try await JudgedTree(
         of: written.text, in: repository, cache)
       judged.noteMissingParent()
       refusal = try await RollbackRefusal(

@@ -32,7 +32,7 @@ extension RollbackCommand {
     table?.printText(.plain)
     if !outcome.rollback.untouched.isEmpty {
       print(
-        "not rolled back, because no key depends on it: "
+        "files that were not rolled back: "
           + printableLine(Rollback.list(outcome.rollback.untouched)))
     }
     if to == nil, !name.allSatisfy(\.isNumber), let applied = source.applied,

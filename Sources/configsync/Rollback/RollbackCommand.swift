@@ -211,6 +211,12 @@ struct RollbackCommand: AsyncParsableCommand {
         try await .find(named: source, commit: commit, branch: branch, of: repository, in: cluster)
       }
       let found: RollbackSource = withWaiting ? try await search() : await .ifAvailable(search)
+      if let unknown: String = found.unknownName {
+        throw CommandFailure(
+          .unknown,
+          "the store has no source '\(printableLine(unknown))'; 'configsync status' lists the sources"
+        )
+      }
       if let record: CommitRecord = found.status?.headRecord, record.directory != path.path {
         throw CommandFailure(
           .unknown,
@@ -262,5 +268,4 @@ struct RollbackCommand: AsyncParsableCommand {
     }
     return written
   }
-
 }

@@ -19,6 +19,8 @@ struct RollbackSource: Sendable {
   var rejected: Set<CommitID> = []
   /// The sources that follow the repository, if there are several to choose from.
   var ambiguous: [String] = []
+  /// A name that was asked for, and that the cluster does not have.
+  var unknownName: String?
 
   /// - Throws: `CommandFailure` if no commit was applied or restored at the revision.
   static func find(revision: Int64, in cluster: ClusterOptions) async throws -> RollbackSource {
@@ -48,7 +50,9 @@ struct RollbackSource: Sendable {
     try await cluster.withReadingClient { client in
       let records: RecordReader = client.records()
       var found: [RollbackSource] = []
-      for status in try await statuses(named: name, of: repository, in: records) {
+      let candidates: [SourceStatus] = try await statuses(named: name, of: repository, in: records)
+      guard !candidates.isEmpty else { return RollbackSource(unknownName: name) }
+      for status in candidates {
         guard status.head != nil,
           name != nil || status.headRecord?.directory == repository.directory.path
         else { continue }

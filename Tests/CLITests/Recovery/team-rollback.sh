@@ -75,6 +75,20 @@ says 0 "'configsync sync --source acme'" configsync rollback HEAD~ --push --with
 eventually has /api/limit 10
 has /api/region east
 
+says 2 "no source 'acne'" configsync rollback HEAD --push --source acne
+
+# While the branch does not compile, it is unknown which files the keys depend on.
+git init -q -b main "$work/imports"
+(
+  cd "$work/imports"
+  echo "import 'a.libsonnet'" >a.jsonnet && echo '{n: 1}' >a.libsonnet && commit
+  echo '{n: 2}' >a.libsonnet && commit
+  echo 'b: [' >b.yaml && commit
+  says 1 'the branch does not compile' configsync rollback HEAD~
+  says 0 'Roll back' configsync rollback --to HEAD~2
+  holds a.libsonnet '{n: 1}'
+)
+
 # The root of a monorepo is not a source.
 git init -q -b main "$work/monorepo"
 (

@@ -24,6 +24,8 @@ package struct Rollback {
   /// The files that the undone commits changed, and that the keys don't need.
   package private(set) var untouched: [String] = []
   private var deviations: [ConfigPath] = []
+  /// True if no file changes only because an invalid branch hides which ones the keys need.
+  private var isUndecided: Bool = false
   private var files: SourceTree
 
   /// Prepares the rollback as a child of `parent`. No branch or working tree changes.
@@ -76,10 +78,16 @@ package struct Rollback {
     try repository.requireSettings(in: files)
     tree = try repository.writeTree(files, onto: parent)
     changesNothing = try repository.facts(of: parent).tree == tree
+    isUndecided =
+      changesNothing && !untouched.isEmpty && compileValues(files, cache: cache).keySpace == nil
   }
 
   /// The reason why the commit would not have the intended outcome; nil if it would.
   package var mismatch: String? {
+    if isUndecided {
+      return "the branch does not compile, so it is unknown whether keys depend on "
+        + Rollback.list(untouched)
+    }
     guard !deviations.isEmpty else { return nil }
     return "undoing the files would give the wrong result for "
       + "\(Rollback.list(deviations.map(\.text))): later commits override, change or reuse the "

@@ -56,7 +56,7 @@ extension GitRepository {
       file(at: $0 + ".gitattributes", in: root)
     }
     for index in files.indices { files[index].path = directory.relative(files[index].path) ?? "" }
-    var tree: SourceTree = SourceTree(files)
+    var tree = SourceTree(files)
     if !attributes.isEmpty {
       tree.enclosure = SourceTree.Enclosure(prefix: directory.prefix, attributes: attributes)
     }
