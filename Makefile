@@ -109,7 +109,7 @@ api: ## Check the library's public API against the last release.
 library: ## Build the Swift library as a dependency, and its documentation.
 	@Scripts/library.sh
 
-FROM ?= 50f4c3f
+FROM ?= 1a9946b
 upgrade: setup release ## Upgrade three members from release FROM under writes. FORMER=BINARY saves building it.
 	@Tests/Benchmarks/upgrade.py $(FROM) $(FORMER)
 

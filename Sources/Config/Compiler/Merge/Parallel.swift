@@ -3,11 +3,13 @@ import Dispatch
 extension Array where Element: Sendable {
   /// Returns the results of `transform` in order, and runs it on all processors at once.
   ///
-  /// - Parameter stretch: the number of elements that a thread takes at a time.
+  /// - Parameter stretch: the most elements that a thread takes at a time. A short array is cut
+  ///   finer, so that it is shared among threads too.
   func inParallel<Result>(stretch: Int = 32, _ transform: @Sendable (Element) -> Result) -> [Result]
   {
     [Result](unsafeUninitializedCapacity: count) { results, made in
       guard let first = results.baseAddress else { return }
+      let stretch: Int = Swift.min(stretch, count / 8 + 1)
       let stretches = (count + stretch - 1) / stretch
       // Safe to share, since each thread writes to elements of its own.
       nonisolated(unsafe) let start = first

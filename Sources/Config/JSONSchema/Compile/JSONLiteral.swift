@@ -1,39 +1,33 @@
 import ConfigModel
 
-/// A `ConfigValue` that Foundation decodes from JSON, without line numbers. The built-in
-/// metaschemas are read with it.
-struct JSONLiteral: Decodable {
-  var value: ConfigValue
+/// A built-in schema, read from JSON without line numbers.
+struct JSONLiteral: JSONTree {
+  private static let place = SourceSpan(file: "json-schema.org")
 
-  private struct Key: CodingKey {
-    var stringValue: String
-    var intValue: Int? { nil }
-    init(stringValue: String) { self.stringValue = stringValue }
-    init?(intValue: Int) { nil }
+  private let value: ConfigValue
+
+  private init(_ content: ConfigValue.Content) {
+    value = ConfigValue(content, at: Self.place)
   }
 
-  init(from decoder: any Decoder) throws {
-    let place = SourceSpan(file: "json-schema.org")
-    if let map = try? decoder.container(keyedBy: Key.self) {
-      // The decoder gives the keys in no defined order.
-      let members = try map.allKeys.sorted { $0.stringValue < $1.stringValue }.map { key in
-        ConfigValue.Member(
-          key: key.stringValue, keySpan: place,
-          value: try map.decode(JSONLiteral.self, forKey: key).value)
-      }
-      value = ConfigValue(.map(members), at: place)
-    } else if let items = try? [JSONLiteral](from: decoder) {
-      value = ConfigValue(.sequence(items.map(\.value)), at: place)
-    } else {
-      value = ConfigValue(try JSONLiteral.scalar(decoder), at: place)
+  /// Returns the value of a string that must be valid JSON.
+  static func value(of text: String) -> ConfigValue {
+    guard let literal = JSONTreeReader<Self>.read(Array(text.utf8)) else {
+      preconditionFailure("a built-in schema is malformed")
     }
+    return literal.value
   }
 
-  private static func scalar(_ decoder: any Decoder) throws -> ConfigValue.Content {
-    let single = try decoder.singleValueContainer()
-    if single.decodeNil() { return .null }
-    if let flag = try? single.decode(Bool.self) { return .boolean(flag) }
-    if let number = try? single.decode(Int.self) { return .number(String(number)) }
-    return .string(try single.decode(String.self))
+  static var null: Self { Self(.null) }
+  static func boolean(_ value: Bool) -> Self { Self(.boolean(value)) }
+  static func number(_ digits: String) -> Self { Self(.number(digits)) }
+  static func string(_ text: String) -> Self { Self(.string(text)) }
+  static func list(_ items: [Self]) -> Self { Self(.sequence(items.map(\.value))) }
+
+  static func map(_ members: [ExactText: Self]) -> Self {
+    let sorted: [ConfigValue.Member] = members.sorted { $0.key < $1.key }.map { name, member in
+      ConfigValue.Member(key: name.description, keySpan: place, value: member.value)
+    }
+    return Self(.map(sorted))
   }
 }

@@ -1,5 +1,4 @@
 import ConfigModel
-import Foundation
 
 /// Metaschemas that json-schema.org publishes for 2020-12 and draft-07, without their comments.
 enum Metaschemas {
@@ -37,11 +36,11 @@ enum Metaschemas {
   private static let documents: [String: SchemaDocument] = {
     var documents: [String: SchemaDocument] = [:]
     for text in texts {
-      guard let literal = try? JSONDecoder().decode(JSONLiteral.self, from: Data(text.utf8)),
-        case .string(let id)? = literal.value["$id"]?.content
+      let root: ConfigValue = JSONLiteral.value(of: text)
+      guard case .string(let id)? = root["$id"]?.content
       else { preconditionFailure("a built-in metaschema is malformed") }
       let uri = Dialect.withoutEmptyFragment(id)
-      documents[uri] = SchemaDocument(uri: uri, root: literal.value)
+      documents[uri] = SchemaDocument(uri: uri, root: root)
     }
     return documents
   }()

@@ -62,9 +62,10 @@ package enum FlagSchema {
     """#
 
   static let program: SchemaProgram = {
-    guard let literal = try? JSONDecoder().decode(JSONLiteral.self, from: Data(text.utf8)),
+    guard
       let program: SchemaProgram = SchemaProgram.compile(
-        SchemaDocument(uri: "file:///flags.schema.json", root: literal.value), load: { _ in nil }
+        SchemaDocument(uri: "file:///flags.schema.json", root: JSONLiteral.value(of: text)),
+        load: { _ in nil }
       ).program
     else { preconditionFailure("the schema of flags does not compile") }
     return program
