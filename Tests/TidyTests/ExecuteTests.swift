@@ -30,7 +30,7 @@ struct ExecuteTests {
   @Test func aDaemonThatHoldsTheOutputOpenIsNotAwaited() async throws {
     let script: String = """
       import subprocess
-      print(subprocess.Popen(["tail", "-f", "/dev/null"], start_new_session=True).pid, end="")
+      print(subprocess.Popen(["sleep", "600"], start_new_session=True).pid, end="")
       """
     let output: String = try await executeOnThread("python3", ["-c", script]).output
     #expect(kill(try #require(pid_t(output)), SIGKILL) == 0)
