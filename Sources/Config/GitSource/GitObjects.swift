@@ -12,8 +12,8 @@ final class GitObjects: Sendable {
     /// The handle for `withHistory`, created at its first call: the same object database, without
     /// the files of the repository around it.
     var history: Handle?
-    /// True from `close` until the object database is opened again.
-    var isClosed: Bool = false
+    /// True before the first read, and from `close` until the next one.
+    var isClosed: Bool = true
     /// A further directory with objects.
     var alternate: String?
     var hasFailed: Bool = false
@@ -113,6 +113,8 @@ final class GitObjects: Sendable {
     var database: OpaquePointer?
     try check(git_odb_open(&database, directory + "objects"), "open the object database")
     defer { git_odb_free(database) }
+    try check(
+      configsync_guard_loose_objects(database, directory + "objects"), "open the object database")
     if let alternate: String = state.alternate {
       try check(git_odb_add_disk_alternate(database, alternate), "read the pushed objects")
     }
