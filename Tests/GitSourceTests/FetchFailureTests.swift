@@ -15,7 +15,7 @@ struct FetchFailureTests {
       "host key has changed"
     ),
     ("Load key \"/k\": error in libcrypto\ngit@x: Permission denied (publickey).", "newline"),
-    ("fatal: Authentication failed for 'https://x/y.git/'", "rejected the password or token"),
+    ("fatal: Authentication failed for 'https://x/y.git/'", "refuses the password or token"),
     (
       "fatal: unable to access 'https://x/': server certificate verification failed. CAfile: none",
       "unknown CA"
@@ -28,7 +28,7 @@ struct FetchFailureTests {
     #expect(error.description.contains(cause), "\(error)")
   }
 
-  @Test(arguments: [(true, "rejected the password"), (false, "use --git-password-file")])
+  @Test(arguments: [(true, "refuses the password"), (false, "use --git-password-file")])
   func aPromptMeansARejectionOnlyIfAPasswordWasSent(sentPassword: Bool, cause: String) throws {
     let remote = try #require(try GitRemote("https://x/y.git"))
     let error: GitError = FetchFailure.error(

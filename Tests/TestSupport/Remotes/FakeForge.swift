@@ -1,6 +1,6 @@
 import Foundation
 
-/// A fake Git forge that records each POST request. The path of a request selects the answer, see
+/// A fake Git forge that records each request. The path of a request selects the answer, see
 /// forge.py.
 public final class FakeForge: Sendable {
   public struct Request: Decodable, Sendable {

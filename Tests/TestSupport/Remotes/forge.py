@@ -1,4 +1,4 @@
-"""A fake Git forge that writes each POST request to a log as a line of JSON.
+"""A fake Git forge that writes each request to a log as a line of JSON.
 
 usage: forge.py PORT LOG [CERTIFICATE KEY]
 """
@@ -38,6 +38,11 @@ def answer(path: str, headers: dict[str, str]) -> tuple[int, dict[str, str], str
     if "/same" in path:
         # GitLab answers this if the commit already has the status.
         return 400, {}, '{"message":"Cannot transition status via :run from :running"}'
+    if "/listed" in path:
+        if headers.get("if-none-match") == '"one"':
+            return 304, {}, ""
+        pull = {"id": 1, "number": 7, "base": {"ref": "main"}, "head": {"sha": "a" * 40}}
+        return 200, {"ETag": '"one"'}, json.dumps([pull])
     return 201, {}, "{}"
 
 
@@ -46,9 +51,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     protocol_version = "HTTP/1.1"
 
+    def do_GET(self) -> None:
+        """Handles the request like a POST."""
+        self.do_POST()
+
     def do_POST(self) -> None:
         """Writes the request to the log, and sends its answer."""
-        body = self.rfile.read(int(self.headers["content-length"])).decode()
+        body = self.rfile.read(int(self.headers["content-length"] or 0)).decode()
         headers = {name.lower(): value for name, value in self.headers.items()}
         with open(log, "a") as lines:
             lines.write(json.dumps({"path": self.path, "headers": headers, "body": body}) + "\n")

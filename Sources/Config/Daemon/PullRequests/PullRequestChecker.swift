@@ -51,28 +51,34 @@ actor PullRequestChecker {
   private var check: MergeCheck?
   /// The results for the heads of the open pull requests.
   private var entries: [CommitID: Entry] = [:]
-  /// The pause that the provider has asked for in this round.
-  private var requestedPause: Duration = .zero
+  private let list: PullRequestList
+  /// The time of the last listing or webhook. The next round needs a later listing.
+  private var knownAt: ContinuousClock.Instant = .now
 
   /// Returns a checker for each commit status of a remote source. A local repository has no pull requests.
   static func all(
     of file: DaemonFile, _ followed: [FollowedSource], in directory: String, logger: Logger
   ) throws -> [PullRequestChecker] {
-    try file.statuses.enumerated().compactMap { index, destination in
-      guard destination.pullRequests != .none,
+    var lists: [[String]: PullRequestList] = [:]
+    return try file.statuses.enumerated().compactMap { index, destination in
+      guard destination.pullRequests != .none, case .status(let address, _) = destination.address,
         let source = file.sources.first(where: { $0.name == destination.source }),
         let presence = followed.first(where: { $0.name == source.name })?.figures.presence,
         try GitRemote(source.url) != nil
       else { return nil }
+      let identity: [String] = [address.api, address.repository, destination.secretFile]
+      let list: PullRequestList = lists[identity] ?? PullRequestList()
+      lists[identity] = list
       return PullRequestChecker(
-        of: source, to: destination, trusting: file.signers, presence: presence,
+        of: source, to: destination, trusting: file.signers, presence: presence, list: list,
         in: "\(directory)/pull-requests/\(source.name)-\(index)", logger: logger)
     }
   }
 
   private init?(
     of source: DaemonFile.Source, to destination: FeedbackDestination,
-    trusting signers: TrustedSigners, presence: SourcePresence, in directory: String, logger: Logger
+    trusting signers: TrustedSigners, presence: SourcePresence, list: PullRequestList,
+    in directory: String, logger: Logger
   ) {
     guard case .status(let address, let context) = destination.address else { return nil }
     var logger: Logger = logger
@@ -84,6 +90,7 @@ actor PullRequestChecker {
     self.signers = signers
     self.presence = presence
     self.directory = directory
+    self.list = list
     self.logger = logger
   }
 
@@ -94,7 +101,6 @@ actor PullRequestChecker {
     while !Task.isCancelled {
       var pause: Duration = Limits.spacing
       var isIdle: Bool = false
-      requestedPause = .zero
       do {
         let condition: ReconcilerCondition = presence.current.condition
         if condition.isActive, let name: String = condition.entitledSource {
@@ -111,12 +117,13 @@ actor PullRequestChecker {
             "can't validate pull requests; retrying. To disable this, use --status-pull-requests none",
             metadata: ["error": "\(error)"])
         }
-        pause = max(backoff.next(), requestedPause)
+        pause = max(backoff.next(), await list.remainingPause)
       }
       check?.clone.repository.closeFiles()
       do { try await Task.sleep(for: pause) } catch { return }
       guard isIdle, source.interval > pause else { continue }
-      _ = await doorbell.wait(atMost: source.interval - pause, on: ContinuousClock())
+      let rings = await doorbell.wait(atMost: source.interval - pause, on: ContinuousClock())
+      if !rings.isEmpty { knownAt = .now }
     }
   }
 
@@ -127,7 +134,10 @@ actor PullRequestChecker {
     let forge = ForgeClient(
       address, token: try SecretFile.read(destination.secretFile),
       by: try RequestSender(authorities: destination.authoritiesFile))
-    let open: [OpenPullRequest] = try await forge.openPullRequests()
+    let listing: PullRequestList.Listing = try await list.listing(
+      after: max(knownAt, .now - source.interval), from: forge)
+    knownAt = listing.startedAt
+    let open: [OpenPullRequest] = listing.requests
     guard !open.isEmpty else {
       entries = [:]
       return true
@@ -240,7 +250,7 @@ actor PullRequestChecker {
         "the Git provider rejected the status of a pull request",
         metadata: ["commit": "\(head)", "reason": "\(reason)"])
     case .failed(let reason, let retryAfter):
-      requestedPause = retryAfter ?? .zero
+      await list.pause(for: retryAfter ?? .zero)
       throw DaemonError(reason)
     }
   }

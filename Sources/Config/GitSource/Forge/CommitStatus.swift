@@ -166,8 +166,22 @@ public struct StatusAddress: Hashable, Sendable {
       kind == .gitlab
       ? ["state": status.state.gitlab, "name": status.context]
       : ["state": status.state.rawValue, "context": status.context]
-    members["description"] = StatusAddress.cut(status.description)
+    members["description"] = StatusAddress.cut(description(of: status))
     return request("statuses/\(commit.text)", members, token: token)
+  }
+
+  private func description(of status: CommitStatus) -> String {
+    switch kind {
+    case .github:
+      // GitHub rejects characters beyond the Basic Multilingual Plane, such as most emoji.
+      String(
+        String.UnicodeScalarView(
+          status.description.unicodeScalars.map { $0.value > 0xffff ? "\u{fffd}" : $0 }))
+    case .gitlab where status.state == .pending:
+      // GitLab can't update the description of a pending status, so it must stay true.
+      "not live yet; 'configsync status' shows what it waits for"
+    default: status.description
+    }
   }
 
   /// Returns a request for a path below the repository in the API.

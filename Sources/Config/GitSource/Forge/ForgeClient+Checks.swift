@@ -12,7 +12,7 @@ package struct OpenPullRequest: Hashable, Sendable {
 }
 
 extension ForgeClient {
-  private struct Listed: Decodable {
+  struct Listed: Decodable {
     struct End: Decodable {
       var ref: String?
       var sha: String?
@@ -36,9 +36,16 @@ extension ForgeClient {
 
   /// Returns the open pull requests, newest first.
   package func openPullRequests() async throws -> [OpenPullRequest] {
+    var pages: [Int: Page<Listed>] = [:]
+    return try await openPullRequests(updating: &pages)
+  }
+
+  func openPullRequests(updating pages: inout [Int: Page<Listed>]) async throws -> [OpenPullRequest]
+  {
     let isGitLab: Bool = address.kind == .gitlab
     let listed: [Listed] = try await items(
-      in: isGitLab ? "merge_requests?state=opened" : "pulls?state=open", identifiedBy: \.id)
+      in: isGitLab ? "merge_requests?state=opened" : "pulls?state=open", identifiedBy: \.id,
+      known: pages, remember: { pages[$0] = $1 })
     return listed.compactMap { item -> OpenPullRequest? in
       guard let number = item.iid ?? item.number, let base = item.targetBranch ?? item.base?.ref,
         let head = CommitID(item.sha ?? item.head?.sha ?? "")

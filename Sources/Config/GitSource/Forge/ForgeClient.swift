@@ -42,28 +42,51 @@ public struct ForgeClient: Sendable {
     return url
   }
 
+  /// A page of a list, with the tag that makes the next request for it conditional.
+  struct Page<Item: Decodable & Sendable>: Sendable {
+    var items: [Item]
+    var hasNext: Bool
+    var tag: String?
+  }
+
   /// Returns the wanted items from all pages of a list.
-  func items<Item: Decodable>(
+  ///
+  /// - Parameters:
+  ///   - known: pages of an earlier call, by number. GitHub doesn't count requests for unchanged ones.
+  ///   - remember: receives each page and its number.
+  func items<Item>(
     in list: String, identifiedBy id: (Item) -> Int64,
-    where isWanted: (Item) -> Bool = { _ in true }
+    where isWanted: (Item) -> Bool = { _ in true }, known: [Int: Page<Item>] = [:],
+    remember: (Int, Page<Item>) -> Void = { _, _ in }
   ) async throws -> [Item] {
     let size: Int = ForgeClient.pageSize
     let query: String =
       (list.contains("?") ? "&" : "?") + (address.kind == .gitea ? "limit" : "per_page")
     var seen: Set<Int64> = []
     var wanted: [Item] = []
-    for page in 1...ForgeClient.pageLimit {
-      let response: OutboundResponse = try await exchange(
-        "GET", address.request("\(list)\(query)=\(size)&page=\(page)", nil, token: token))
-      let items: [Item] = try decode(response)
-      let new: [Item] = items.filter { seen.insert(id($0)).inserted }
+    for number in 1...ForgeClient.pageLimit {
+      let page: Page<Item> = try await page(
+        at: "\(list)\(query)=\(size)&page=\(number)", known: known[number])
+      remember(number, page)
+      let new: [Item] = page.items.filter { seen.insert(id($0)).inserted }
       wanted += new.filter(isWanted)
       // A server may have a smaller page size. Gitea repeats all comments on every page.
-      let hasMore: Bool =
-        items.count >= size || response.header("Link")?.contains("rel=\"next\"") == true
-      if !hasMore || new.isEmpty { return wanted }
+      if page.items.count < size && !page.hasNext || new.isEmpty { return wanted }
     }
     throw OutgoingError("the list '\(list)' has more than \(ForgeClient.pageLimit) pages")
+  }
+
+  private func page<Item>(at path: String, known: Page<Item>?) async throws -> Page<Item> {
+    var request: OutgoingRequest = address.request(path, nil, token: token)
+    if let tag: String = known?.tag {
+      request.headers.append(.init(name: "If-None-Match", value: tag))
+    }
+    let response: OutboundResponse = try await exchange("GET", request)
+    if response.status == 304, let known { return known }
+    return Page(
+      items: try decode(response),
+      hasNext: response.header("Link")?.contains("rel=\"next\"") == true,
+      tag: response.header("ETag"))
   }
 
   func call<Answer: Decodable>(

@@ -11,6 +11,8 @@ struct ForgeRefusal: Error, CustomStringConvertible {
 
   let status: Int
   let isRateLimit: Bool
+  /// The pause that the provider asks for; nil if there is none.
+  let retryAfter: Duration?
   /// True if the response is a web page, as proxies and sign-in gateways send.
   let isHTML: Bool
   let description: String
@@ -27,6 +29,7 @@ struct ForgeRefusal: Error, CustomStringConvertible {
       response.header("x-ratelimit-remaining") == "0" || response.header("Retry-After") != nil
       || body.lowercased().contains("rate limit")
     isRateLimit = status == 429 || status == 403 && isExhausted
+    retryAfter = RetryDelay.requested(by: response, of: address.kind)
     let cause: String =
       if isRateLimit {
         "the API rate limit is exceeded" + ForgeRefusal.delay(in: response)

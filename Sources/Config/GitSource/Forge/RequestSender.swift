@@ -18,15 +18,10 @@ public final class RequestSender: Sendable {
   public static let usualDeadline = Duration.seconds(15)
   /// Largest number of redirections that are followed. A renamed repository causes one.
   private static let redirections = 3
-  /// Pause in seconds if GitHub refuses a request without saying for how long. Its documentation
-  /// asks for a minute after too many requests.
-  private static let unsaidPause = 60
   /// Longest answer that is read, in bytes. The text of a longer one is ignored.
   private static let answerBytes = 64 << 10
   /// Longest answer to `exchange`, in bytes. With a longer one the request fails.
   private static let listBytes = 32 << 20
-  /// Longest pause that a service can impose. A longer one is shortened to it.
-  private static let longestPause = Duration.seconds(3600)
 
   /// The client of `send`.
   private let statusClient: OutboundClient
@@ -82,6 +77,9 @@ public final class RequestSender: Sendable {
     } catch {
       throw OutgoingError("the request to \(address.api) failed: \(error)")
     }
+    if response.status == 304, request.headers.contains(where: { $0.name == "If-None-Match" }) {
+      return response
+    }
     if let refusal = ForgeRefusal(response, to: request, at: address) { throw refusal }
     return response
   }
@@ -133,21 +131,8 @@ public final class RequestSender: Sendable {
     let answer: String = String(decoding: response.body, as: UTF8.self)
     if address?.isRepetition(status: status, answer) == true { return .delivered }
     let message = refusal?.description ?? "\(status) \(ForgeRefusal.quote(answer, for: request))"
-    func number(_ name: String) -> Int? { response.header(name).flatMap(Int.init) }
-    var pause = number("Retry-After")
-    // After too many requests, GitHub names the time at which its limit is reset. The pause lasts
-    // until then, and at least a minute.
-    let remaining = number("x-ratelimit-remaining")
-    let isExhausted = remaining == 0
-    // A token without the permission gets the same status, though requests remain.
-    let isPermission = (remaining ?? 0) > 0 && !answer.lowercased().contains("rate limit")
-    if pause == nil, isExhausted, let reset = number("x-ratelimit-reset") {
-      pause = max(
-        60, reset.subtractingReportingOverflow(Int(Date().timeIntervalSince1970)).partialValue)
-    }
-    if pause == nil, address?.kind == .github, status == 429 || status == 403 && !isPermission {
-      pause = unsaidPause
-    }
+    let pause: Duration? = RetryDelay.requested(by: response, of: address?.kind)
+    let isExhausted: Bool = response.header("x-ratelimit-remaining") == "0"
     switch status {
     // 401 may end when an operator replaces the token. GitLab answers 409 while another client sets
     // a status.
@@ -156,6 +141,6 @@ public final class RequestSender: Sendable {
     default: return .refused(message)
     }
     return .failed(
-      message, retryAfter: pause.map { min(.seconds(max(0, $0)), RequestSender.longestPause) })
+      message, retryAfter: pause)
   }
 }

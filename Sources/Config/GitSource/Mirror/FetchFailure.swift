@@ -28,8 +28,8 @@ enum FetchFailure {
     ),
     ("Permission denied (", "the server rejected the SSH key"),
     ("could not read Username", "the server requires a password or token; use --git-password-file"),
-    ("Authentication failed", "the server rejected the password or token"),
-    ("returned error: 401", "the server rejected the password or token"),
+    ("Authentication failed", "the server refuses the password or token, which may have expired"),
+    ("returned error: 401", "the server refuses the password or token, which may have expired"),
     ("returned error: 403", "the token lacks permission to read this repository"),
     ("returned error: 407", "the proxy requires authentication"),
     ("returned error: 404", "the repository does not exist, or the token has no access to it"),
@@ -68,7 +68,13 @@ enum FetchFailure {
     }
     // A password is sent as a header, so Git responds to its rejection by asking for a user name.
     let rejected: [(sign: String, meaning: String)] =
-      sentPassword ? [("could not read Username", "the server rejected the password or token")] : []
+      sentPassword
+      ? [
+        (
+          "could not read Username",
+          "the server refuses the password or token, which may have expired"
+        )
+      ] : []
     let cause = (rejected + causes).first { cause in lines.contains { $0.contains(cause.sign) } }
     let said = lines.filter { line in
       line.hasPrefix("fatal: ") || line.hasPrefix("error: ") || line.contains("ssh: ")

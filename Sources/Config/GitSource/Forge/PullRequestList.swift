@@ -1,0 +1,52 @@
+/// The open pull requests of one repository. All of its sources share the list, and a pause that
+/// the Git provider asks for.
+package actor PullRequestList {
+  package struct Listing: Sendable {
+    package let requests: [OpenPullRequest]
+    package let startedAt: ContinuousClock.Instant
+  }
+
+  private var pages: [Int: ForgeClient.Page<ForgeClient.Listed>] = [:]
+  private var latest:
+    (startedAt: ContinuousClock.Instant, task: Task<[OpenPullRequest], any Error>)?
+  private var resumesAt: ContinuousClock.Instant = .now
+
+  package init() {}
+
+  /// The time that is left of the provider's pause.
+  package var remainingPause: Duration { max(.zero, resumesAt - .now) }
+
+  package func pause(for duration: Duration) { resumesAt = max(resumesAt, .now + duration) }
+
+  /// Returns a listing that started after `time`, and requests one only if there is none.
+  package func listing(after time: ContinuousClock.Instant, from client: ForgeClient) async throws
+    -> Listing
+  {
+    guard remainingPause == .zero else {
+      throw OutgoingError("the Git provider has asked for a pause")
+    }
+    // The task belongs to all callers, which are cancelled together when the process stops.
+    let current =
+      latest.flatMap { $0.startedAt > time ? $0 : nil } ?? (
+        startedAt: .now, task: Task { try await read(from: client) }
+      )
+    latest = current
+    return try await withTaskCancellationHandler {
+      Listing(requests: try await current.task.value, startedAt: current.startedAt)
+    } onCancel: {
+      current.task.cancel()
+    }
+  }
+
+  private func read(from client: ForgeClient) async throws -> [OpenPullRequest] {
+    var updated: [Int: ForgeClient.Page<ForgeClient.Listed>] = pages
+    defer { pages = updated }
+    do {
+      return try await client.openPullRequests(updating: &updated)
+    } catch {
+      latest = nil
+      pause(for: (error as? ForgeRefusal)?.retryAfter ?? .zero)
+      throw error
+    }
+  }
+}
