@@ -150,6 +150,10 @@ record-costs: setup ## Compare the bytes that commands read at 1,000 and at 100,
 	$(RELEASE) --product configsync
 	@Tests/Benchmarks/record_costs.py
 
+teamwork: ## Run the models of pull requests, rollbacks and the audit trail with 300 seeds.
+	@Scripts/setup.sh --test
+	MODEL_SEEDS=300 Scripts/with-precompiled.sh swift test --filter 'TeamModelTests|RollbackModelTests|WorkingTreeModelTests'
+
 forges: setup build ## Run all pull request scenarios against Gitea.
 	@for script in $$(grep -l '^#!' Tests/CLITests/Forges/*.sh); do \
 		Scripts/scenario.sh "Forges/$${script##*/}" && echo "$${script##*/} passed" || exit; done

@@ -137,6 +137,10 @@ struct MainJobScenarioTests {
 }
 
 @Suite(.serialized) struct AuditScenarioTests {
+  @Test func questions() async throws { try await run("Audit/questions") }
+
+  @Test func predictions() async throws { try await run("Daemon/predictions") }
+
   @Test func costs() async throws { try await run("Audit/costs") }
 
   @Test(.enabled(if: pythonOfClient("etcd3") != nil)) func onEtcd() async throws {
@@ -146,6 +150,8 @@ struct MainJobScenarioTests {
 
 @Suite(.serialized) struct RecoveryScenarioTests {
   @Test func rollbackInATeam() async throws { try await run("Recovery/team-rollback") }
+
+  @Test func emergency() async throws { try await run("Recovery/emergency") }
 
   @Test func restore() async throws { try await run("Recovery/restore") }
 

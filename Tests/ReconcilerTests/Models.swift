@@ -62,7 +62,8 @@ struct ScriptedSource: ConfigSource {
       subject: commits[id]!.subject, body: commits[id]!.body, trailers: commits[id]!.trailers)
   }
   func tree(of id: CommitID) throws -> SourceTree {
-    SourceTree(contents: commits[id]!.files.mapValues { Array($0.utf8) })
+    guard let commit: Commit = commits[id] else { throw ReconcileError.unknownCommit(id.text) }
+    return SourceTree(contents: commit.files.mapValues { Array($0.utf8) })
   }
   func holds(_ id: CommitID) -> Bool { commits[id] != nil }
   func firstParents(from tip: CommitID, until end: CommitID?, limit: Int) throws -> [CommitID] {

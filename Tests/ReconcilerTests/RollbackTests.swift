@@ -127,4 +127,21 @@ struct RollbackTests {
     #expect(
       try await repository.push(["c.yaml": "x: 1\ny: 1", "first.yaml": nil]) == [.pruneLimit])
   }
+
+  @Test func theOnCallGroupMayOnlyRestoreLiveValues() async throws {
+    var repository = try await Repository(
+      "owners: {/app/: [a@b]}\nonCall: [ola@b]\n", ["app.yaml": "x: 9"])
+    let settings: String = try #require(repository.files["configsync.yaml"])
+    #expect(try await repository.push(["app.yaml": "x: 2"]) == [])
+    #expect(try await repository.push(["app.yaml": "x: 3"]) == [])
+    #expect(try await repository.push(["app.yaml": "x: 2"], by: "eve@b") == [.ownerDenied])
+    #expect(try await repository.push(["app.yaml": "x: 4"], by: "ola@b") == [.ownerDenied])
+    #expect(try await repository.push(["app.yaml": "x: 9"], by: "ola@b") == [.policyViolation])
+    #expect(try await repository.push(["app.yaml": "x: 2"], by: "ola@b") == [])
+    let wider: String = settings.replacing("ola@b", with: "ola@b, eve@b")
+    #expect(
+      try await repository.push(["configsync.yaml": wider, "app.yaml": "x: 3"], by: "ola@b") == [
+        .ownerDenied
+      ])
+  }
 }

@@ -17,6 +17,8 @@ public struct Compilation: Sendable {
   public var rollbackSearch: RollbackSearch?
   /// An upper bound of the size of all keys and values; nil if they must be counted, as with references.
   var byteCount: Int?
+  /// The keys that could be determined despite errors. They must never be published.
+  package var partialKeys: KeySpace?
 
   /// The part of the tree that was compiled.
   public enum Extent: Hashable, Sendable {
@@ -125,7 +127,7 @@ extension Compilation {
       PruneStage.findings(keySpace, after: last, history, settings)
       + policies.findings(keySpace, previous: last?.keySpace ?? .empty)
     if let last, rules.contains(where: \.mayBeWaivedForRollback) {
-      if history.isExemptRollback {
+      if history.isExemptRollback || history.restoresLiveValues && last.settings.exemptsRollbacks {
         rules = RollbackExemption(of: keySpace, policies: policies).applied(to: rules)
       } else if last.settings.exemptsRollbacks {
         rollbackSearch = RollbackSearch(from: last.keySpace, to: keySpace)
@@ -136,7 +138,12 @@ extension Compilation {
     if let authors = history.authors {
       let author: Contributor = Contributor(authors, of: history.commit)
       var owners: OwnerStage = OwnerStage(settings, tree, by: author, after: last, cache: cache)
-      owners.check(keySpace)
+      let isOnCall: Bool = last?.settings.onCall.isDisjoint(with: author.addresses) == false
+      owners.checkRules()
+      if !(isOnCall && history.restoresLiveValues) { owners.check(keySpace) }
+      if let last, isOnCall, !owners.diagnostics.isEmpty {
+        rollbackSearch = RollbackSearch(from: last.keySpace, to: keySpace)
+      }
       diagnostics += owners.diagnostics
     }
     diagnostics = (diagnostics + rules).sortedByPlace()

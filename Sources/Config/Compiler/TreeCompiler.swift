@@ -74,10 +74,11 @@ struct TreeCompiler {
     let isValid = !diagnostics.contains(where: \.hidesKeys)
     // Like a policy, a broken flag refuses a commit but leaves its keys known: an earlier release may have applied it.
     diagnostics += flags
-    let compilation = Compilation(
+    var compilation = Compilation(
       settings: settings, keySpace: isValid ? KeySpace(items: resolved.items) : nil,
       diagnostics: diagnostics.withoutQuotedSecrets.sortedByPlace(), fileCount: fileCount,
       deferredChecks: units.flatMap { $0.unit.checks.flatMap(\.deferred) })
+    if !isValid { compilation.partialKeys = KeySpace(items: resolved.items) }
     if isValid, isPlain {
       state = CompiledState(
         tree, compilation,

@@ -4,6 +4,8 @@ public struct ChangesRecord: Hashable, Sendable, Codable {
   public struct Application: Hashable, Sendable, Codable {
     public var revision: Int64
     public var keys: [String]
+    /// The time in the format of RFC 3339; nil in records of 1a9946b and earlier releases.
+    package var appliedAt: String?
 
     public init(revision: Int64, keys: [String]) {
       self.revision = revision

@@ -115,10 +115,12 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     }
   }
 
-  /// Keys of this revision whose last change comes from an earlier commit that was refused.
+  /// Keys of this revision whose last change comes from a merged, refused or skipped commit.
   public struct Credit: Hashable, Sendable, Codable {
     public var facts: CommitFacts
     public var keys: [String]
+    /// The merge commit that brought the change to the branch; nil if there was none.
+    package var merge: MergeRecord?
 
     public init(facts: CommitFacts, keys: [String]) {
       self.facts = facts
@@ -146,10 +148,11 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   public var earlier: [Int64]?
   /// The maximum number of revisions in `earlier`.
   public static let earlierLimit = 100
-  /// The keys that refused commits changed; nil if the commit itself made all changes.
+  /// The keys that other commits changed; nil if the commit itself made all changes.
   public var credits: [Credit]?
-  /// The maximum size of all keys in `credits`, in bytes. Keys beyond it are attributed to the
-  /// commit itself.
+  /// The origin of the other changed keys; nil in records of 1a9946b and earlier releases.
+  package var provenance: ProvenanceRecord?
+  /// The maximum size of `credits`, in bytes. Keys beyond it have an unknown author.
   public static let creditedBytes = 256 << 10
   /// The first `AccessDifference.recorded` changes of what users may do; nil if there are none.
   public var access: [AccessDifference]?
@@ -191,7 +194,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
 
   private enum CodingKeys: String, CodingKey {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
-      secrets, changes, lineage, rollout, directory
+      secrets, changes, lineage, rollout, directory, provenance
   }
 
   public init(from decoder: any Decoder) throws {
@@ -204,6 +207,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     branch = try container.decodeIfPresent(String.self, forKey: .branch)
     directory = try container.decodeIfPresent(String.self, forKey: .directory)
     rollout = try container.decodeIfPresent(RolloutOutcome.self, forKey: .rollout)
+    provenance = try container.decodeIfPresent(ProvenanceRecord.self, forKey: .provenance)
     counts = try container.decode(Counts.self, forKey: .counts)
     earlier = try container.decodeIfPresent([Int64].self, forKey: .earlier)
     credits = try container.decodeIfPresent([Credit].self, forKey: .credits)
@@ -223,6 +227,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(branch, forKey: .branch)
     try container.encodeIfPresent(directory, forKey: .directory)
     try container.encodeIfPresent(rollout, forKey: .rollout)
+    try container.encodeIfPresent(provenance, forKey: .provenance)
     try container.encode(counts, forKey: .counts)
     try container.encodeIfPresent(earlier, forKey: .earlier)
     try container.encodeIfPresent(credits, forKey: .credits)

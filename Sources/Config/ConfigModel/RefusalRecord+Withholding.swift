@@ -4,20 +4,31 @@ extension RefusalRecord {
   private static let unquotingCodes: [String] = [
     "commit.", "config.", "file.symlink", "file.submodule", "history.", "limit.", "owner.",
     "prune.", "schema.missing-key", "schema.type", "schema.unknown-key", "secret.unopened",
-    "signature.",
+    "signature.", "rollout.",
   ]
+
+  /// The start of a message about a schema that a secret violates.
+  package static let afterDecryption: String = "with its secrets decrypted"
 
   /// Removes everything that the findings quote from files. Their places and codes stay.
   ///
   /// A client that may read the record need not have permission to read the keys of those files.
-  package mutating func withholdFileContents() {
+  ///
+  /// - Parameters:
+  ///   - live: the commit against which this one was validated.
+  ///   - directory: the source's directory in the repository.
+  package mutating func withholdFileContents(live: CommitID? = nil, directory: String? = nil) {
+    let flags: String =
+      (live.map { " --base \($0.short)" } ?? "") + (directory.map { " --path \($0)" } ?? "")
     for index in findings.indices {
       let code: String = findings[index].code
       findings[index].lines = nil
       if RefusalRecord.unquotingCodes.contains(where: { code.hasPrefix($0) }) { continue }
+      // Only the reconciler can find these errors, and their messages quote nothing.
+      if findings[index].message.hasPrefix(Self.afterDecryption) { continue }
       findings[index].hint = nil
       findings[index].message =
-        "\(code) error; for details, run 'configsync validate --rev \(facts.commit.short)'"
+        "\(code) error; for details, run 'configsync validate --rev \(facts.commit.short)\(flags)'"
     }
   }
 }

@@ -8,6 +8,7 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
   /// True if the store was restored from a backup and the source has not caught up yet; otherwise nil.
   /// On a resumption, it makes the reconciler catch up in one step.
   public var isAfterRestore: Bool?
+  package var emergency: EmergencyHold?
 
   public init(isSuspended: Bool, by: String, reason: String, time: String) {
     self.isSuspended = isSuspended
@@ -19,7 +20,7 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
   private enum CodingKeys: String, CodingKey {
     case isSuspended = "suspended"
     case isAfterRestore = "afterRestore"
-    case by, reason, time
+    case by, reason, time, emergency
   }
 }
 
@@ -96,6 +97,8 @@ public struct CorrectionRecord: Hashable, Sendable, Codable {
   /// True if no other client had changed the keys: their secrets have changed in another store, or the store
   /// could not decrypt them any more. Otherwise nil.
   public var isRefresh: Bool?
+  /// Set if an operator restored the values of `commit`, an earlier one. `keys` is then empty.
+  package var emergency: EmergencyRecord?
 
   public init(
     commit: CommitID, time: String, keys: [Key], access: [AccessDifference]? = nil

@@ -199,13 +199,29 @@ public final class GitRepository: Sendable {
     var found = git_message_trailer_array()
     try check(git_message_trailers(&found, message), "read the trailers of a commit")
     defer { git_message_trailer_array_free(&found) }
-    return (0..<found.count).compactMap { index in
-      guard let trailer = found.trailers?[index], let key = trailer.key, let value = trailer.value
+    return squashedTrailers(in: String(cString: message))
+      + (0..<found.count).compactMap { index in
+        guard let trailer = found.trailers?[index], let key = trailer.key, let value = trailer.value
+        else { return nil }
+        // Like Git, without white space at the end of the value.
+        let bytes = String(cString: value).utf8.reversed().drop { $0 <= 0x20 }.reversed()
+        return CommitFacts.Trailer(
+          key: String(cString: key), value: String(decoding: Array(bytes), as: UTF8.self))
+      }
+  }
+
+  /// Returns the lines that allow a deletion or plaintext, from all paragraphs but the last. A squash
+  /// merge leaves the trailers of its commits there, and may indent them.
+  private static func squashedTrailers(in message: String) -> [CommitFacts.Trailer] {
+    let lines: [Substring] = message.split(
+      omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+    let lastParagraph: Int = lines.dropLast().lastIndex(of: "") ?? 0
+    return lines.enumerated().dropFirst().compactMap { index, line in
+      let words: [Substring] = line.split { $0 == ":" || $0.isWhitespace }
+      guard index < lastParagraph || line.hasPrefix(" "), words.count == 2, line.contains(":"),
+        words[0].lowercased().hasPrefix("configsync-allow-")
       else { return nil }
-      // Like Git, without white space at the end of the value.
-      let bytes = String(cString: value).utf8.reversed().drop { $0 <= 0x20 }.reversed()
-      return CommitFacts.Trailer(
-        key: String(cString: key), value: String(decoding: Array(bytes), as: UTF8.self))
+      return CommitFacts.Trailer(key: String(words[0]), value: String(words[1]))
     }
   }
 

@@ -12,6 +12,8 @@ public protocol ConfigSource: Sendable {
   var directory: String? { get }
   /// True if the followed branch is known to be the remote's default branch.
   var followsDefaultBranch: Bool { get }
+  /// The same source, which fails instead of fetching older commits. The default is the source itself.
+  var withoutFetching: any ConfigSource { get }
   /// Fetches new commits. If that fails, the commits fetched before remain available.
   func refresh() async throws
   /// Closes open files until the next read. The default does nothing.
@@ -93,6 +95,8 @@ extension ConfigSource {
   public var followsDefaultBranch: Bool { false }
 
   public var directory: String? { nil }
+
+  public var withoutFetching: any ConfigSource { self }
 
   public func closeFiles() {}
 

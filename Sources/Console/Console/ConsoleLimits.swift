@@ -33,6 +33,8 @@ package enum ConsoleLimits {
   /// The number of latest commits whose authors the filter offers, and of later commits among which a
   /// revert is found.
   static let nearbyEntries: Int = 100
+  /// The number of pages of commits in one export. A longer export is refused.
+  static let exportedPages: Int = 100
   /// The number of requests under way, of sign-ins, and of streams of events. A further one gets 503.
   static let requests = 64
   static let signIns = 16

@@ -35,6 +35,13 @@ type Commit = {
   authored?: string;
   committed?: string;
   body?: string;
+  email?: string;
+  mergedBy?: string;
+  pullRequest?: string;
+  cause?: string;
+  note?: string;
+  includes?: Commit[];
+  access?: string[];
   counts?: Counts;
   folder?: string;
   revertedBy?: string;

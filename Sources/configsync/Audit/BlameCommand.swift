@@ -1,4 +1,5 @@
 import ArgumentParser
+import Compiler
 import ConfigModel
 import ConfigSyncClient
 import Records
@@ -23,23 +24,22 @@ struct BlameCommand: AsyncParsableCommand {
 
   func run() async throws {
     let bytes = Array(prefix.utf8)
-    let (items, byRevision, users) = try await cluster.withReadingClient { client in
-      let items = try await client.range(.prefix(bytes), secrets: .hidden).items
-        .filter { !ReservedKeys.contains($0.key) }
-      let byRevision = try await client.records().commits(at: Set(items.map(\.modRevision)))
-      let users = try await client.users(behind: items.map { ($0.key, $0.modRevision) }, byRevision)
-      return (items, byRevision, users)
-    }
-    let rows = items.map { item in
-      Row(
-        key: String(decoding: item.key, as: UTF8.self),
-        change: PrintedCommit(
-          revision: item.modRevision, byRevision[item.modRevision]?.credited(for: item.key),
-          by: users[item.modRevision]?[item.key]))
+    let rows: [Row] = try await cluster.withReadingClient { client in
+      let versions: [KeyVersion] = try await client.range(.prefix(bytes), secrets: .hidden).items
+        .filter { !ReservedKeys.contains($0.key) }.map {
+          KeyVersion(key: $0.key, revision: $0.modRevision)
+        }
+      let entries = try await client.records().entries(at: Set(versions.map(\.revision)))
+      return zip(versions, try await client.changes(behind: versions, among: entries)).map {
+        Row(key: String(decoding: $0.key, as: UTF8.self), change: $1)
+      }
     }
     try form.show(rows) {
+      var seen: Set<String?> = []
       printTable(
-        rows.map { [printableLine($0.key), String($0.change.revision)] + $0.change.cells })
+        headers: ["KEY"] + PrintedCommit.headers + ["MESSAGE"],
+        rows: rows.map { [printableLine($0.key)] + $0.change.cells + [$0.change.summary] },
+        details: rows.map { seen.insert($0.change.commit).inserted ? $0.change.bodyLines : [] })
     }
   }
 }

@@ -36,11 +36,9 @@ struct HistoryCommand: AsyncParsableCommand {
       if try await client.records().lineage(of: commits.values).hasSecret(at: bytes) {
         history.seal()
       }
-      let users = try await client.users(behind: revisions.map { (bytes, $0) }, commits)
-      let changes: [PrintedCommit] = revisions.map {
-        PrintedCommit(revision: $0, commits[$0]?.credited(for: bytes), by: users[$0]?[bytes])
-      }
-      let entries: [Int64: AuditEntry] = try await client.records().entries(at: Set(commits.keys))
+      let entries: [Int64: AuditEntry] = try await client.records().entries(at: Set(revisions))
+      let changes: [PrintedCommit] = try await client.changes(
+        behind: revisions.map { KeyVersion(key: bytes, revision: $0) }, among: entries)
       return (history, changes, revisions.map { entries[$0]?.typeChange(of: bytes) })
     }
     if history.compacted > 0 { await history.recover(bytes, from: try CommitValues(repository)) }
@@ -59,10 +57,14 @@ struct HistoryCommand: AsyncParsableCommand {
   ) {
     let changes: [ValueChange] = ValueChange.history(newestFirst: values.map(\.bytes), types: types)
     printTable(
-      values.indices.map { index in
-        [String(commits[index].revision)] + commits[index].cells
-          + [values[index] == .compacted ? values[index].excerpt : changes[index].version]
-      }, details: changes.map { $0.details(.plain) })
+      headers: PrintedCommit.headers + ["VALUE", "MESSAGE"],
+      rows: values.indices.map { index in
+        commits[index].cells
+          + [
+            values[index] == .compacted ? values[index].excerpt : changes[index].version,
+            commits[index].summary,
+          ]
+      }, details: zip(commits, changes).map { $0.bodyLines + $1.details(.plain) })
   }
 
   /// Says which changes may be missing.

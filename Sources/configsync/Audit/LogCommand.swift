@@ -7,15 +7,30 @@ struct LogCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "log", abstract: "List applied commits, latest first.",
     discussion: """
+      --since and --until take a revision, a commit, or a time such as \(TimeInput.examples). \
+      They refer to the time at which a change went live, and include both ends.
+
       Examples:
         configsync log -n 5
-        configsync log /production/payments/
+        configsync log /production/payments/ --since 7d --author ada
       """)
+
+  /// The number of merged commits that are listed below a revision.
+  private static let includedCommits: Int = 5
 
   @Argument(help: "Only list commits that changed a key with this prefix.")
   var prefix: String?
   @Option(help: "Only list commits from this source.")
   var source: String?
+  @Option(help: "Start at this revision, commit or time.")
+  var since: String?
+  @Option(help: "End at this revision, commit or time.")
+  var until: String?
+  @Option(help: "Only list changes whose author or merger has this in their name or address.")
+  var author: String?
+  @Flag(
+    help: "Also list drift corrections, the manual writes that they undid, and secret refreshes.")
+  var all: Bool = false
   @Option(name: [.long, .customShort("n")], help: "The maximum number of commits to list.")
   var limit = 50
   @OptionGroup var form: OutputOptions
@@ -23,39 +38,77 @@ struct LogCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    let (shown, rest) = try await cluster.withReadingClient { [self] client in
-      try await commits(in: client)
+    let (rows, rest) = try await cluster.withReadingClient { [self] client in
+      let log = try await FilteredLog(filter(in: client), limit: limit, from: client)
+      warnOfUndecided(log.undecided, changing: "keys under '\(prefix ?? "")'")
+      return try await (self.rows(of: log, in: client), self.rest(of: log, in: client))
     }
-    try form.show(shown.map { PrintedCommit(revision: $0.revision, $0) }) {
-      let rows = shown.map { commit in
-        let printed = PrintedCommit(revision: commit.revision, commit)
-        let counts = commit.record.counts
-        return [String(commit.revision)] + printed.cells
-          + ["+\(counts.puts) -\(counts.deletes)", printableLine(printed.subject ?? "")]
+    try form.show(rows.map(\.change)) {
+      let details: [[String]] = rows.map { change, _ in
+        // Most staged commits pass, so only the exceptions get a line.
+        let rollout: [String] =
+          change.rollout.flatMap {
+            $0.result == .passed ? nil : ["    " + printableLine($0.summary)]
+          } ?? []
+        return change.bodyLines + change.includedLines(limit: Self.includedCommits) + rollout
       }
-      // Most staged commits pass, so only the exceptions get a line.
-      let details: [[String]] = shown.map { commit in
-        guard let rollout = commit.record.rollout, rollout.result != .passed else { return [] }
-        return ["    " + printableLine(rollout.summary)]
-      }
-      printTable(rows, coloring: 1, color.style(), details: details)
+      printTable(
+        headers: PrintedCommit.headers + ["KEYS", "MESSAGE"],
+        rows: rows.map { $0.change.cells + [$0.counts, $0.change.summary] }, coloring: 1,
+        style: color.style(), details: details)
       if let rest { print(rest) }
     }
   }
 
-  /// Returns the commits to print, and a line about the older ones if there are any.
-  private func commits(in client: ConfigClient) async throws -> ([AppliedCommit], rest: String?) {
+  private func filter(in client: ConfigClient) async throws -> FilteredLog.Filter {
     if let source {
       try await client.checkSource(source, or: "run 'configsync source list' to see all sources")
     }
-    guard let prefix else {
-      let log: CommitLog = try await client.records().latestCommits(limit, of: source)
-      let older: Int = log.total - log.commits.count
-      return (log.commits, older > 0 ? "… and \(older) more" : nil)
+    var filter = FilteredLog.Filter(
+      prefix: prefix.map { Array($0.utf8) }, source: source, author: author,
+      includesCorrections: all)
+    if let since { filter.first = try await client.firstRevision(since: since, of: source) }
+    if let until { filter.last = try await client.lastRevision(until: until, of: source) }
+    return filter
+  }
+
+  private func rows(of log: FilteredLog, in client: ConfigClient) async throws -> [(
+    change: PrintedCommit, counts: String
+  )] {
+    var manual: [Int64: KeyVersion] = [:]
+    for correction in log.entries.compactMap(\.correction) where correction.isRefresh != true {
+      for drifted in correction.keys where drifted.key.hasPrefix(prefix ?? "") {
+        guard let revision: Int64 = drifted.revision else { continue }
+        manual[revision] = KeyVersion(key: Array(drifted.key.utf8), revision: revision)
+      }
     }
-    let log: PrefixLog = try await PrefixLog(
-      prefix: Array(prefix.utf8), source: source, limit: limit, from: client)
-    warnOfUndecided(log.undecided, changing: "keys under '\(prefix)'")
-    return (log.commits, log.hasMore ? "… and more" : nil)
+    let writes: [PrintedCommit] = try await client.changes(behind: Array(manual.values), among: [:])
+    return (log.entries.map { (PrintedCommit($0), Self.counts(of: $0)) } + writes.map { ($0, "-") })
+      .sorted { $0.0.revision > $1.0.revision }
+  }
+
+  /// Returns a line about the older entries; nil if there are none.
+  private func rest(of log: FilteredLog, in client: ConfigClient) async throws -> String? {
+    guard log.hasMore else { return nil }
+    guard !all, [prefix, since, until, author].allSatisfy({ $0 == nil }) else {
+      return "… and more"
+    }
+    let total: Int = try await client.records().latestCommits(0, of: source).total
+    return "… and \(max(1, total - log.entries.count { $0.applied != nil })) more"
+  }
+
+  /// Returns the numbers of added, changed and removed keys.
+  private static func counts(of entry: AuditEntry) -> String {
+    if let record: CommitRecord = entry.applied, !entry.isReapplied {
+      let added: Int = record.changes?.added ?? 0
+      return "+\(added) ~\(record.counts.puts - added) -\(record.counts.deletes)"
+    }
+    let kinds: [ChangedKeys.Kind] = entry.changedKeys.listed.map {
+      $0.kind == .written ? .changed : $0.kind
+    }
+    return [ChangedKeys.Kind.added, .changed, .removed].map { kind in
+      "\(kind.rawValue)\(kinds.count { $0 == kind })"
+    }
+    .joined(separator: " ")
   }
 }

@@ -1,45 +1,117 @@
 import ConfigModel
 import Records
 
-/// A commit in the output of `log`, `history`, `blame` and `show`.
+/// A change in the output of `log`, `history`, `blame` and `show`.
 struct PrintedCommit: Encodable {
+  static let headers: [String] = ["REVISION", "COMMIT", "AUTHOR", "TIME"]
+
   var revision: Int64
+  var kind: ChangeOrigin.Kind
   var source: String?
+  /// For a key, the commit that wrote its value. For a revision, the commit that was applied.
   var commit: String?
+  /// The commit of the revision, such as a merge commit; nil if it is `commit`.
+  var appliedCommit: String?
   var author: String?
   var email: String?
   /// The author's time, with the author's time zone.
   var time: String?
   /// The author's time in UTC.
   var authoredAt: String?
-  /// The time at which the store got the commit, in UTC; nil if its record does not say.
+  /// The time of the revision in UTC; nil if its record does not say.
   var appliedAt: String?
+  /// The interval in which a manual write happened.
+  var written: TimeBounds?
   var subject: String?
-  /// The user who has made the change, if no commit did and the cluster knows.
+  var body: String?
+  var mergedBy: String?
+  var mergerEmail: String?
+  var pullRequest: String?
+  /// The user behind a manual write or an emergency restore, and the reason for the restore.
   var user: String?
+  var reason: String?
+  /// The information that the records lack.
+  var note: String?
   /// The way in which a staged commit went live; nil for other commits.
   var rollout: RolloutOutcome?
+  /// The other commits whose changes the revision made live; nil if there are none.
+  var includes: [PrintedCommit]?
 
-  init(revision: Int64, _ applied: AppliedCommit?, by user: String? = nil) {
-    if applied == nil { self.user = user }
+  /// Describes the value of one key.
+  init(revision: Int64, origin: ChangeOrigin) {
+    let facts: CommitFacts? = origin.contribution?.facts
+    let applied: CommitID? = origin.entry?.applied?.facts.commit
     self.revision = revision
-    source = applied?.source
-    commit = applied?.record.facts.commit.text
-    author = applied?.record.facts.author.name
-    email = applied?.record.facts.author.email
-    time = applied?.record.facts.author.time
+    kind = origin.kind
+    source = origin.entry?.source
+    commit = (facts?.commit ?? origin.entry?.writtenCommit)?.text
+    appliedCommit = applied?.text == commit ? nil : applied?.text
+    author = facts?.author.name
+    email = facts?.author.email
+    time = facts?.author.time
     authoredAt = time.map(utc)
-    appliedAt = applied?.record.appliedAt.map(utc)
-    subject = applied?.record.facts.subject
-    rollout = applied?.record.rollout
+    appliedAt = origin.entry?.time.map(utc)
+    subject = facts?.subject
+    body = facts?.body
+    mergedBy = origin.contribution?.merge.by?.name
+    mergerEmail = origin.contribution?.merge.by?.email
+    pullRequest = origin.contribution?.merge.pullRequest
+    user = origin.entry?.correction?.emergency?.by
+    reason = origin.entry?.correction?.emergency?.reason
+    note = origin.gap
+    rollout = origin.entry?.applied?.rollout
   }
 
-  /// Commit, author and time for a table. A change that no commit made is "by hand".
+  /// Describes a whole revision.
+  init(_ entry: AuditEntry) {
+    var origin = ChangeOrigin(of: entry)
+    self.init(revision: entry.revision, origin: origin)
+    guard let record: CommitRecord = entry.applied else { return }
+    commit = record.facts.commit.text
+    appliedCommit = nil
+    subject = record.facts.subject
+    body = record.facts.body
+    let others: [PrintedCommit] = record.contributions.filter { $0.facts != record.facts }.map {
+      origin.contribution = $0
+      return PrintedCommit(revision: entry.revision, origin: origin)
+    }
+    includes = others.isEmpty ? nil : others
+  }
+
+  /// The cells below `headers`.
   var cells: [String] {
-    [
-      commit.map { String($0.prefix(9)) } ?? "-",
-      printableLine(author ?? user.map { "manual write, \($0)" } ?? "manual write"),
+    let process: String = kind == .commit ? "unknown" : kind.label + (user.map { ", \($0)" } ?? "")
+    return [
+      String(revision), commit.map { String($0.prefix(9)) } ?? "-",
+      printableLine(author ?? process),
       appliedAt ?? authoredAt ?? "-",
     ]
+  }
+
+  /// The subject, and everything else that `cells` leaves out except the body, on one line.
+  var summary: String {
+    let cause: String? =
+      author == nil || kind == .commit ? nil : kind.label + (user.map { " by \($0)" } ?? "")
+    let request: String? = pullRequest.flatMap { subject?.contains($0) == true ? nil : $0 }
+    let remarks: [String] = [request, mergedBy.map { "merged by \($0)" }, note].compactMap(\.self)
+    let parts: [String?] = [
+      cause.map { "[\($0)\(reason.map { ": \($0)" } ?? "")]" } ?? reason, written?.text, subject,
+      remarks.isEmpty ? nil : "(\(remarks.joined(separator: ", ")))",
+    ]
+    return printableLine(parts.compactMap(\.self).joined(separator: " "))
+  }
+
+  /// The lines of the message's body, indented.
+  var bodyLines: [String] {
+    (body ?? "").split(whereSeparator: \.isNewline).map { "    | " + printableLine(String($0)) }
+  }
+
+  /// Returns the lines about the first commits of `includes`.
+  func includedLines(limit: Int = .max) -> [String] {
+    let all: [PrintedCommit] = includes ?? []
+    return all.prefix(limit).flatMap {
+      ["    includes \($0.cells[1])  \($0.cells[2])  \($0.summary)"] + $0.bodyLines
+    }
+      + (all.count > limit ? ["    includes \(counted(all.count - limit, "more commit"))"] : [])
   }
 }

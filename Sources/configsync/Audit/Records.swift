@@ -11,17 +11,31 @@ extension ConfigClient {
     }
   }
 
-  /// Returns the users who have made the changes that no commit explains, by revision and key.
-  func users(
-    behind versions: [(key: [UInt8], revision: Int64)], _ commits: [Int64: AppliedCommit]
-  ) async throws -> [Int64: [[UInt8]: String]] {
-    let unexplained = versions.filter { commits[$0.revision] == nil }
-    guard !unexplained.isEmpty else { return [:] }
-    var users: [Int64: [[UInt8]: String]] = [:]
-    for (version, user) in zip(unexplained, try await authors(of: unexplained)) {
-      users[version.revision, default: [:]][version.key] = user
+  /// The number of manual writes, latest first, for which the neighboring records are read.
+  private static let datedWrites: Int = 200
+
+  /// Returns the commit, process or user behind each version.
+  func changes(behind versions: [KeyVersion], among entries: [Int64: AuditEntry]) async throws
+    -> [PrintedCommit]
+  {
+    let origins: [ChangeOrigin] = try await records().origins(of: versions, among: entries)
+    var changes: [PrintedCommit] = zip(versions, origins).map {
+      PrintedCommit(revision: $0.revision, origin: $1)
     }
-    return users
+    let manual: [Int] = origins.indices.filter { origins[$0].kind == .manual }
+    let users: [String?] = try await authors(
+      of: manual.map { (versions[$0].key, versions[$0].revision) })
+    var bounds: [Int64: TimeBounds] = [:]
+    for revision in Set(manual.map { versions[$0].revision }).sorted().suffix(Self.datedWrites) {
+      bounds[revision] = try await records().times(around: revision)
+    }
+    for (index, user) in zip(manual, users) {
+      changes[index].user = user
+      changes[index].written = bounds[versions[index].revision].flatMap {
+        $0.text == nil ? nil : $0
+      }
+    }
+    return changes
   }
 
   /// Returns what the program's records say of a revision; nil if a client has made it by hand, or if
@@ -31,38 +45,5 @@ extension ConfigClient {
     guard let records = try? await range(sources, changedAt: revision).items else { return nil }
     return records.compactMap { try? StoredRecord($0).decoded() }.compactMap(RecordedEvent.init)
       .first
-  }
-
-  /// Returns the revision that `name` stands for: a number, or the id of an applied commit.
-  ///
-  /// - Throws: `CommandFailure` if the number is below 1 or no single commit matches.
-  func revision(named name: String) async throws -> Int64 {
-    let number: Int64? = Int64(name)
-    // An abbreviated id may consist only of digits.
-    let found: [AppliedCommit] =
-      number != nil && name.count < 7
-      ? [] : try await records().commits(startingWith: name.lowercased())
-    if let number, found.isEmpty {
-      guard number > 0 else { throw CommandFailure(.unknown, "revisions start at 1") }
-      return number
-    }
-    switch found.count {
-    case 1: return found[0].revision
-    case 0:
-      switch name.count < 7 ? .pending : try await records().fate(ofCommit: name) {
-      case .staged, .queued, .rolloutFailed:
-        throw CommandFailure(
-          .no,
-          "commit '\(name)' has not passed its rollout, so it has no revision: see 'configsync rollout status'"
-        )
-      default: break
-      }
-      throw CommandFailure(
-        .no,
-        "the store has no record of commit '\(name)'. Its changes may have gone live with a later commit, as in a "
-          + "first sync or after a restore: 'configsync blame' shows the revision of each key")
-    default:
-      throw CommandFailure(.unknown, "'\(name)' is ambiguous: it matches \(found.count) commits")
-    }
   }
 }

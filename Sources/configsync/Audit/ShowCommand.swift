@@ -15,6 +15,10 @@ struct ShowCommand: AsyncParsableCommand {
     /// True if the store has compacted one of the values, and it was read from Git; otherwise nil.
     var fromGit: Bool?
     var types: TypeChange?
+    /// The reason for the write, and the commit and author of the value.
+    var cause: ChangeOrigin.Kind
+    var commit: String?
+    var author: String?
   }
   private struct Shown: Encodable {
     var change: PrintedCommit
@@ -27,6 +31,8 @@ struct ShowCommand: AsyncParsableCommand {
     var isCompacted: Bool
     /// False if the revision may have changed more keys than `keys`.
     var isComplete: Bool
+    /// The recorded errors of a refused commit; otherwise nil.
+    var findings: [RefusalRecord.Finding]?
   }
 
   static let configuration = CommandConfiguration(
@@ -39,7 +45,7 @@ struct ShowCommand: AsyncParsableCommand {
         configsync show 3f2a91c
       """)
 
-  @Argument(help: "A revision, or an applied or refused commit.")
+  @Argument(help: "A revision, a time, or an applied, merged or refused commit.")
   var name: String
   @OptionGroup var repository: RepositoryOptions
   @OptionGroup var form: OutputOptions
@@ -59,11 +65,32 @@ struct ShowCommand: AsyncParsableCommand {
             "revision \(event.revision)  \(event.event)\(commit) of source \(event.source), by \(by): \(event.message)"
           ))
       } else {
-        print("revision \(shown.change.revision)  \(shown.change.cells.joined(separator: "  "))")
-        if let subject = shown.change.subject { print("    \(printableLine(subject))") }
+        print("revision \(shown.change.cells.joined(separator: "  "))")
+        if !shown.change.summary.isEmpty { print("    \(shown.change.summary)") }
+        for line in shown.change.bodyLines + shown.change.includedLines() { print(line) }
         if let rollout = shown.change.rollout { print("    \(printableLine(rollout.summary))") }
       }
-      for line in found.changes.flatMap(\.lines) { print("  " + line) }
+      for finding in shown.findings ?? [] {
+        print(
+          printableLine(
+            "  \(finding.file):\(finding.line):\(finding.column): \(finding.message) [\(finding.code)]"
+          ))
+        if let hint: String = finding.hint { print("    hint: \(printableLine(hint))") }
+      }
+      // Keys name their origin only if the revision has several.
+      let isMixed: Bool = shown.keys.contains {
+        $0.author != shown.change.author || $0.cause != .commit
+      }
+      for (change, key) in zip(found.changes, shown.keys) {
+        for line in change.lines { print("  " + line) }
+        guard isMixed, shown.change.kind != .manual, let commit: String = key.commit else {
+          continue
+        }
+        let cause: String = key.cause == .rewrite ? "\(key.cause.label); " : ""
+        print(
+          "      \(cause)value by \(printableLine(key.author ?? "an unknown author")), \(commit.prefix(9))"
+        )
+      }
       for change in shown.access { print("  \(printableLine(change.text))") }
     }
     let revision: Int64 = shown.change.revision
@@ -77,7 +104,7 @@ struct ShowCommand: AsyncParsableCommand {
 
   private func read(from client: ConfigClient) async throws -> (Shown, RevisionChanges) {
     let records: RecordReader = client.records()
-    let revision: Int64 = try await Self.revision(named: name, in: client)
+    let revision: Int64 = try await revision(in: client)
     let now = try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision
     guard revision <= now, revision > 1 else {
       throw CommandFailure(.no, "revision \(revision) does not exist: the latest is \(now)")
@@ -99,34 +126,48 @@ struct ShowCommand: AsyncParsableCommand {
     found.seal(by: try await records.lineage(of: commits.values, andHeadsOf: sources))
     found.addTypes(from: entry)
     let commit: AppliedCommit? = commits[revision]
-    let users = try await client.users(
-      behind: found.changes.prefix(1).map { ($0.key, revision) }, commits)
+    let origins: [PrintedCommit] = try await client.changes(
+      behind: found.changes.map { KeyVersion(key: $0.key, revision: revision) },
+      among: entry.map { [revision: $0] } ?? [:])
+    let unrecorded: PrintedCommit =
+      origins.first ?? PrintedCommit(revision: revision, origin: ChangeOrigin(of: nil))
     let shown: Shown = Shown(
-      change: PrintedCommit(revision: revision, commit, by: users[revision]?.values.first),
-      keys: found.changes.map(Self.change),
+      change: commit == nil ? unrecorded : entry.map(PrintedCommit.init) ?? unrecorded,
+      keys: zip(found.changes, origins).map(Self.change),
       event: commit == nil ? written.compactMap(RecordedEvent.init).first : nil,
       access: written.compactMap(\.accessChanges).first ?? [], isCompacted: found.isCompacted,
-      isComplete: found.isComplete)
+      isComplete: found.isComplete, findings: entry?.refusal?.findings)
     return (shown, found)
   }
 
-  /// Returns the revision of an applied commit, or else that of the record of a refused one.
-  private static func revision(named name: String, in client: ConfigClient) async throws -> Int64 {
+  /// Returns the revision of the named point. A commit that has none may have been refused or merged.
+  private func revision(in client: ConfigClient) async throws -> Int64 {
     let records: RecordReader = client.records()
-    if name.count >= 7, let refusal = try await records.refusals(startingWith: name).first,
-      try await records.commits(startingWith: name).isEmpty
-    {
-      return refusal.revision
+    var id: String = name.lowercased()
+    if case .name = HistoryPoint(name) {
+      id = HistoryPoint.commit(named: name, in: repository)?.text ?? id
     }
-    return try await client.revision(named: name)
+    if id.count >= HistoryPoint.shortestCommitID, id.allSatisfy(\.isHexDigit),
+      try await records.commits(startingWith: id).isEmpty
+    {
+      if let refusal = try await records.refusals(startingWith: id).first {
+        return refusal.revision
+      }
+      // A shorter number is more likely a revision, which is not worth a search.
+      if Int64(id) == nil || id.count >= 9, let entry = try await records.entry(carrying: id) {
+        return entry.revision
+      }
+    }
+    return try await client.revision(named: name, in: repository)
   }
 
-  private static func change(_ change: RevisionChanges.Change) -> Change {
+  private static func change(_ change: RevisionChanges.Change, by origin: PrintedCommit) -> Change {
     Change(
       key: String(decoding: change.key, as: UTF8.self),
       kind: change.new == .absent ? "delete" : "put", value: change.new.ifPresent,
       previous: change.old.ifPresent,
       diff: ValueChange.report(old: change.old.bytes, new: change.new.bytes),
-      fromGit: change.old.isFromGit || change.new.isFromGit ? true : nil, types: change.types)
+      fromGit: change.old.isFromGit || change.new.isFromGit ? true : nil, types: change.types,
+      cause: origin.kind, commit: origin.commit, author: origin.author)
   }
 }

@@ -10,7 +10,7 @@ struct CompactCommand: AsyncParsableCommand {
       Example:
         configsync compact 1200
       """)
-  @Argument(help: "The oldest revision to keep, or an applied commit.")
+  @Argument(help: "The oldest revision to keep, or a commit or time.")
   var revision: String
   @Flag(help: "Wait until the member has physically removed the old versions.") var physical = false
   @OptionGroup var form: OutputOptions

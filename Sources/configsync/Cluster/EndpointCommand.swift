@@ -124,13 +124,17 @@ struct EndpointCommand: AsyncParsableCommand {
         Example:
           configsync endpoint hashkv --revision 1200
         """)
-    @Option(help: "The revision to hash. 0: the latest revision that all members have.")
-    var revision: Int64 = 0
+    @Option(
+      help: "The revision, commit or time to hash. 0: the latest revision that all members have.")
+    var revision: String = "0"
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let wanted = revision
+      let wanted: Int64 =
+        if let number = Int64(revision) { number } else {
+          try await cluster.withClient { try await $0.revision(named: revision) }
+        }
       let results = try await cluster.withClientOfAllMembers { client in
         await hashes(of: client, at: wanted)
       }

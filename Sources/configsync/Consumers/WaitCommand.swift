@@ -18,14 +18,14 @@ struct WaitCommand: AsyncParsableCommand {
       Exits with 2 on timeout.
 
       Example:
-        configsync wait --revision "$(git rev-parse HEAD)" --consumers /production/ --at-least 3
+        configsync wait --revision HEAD --consumers /production/ --at-least 3
       """)
 
   @Option(
     help:
       """
-      A store revision, or the ID of a commit on the source's branch. For a merge, use the merge \
-      commit.
+      A revision, a time, or a commit on the source's branch, such as HEAD. For a merge, use the \
+      merge commit.
       """
   )
   var revision: String
@@ -55,14 +55,16 @@ struct WaitCommand: AsyncParsableCommand {
 
   private var mayBeCommit: Bool { revision.count >= 7 && revision.allSatisfy(\.isHexDigit) }
 
-  func validate() throws {
-    guard Int64(revision) ?? 0 > 0 || mayBeCommit else {
+  private var isTime: Bool { if case .time = HistoryPoint(revision) { true } else { false } }
+
+  mutating func validate() throws {
+    if case .name = HistoryPoint(revision), let commit = HistoryPoint.commit(named: revision) {
+      revision = commit.text
+    }
+    guard Int64(revision) ?? 0 > 0 || mayBeCommit || isTime else {
       throw ValidationError(
-        """
-        --revision must be a revision number, or at least 7 digits of a commit ID: see 'git \
-        rev-parse HEAD'
-        """
-      )
+        "--revision must be a revision number, a time, a name in the current Git repository, or at "
+          + "least 7 digits of a commit ID")
     }
     guard atLeast.map({ $0 >= 0 && consumers != nil }) ?? true else {
       throw ValidationError("--at-least must be a number of consumers, and needs --consumers")
@@ -128,6 +130,7 @@ struct WaitCommand: AsyncParsableCommand {
 
   /// Returns the revision; nil if the store does not have it yet.
   private func reached(_ client: ConfigClient, _ progress: Progress) async throws -> Int64? {
+    if isTime { return try await client.revision(named: revision, of: source) }
     let commit: Substring = revision.prefix(9)
     switch mayBeCommit ? try await client.records().fate(ofCommit: revision, in: source) : .pending
     {
@@ -153,6 +156,8 @@ struct WaitCommand: AsyncParsableCommand {
       return applied
     case .refused:
       throw CommandFailure(.no, "the commit \(commit) was refused: 'configsync status' shows why")
+    case .withdrawn:
+      throw CommandFailure(.no, "the commit \(commit) was undone by an emergency restore")
     case .removed:
       throw CommandFailure(.no, "the commit \(commit) was removed when the branch was rewritten")
     case .stopped(let reason):

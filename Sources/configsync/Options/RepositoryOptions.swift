@@ -79,7 +79,7 @@ extension GitRepository {
   /// - Throws: `CommandFailure` with exit code 2.
   func tree(at revision: String?) async throws -> SourceTree {
     do {
-      guard let revision else { return try workingTree() }
+      guard let revision: String = try await gitName(of: revision) else { return try workingTree() }
       let commit = try resolve(revision)
       try await fill([commit])
       return try tree(of: commit)

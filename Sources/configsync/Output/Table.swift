@@ -42,6 +42,16 @@ func printTable(
   }
 }
 
+/// Prints rows below a line of headers; nothing if there are no rows.
+func printTable(
+  headers: [String], rows: [[String]], coloring column: Int? = nil,
+  style: HumanRenderer.Style = .plain, details: [[String]]
+) {
+  if !rows.isEmpty {
+    printTable([headers] + rows, coloring: column, style, details: [[]] + details)
+  }
+}
+
 /// Returns the number of characters in a line of standard output; nil if it is no terminal.
 private func terminalWidth() -> Int? {
   var size = winsize()

@@ -31,10 +31,10 @@ struct PlanCommand: AsyncParsableCommand {
   @OptionGroup(title: "Repository") var repository: SourceOptions
   @OptionGroup var cache: CacheOptions
 
-  @Option(help: "A branch, tag or commit. Default: HEAD.")
+  @Option(help: "A branch, tag, commit, revision or time. Default: HEAD.")
   var rev = "HEAD"
 
-  @Option(help: "A commit to compare against, instead of the store.")
+  @Option(help: "The branch to merge into, or the ID of the live commit. Default: use the store.")
   var base: String?
 
   @Option(name: .shortAndLong, help: "text, json or markdown.")
@@ -59,7 +59,8 @@ struct PlanCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let plan = try await make()
+    let cache: CompileCache = try cache.makeCache()
+    let (plan, source) = try await make(cache: cache)
     if let problem = plan.secretProblem {
       printError("configsync: note: \(printableLine(problem))")
     }
@@ -78,7 +79,7 @@ struct PlanCommand: AsyncParsableCommand {
     switch output {
     case .text: show(plan)
     case .json: try printJSON(PrintedPlan(plan))
-    case .markdown: showMarkdown(plan)
+    case .markdown: showMarkdown(plan, places: await places(of: plan, in: source, cache: cache))
     }
     noteUncommittedChanges()
     if plan.isEmpty { return }
@@ -94,15 +95,21 @@ struct PlanCommand: AsyncParsableCommand {
     printError("configsync: note: uncommitted changes are not part of the plan")
   }
 
-  private func make() async throws -> ReconcilePlan {
-    let source = try repository.open(
+  private func make(cache: CompileCache) async throws -> (ReconcilePlan, GitConfigSource) {
+    // A URL has no local repository.
+    let local: GitRepository? = try? GitRepository(repository.repo, directory: repository.path)
+    let rev: String = try await local?.gitName(of: rev, in: cluster) ?? rev
+    var opened = try repository.open(
       branch: rev, history: arguments.history, trusting: trust.signers)
-    let (options, cache) = (arguments.options(), try cache.makeCache())
+    // Only a saved plan can change the store.
+    opened.presumesDefaultBranch = out == nil
+    let source: GitConfigSource = opened
+    let options: ReconcileOptions = arguments.options()
     let secrets = try secrets.settings()
     let rollout: Reconciler.RolloutOptions = try arguments.rollout.config(of: arguments.name)
       .options
-    guard let base else {
-      return try await cluster.withClient { client in
+    guard let base: String = try await local?.gitName(of: base, in: cluster) ?? base else {
+      let plan: ReconcilePlan = try await cluster.withClient { client in
         try await source.withLatestCommits {
           try await ProgressLine.counting(cache) {
             try await SourceReconciler(
@@ -111,18 +118,28 @@ struct PlanCommand: AsyncParsableCommand {
           }
         }
       }
+      return (plan, source)
     }
     do {
-      return try await source.withLatestCommits {
+      var merge: PredictedMerge?
+      if let local, !options.acceptsRewrite {
+        merge = try await PredictedMerge(
+          of: rev, into: base, in: local, trusting: trust.signers, cache: cache)
+      }
+      if let note: String = merge?.note { printError("configsync: note: \(note)") }
+      let plan: ReconcilePlan = try await source.withLatestCommits { [merge] in
         try await ProgressLine.counting(cache) {
-          var reconciler: SourceReconciler = SourceReconciler(
-            source: source, target: NoTarget(), clock: .system, cache: cache,
-            secrets: secrets.access(beside: nil)
-          )
+          var reconciler = SourceReconciler(
+            source: merge?.source ?? source, target: NoTarget(), clock: .system, cache: cache,
+            secrets: secrets.access(beside: nil))
           reconciler.rollout = rollout
-          return try await reconciler.plan(options, after: try await source.resolve(base))
+          guard let merge else {
+            return try await reconciler.plan(options, after: source.resolve(base))
+          }
+          return try await reconciler.plan(options, after: merge.live, mergingInto: merge.base)
         }
       }
+      return (plan, source)
     } catch let error as ReconcileError {
       throw CommandFailure(error.isRefusal ? .no : .unknown, "\(error)")
     } catch let error as GitError {
@@ -130,11 +147,28 @@ struct PlanCommand: AsyncParsableCommand {
     }
   }
 
-  private func table(_ plan: ReconcilePlan) -> ChangeTable {
+  /// Returns the place that defines each new value.
+  private func places(of plan: ReconcilePlan, in source: GitConfigSource, cache: CompileCache) async
+    -> [String: String]
+  {
+    guard let last = plan.commits.last(where: \.findings.isEmpty),
+      let tree: SourceTree = try? await source.tree(of: last.facts.commit),
+      let keys: KeySpace = compileValues(tree, cache: cache).keySpace
+    else { return [:] }
+    return plan.changes.reduce(into: [:]) { places, change in
+      guard let origin: SourceSpan = keys[ConfigPath(key: change.key)]?.origin else { return }
+      places[change.key] =
+        "\(repository.path.prefix)\(origin.file):\(origin.start.line):\(origin.start.column)"
+    }
+  }
+
+  private func table(_ plan: ReconcilePlan, places: [String: String] = [:]) -> ChangeTable {
     let retyped: Set<String> = Set(plan.changes.filter { $0.types != nil }.map(\.key))
     return ChangeTable(
       rows: plan.changes.map {
-        .init(key: $0.key, old: $0.old, new: $0.new, remark: $0.secret?.remark, types: $0.types)
+        .init(
+          key: $0.key, old: $0.old, new: $0.new, place: places[$0.key], remark: $0.secret?.remark,
+          types: $0.types)
       },
       access: plan.access ?? [], resealed: (plan.resealed ?? []).filter { !retyped.contains($0) })
   }
@@ -161,7 +195,7 @@ struct PlanCommand: AsyncParsableCommand {
       "\(finding.file):\(finding.line):\(finding.column): \(finding.message) [\(finding.code)]")
   }
 
-  private func showMarkdown(_ plan: ReconcilePlan) {
+  private func showMarkdown(_ plan: ReconcilePlan, places: [String: String]) {
     let refused = plan.commits.filter { !$0.findings.isEmpty }
     print("### Plan for `\(plan.source)`\n")
     if let waiting = plan.waiting {
@@ -173,7 +207,7 @@ struct PlanCommand: AsyncParsableCommand {
       print()
     }
     for rollout in plan.rollouts ?? [] { PrintedRollout(rollout).printMarkdown() }
-    table(plan).printMarkdown()
+    table(plan, places: places).printMarkdown()
   }
 }
 

@@ -102,6 +102,10 @@ struct ResumeCommand: AsyncParsableCommand {
   @Flag(help: "After a restore, replay every commit since the backup, including bad ones.")
   var replay: Bool = false
 
+  @Flag(
+    help: "After an emergency restore, apply the branch even if it still has the undone values.")
+  var force: Bool = false
+
   @OptionGroup var who: OperatorOptions
   @Flag(help: "Allow a source that does not exist in the store yet.") var new = false
   @OptionGroup var form: OutputOptions
@@ -109,7 +113,14 @@ struct ResumeCommand: AsyncParsableCommand {
 
   func run() async throws {
     let (source, record) = try await who.setSuspended(
-      false, isNew: new, catchUp: replay ? .byReplay : .inOneStep, cluster)
+      false, isNew: new, catchUp: replay ? .byReplay : .inOneStep, isForced: force, cluster)
+    if record.isSuspended, try await !hasResumed(source) {
+      throw CommandFailure(
+        .no,
+        "source \(source) is held by an emergency restore. It will resume automatically when the "
+          + "reconciler finds a commit with the restored values. To apply the branch as it is, add --force"
+      )
+    }
     try form.show(SuspensionAnswer(source: source, suspended: false, by: who.name(cluster))) {
       print("source \(source) is resumed by \(printableLine(who.name(cluster)))")
       if record.isAfterRestore == true {
@@ -117,6 +128,15 @@ struct ResumeCommand: AsyncParsableCommand {
           "the store was restored, so the source catches up to its latest valid commit in "
             + "one revision")
       }
+    }
+  }
+
+  /// Asks the reconciler whether the branch agrees with an emergency restore.
+  private func hasResumed(_ source: String) async throws -> Bool {
+    try await cluster.withClient { client in
+      guard try await client.records().status(of: source)?.reconciler != nil else { return false }
+      _ = try await client.sync(source, by: who.name(cluster), timeout: TimeSpan(.seconds(60)))
+      return try await client.records().status(of: source)?.state?.kind != .suspended
     }
   }
 }
@@ -132,6 +152,7 @@ extension OperatorOptions {
   /// - Parameter isNew: true if the source may be unknown, as before its first commit.
   fileprivate func setSuspended(
     _ isSuspended: Bool, isNew: Bool, catchUp: SourceOperator.CatchUp = .inOneStep,
+    isForced: Bool = false,
     _ cluster: ClusterOptions
   ) async throws -> (source: String, record: SuspensionRecord) {
     try await cluster.withClient { client in
@@ -139,7 +160,9 @@ extension OperatorOptions {
       let record: SuspensionRecord = try await SourceOperator(
         EtcdConfigTarget(client), clock: .system
       )
-      .setSuspended(isSuspended, of: source, by: name(cluster), reason: reason, catchUp: catchUp)
+      .setSuspended(
+        isSuspended, of: source, by: name(cluster), reason: reason, catchUp: catchUp,
+        isForced: isForced)
       return (source, record)
     }
   }

@@ -24,7 +24,7 @@ struct BuildCommand: AsyncParsableCommand {
   @OptionGroup var folder: FolderOptions
   @OptionGroup var cache: CacheOptions
 
-  @Option(help: "A branch, tag or commit. Default: the working tree.")
+  @Option(help: "A branch, tag, commit, revision or time. Default: the working tree.")
   var rev: String?
 
   @Option(name: [.long, .customShort("p")], help: "Only show keys with this prefix.")
@@ -44,7 +44,7 @@ struct BuildCommand: AsyncParsableCommand {
   func run() async throws {
     let (repository, cache) = (try folder.open(), try cache.makeCache())
     let judged = try await ProgressLine.counting(cache) {
-      try await JudgedTree(at: rev, of: repository, cache)
+      try await JudgedTree(at: repository.gitName(of: rev), of: repository, cache)
     }
     judged.noteMissingParent()
     let (tree, compilation) = (judged.tree, judged.compilation)

@@ -10,7 +10,8 @@ struct DiffCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "diff", abstract: "Show which keys differ between two commits.",
     discussion: """
-      A..B compares two commits. A or A.. compares a commit with the working tree. With no \
+      A..B compares two commits, revisions or times. A...B shows only the changes of B since it \
+      branched from A. A or A.. compares a commit with the working tree. With no \
       argument, HEAD is compared with the working tree.
 
       Exits with 1 if there are differences or either side is invalid.
@@ -20,7 +21,7 @@ struct DiffCommand: AsyncParsableCommand {
         configsync diff -o markdown
       """)
 
-  @Argument(help: "A..B, A.. or A.")
+  @Argument(help: "A..B, A...B, A.. or A.")
   var range = "HEAD"
 
   @OptionGroup var repository: RepositoryOptions
@@ -35,10 +36,8 @@ struct DiffCommand: AsyncParsableCommand {
   @OptionGroup var color: ColorOptions
 
   func run() async throws {
-    let ends = range.firstRange(of: "..")
-    let from = ends.map { String(range[..<$0.lowerBound]) } ?? range
-    let to = ends.map { String(range[$0.upperBound...]) } ?? ""
     let (repository, cache) = (try repository.open(), try cache.makeCache())
+    let (from, to) = try await ends(in: repository)
     // The old side may be from before the directory was created.
     if !repository.directory.isRoot {
       _ = try await repository.sourceTree(at: to.isEmpty ? nil : to)
@@ -77,6 +76,23 @@ struct DiffCommand: AsyncParsableCommand {
       throw CommandFailure(.no, "")
     }
     if !diff.changes.isEmpty || !access.isEmpty { throw CommandFailure(.no, "") }
+  }
+
+  /// Returns both ends of the range. An end that is left out is empty.
+  private func ends(in repository: GitRepository) async throws -> (from: String, to: String) {
+    let dots = range.firstRange(of: "...") ?? range.firstRange(of: "..")
+    let from: String =
+      try await repository.gitName(of: dots.map { String(range[..<$0.lowerBound]) } ?? range) ?? ""
+    let to: String =
+      try await repository.gitName(of: dots.map { String(range[$0.upperBound...]) }) ?? ""
+    guard range.contains("...") else { return (from, to) }
+    let commits: [CommitID] = try [from, to].map {
+      try repository.resolve($0.isEmpty ? "HEAD" : $0)
+    }
+    guard let fork: CommitID = try repository.mergeBase(of: commits[0], and: commits[1]) else {
+      throw CommandFailure(.unknown, "the commits have no common ancestor in this clone")
+    }
+    return (fork.text, to)
   }
 
   private func isPlaintextAllowed(at revision: String, in repository: GitRepository) throws -> Bool

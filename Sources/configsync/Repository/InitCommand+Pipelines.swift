@@ -69,14 +69,15 @@ extension InitCommand {
         runs-on: ubuntu-24.04
         env:
           # HEAD merges the pull request into HEAD^1, except in a merge queue, which may rebase it.
+          # A plain commit ID as --base would state that it is live, so the commands append ^0.
           QUEUE_BASE: ${{ github.event.merge_group.base_sha }}
         steps:
     \#(actionsSetup)
           - name: Plan
             run: |
-              configsync plan --base "${QUEUE_BASE:-HEAD^1}" -o markdown > "$RUNNER_TEMP/plan.md" || [ $? -eq 1 ]
+              configsync plan --base "${QUEUE_BASE:-HEAD^1}^0" -o markdown > "$RUNNER_TEMP/plan.md" || [ $? -eq 1 ]
               cat "$RUNNER_TEMP/plan.md" >> "$GITHUB_STEP_SUMMARY"
-              configsync validate --rev HEAD --base "${QUEUE_BASE:-HEAD^1}" -o sarif > "$RUNNER_TEMP/findings.sarif" || [ $? -eq 1 ]
+              configsync validate --rev HEAD --base "${QUEUE_BASE:-HEAD^1}^0" -o sarif > "$RUNNER_TEMP/findings.sarif" || [ $? -eq 1 ]
           # A fork's token is read-only, and a private repository may lack code scanning.
           - name: Comment
             if: github.event_name == 'pull_request'
@@ -90,14 +91,12 @@ extension InitCommand {
             with:
               sarif_file: ${{ runner.temp }}/findings.sarif
               category: configsync
-          - run: configsync validate --rev HEAD --base "${QUEUE_BASE:-HEAD^1}" -o github
+          - run: configsync validate --rev HEAD --base "${QUEUE_BASE:-HEAD^1}^0" -o github
           - run: configsync test --rev HEAD
 
     """#
 
-  /// The commit at which a pull request left its base branch.
-  private static let mergeBase: String =
-    #""$(git merge-base HEAD "refs/remotes/origin/$GITHUB_BASE_REF")""#
+  private static let baseBranch: String = #""refs/remotes/origin/$GITHUB_BASE_REF""#
 
   private static let giteaWorkflow: String = #"""
     # Validates each pull request and shows what it would change. Needs no access to the cluster.
@@ -112,7 +111,7 @@ extension InitCommand {
     \#(actionsSetup)
           - name: Plan
             run: |
-              configsync plan --base \#(mergeBase) -o markdown > "$RUNNER_TEMP/plan.md" || [ $? -eq 1 ]
+              configsync plan --base \#(baseBranch) -o markdown > "$RUNNER_TEMP/plan.md" || [ $? -eq 1 ]
               cat "$RUNNER_TEMP/plan.md"
           # A fork's token is read-only.
           - name: Comment
@@ -120,7 +119,7 @@ extension InitCommand {
             env:
               CONFIGSYNC_FORGE_TOKEN: ${{ github.token }}
             run: configsync comment "$RUNNER_TEMP/plan.md"
-          - run: configsync validate --rev HEAD --base \#(mergeBase)
+          - run: configsync validate --rev HEAD --base \#(baseBranch)
           - run: configsync test --rev HEAD
 
     """#
@@ -154,7 +153,11 @@ extension InitCommand {
         - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       script:
         # Merged results are based on the target branch, and a merge train on the preceding merge request.
-        - base=${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}
+        # A plain commit ID as --base would state that it is live, hence ^0.
+        - base=${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}^0
+        # Otherwise, predict the merge into the target branch. A fork's remote may not have its latest commits.
+        - if [ -z "${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-}" ] && [ "${CI_PROJECT_ID:-}" = "${CI_MERGE_REQUEST_PROJECT_ID:-}" ]
+          && git fetch -q origin "refs/heads/${CI_MERGE_REQUEST_TARGET_BRANCH_NAME:-}"; then base=FETCH_HEAD; fi
         - if [ "${CI_MERGE_REQUEST_EVENT_TYPE:-}" = merge_train ] && git rev-parse -q --verify HEAD^2; then base=HEAD^1; fi
         - configsync plan --base "$base" -o markdown > plan.md || [ $? -eq 1 ]
         - configsync comment plan.md || echo "See plan.md in the job's artifacts."

@@ -19,7 +19,7 @@ struct TestCommand: AsyncParsableCommand {
 
   @OptionGroup var folder: FolderOptions
 
-  @Option(help: "A branch, tag or commit. Default: the working tree.")
+  @Option(help: "A branch, tag, commit, revision or time. Default: the working tree.")
   var rev: String?
 
   @Option(name: .shortAndLong, help: "text, json or junit.")

@@ -12,10 +12,8 @@ struct ValidateCommand: AsyncParsableCommand {
     abstract: "Compile a configuration and report all errors and warnings.",
     discussion: """
       Without --rev, validates the working tree, including uncommitted files. With --rev, \
-      validates the commit as the reconciler would: on top of --base and the commits after it or, \
-      without --base, on top of the last earlier commit that compiles. Owners are checked only \
-      with --rev. In CI, pass the live commit as --base, because the previous commit may have been \
-      refused.
+      validates the commit as the reconciler would: after its merge into --base or, without --base, \
+      on top of the last earlier commit that compiles. Owners are checked only with --rev.
 
       Exits with 1 if there are errors, and 2 if the repository can't be read.
 
@@ -33,10 +31,10 @@ struct ValidateCommand: AsyncParsableCommand {
   @OptionGroup var folder: FolderOptions
   @OptionGroup var cache: CacheOptions
 
-  @Option(help: "A branch, tag or commit. Default: the working tree.")
+  @Option(help: "A branch, tag, commit, revision or time. Default: the working tree.")
   var rev: String?
 
-  @Option(help: "With --rev: the live commit. All commits after it are validated in order.")
+  @Option(help: "With --rev: the branch to merge into, or the ID of the live commit.")
   var base: String?
 
   @Option(name: .shortAndLong, help: "text, json, sarif, junit, github or codequality (GitLab).")
@@ -67,10 +65,13 @@ struct ValidateCommand: AsyncParsableCommand {
   /// - Returns: true if there is no error.
   private func show() async throws -> Bool {
     let (repository, cache) = (try folder.open(), try cache.makeCache())
+    let rev: String? = try await repository.gitName(of: rev)
+    let base: String? = try await repository.gitName(of: base)
     let judged = try await ProgressLine.counting(cache) {
       try await JudgedTree(at: rev, of: repository, since: base, trusting: trust.signers, cache)
     }
     judged.noteMissingParent()
+    if let note: String = judged.baseNote { printError("configsync: note: \(note)") }
     let review = TreeReview(
       of: judged.tree, judged.compilation.settings, judged.compilation.keySpace)
     let compilation = reviewed(judged.compilation, review)

@@ -76,6 +76,10 @@ extension RollbackCommand {
     case .restoreRecentValues(let commits):
       "'rollbacks: exempt' only covers values that were live in the last \(commits) commits. "
         + "Make the change in smaller steps, or change the policy in the same commit"
+    case .askOwner:
+      "Only owners and the people in 'onCall' may roll back keys, and only owners may roll back "
+        + "permissions (--to leaves those as they are). If no one is available, run 'configsync rollback "
+        + "--emergency --reason TEXT'"
     case .fixErrors:
       "Rollbacks are never exempt from this check. If another commit has caused the error, return "
         + "to a revision from 'configsync log' with --to. Otherwise, fix it in a commit of your own"

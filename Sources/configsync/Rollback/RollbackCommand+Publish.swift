@@ -41,7 +41,7 @@ extension RollbackCommand {
       throw CommandFailure(
         .unknown,
         "nothing was written: \(error). To use another branch, pass --branch. If the Git server is "
-          + "down, roll back without --push, and run 'configsync apply --source NAME' in this clone"
+          + "down, run 'configsync rollback --emergency --reason TEXT'"
       )
     }
   }

@@ -44,7 +44,9 @@ extension RollbackCommand {
           + "\(applied.revision)' undoes all of it")
     }
     if isNew, push, pullRequest == nil { print("pushed") }
-    if !isNew, live != nil, table?.rows.isEmpty == true, table?.access.isEmpty == true {
+    if !isNew, live != nil, source.status?.emergency == nil, table?.rows.isEmpty == true,
+      table?.access.isEmpty == true
+    {
       print("live: the source's live commit has these keys")
     } else if to == nil, !withWaiting,
       let blocker: CommitID = source.blocker(of: commit, reverting: outcome.target, in: repository)

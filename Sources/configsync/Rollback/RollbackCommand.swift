@@ -20,18 +20,20 @@ struct RollbackCommand: AsyncParsableCommand {
       carried. The cluster is required only for that and for --with-waiting. If --repo is a URL, the \
       command uses a temporary clone, and requires --push or --pull-request.
 
+      If the Git provider is down or no one can approve, --emergency restores the previous values \
+      from the store's history. The source is then suspended until its branch agrees.
+
       Exits with 1 if the rollback conflicts with later changes or would be refused.
 
       Examples:
         configsync rollback 3f2a91c
         configsync rollback --to v1.4
         configsync rollback 42 --repo https://git.example.com/acme/config --push
+        configsync rollback --emergency --reason 'incident 42'
       """)
 
   /// Trailer that allows a commit to delete more keys than the `prune` limit.
   private static let pruneTrailer = "\nConfigsync-Allow-Prune: true\n"
-  /// Git abbreviates commit ids to at least this many digits, so a shorter number is a revision.
-  private static let shortestCommitID: Int = 7
 
   @Option(help: "The Git repository: a path or a URL.")
   var repo: String = environment("REPO", ".")
@@ -45,7 +47,7 @@ struct RollbackCommand: AsyncParsableCommand {
   @Argument(help: "The commit or revision to revert.")
   var commit: String?
 
-  @Option(help: "Restore all keys as of this commit or revision instead. Newer rules stay.")
+  @Option(help: "Restore all keys as of this commit, revision or time instead. Newer rules stay.")
   var to: String?
 
   @Option(
@@ -86,6 +88,14 @@ struct RollbackCommand: AsyncParsableCommand {
   @Option(help: "The Git provider's API URL, for --pull-request. Default: derived from the remote.")
   var forgeApi: String?
 
+  @Flag(help: "Restore the previous live values without Git, and suspend the source.")
+  var emergency: Bool = false
+
+  @Option(
+    name: [.long, .customShort("m")],
+    help: "The reason, for the audit trail. Required with --emergency.")
+  var reason: String?
+
   @OptionGroup(title: "Git credentials (override your Git configuration)")
   var git: GitCredentialOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
@@ -94,7 +104,12 @@ struct RollbackCommand: AsyncParsableCommand {
   var publishes: Bool { push || pullRequest != nil }
 
   func validate() throws {
-    guard (commit == nil) != (to == nil) else {
+    try OperatorOptions.validate(source: source, reason: reason, by: nil)
+    guard !emergency || reason != nil && !publishes else {
+      throw ValidationError(
+        "--emergency requires --reason, and can't be used with --push or --pull-request")
+    }
+    guard (commit == nil) != (to == nil) || emergency && to == nil else {
       throw ValidationError("specify a commit to revert, or a commit to restore with --to")
     }
     guard branch == nil || publishes else {
@@ -103,10 +118,17 @@ struct RollbackCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    if emergency, let reason { return try await restoreWithoutGit(reason: reason) }
     do {
       let clone: TemporaryClone? = try await cloneIfRemote()
       defer { withExtendedLifetime(clone) {} }
-      try await run(in: clone?.repository ?? GitRepository(repo, directory: path), clone: clone)
+      let repository: GitRepository = try clone?.repository ?? GitRepository(repo, directory: path)
+      var resolved: RollbackCommand = self
+      if case .time = HistoryPoint(name) {
+        resolved.commit = try await repository.gitName(of: commit, in: cluster, source: source)
+        resolved.to = try await repository.gitName(of: to, in: cluster, source: source)
+      }
+      try await resolved.run(in: repository, clone: clone)
     } catch let error as GitError {
       let isConflict = if case .conflicts = error { true } else { false }
       throw CommandFailure(isConflict ? .no : .unknown, error.description)
@@ -197,7 +219,7 @@ struct RollbackCommand: AsyncParsableCommand {
   private func revision(in repository: GitRepository) -> Int64? {
     guard name.allSatisfy(\.isNumber) else { return nil }
     var meanings: [String] = ["refs/tags/" + name, "refs/heads/" + name]
-    if name.count >= RollbackCommand.shortestCommitID { meanings.append(name) }
+    if name.count >= HistoryPoint.shortestCommitID { meanings.append(name) }
     return meanings.allSatisfy { (try? repository.resolve($0)) == nil } ? Int64(name) : nil
   }
 
@@ -256,6 +278,7 @@ struct RollbackCommand: AsyncParsableCommand {
   {
     guard !rollback.changesNothing else { return nil }
     var message: String = rollback.message
+    if let reason { message += "\nReason: \(oneLine(reason, bytes: CommitFacts.bodyBytes))\n" }
     if allowPrune { message += RollbackCommand.pruneTrailer }
     if allowPlaintext {
       message += (allowPrune ? "" : "\n") + "\(Declassification.trailer): true\n"

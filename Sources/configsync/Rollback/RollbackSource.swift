@@ -31,7 +31,7 @@ struct RollbackSource: Sendable {
       }
       return try await RollbackSource(
         status: records.status(of: applied.source), applied: applied,
-        previous: records.liveCommit(of: applied.source, before: revision),
+        previous: records.commit(before: revision, of: applied.source),
         rejected: records.latestRejections(of: applied.source))
     }
   }
@@ -59,7 +59,7 @@ struct RollbackSource: Sendable {
         var source = RollbackSource(status: status)
         if let commit, let applied = try await records.commit(commit, of: status.name) {
           source.applied = applied
-          source.previous = try await records.liveCommit(of: status.name, before: applied.revision)
+          source.previous = try await records.commit(before: applied.revision, of: status.name)
         }
         if name == nil, source.applied == nil,
           try await !follows(status, repository, records: records)

@@ -165,6 +165,7 @@ struct RolloutControl: Sendable {
       case .staged(let rollout), .rolloutFailed(let rollout): rollout.description(of: commit)
       case .queued: "it is queued behind the rollout of an earlier commit"
       case .refused: "it was refused or rejected"
+      case .withdrawn: "it was undone by an emergency restore"
       case .removed: "it was removed when the branch was rewritten"
       case .pending, .undecided: "it is not part of a rollout of source \(source)"
       }

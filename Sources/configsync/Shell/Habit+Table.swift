@@ -84,7 +84,7 @@ extension Habit {
     flags("-A", "--all-namespaces", of: "get", use: "get --prefix /"),
     flags("--watch", of: "get", use: "watch KEY"),
     flags("--watch", "-w", of: "status", use: "wait --revision COMMIT", "to wait for a commit"),
-    flags("--since", "--tail", of: "log", use: "--limit COUNT"),
+    flags("--tail", of: "log", use: "--limit COUNT"),
     flags("--server", "-s", use: "--endpoints URL"),
     flags("--kubeconfig", use: "--context NAME", "or set CONFIGSYNC_CONTEXTS_FILE"),
     flags("--certificate-authority", use: "--cacert FILE"),

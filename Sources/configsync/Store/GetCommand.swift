@@ -2,6 +2,7 @@ import ArgumentParser
 import ConfigModel
 import ConfigSyncClient
 import Foundation
+import Records
 import Sidecar
 import StoreModel
 
@@ -29,7 +30,7 @@ struct GetCommand: AsyncParsableCommand {
   @Flag(name: [.long, .customShort("p")], help: "Treat KEY as a prefix.")
   var prefix = false
 
-  @Option(help: "Read at this store revision or applied commit.")
+  @Option(help: "Read at this revision, commit or time.")
   var at: String?
 
   @Option(help: "The maximum number of keys to print. 0: unlimited.")
@@ -71,6 +72,9 @@ struct GetCommand: AsyncParsableCommand {
         serializable ? .serializable : .linearizable,
         secrets: keysOnly ? .hidden : prefix || output == .yaml ? .marked : .opened
       )
+      if let at, case .time(let time) = HistoryPoint(at) {
+        try await warnOfManualWrites(around: time, since: result, in: client)
+      }
       var items: [ClientItem] = result.items
       if mayHide { items = Array(items.filter { !$0.isRecord }.prefix(Int(limit))) }
       let marks: [[UInt8]: TypeMark] =
@@ -110,6 +114,23 @@ struct GetCommand: AsyncParsableCommand {
     if items.isEmpty, !prefix {
       throw CommandFailure(.no, "there is no key '\(printableLine(key))'\(advice)")
     }
+  }
+
+  /// Manual writes have no time, so those before the next record may also precede the requested time.
+  private func warnOfManualWrites(
+    around time: TimeInput, since known: ClientRangeResult, in client: ConfigClient
+  ) async throws {
+    let next: Int64? = try await client.moment(at: time.seconds.lowerBound, of: nil).next
+    let later: ClientRangeResult = try await client.range(
+      prefix ? .prefix(Array(key.utf8)) : .key(Array(key.utf8)), at: (next ?? 1) - 1,
+      secrets: .hidden)
+    let revisions: [[Int64]] = [known, later].map {
+      $0.items.filter { !$0.isRecord }.prefix(limit > 0 ? Int(limit) : .max).map(\.modRevision)
+    }
+    guard revisions[0] != revisions[1] else { return }
+    printError(
+      "configsync: warning: a manual write followed, perhaps before that time; compare with "
+        + "--at \(next.map { $0 - 1 } ?? later.revision)")
   }
 
   /// True if the program's own records are to be printed.

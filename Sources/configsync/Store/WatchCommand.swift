@@ -37,8 +37,8 @@ struct WatchCommand: AsyncParsableCommand {
   @Flag(name: [.long, .customShort("p")], help: "Treat KEY as a prefix.")
   var prefix = false
 
-  @Option(help: "The first revision to print. Default: the next one.")
-  var fromRevision: Int64 = 0
+  @Option(help: "The revision, commit or time to start at. Default: the next revision.")
+  var fromRevision: String = "0"
 
   @Option(help: "Exit after this many revisions.")
   var count: Int?
@@ -58,7 +58,9 @@ struct WatchCommand: AsyncParsableCommand {
     else {
       throw ValidationError("watch takes one key; to run a program, put it after '--'")
     }
-    guard fromRevision >= 0 else { throw ValidationError("--from-revision must not be negative") }
+    guard !fromRevision.hasPrefix("-") else {
+      throw ValidationError("--from-revision must not be negative")
+    }
     guard count ?? 1 > 0 else { throw ValidationError("--count must be at least 1") }
   }
 
@@ -72,8 +74,13 @@ struct WatchCommand: AsyncParsableCommand {
     try await cluster.withClient { [self] client in
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { [self] in
+          // A number needs no records, which the user may not be allowed to read.
+          let first: Int64 =
+            if let number = Int64(fromRevision) { number } else {
+              try await client.firstRevision(since: fromRevision)
+            }
           try await client.watch(
-            range, from: fromRevision, created: { progress.isOpen.store(true, ordering: .relaxed) }
+            range, from: first, created: { progress.isOpen.store(true, ordering: .relaxed) }
           ) { batch in
             progress.revisions.add(1, ordering: .relaxed)
             progress.isBusy.store(true, ordering: .relaxed)

@@ -119,9 +119,18 @@ extension RecordReader {
     return found
   }
 
-  /// Returns the commit that a source had applied last before a revision; nil if there is none.
+  /// Returns a cursor over the revisions at which one source wrote keys.
+  func writes(_ direction: AuditCursor.Direction, than revision: Int64, of source: String)
+    -> AuditCursor
+  {
+    AuditCursor(
+      self, prefixes: [ReservedKeys.commits(of: source), ReservedKeys.corrections(of: source)],
+      direction, than: revision, pageSize: 1)
+  }
+
+  /// Returns the commit whose values were live just before a revision; nil if the source had none.
   package func commit(before revision: Int64, of source: String) async throws -> CommitID? {
-    var cursor: AuditCursor = commits(.older, than: revision, of: source, pageSize: 1)
+    var cursor: AuditCursor = writes(.older, than: revision, of: source)
     return try await cursor.next()?.writtenCommit
   }
 }

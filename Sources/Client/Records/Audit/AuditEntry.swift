@@ -32,6 +32,15 @@ package struct AuditEntry: Sendable {
     self.isReapplied = isReapplied
   }
 
+  /// The time of the revision in the format of RFC 3339; nil if the record lacks it.
+  package var time: String? {
+    guard isReapplied else { return applied?.appliedAt ?? refusal?.refusedAt ?? correction?.time }
+    return applied?.changes?.earlier?.first { $0.revision == revision }?.appliedAt
+  }
+
+  /// The time of the revision, or else of its commit, in seconds since 1970.
+  package var seconds: Int64? { (time ?? facts?.committer.time).flatMap(secondsSince1970) }
+
   /// The commit whose values the revision wrote; nil for a refusal.
   package var writtenCommit: CommitID? { applied?.facts.commit ?? correction?.commit }
 

@@ -79,6 +79,10 @@ package struct ChangedKeys: Hashable, Sendable {
 
   /// Reads the keys that a correction restored. A key without a revision had been deleted.
   init(_ record: CorrectionRecord) {
+    if let emergency: EmergencyRecord = record.emergency {
+      self = ChangedKeys(decoding: emergency.keys) ?? ChangedKeys(unknownUnder: [])
+      return
+    }
     // A correction of roles lists the source's record of them.
     let keys: [CorrectionRecord.Key] = record.keys.filter { !$0.key.hasPrefix(ReservedKeys.prefix) }
     self.init(keys.map { Change(Array($0.key.utf8), $0.revision == nil ? .added : .changed) })

@@ -20,6 +20,7 @@ extension CommitRecord {
       bytes += list.reduce(0) { $0 + $1.utf8.count }
       guard bytes <= ChangesRecord.namedBytes else { break }
       kept.append(ChangesRecord.Application(revision: entry.revision, keys: list))
+      kept[kept.count - 1].appliedAt = entry.time
     }
     changes?.earlier = kept.isEmpty ? nil : kept.reversed()
   }

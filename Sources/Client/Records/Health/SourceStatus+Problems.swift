@@ -9,7 +9,10 @@ extension SourceStatus {
     if hasLostReconciler { problems.append(lostReconciler) }
     problems += rollouts.problems
     if let refusal = openRefusals.first { problems.append(problem(of: refusal)) }
-    if let found = state?.problem(of: name) { problems.append(found) }
+    if let emergency { problems.append(problem(of: emergency)) }
+    if let found = state?.problem(of: name), emergency == nil || found.cause != .suspended {
+      problems.append(found)
+    }
     return problems + reconcilers.flatMap { $0.problems(of: name, in: state?.kind, now: now) }
   }
 
@@ -23,6 +26,29 @@ extension SourceStatus {
         + "needs a reconciler, run 'configsync source retire \(name) --reason TEXT'")
   }
 
+  private func problem(of hold: EmergencyHold) -> HealthProblem {
+    HealthProblem(
+      cause: .suspended, source: name,
+      message: "source \(name) is held at \(hold.commit.short) by an emergency restore",
+      detail: state.map { oneLine("\($0.kind.rawValue) since \($0.since) \($0.message)") },
+      fix: emergencyFix ?? "")
+  }
+
+  /// The steps that end the hold of an emergency restore; nil if there is none.
+  package var emergencyFix: String? {
+    guard let emergency else { return nil }
+    guard state?.kind == .suspended else {
+      return "wait for the reconciler to apply the branch, or run 'configsync apply'"
+    }
+    let path: String = headRecord?.directory.map { " --path \($0)" } ?? ""
+    let resume: String = "configsync resume --source \(name) --reason TEXT"
+    return
+      "revert the change in Git, for example with 'configsync rollback --to \(emergency.commit.short)\(path) --push'; "
+      + (emergency.release == .afterResume
+        ? "then run '\(resume)'" : "the source then resumes automatically")
+      + ". To apply the branch as it is, run '\(resume) --force'"
+  }
+
   private func problem(of refusal: RefusedCommit) -> HealthProblem {
     let facts: CommitFacts = refusal.record.facts
     return HealthProblem(
@@ -30,7 +56,9 @@ extension SourceStatus {
       message: "source \(name) refused \(facts.commit.short) by "
         + "\(oneLine(facts.author.name, bytes: HealthLimits.nameBytes)): \(oneLine(facts.subject))",
       detail: refusal.firstFinding.map { oneLine($0) },
-      fix: "push a commit that fixes or reverts it; 'configsync validate' lists all errors")
+      fix:
+        "push a commit that fixes or reverts it; 'configsync show \(facts.commit.short)' lists the errors"
+    )
   }
 }
 

@@ -81,26 +81,6 @@ extension RecordReader {
     return Set(keys.compactMap { CommitID(String(decoding: $0.suffix(40), as: UTF8.self)) })
   }
 
-  /// Returns the commit that was live just before a revision; nil if the source had none.
-  package func liveCommit(of source: String, before revision: Int64) async throws -> CommitID? {
-    // A limit of 0 would mean no limit.
-    guard revision > 1 else { return nil }
-    var latest = RecordQuery(prefix: ReservedKeys.commits(of: source))
-    var reapplied: RecordQuery = latest
-    latest.order = .newestFirst
-    latest.maxModRevision = revision - 1
-    latest.limit = 1
-    reapplied.minModRevision = revision
-    reapplied.maxCreateRevision = revision - 1
-    let found: [StoredRecord] =
-      try await store.records(matching: latest).records + all(matching: reapplied)
-    func lastApplication(of commit: AppliedCommit) -> Int64 {
-      ((commit.record.earlier ?? []) + [commit.revision]).last { $0 < revision } ?? 0
-    }
-    return decode(found).compactMap(AppliedCommit.init)
-      .max { lastApplication(of: $0) < lastApplication(of: $1) }?.record.facts.commit
-  }
-
   /// Returns the records whose last write is `revision`.
   package func records(writtenAt revision: Int64) async throws -> [SourceRecord] {
     var query: RecordQuery = RecordQuery(prefix: ReservedKeys.sources)

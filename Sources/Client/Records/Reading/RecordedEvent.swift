@@ -4,7 +4,7 @@ import ConfigModel
 package struct RecordedEvent: Encodable, Sendable {
   package var revision: Int64
   package var source: String
-  /// `applied`, `refused`, `rejected`, `corrected`, `suspended`, `resumed`, `retired`, or the new state
+  /// `applied`, `refused`, `rejected`, `corrected`, `restored`, `suspended`, `resumed`, `retired`, or the new state
   /// of the source.
   package var event: String
   package var commit: String?
@@ -37,6 +37,10 @@ extension RecordedEvent {
       set(record.isRefresh == true ? "refreshed" : "corrected", record.commit, nil, record.time)
       let more = record.keys.count > 1 ? " and \(record.keys.count - 1) more" : ""
       message = oneLine((record.keys.first?.key ?? "") + more)
+      if let emergency: EmergencyRecord = record.emergency {
+        set("restored", record.commit, emergency.by, record.time)
+        message = oneLine(emergency.reason)
+      }
     case .suspension(let record):
       set(record.isSuspended ? "suspended" : "resumed", nil, record.by, record.time)
       message = oneLine(record.reason)

@@ -118,11 +118,12 @@ extension ClusterStatus.Member {
 extension ClusterStatus.Source {
   fileprivate init(_ status: SourceStatus, in report: HealthReport, lastPoll: String?) {
     self.init(
-      name: status.name, commit: status.head?.commit.text ?? "none",
+      name: status.name, commit: (status.emergency?.commit ?? status.head?.commit)?.text ?? "none",
       revision: status.head?.revision ?? 0, state: report.state(of: status).rawValue,
       message: status.state?.message, since: status.state?.since, daemon: status.reconciler,
-      author: status.headRecord?.facts.author.name, subject: status.headRecord?.facts.subject,
-      appliedAt: status.headRecord?.appliedAt,
+      author: status.liveRecord?.contributions.first?.facts.author.name,
+      subject: status.liveRecord?.facts.subject,
+      appliedAt: status.liveRecord?.appliedAt,
       refused: status.openRefusals.map(ClusterStatus.Refusal.init),
       summary: report.summary(of: status), repository: status.repository, branch: status.branch,
       lastPoll: lastPoll, missingGrant: status.markDenial?.prefix, rollout: status.rollout)

@@ -12,6 +12,8 @@ package enum CommitFate: Hashable, Sendable {
   case refused
   /// The commit was applied, but a rewrite of the branch removed it.
   case removed
+  /// The commit was applied, but an emergency restore has undone it.
+  case withdrawn
   /// The store has a later commit and the source is stopped, so the branch may have been rewritten.
   case stopped(reason: String)
   /// The commit is in the batch of a rollout. Only canaries have it.
@@ -122,7 +124,9 @@ extension RecordReader {
   private func fate(of applied: StoredRecord) async throws -> CommitFate {
     guard let name = applied.name, let id = CommitID(name.item) else { return .pending }
     let revision: Int64 = applied.modRevision
-    guard let status = try await status(of: name.source), let head = status.head, head.commit != id
+    let status: SourceStatus? = try await status(of: name.source)
+    if let hold: EmergencyHold = status?.emergency, revision > hold.revision { return .withdrawn }
+    guard let status, let head = status.head, head.commit != id
     else { return .live(revision: revision) }
     if try await isRemoved(id, appliedAt: revision, from: name.source, head: head.commit) {
       return .removed

@@ -21,6 +21,8 @@ package struct SourceStatus: Sendable {
   /// The reconciler's missing permission for type marks; nil if none is missing.
   package internal(set) var markDenial: MarkDenialRecord?
   package private(set) var rollouts: SourceRollouts
+  /// The hold of an emergency restore, while the live keys are not those of `head`.
+  package private(set) var emergency: EmergencyHold?
   private var leaseHolder: String?
   /// Commits that were refused after the head was applied and that were neither rejected by an operator
   /// nor removed from the branch, latest first.
@@ -46,6 +48,7 @@ package struct SourceStatus: Sendable {
       case .access, .commit, .correction, .refusal, .ring: break
       }
     }
+    emergency = suspension?.hold(atHead: head?.revision)
     // A suspension takes effect immediately, but the state record only changes when a reconciler runs.
     if let suspension, suspension.isSuspended {
       let message: String = "by \(suspension.by): \(suspension.reason)"
@@ -72,6 +75,9 @@ package struct SourceStatus: Sendable {
       headRecord = record
     }
   }
+
+  /// The record of the head commit, unless an emergency restore has undone it.
+  package var liveRecord: CommitRecord? { emergency == nil ? headRecord : nil }
 
   /// The rollout in progress, or the last one if it has failed; nil if there is neither.
   package var rollout: RolloutStatus? { rollouts.current }

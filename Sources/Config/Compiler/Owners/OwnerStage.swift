@@ -86,13 +86,35 @@ struct OwnerStage {
     attribution = Attribution(of: tree, settings, by: author, after: last, cache: cache)
   }
 
+  /// Reports the changes of `owners`, `onCall` and access.yaml that their authors may not make.
+  mutating func checkRules() {
+    guard !owners.isEmpty else { return }
+    checkOwners()
+    checkOnCall()
+    checkAccess()
+  }
+
+  /// The on-call group may roll back any key, so changing it takes an owner of every outermost prefix.
+  private mutating func checkOnCall() {
+    guard let last, last.settings.onCall != settings.onCall else { return }
+    let authors: [Contributor] = attribution.contributors(to: Settings.fileName) { _, earlier, _ in
+      earlier.onCall == settings.onCall
+    }
+    for (prefix, entry) in owners.entries where prefix.parent.flatMap(owners.owners) == nil {
+      report(
+        authors.filter { !$0.isAmong(entry) }, entry, at: SourceSpan(file: Settings.fileName),
+        key: prefix
+      ) {
+        "'onCall' is changed by \($0), who does not own '\(entry.prefix)'"
+      }
+    }
+  }
+
   /// Reports each key that was changed by an author who does not own it, even in a refused commit.
   ///
   /// - Complexity: O(*n*) in keys, and O(*m*) in owners and refused commits for each that changes.
   mutating func check(_ keySpace: KeySpace) {
     guard !owners.isEmpty else { return }
-    checkOwners()
-    checkAccess()
     let diff = KeySpaceDiff(from: last?.keySpace ?? .empty, to: keySpace)
     let uses = diff.changes.compactMap { change in
       change.new.flatMap { $0.secret == nil ? nil : (change.key, $0, contributors(to: change)) }

@@ -44,6 +44,8 @@ public struct CommitHistory {
   let isFirst: Bool
   /// True if the commit is a rollback that is exempt from rules about the size or direction of a change.
   public var isExemptRollback: Bool = false
+  /// True if a `RollbackSearch` has found that the commit only restores previously live values.
+  package var restoresLiveValues: Bool = false
   /// True if the commit may turn secrets into plaintext.
   public var allowsPlaintext: Bool = false
   /// True if a working tree without changes is warned of secrets that the latest commit has declassified.

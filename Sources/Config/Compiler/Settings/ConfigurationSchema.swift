@@ -134,6 +134,10 @@ public enum ConfigurationSchema {
           "description": "Whether every commit must be signed with an SSH or OpenPGP key that the reconciler trusts.",
           "enum": ["none", "required"], "default": "none"
         },
+        "onCall": {
+          "description": "The email addresses of people who may restore previously live values of keys that they don't own.",
+          "type": "array", "items": {"type": "string", "pattern": "^[^@]+@[^@]+$"}
+        },
         "rollbacks": {
           "description": "With 'exempt', a commit that only restores previously live values is not stopped by prune or by policies that compare with previous.",
           "enum": ["checked", "exempt"], "default": "checked"

@@ -67,6 +67,8 @@ public struct Settings: Sendable {
   /// Patterns of policies, relative to configsync.yaml.
   var policies: [(pattern: Glob, span: SourceSpan)] = []
   var owners = OwnerTable()
+  /// The people who may restore previously live values of keys that they don't own.
+  var onCall: Set<MailAddress> = []
   var prune: PruneLimits?
   var protected: [ProtectedKeys] = []
   /// True if each commit must be signed by a signer whom the reconciler trusts.
@@ -102,7 +104,7 @@ struct SettingsReader {
   private static let known: Set<String> = [
     "apiVersion", "name", "root", "prefix", "encode", "files", "layers", "limits",
     "policies", "owners", "prune", "protect", "signatures", "freeze", "rollbacks", "nulls", "types",
-    "allowCiphertext", "rollout",
+    "allowCiphertext", "rollout", "onCall",
   ]
 
   var settings = Settings()
@@ -176,6 +178,7 @@ struct SettingsReader {
     case "protect": readProtect(value)
     case "signatures": readSignatures(value)
     case "freeze": readFreeze(value)
+    case "onCall": readOnCall(value)
     case "rollbacks": readRollbacks(value)
     case "rollout":
       var reader: RolloutReader = RolloutReader(prefix: settings.prefix)

@@ -90,6 +90,18 @@ extension SettingsReader {
     }
   }
 
+  mutating func readOnCall(_ value: ConfigValue) {
+    let message: String = "onCall must be a list of email addresses, such as [alice@example.com]"
+    guard case .sequence(let items) = value.content else { return invalid(value.span, message) }
+    for item in items {
+      if case .string(let address) = item.content, SettingsReader.isAddress(address) {
+        settings.onCall.insert(MailAddress(address))
+      } else {
+        invalid(item.span, message)
+      }
+    }
+  }
+
   /// Reads `owners`: for each prefix of keys the addresses of the authors who may change them.
   mutating func readOwners(_ value: ConfigValue) {
     guard case .map(let members) = value.content else {

@@ -53,6 +53,23 @@ extension StoredRecord {
 extension EtcdConfigTarget {
   /// Reads around the reserved keys, so that a source at the root does not download all records.
   public func unreservedItems(under prefix: [UInt8]) async throws -> [StoredItem] {
+    try await unreservedItems(under: prefix, at: 0)
+  }
+
+  /// Returns the keys or, for their prefix, the type marks of a revision; 0 for the latest.
+  package func items(under prefix: [UInt8], at revision: Int64) async throws -> [StoredItem] {
+    guard ReservedKeys.contains(prefix) else {
+      return try await unreservedItems(under: prefix, at: revision)
+    }
+    return try await EtcdConfigTarget.translating {
+      try await client.range(.prefix(prefix), at: revision, secrets: .marked).items.map(
+        StoredItem.init)
+    }
+  }
+
+  private func unreservedItems(under prefix: [UInt8], at revision: Int64) async throws
+    -> [StoredItem]
+  {
     let wanted: KeySpan = KeySpan(prefix: prefix)
     let reserved: KeySpan = KeySpan(prefix: ReservedKeys.prefix.utf8)
     let candidates: KeySpan = KeySpan(prefix: CandidateKeys.prefix.utf8)
@@ -65,7 +82,8 @@ extension EtcdConfigTarget {
     return try await EtcdConfigTarget.translating {
       var items: [StoredItem] = []
       for span in sides.compactMap(wanted.within) {
-        let range: ClientFilteredRange = ClientFilteredRange(span)
+        var range = ClientFilteredRange(span)
+        range.revision = revision
         items += try await range.read(by: client, consistency: .linearizable).items.map(
           StoredItem.init)
       }

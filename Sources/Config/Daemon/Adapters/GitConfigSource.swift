@@ -11,6 +11,11 @@ public struct GitConfigSource: ConfigSource {
   private let mirror: GitMirror?
   private let verifier: SignatureVerifier
   private let history: DirectoryHistory
+  private var fetchesHistory: Bool = true
+  /// A merge commit that only predicts a real one, and the commit whose signature counts for it.
+  package var trialMerge: (commit: CommitID, head: CommitID)?
+  /// True if the branch counts as the default branch in a clone that doesn't know which one that is.
+  package var presumesDefaultBranch: Bool = false
 
   /// - Parameters:
   ///   - branch: the branch, tag or commit to follow; `HEAD` is the branch that is checked out.
@@ -45,7 +50,14 @@ public struct GitConfigSource: ConfigSource {
   public var directory: String? { repository.directory.path }
 
   public var followsDefaultBranch: Bool {
-    mirror == nil ? branch != nil && branch == repository.defaultBranch : branch == "HEAD"
+    guard mirror == nil else { return branch == "HEAD" }
+    return repository.defaultBranch.map { $0 == branch } ?? presumesDefaultBranch
+  }
+
+  public var withoutFetching: any ConfigSource {
+    var source: GitConfigSource = self
+    source.fetchesHistory = false
+    return source
   }
 
   public func refresh() async throws { _ = try await mirror?.fetch() }
@@ -97,7 +109,7 @@ public struct GitConfigSource: ConfigSource {
   private func whole<Value>(
     _ body: () throws -> Value, unless isSure: (Value, _ cut: Set<CommitID>) -> Bool
   ) async throws -> Value {
-    guard let mirror else { return try body() }
+    guard let mirror, fetchesHistory else { return try body() }
     let cut = try mirror.repository.shallowCommits()
     if cut.isEmpty { return try body() }
     let answer = Result { try body() }
@@ -191,6 +203,9 @@ public struct GitConfigSource: ConfigSource {
   }
 
   public func signature(of commit: CommitID) async throws -> SignatureVerdict {
-    try await verifier.verdict(of: commit)
+    guard let trialMerge, trialMerge.commit == commit else {
+      return try await verifier.verdict(of: commit)
+    }
+    return try await verifier.verdict(of: trialMerge.head)
   }
 }

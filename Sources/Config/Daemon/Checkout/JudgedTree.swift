@@ -10,6 +10,9 @@ package struct JudgedTree {
   /// True if a shallow clone lacks the parent commit, so owners, policies and protected keys were not checked.
   package private(set) var lacksParent: Bool = false
 
+  /// See `PredictedMerge.note`.
+  package private(set) var baseNote: String?
+
   /// - Throws: `CheckoutError` if the compiler reached no result.
   private init(_ tree: SourceTree, _ compilation: Compilation) throws {
     if let finding = compilation.unknown {
@@ -51,19 +54,24 @@ package struct JudgedTree {
   /// Judges a commit.
   ///
   /// - Parameters:
-  ///   - base: the commit that the store holds; nil for the newest earlier one that compiles.
+  ///   - base: see `PredictedMerge`; nil for the newest earlier one that compiles.
   ///   - signers: the keys that may sign commits.
   package init(
     of revision: String, in repository: GitRepository, since base: String? = nil,
     trusting signers: TrustedSigners = .init(), _ cache: CompileCache
   ) async throws {
     do {
-      let source: GitConfigSource = GitConfigSource(repository, trusting: signers)
-      let tip: CommitID = try await source.resolve(revision)
+      var merge: PredictedMerge?
+      if let base {
+        merge = try await PredictedMerge(
+          of: revision, into: base, in: repository, trusting: signers, cache: cache)
+      }
+      let source: GitConfigSource = merge?.source ?? GitConfigSource(repository, trusting: signers)
+      let tip: CommitID = try await source.resolve(source.trialMerge?.commit.text ?? revision)
       try await repository.fill([tip])
       let tree = try repository.tree(of: tip)
       try repository.requireSettings(in: tree)
-      let live: CommitID? = if let base { try await source.resolve(base) } else { nil }
+      let live: CommitID? = merge?.live
       if let live, !repository.directory.isRoot, try repository.isAncestor(tip, of: live) {
         // The new commits belong to other directories.
         var compilation: Compilation = compileValues(tree, cache: cache)
@@ -86,6 +94,7 @@ package struct JudgedTree {
       }
       let review = CommitReview(of: source, cache: cache, cut: cut)
       try self.init(tree, try await review.judge(tip, after: live))
+      baseNote = merge?.note
     } catch let error as GitError {
       guard case .unknownRevision = error, (try? repository.shallowCommits().isEmpty) == false
       else { throw CheckoutError(.unknown, "\(error)") }

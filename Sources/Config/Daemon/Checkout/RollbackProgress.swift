@@ -43,7 +43,10 @@ package struct RollbackProgress {
     }
     if let source {
       let name: String = "--source \(source.name)"
-      if source.state?.kind == .suspended {
+      if source.emergency?.release == .onAgreement {
+        steps.append(
+          "the source resumes if this agrees with its emergency restore; check 'configsync status'")
+      } else if source.state?.kind == .suspended {
         steps.append("run 'configsync resume \(name) --reason TEXT'")
       } else if let state: StateRecord = source.state {
         steps.append("see why the source is \(state.kind.rawValue) with 'configsync status'")

@@ -13,7 +13,9 @@ package struct RollbackRefusal: Sendable {
     case exemptRollbacks
     /// Rollbacks are exempt, but this one needs values that were not live in the searched commits.
     case restoreRecentValues(commits: Int)
-    /// The result is invalid, or the author may not make the change.
+    /// The author neither owns the keys nor may roll them back.
+    case askOwner
+    /// The result is invalid.
     case fixErrors
   }
 
@@ -39,6 +41,10 @@ package struct RollbackRefusal: Sendable {
     if replayed?.compilation.errorsBesideTrust.isEmpty == true { return nil }
     if errors.contains(where: { $0.code == .secretDeclassified }) {
       remedy = .allowPlaintext
+      return
+    }
+    if errors.allSatisfy({ $0.code == .ownerDenied }) {
+      remedy = .askOwner
       return
     }
     if errors.allSatisfy({ [.pruneLimit, .pruneEmpty].contains($0.code) }) {

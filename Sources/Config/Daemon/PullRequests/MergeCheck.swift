@@ -36,7 +36,7 @@ struct MergeCheck: Sendable {
         .prefix(MergeCheck.trailerLimit)
         .map { oneLine("\($0.key): \($0.value)") })
     let message: String = "Merge\n\n" + trailers.sorted().joined(separator: "\n")
-    guard let merge = try await clone.trialMerge(of: facts, into: tip, message: message) else {
+    guard let merge = try clone.repository.trialMerge(of: facts, into: tip, message: message) else {
       return CommitStatus(.failure, context: context, description: "conflicts with the base branch")
     }
     let source: GitConfigSource = GitConfigSource(clone.repository, trusting: signers)

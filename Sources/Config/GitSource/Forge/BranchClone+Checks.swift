@@ -18,26 +18,4 @@ extension BranchClone {
       "+\(request.reference):refs/configsync/checked",
     ])
   }
-
-  /// Writes the commit that results if the author of `head` merges it into `tip`. No branch has it.
-  ///
-  /// - Returns: nil if the merge has conflicts.
-  package func trialMerge(of head: CommitFacts, into tip: CommitID, message: String) async throws
-    -> CommitID?
-  {
-    let merged: CommitID
-    do {
-      merged = try repository.commit(
-        .merge(head.commit), onto: tip, by: "configsync", message: message)
-    } catch {
-      guard case .failed("merge", let reason) = error, reason.hasPrefix("both branches change")
-      else { throw error }
-      return nil
-    }
-    let lines: [String] = try await git([
-      "-c", "user.name=configsync", "-c", "user.email=\(oneLine(head.author.email))", "commit-tree",
-      "-p", tip.text, "-p", head.commit.text, "-m", message, try repository.facts(of: merged).tree,
-    ])
-    return try repository.resolve(lines.first ?? "")
-  }
 }

@@ -16,13 +16,17 @@ extension GitRepository {
   /// Writes a commit that no branch has.
   ///
   /// - Throws: `GitError` if a merge meets other changes of the same lines.
-  package func commit(_ step: Step, onto parent: CommitID, by author: String, message: String)
+  package func commit(
+    _ step: Step, onto parent: CommitID, by author: String, email: String? = nil, message: String
+  )
     throws(GitError) -> CommitID
   {
     try withRepository { repository throws(GitError) in
       try GitRepository.withCommit(parent, in: repository) { first throws(GitError) in
         func write(_ tree: git_oid, _ parents: [OpaquePointer?]) throws(GitError) -> CommitID {
-          try GitRepository.commit(tree, parents, by: author, message, in: repository)
+          try GitRepository.commit(
+            tree, parents, by: author, email: email ?? GitRepository.address, message,
+            in: repository)
         }
         switch step {
         case .write(let bytes, let path):
@@ -39,6 +43,34 @@ extension GitRepository {
           return try write(tree, [first])
         }
       }
+    }
+  }
+
+  /// Writes the commit that results if the author of `head` merges it into `tip`. No branch has it.
+  ///
+  /// - Returns: nil if the merge has conflicts.
+  package func trialMerge(of head: CommitFacts, into tip: CommitID, message: String)
+    throws(GitError) -> CommitID?
+  {
+    let email: String = oneLine(head.author.email).filter { !"<>".contains($0) }
+    do {
+      return try commit(
+        .merge(head.commit), onto: tip, by: "configsync", email: email.isEmpty ? "unknown" : email,
+        message: message)
+    } catch {
+      guard case .failed("merge", let reason) = error, reason.hasPrefix("both branches change")
+      else { throw error }
+      return nil
+    }
+  }
+
+  /// Returns the latest common ancestor; nil if there is none, or if a shallow clone lacks it.
+  package func mergeBase(of first: CommitID, and second: CommitID) throws(GitError) -> CommitID? {
+    try objects.withHistory { repository in
+      var (left, right, base) = (git_oid(), git_oid(), git_oid())
+      git_oid_fromstr(&left, first.text)
+      git_oid_fromstr(&right, second.text)
+      return git_merge_base(&base, repository, &left, &right) == 0 ? GitRepository.id(&base) : nil
     }
   }
 
@@ -96,7 +128,8 @@ extension GitRepository {
   }
 
   private static func commit(
-    _ treeID: git_oid, _ parents: [OpaquePointer?], by author: String, _ message: String,
+    _ treeID: git_oid, _ parents: [OpaquePointer?], by author: String, email: String,
+    _ message: String,
     in repository: OpaquePointer
   ) throws(GitError) -> CommitID {
     var (treeID, parents, tree, made) = (treeID, parents, OpaquePointer?.none, git_oid())
@@ -104,7 +137,7 @@ extension GitRepository {
     defer { git_tree_free(tree) }
     var person: UnsafeMutablePointer<git_signature>?
     try check(
-      git_signature_now(&person, oneLine(author).filter { !"<>".contains($0) }, address),
+      git_signature_now(&person, oneLine(author).filter { !"<>".contains($0) }, email),
       "name the author")
     defer { git_signature_free(person) }
     try check(

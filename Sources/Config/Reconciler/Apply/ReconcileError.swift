@@ -76,6 +76,8 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
       "source '\(source)' follows the branch '\(follows)', but the current branch is "
         + "\(branch.map { "'\($0)'" } ?? "none"). Nothing was changed. To switch branches, pass "
         + "--source \(source) until a commit from the new branch is applied"
+        + (follows == "HEAD"
+          ? ". If this is the default branch, run 'git remote set-head origin --auto'" : "")
     case .otherDirectory(let source, let live, let given):
       "source '\(source)' has the path '\(live ?? ".")', not '\(given ?? ".")'. Nothing was changed. "
         + "Pass --path \(live ?? "."), or name another source with --source. To move the source, "

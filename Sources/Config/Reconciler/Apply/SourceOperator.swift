@@ -20,15 +20,25 @@ public struct SourceOperator: Sendable {
   /// the source.
   ///
   /// - Parameter catchUp: how a source that is resumed after a restore applies the commits it lacks.
-  /// - Returns: the record that was written.
+  /// - Returns: the record that was written. After an emergency restore, only `isForced` resumes
+  ///   the source at once.
   /// - Throws: `ReconcileError`.
   @discardableResult
   public func setSuspended(
-    _ isSuspended: Bool, of name: String, by: String, reason: String, catchUp: CatchUp = .inOneStep
+    _ isSuspended: Bool, of name: String, by: String, reason: String, catchUp: CatchUp = .inOneStep,
+    isForced: Bool = false
   ) async throws -> SuspensionRecord {
     var record = SuspensionRecord(isSuspended: isSuspended, by: by, reason: reason, time: now)
     if catchUp == .inOneStep, try await isAwaitingCatchUp(name) { record.isAfterRestore = true }
-    try await write(record, to: ReservedKeys.suspension(of: name))
+    let head: StoredItem? = try await target.item(Array(ReservedKeys.head(of: name).utf8))
+    try await write(to: ReservedKeys.suspension(of: name)) { stored in
+      // A corrupt record is replaced.
+      let last: SuspensionRecord? = stored.flatMap { try? ReservedKeys.decode(from: $0.value) }
+      record.emergency = last?.hold(atHead: head?.modRevision)
+      record.emergency?.release = isSuspended ? .afterResume : isForced ? .forced : .onAgreement
+      record.isSuspended = isSuspended || record.emergency?.release == .onAgreement
+      return record
+    }
     return record
   }
 
@@ -77,7 +87,7 @@ public struct SourceOperator: Sendable {
     let key = ReservedKeys.rejections(of: name) + commit.text
     // Applying the commit requires that this record is absent, and this write requires that the
     // commit's record is absent. So only one of them succeeds.
-    guard try await write(record, to: key, unless: applied) else {
+    guard try await write(to: key, unless: applied, record: { _ in record }) else {
       throw ReconcileError.alreadyApplied(commit)
     }
     return false
@@ -88,13 +98,14 @@ public struct SourceOperator: Sendable {
   /// - Returns: false if `absent` exists.
   @discardableResult
   private func write(
-    _ record: some Encodable, to key: String, unless absent: [UInt8]? = nil
+    to key: String, unless absent: [UInt8]? = nil, record: (_ stored: StoredItem?) -> some Encodable
   ) async throws -> Bool {
     let bytes = Array(key.utf8)
-    let value = try ReservedKeys.encode(record)
     do {
       for _ in 0..<SourceOperator.attempts {
-        let revision = try await target.item(bytes)?.modRevision ?? 0
+        let stored: StoredItem? = try await target.item(bytes)
+        let revision: Int64 = stored?.modRevision ?? 0
+        let value: [UInt8] = try ReservedKeys.encode(record(stored))
         var fences = [StoreTransaction.Fence(key: bytes, modRevision: revision)]
         if let absent { fences.append(.init(key: absent, modRevision: 0)) }
         let outcome = try await target.commit(

@@ -14,8 +14,8 @@ extension SourceRun {
     over freeze: CommitRecord.Override?, through passage: GatePassage?
   ) async throws -> (revision: Int64, plan: Plan) {
     let earlier: StoredRecord? = try await reader.applications(of: facts.commit)
-    var plan = Reconciler.plan(
-      desired, for: facts.commit, on: actual, earlier == nil ? .first : .again)
+    let application: Plan.Application = earlier == nil ? .first : .again
+    var plan = Reconciler.plan(desired, for: facts.commit, on: actual, application)
     plan.add(secrets, on: actual)
     plan.add(marks, from: desired)
     plan.addPlaces(in: desired, self.secrets.access)
@@ -24,11 +24,14 @@ extension SourceRun {
     var record: CommitRecord = plan.record(
       facts, at: now, signedBy: verdict.signer, over: freeze,
       branch: source.branch ?? actual.branch, prefix: verdict.compilation.settings.prefix,
-      credits: plan.credits(by: verdict.authorship, in: desired), access: access)
+      access: access)
     record.directory = source.directory
     record.rollout = passage?.outcome
     if let earlier { record.add(applications: earlier) }
-    if !options.plansAhead { record.lineage = try await lineage(of: record) }
+    if !options.plansAhead {
+      record.lineage = try await lineage(of: record)
+      try await provenance(of: plan, publishing: desired, facts, application).write(to: &record)
+    }
     let written: (revision: Int64, rest: [MarkEdit])
     do {
       written = try await commit(
@@ -37,11 +40,9 @@ extension SourceRun {
         publishing: desired)
     } catch ReconcileError.target(let failure)
       where failure.cause == .tooLarge
-      && (record.changes?.keys != nil || record.changes?.types != nil)
+      && record != record.withoutKeyLists
     {
-      // The list of keys must not block a commit that fits without it. Readers report it as incomplete.
-      record.changes?.keys = nil
-      record.changes?.types = nil
+      record = record.withoutKeyLists
       written = try await commit(
         plan.transaction(record, access: access, on: actual).merging(passage?.edits),
         of: facts.commit, marks,
@@ -124,7 +125,9 @@ extension SourceRun {
     var record = RefusalRecord(facts: facts, diagnostics: findings, in: tree, refusedAt: now)
     // The record outlasts a later `auth enable`, which roles in Git foreshadow.
     let hasRoles: Bool = actual.access != nil || tree?.file(at: Settings.accessFileName) != nil
-    if await target.restrictsAccess() || hasRoles { record.withholdFileContents() }
+    if await target.restrictsAccess() || hasRoles {
+      record.withholdFileContents(live: actual.head, directory: source.directory)
+    }
     let value = try ReservedKeys.encode(record)
     // The fence lets only one reconciler write the record.
     let transaction = StoreTransaction(
@@ -175,5 +178,19 @@ extension RejectionRecord {
       .commitRejected, at: SourceSpan(file: Settings.fileName),
       "\(by) rejected commit \(commit.short): \(reason)",
       hint: "later commits include its changes unless they revert them")
+  }
+}
+
+extension CommitRecord {
+  /// The record for a commit that would otherwise be too large. Readers report what it lacks.
+  fileprivate var withoutKeyLists: CommitRecord {
+    var record: CommitRecord = self
+    record.changes?.keys = nil
+    record.changes?.types = nil
+    if credits != nil || provenance?.unchanged != nil || provenance?.unknown != nil {
+      record.credits = nil
+      record.provenance = ProvenanceRecord(rest: .unknown)
+    }
+    return record
   }
 }

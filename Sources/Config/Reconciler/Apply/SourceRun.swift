@@ -62,6 +62,7 @@ struct SourceRun {
       report.prefix = record.path
       actual.branch = record.branch
     }
+    let release: CatchUp? = try await reviewHold()
     if let suspension = actual.suspension, suspension.isSuspended {
       report.suspension = suspension
       if !options.plansAhead { return try await suspendGate() }
@@ -77,7 +78,8 @@ struct SourceRun {
     try await checkForForeignGate()
     // Another reconciler may have deleted refusals after a retry.
     if isGated, looksForDrift { actual.refusals = [:] }
-    let catchUp: CatchUp? = try await catchUp(through: commits, isGated: isGated)
+    let catchUp: CatchUp? =
+      if let release { release } else { try await catchUp(through: commits, isGated: isGated) }
     gate.catchUp = catchUp
     if let catchUp { commits = Array(commits.drop { $0 != catchUp.commit }) }
     began(commits.count)
@@ -89,6 +91,7 @@ struct SourceRun {
     }
     try options.checkItems(actual)
     try await judge(commits, after: catchUp, finished)
+    if actual.hold?.release == .forced, release == nil { try await reapplyHead(finished) }
     if looksForDrift || hasUnfinishedMarks { try await restoreKeys() }
     await recordMarkPermission()
   }
@@ -228,7 +231,7 @@ struct SourceRun {
   /// suspended or frozen.
   private mutating func restoreKeys() async throws {
     if report.freeze == nil { report.freeze = try await freezeOfHead() }
-    guard report.freeze == nil, report.suspension == nil else { return }
+    guard report.freeze == nil, report.suspension == nil, actual.hold == nil else { return }
     report.lookedForDrift = true
     report.drift = try await correctDrift()
     report.revisions += report.drift.revisions + report.drift.refreshes

@@ -12,7 +12,6 @@ struct CommitJudge {
     var compilation: Compilation
     /// The trusted signer; nil if signatures are not required or the commit has none.
     var signer: Signer?
-    var authorship: Authorship
     /// The signatures that the verdict depends on.
     var signatures: [(commit: CommitID, verdict: SignatureVerdict)]
   }
@@ -44,22 +43,30 @@ struct CommitJudge {
     let checked: SignatureCheck.Answer? = try await signatures(of: pending, after: head)
     let (signer, findings) = (checked?.signer, checked?.findings ?? [])
     let carried: [CarriedCommit] = try await carried(by: pending, after: head, checked)
-    var history = try await history(of: facts, signer, head, base, carried)
-    if isFirstSync { history.allowsPlaintext = true }
     let tree = try await source.tree(of: facts.commit)
     // Before the first sync there are no records, and the latest commit may well be a rollback.
     let live: LiveHistory = head == nil ? LiveHistory(assumingAncestorsOf: base) : live
-    var compilation = try await live.compile(tree, after: history, of: source, cache: cache)
+    func compile(_ facts: CommitFacts) async throws -> Compilation {
+      var history = try await history(of: facts, signer, head, base, carried)
+      if isFirstSync { history.allowsPlaintext = true }
+      return try await live.compile(tree, after: history, of: source, cache: cache)
+    }
+    var compilation: Compilation = try await compile(facts)
+    // A merge has the trailers of its commits. Listing those can deepen a clone, so it comes last.
+    let waivable: Set<DiagnosticCode> = [.pruneLimit, .pruneEmpty, .secretDeclassified]
+    if facts.parents.count > 1,
+      compilation.diagnostics.contains(where: { waivable.contains($0.code) })
+    {
+      var merge: CommitFacts = facts
+      merge.trailers = try await pending.commits(of: pending.latest).flatMap(\.trailers)
+      if merge != facts { compilation = try await compile(merge) }
+    }
     // The compiler reached no result. That is not the commit's fault, and a later run may succeed.
     if let finding = compilation.unknown { throw ReconcileError.uncompiled(finding.message) }
     compilation.diagnostics = (compilation.diagnostics + findings).sortedByPlace()
     if findings.hasErrors { compilation.keySpace = nil }
-    var authorship = Authorship(of: tree)
-    if let head, pending.refused.first?.isFolded == false {
-      authorship = Authorship(of: tree, after: carried, since: try await source.tree(of: head))
-    }
     return Verdict(
-      compilation: compilation, signer: signer, authorship: authorship,
+      compilation: compilation, signer: signer,
       signatures: checked?.verdicts ?? [])
   }
 

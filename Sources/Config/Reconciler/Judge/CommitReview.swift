@@ -15,6 +15,9 @@ public struct CommitReview: Sendable {
     }
   }
 
+  /// The numbers of commits that `liveCommit` replays. The oldest one that compiles counts as live.
+  private static let replayDepths: [Int] = [20, 100]
+
   private let source: any ConfigSource
   private let cache: CompileCache
   private let cut: Set<CommitID>
@@ -57,6 +60,39 @@ public struct CommitReview: Sendable {
       judged = commit
     }
     return compilation
+  }
+
+  /// Returns the commit that is live once a reconciler has followed a branch up to `tip`; nil if none
+  /// of the last commits compiles. Rejections and rollouts are unknown without the store.
+  package func liveCommit(at tip: CommitID) async throws -> CommitID? {
+    var live: CommitID?
+    // A replay that starts at a refused commit can refuse the fix, so a longer one has to confirm it.
+    for depth in CommitReview.replayDepths where live != tip {
+      var commits: [CommitID] = [tip]
+      while commits.count < depth, !cut.contains(commits[0]),
+        let parent: CommitID = try await source.facts(of: commits[0]).parents.first
+      {
+        commits.insert(parent, at: 0)
+      }
+      live = try await replay(commits)
+      if commits.count < depth { break }
+    }
+    return live
+  }
+
+  private func replay(_ commits: [CommitID]) async throws -> CommitID? {
+    var live: CommitID?
+    for commit in commits {
+      let tree: SourceTree = try await source.tree(of: commit)
+      // Before its first configsync.yaml, a repository may not have been a source at all.
+      if let known = live, try await source.tree(of: known).file(at: Settings.fileName) != nil {
+        let history = LiveHistory(assumingAncestorsOf: known)
+        if try await verdict(on: commit, after: known, history).keySpace != nil { live = commit }
+      } else if compileValues(tree, cache: cache).keySpace != nil {
+        live = commit
+      }
+    }
+    return live
   }
 
   /// Returns the commits after `base`, oldest first. If the branch does not contain `base`, they are

@@ -41,7 +41,7 @@ package struct LiveHistory: Sendable {
       try await completes(search, in: source, cache: cache)
     else { return compilation }
     var exempt: CommitHistory = history
-    exempt.isExemptRollback = true
+    exempt.restoresLiveValues = true
     return Compiler.compile(tree, after: exempt, cache: cache)
   }
 

@@ -45,6 +45,9 @@ public struct ActualState: Sendable {
 
   public init(source: String) { self.source = source }
 
+  /// The hold of an emergency restore, while the keys are not those of `head`.
+  var hold: EmergencyHold? { suspension?.hold(atHead: headRevision) }
+
   /// True if another client has created one of the keys, or written one since the source last did.
   var hasForeignWrites: Bool {
     let latest: Int64 = max(headRevision, correctionRevision)

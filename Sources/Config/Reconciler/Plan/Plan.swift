@@ -109,41 +109,19 @@ extension Plan {
     changes = record
   }
 
-  /// Returns the written keys that refused commits before this one have changed, by commit, in the
-  /// order of the keys. Names at most `CommitRecord.creditedBytes` of keys.
-  func credits(by authorship: Authorship, in desired: KeySpace) -> [CommitRecord.Credit] {
-    var credits: [CommitRecord.Credit] = []
-    var places: [CommitID: Int] = [:]
-    var bytes = 0
-    for put in puts {
-      guard let file = desired[put.path]?.origin.file,
-        let commit = authorship.carried(thatTouched: file)
-      else { continue }
-      bytes += put.path.text.utf8.count
-      guard bytes <= CommitRecord.creditedBytes else { break }
-      if let place = places[commit.facts.commit] {
-        credits[place].keys.append(put.path.text)
-      } else {
-        places[commit.facts.commit] = credits.count
-        credits.append(CommitRecord.Credit(facts: commit.facts, keys: [put.path.text]))
-      }
-    }
-    return credits
-  }
-
   /// Returns the commit's record.
   ///
   /// - Parameter time: the current time, in the format of RFC 3339.
   func record(
     _ facts: CommitFacts, at time: String? = nil, signedBy signer: Signer?,
     over freeze: CommitRecord.Override? = nil, branch: String? = nil, prefix: ConfigPath,
-    credits: [CommitRecord.Credit] = [], access: AccessPlan? = nil
+    access: AccessPlan? = nil
   ) -> CommitRecord {
     var record = CommitRecord(
       facts: facts, appliedAt: time, prefix: CommitRecord.prefix(of: prefix), signer: signer?.name,
       freezeOverride: freeze, branch: branch,
       counts: .init(keys: keyCount, puts: puts.count, deletes: deletes.count),
-      credits: credits.isEmpty ? nil : credits, access: access?.recorded)
+      access: access?.recorded)
     (record.secrets, record.changes) = (secrets, changes)
     record.list(
       ChangedKeys(

@@ -113,6 +113,22 @@ extension SourceReconciler {
     return plan
   }
 
+  /// Finds out what a merge would change. The refused commits of the base branch are not listed.
+  ///
+  /// - Parameter live: nil for an empty store.
+  package func plan(_ options: ReconcileOptions, after live: CommitID?, mergingInto base: CommitID)
+    async throws -> ReconcilePlan
+  {
+    var options: ReconcileOptions = options
+    options.takesUnchecked = true
+    guard let live else { return try await plan(options, on: PlanningTarget(over: nil)) }
+    var plan: ReconcilePlan = try await plan(options, after: live)
+    if let last: Int = plan.commits.dropLast().lastIndex(where: { $0.facts.commit == base }) {
+      plan.commits.removeSubrange(...last)
+    }
+    return plan
+  }
+
   private func plan(
     _ options: ReconcileOptions, on store: PlanningTarget
   ) async throws -> ReconcilePlan {

@@ -5,10 +5,6 @@ import HostSystem
 /// A backup lacks the suspensions and rejections that came after it, and the commits since then include
 /// those that were rolled back. So a restored source waits for an operator, and then catches up in one step.
 extension SourceRun {
-  /// The number of skipped commits whose authors are credited with their keys. Changes of older ones are
-  /// credited to the oldest of these.
-  private static let creditedCommits: Int = 1_000
-
   /// Suspends the source if the store was restored since the source's last commit or resumption.
   mutating func suspendIfRestored() async throws {
     if actual.head != nil, actual.suspension?.isSuspended != true, try await wasRestored() {
@@ -18,6 +14,8 @@ extension SourceRun {
           + "suspensions; check 'configsync plan --source \(actual.source)', then run 'configsync resume'",
         time: now)
       record.isAfterRestore = true
+      record.emergency = actual.hold
+      record.emergency?.release = .afterResume
       actual.suspensionRevision = try await write(record)
       actual.suspension = record
     }
@@ -38,7 +36,7 @@ extension SourceRun {
     }
   }
 
-  private func write(_ record: SuspensionRecord) async throws -> Int64 {
+  func write(_ record: SuspensionRecord) async throws -> Int64 {
     let key: [UInt8] = Array(ReservedKeys.suspension(of: actual.source).utf8)
     let transaction: StoreTransaction = StoreTransaction(
       fences: actual.fences, puts: [(key, try ReservedKeys.encode(record))], deletes: [])
@@ -71,26 +69,20 @@ extension SourceRun {
     else { return nil }
     var judge: CommitJudge = makeJudge()
     var found: CatchUp?
-    var skipped: [CarriedCommit] = []
-    // After a force push the source may lack the head. That only affects who is credited.
-    let published: SourceTree? = try? await source.tree(of: head)
     for commit in commits {
       try Task.checkCancellation()
       Watchdog.noteProgress()
       let facts: CommitFacts = try await source.facts(of: commit)
       if facts.isNewer(than: resumption.time) { break }
-      let tree: SourceTree = try await source.tree(of: commit)
       let isRefused: Bool = found == nil && refusalCache.diagnostics(of: commit) != nil
       let rejection: Int64? = actual.rejectionRevisions[commit]
       if rejection.map({ isGated && $0 > actual.suspensionRevision }) ?? true, !isRefused {
-        var verdict = try await judge.verdict(on: facts, after: found?.commit ?? head)
+        let verdict = try await judge.verdict(on: facts, after: found?.commit ?? head)
         if verdict.compilation.keySpace != nil {
-          verdict.authorship = Authorship(of: tree, after: skipped, since: published)
           found = CatchUp(commit: commit, verdict: verdict)
           judge.live.add(commit)
         }
       }
-      skipped = [CarriedCommit(facts, tree)] + skipped.prefix(SourceRun.creditedCommits - 1)
     }
     return found
   }

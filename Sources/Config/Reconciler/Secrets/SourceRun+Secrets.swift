@@ -45,7 +45,8 @@ extension SourceRun {
       case .failure
       where isUnchanged && needed.isDisjoint(with: key.template.value.secrets.map(\.secret)): break
       case .failure(let failure) where failure.kind == .invalid: writes.findings += failure.findings
-      case .failure where options.plansAhead: writes.values[key.path] = .unknown
+      case .failure where options.plansAhead:
+        if before[key.path]?.secret != key.template { writes.values[key.path] = .unknown }
       case .failure(let failure) where failure.kind == .unavailable:
         throw ReconcileError.uncompiled(failure.message)
       case .failure(let failure): writes.findings += failure.findings

@@ -25,6 +25,16 @@ struct CommitRow: Encodable, Sendable {
   var authored: String?
   var committed: String?
   var body: String?
+  var email: String?
+  var mergedBy: String?
+  var pullRequest: String?
+  /// The reason for a write that is no commit's change, such as "drift correction".
+  var cause: String?
+  /// The information that the records lack, or the interval of a manual write.
+  var note: String?
+  /// On a commit's page: the other commits that it made live, and its changes of permissions.
+  var includes: [CommitRow]?
+  var access: [String]?
   var counts: ChangeCounts?
   var folder: String?
   var revertedBy: CommitID?
@@ -41,8 +51,25 @@ struct CommitRow: Encodable, Sendable {
     (author, time) = (
       oneLine(facts.author.name, bytes: CommitRow.subjectBytes), time ?? facts.committer.time
     )
+    email = oneLine(facts.author.email, bytes: CommitRow.subjectBytes)
     authored = facts.author.time
     committed = facts.committer.time
+  }
+
+  /// Names the people behind a change.
+  mutating func credit(_ contribution: Contribution?) {
+    author = contribution.map { oneLine($0.facts.author.name, bytes: CommitRow.subjectBytes) }
+    email = contribution.map { oneLine($0.facts.author.email, bytes: CommitRow.subjectBytes) }
+    mergedBy = contribution?.merge.by.map { oneLine($0.name, bytes: CommitRow.subjectBytes) }
+    pullRequest = contribution?.merge.pullRequest
+  }
+
+  /// Turns the row of a revision into that of one of its values.
+  mutating func narrow(to origin: ChangeOrigin) {
+    if let facts: CommitFacts = origin.contribution?.facts { name(by: facts) }
+    credit(origin.contribution)
+    cause = origin.kind == .commit ? nil : origin.kind.label
+    note = origin.gap
   }
 
   mutating func count(_ changes: [KeyChange]) {
@@ -64,7 +91,7 @@ extension CommitRow {
     self.init(result: .applied, subject: "", revision: entry.revision, source: entry.source)
     switch entry.event {
     case .applied(let record):
-      time = record.appliedAt
+      time = entry.time
       rollout = record.rollout.map(CommitRow.text)
     case .refused(let record): (result, time) = (.refused, record.refusedAt)
     case .restored(let record):
@@ -72,8 +99,31 @@ extension CommitRow {
       subject =
         record.isRefresh == true
         ? "Refreshed secrets" : "Corrected drift to match \(record.commit.short)"
+      if let emergency: EmergencyRecord = record.emergency {
+        author = oneLine(emergency.by, bytes: CommitRow.subjectBytes)
+        subject = oneLine(
+          "Emergency restore of \(record.commit.short): \(emergency.reason)",
+          bytes: CommitRow.subjectBytes)
+      }
     }
     if let facts = entry.facts { name(by: facts) }
+    guard entry.applied != nil else { return }
+    let origin = ChangeOrigin(of: entry)
+    credit(origin.contribution)
+    note = origin.gap
+  }
+
+  /// Adds the message's body, the included commits and the changes of permissions.
+  mutating func addDetails(of entry: AuditEntry) throws {
+    body = entry.facts?.body
+    access = (entry.applied?.access ?? entry.correction?.access)?.map { oneLine($0.text) }
+    includes = try entry.applied?.contributions.filter { $0.facts != entry.facts }.map {
+      contribution in
+      var row = CommitRow(result: .applied, subject: "", body: contribution.facts.body)
+      row.name(by: contribution.facts)
+      row.credit(contribution)
+      return row
+    }.fitting()
   }
 
   init(waiting facts: CommitFacts, in source: String) {

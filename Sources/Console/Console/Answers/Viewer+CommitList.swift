@@ -22,6 +22,11 @@ extension Viewer {
     let query: Query
     let limit: Int
     var path: WordSearch
+    /// The oldest revision to list.
+    let first: Int64
+    /// The ends of the period in seconds since 1970; nil if there is none.
+    let since: Int64?
+    let until: Int64?
     var rows: [CommitRow] = []
     var next: Int64?
     /// The number of revisions whose keys were read from the store's history.
@@ -31,19 +36,39 @@ extension Viewer {
 
     var isFull: Bool { rows.count >= limit || lookups >= ConsoleLimits.scannedRevisions }
 
+    /// Also checks the time, and accepts the mergers and further authors of a revision.
+    func wants(_ row: CommitRow, of entry: AuditEntry?) -> Bool {
+      if let seconds: Int64 = entry?.seconds, seconds < since ?? .min || seconds > until ?? .max {
+        return false
+      }
+      var row: CommitRow = row
+      if let author = query["author"], entry?.involves(author) == true { row.author = author }
+      return wants(row)
+    }
+
     func wants(_ row: CommitRow) -> Bool {
       [("source", row.source), ("author", row.author), ("result", row.result.rawValue)]
         .allSatisfy { query[$0] == nil || query[$0] == $1 }
     }
   }
 
-  /// Answers `commits?source&author&path&result&after&limit`.
+  /// Answers `commits?source&author&path&result&since&until&after&limit`.
   func commits(_ query: Query) async throws -> CommitList {
-    let end: Int64 = try query.number("after").map { min(Int64($0), now + 1) } ?? now + 1
+    let since: Int64? = try query.time("since")?.lowerBound
+    let until: Int64? = try query.time("until")?.upperBound
+    var first: Int64 = 2
+    var end: Int64 = try query.number("after").map { min(Int64($0), now + 1) } ?? now + 1
+    let names: [String] = sources.map(\.name)
+    if let since, let last = try await records.moment(at: since - 1, of: names).last {
+      first = last + 1
+    }
+    if let until, let next = try await records.moment(at: until, of: names).next {
+      end = min(end, next)
+    }
     var search: CommitSearch = CommitSearch(
       query: query,
       limit: min(max(1, try query.number("limit") ?? ConsoleLimits.commits), ConsoleLimits.rows),
-      path: WordSearch(query["path"] ?? ""))
+      path: WordSearch(query["path"] ?? ""), first: first, since: since, until: until)
     if query["result"] == "hand" || ledger.sources.isEmpty && query["result"] == nil {
       try await scanRevisions(before: end, &search)
     } else if query["result"] != "waiting" {
@@ -57,7 +82,9 @@ extension Viewer {
     var list: CommitList = CommitList(
       totals: try await totals(of: search, waiting: waiting, latest: latest),
       sources: try sources.map(\.name).fitting(10_000),
-      authors: try Set(latest.compactMap(\.author) + [query["author"]].compactMap(\.self)).sorted()
+      authors: try Set(
+        (latest.flatMap { [$0.author, $0.mergedBy] } + [query["author"]]).compactMap(\.self)
+      ).sorted()
         .fitting(10_000))
     let fitting: [CommitRow] = try search.rows.fitting()
     list.next = fitting.count < search.rows.count ? fitting.last?.revision : search.next
@@ -81,7 +108,9 @@ extension Viewer {
       .older, than: end, of: search.query["source"], pageSize: search.limit + 1)
     var upcoming: AuditEntry? = try await cursor.next()
     var scanned: Int = 0
-    while let revision = [upcoming?.revision, manual.max()].compactMap(\.self).max() {
+    while let revision = [upcoming?.revision, manual.max()].compactMap(\.self).max(),
+      revision >= search.first
+    {
       guard !search.isFull, scanned < ConsoleLimits.scannedEntries else {
         search.next = revision + 1
         return
@@ -96,7 +125,7 @@ extension Viewer {
       reverts.add(entry)
       manual.formUnion(
         (entry.correction?.keys ?? []).compactMap(\.revision).filter { $0 < revision })
-      guard search.wants(CommitRow(entry)) else { continue }
+      guard search.wants(CommitRow(entry), of: entry) else { continue }
       try await consider(revision, entry: entry, revertedBy: reverts.revert(of: entry), &search)
     }
   }
@@ -104,7 +133,8 @@ extension Viewer {
   /// Searches all revisions, also those without a record.
   private func scanRevisions(before end: Int64, _ search: inout CommitSearch) async throws {
     let revisions: [Int64] = Array(
-      stride(from: end - 1, to: 1, by: -1).prefix(ConsoleLimits.scannedRevisions + 1))
+      stride(from: end - 1, through: search.first, by: -1).prefix(
+        ConsoleLimits.scannedRevisions + 1))
     let recorded: [Int64: AuditEntry] = try await records.entries(at: Set(revisions))
     for (index, revision) in revisions.enumerated() {
       guard search.rows.count < search.limit, index < ConsoleLimits.scannedRevisions else {
@@ -121,7 +151,9 @@ extension Viewer {
   ) async throws {
     let needsKeys: Bool = entry == nil || !search.path.isEmpty
     if needsKeys, entry?.changedKeys.isComplete != true { search.lookups += 1 }
-    guard var row = try await row(at: revision, entry: entry), search.wants(row) else { return }
+    guard var row = try await row(at: revision, entry: entry), search.wants(row, of: entry) else {
+      return
+    }
     row.revertedBy = revertedBy
     let names: [String] = (row.findings ?? []).map(\.file) + [row.folder ?? ""]
     if search.path.isEmpty || names.contains(where: { search.path.matches(Array($0.utf8)) }) {
@@ -138,6 +170,7 @@ extension Viewer {
   private func totals(
     of search: CommitSearch, waiting: [CommitRow], latest: [CommitRow]
   ) async throws -> [String: Int] {
+    guard search.since == nil, search.until == nil else { return [:] }
     let isWhole: Bool = latest.count < ConsoleLimits.nearbyEntries
     var totals: [String: Int] = [:]
     for row in waiting + (isWhole ? latest.filter(search.wants) : []) {

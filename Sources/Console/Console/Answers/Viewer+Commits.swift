@@ -89,23 +89,39 @@ extension Viewer {
     return row
   }
 
-  /// Returns the commit or the user behind a change of a readable key.
-  func cause(of key: KeyBytes, at revision: Int64, entry: AuditEntry?) async throws -> CommitRow {
+  /// Returns the commit or the user behind each version of a readable key.
+  func causes(of versions: [KeyVersion], among entries: [Int64: AuditEntry]) async throws
+    -> [CommitRow]
+  {
+    let origins: [ChangeOrigin] = try await records.origins(
+      of: versions, among: entries.filter { knows($0.value.source) },
+      scanLimit: ConsoleLimits.scannedEntries)
+    var rows: [CommitRow] = []
+    for (version, origin) in zip(versions, origins) {
+      var row: CommitRow = try await cause(
+        of: version.key, at: version.revision, entry: entries[version.revision])
+      if origin.entry != nil { row.narrow(to: origin) }
+      rows.append(row)
+    }
+    return rows
+  }
+
+  private func cause(of key: KeyBytes, at revision: Int64, entry: AuditEntry?) async throws
+    -> CommitRow
+  {
     guard let entry else {
       let source = ledger.source(of: key).flatMap { knows($0.name) ? $0.name : nil }
-      return CommitRow(
+      var row = CommitRow(
         result: .hand, subject: "Manual change at revision \(revision)", revision: revision,
         source: source,
         author: try await reader.author(of: key, at: revision))
+      if let source { row.note = try await records.times(around: revision, of: [source]).text }
+      return row
     }
     guard knows(entry.source) else {
       return CommitRow(result: .unknown, subject: "Revision \(revision)", revision: revision)
     }
-    var row = CommitRow(entry)
-    if let credit = entry.applied?.credits?.first(where: { $0.keys.contains(key.text) }) {
-      row.name(by: credit.facts)
-    }
-    return row
+    return CommitRow(entry)
   }
 
   /// Answers `commits/ID`. A number is a revision if there is one; else an id has seven digits or more.
@@ -139,7 +155,7 @@ extension Viewer {
     let later: [AuditEntry] = try await entries(
       .newer, than: revision, count: ConsoleLimits.nearbyEntries)
     if let entry, knows(entry.source) {
-      row.body = entry.facts?.body
+      try row.addDetails(of: entry)
       row.revertedBy = Reverts(later).revert(of: entry)
     }
     return CommitPage(

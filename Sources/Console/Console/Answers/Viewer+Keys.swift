@@ -97,9 +97,11 @@ extension Viewer {
       }
     }
     let entries = try await records.entries(at: Set(blamed.map(\.item.modRevision)))
-    for (row, item) in blamed {
-      rows[row].commit = try await cause(
-        of: item.key, at: item.modRevision, entry: entries[item.modRevision])
+    let versions: [KeyVersion] = blamed.map {
+      KeyVersion(key: $0.item.key, revision: $0.item.modRevision)
+    }
+    for (blame, cause) in zip(blamed, try await causes(of: versions, among: entries)) {
+      rows[blame.row].commit = cause
     }
     rows = try rows.fitting()
     return KeyList(
@@ -119,11 +121,13 @@ extension Viewer {
     page.type = try await type(of: key, value ?? .absent, at: at)
     let versions: [PastVersion] = try await versions(of: key, at: at, noting: &page)
     let entries: [Int64: AuditEntry] = try await records.entries(at: Set(versions.map(\.revision)))
+    let causes: [CommitRow] = try await causes(
+      of: versions.map { KeyVersion(key: key, revision: $0.revision) }, among: entries)
     for (index, version) in versions.prefix(ConsoleLimits.commits).enumerated() {
       let old = versions.dropFirst(index + 1).first?.content
       page.history.append(
         KeyPage.Version(
-          commit: try await cause(of: key, at: version.revision, entry: entries[version.revision]),
+          commit: causes[index],
           value: ShownValue(version.content),
           old: old.map { ShownValue($0) },
           diff: ValueDiff(from: old, to: version.content, limits: .brief),

@@ -85,7 +85,7 @@ extension Viewer {
     var problem: String?
     if let source: String = row.source, row.source.flatMap(repository) != nil {
       do {
-        let previous: CommitID? = try await records.liveCommit(of: source, before: revision)
+        let previous: CommitID? = try await records.commit(before: revision, of: source)
         return try await difference(.revert(commit, previous: previous), in: source)
       } catch {
         problem = oneLine("\(error)")

@@ -60,7 +60,20 @@ struct Query: Sendable {
     }
   }
 
-  subscript(name: String) -> String? { values[name].flatMap { $0.isEmpty ? nil : $0 } }
+  subscript(name: String) -> String? {
+    get { values[name].flatMap { $0.isEmpty ? nil : $0 } }
+    set { values[name] = newValue }
+  }
+
+  /// Returns the seconds since 1970 that a time or a day covers. The default zone is UTC.
+  func time(_ name: String) throws -> ClosedRange<Int64>? {
+    guard let text: String = self[name] else { return nil }
+    guard let time = TimeInput(text, now: Int64(Date().timeIntervalSince1970), offset: { _ in 0 })
+    else {
+      throw ConsoleError(.malformed, "'\(name)' must be a time, such as \(TimeInput.examples).")
+    }
+    return time.seconds
+  }
 
   func required(_ name: String) throws -> String {
     guard let value = self[name] else {

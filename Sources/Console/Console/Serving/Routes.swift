@@ -130,6 +130,7 @@ final class Routes: Sendable {
       return try .json(opened)
     case (.POST, "sync"):
       return try await .json(viewer(for: request).requestSync(Query(json: request.body)))
+    case (.GET, "commits.csv"): return try await viewer(for: request).export(Query(request.query))
     case (.GET, _): return try await .json(read(path, Query(request.query), viewer(for: request)))
     default: throw ConsoleError(.missing, "Endpoint not found.")
     }

@@ -41,3 +41,6 @@ export const issuerPage = (issuer, page) => `${BASE}oidc/start${queryText({ issu
 
 /** @param {number} after */
 export const events = (after) => new EventSource(`${BASE}events?after=${after}`);
+
+/** @param {Query} filters */
+export const exportPage = (filters) => `${BASE}commits.csv${queryText(filters)}`;

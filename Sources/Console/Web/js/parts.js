@@ -25,10 +25,17 @@ export const sourceLink = (source) => h('a', { href: `#/sources/${encodeURICompo
  */
 export const timeLabel = (c) => (c.result === 'waiting' ? 'committed' : c.result);
 /** @param {Commit} c */
+export const merger = (c) => [
+  c.pullRequest && `, ${c.pullRequest}`,
+  c.mergedBy && [', merged by ', h('bdi', c.mergedBy)],
+];
+/** @param {Commit} c */
 export const byline = (c) => [
   c.commit && [h('code', short(c.commit)), ' '],
   h('bdi', c.author),
-  c.time && [c.author && ', ', `${timeLabel(c)} `, timeAgo(c.time)],
+  merger(c),
+  c.time && [c.author && ', ', `${c.cause ?? timeLabel(c)} `, timeAgo(c.time)],
+  c.note && ` (${c.note})`,
 ];
 /** @param {string} href @param {Child} text */
 export const out = (href, text) =>

@@ -49,7 +49,16 @@ function format(options) {
   const known = new Intl.DateTimeFormat('en-GB', options);
   return (time) => (Number.isNaN(+new Date(time)) ? '' : known.format(new Date(time)));
 }
-export const when = format({ dateStyle: 'medium', timeStyle: 'short' });
+export const when = format({
+  day: 'numeric',
+  month: 'short',
+  year: 'numeric',
+  hour: '2-digit',
+  minute: '2-digit',
+  timeZoneName: 'short',
+});
+/** The name of the reader's time zone. */
+export const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 export const hour = format({ timeStyle: 'short' });
 const dayName = format({ dateStyle: 'full' });
 

@@ -4,7 +4,7 @@ import { get } from '../api.js';
 import { consumers } from '../consumers.js';
 import { difference } from '../diff.js';
 import { copyButton, h, icon, problem } from '../dom.js';
-import { commitLink, commitPage, finding, firstFinding, out, sourceLink, timeLabel } from '../parts.js';
+import { commitLink, commitPage, finding, firstFinding, merger, out, sourceLink, timeLabel } from '../parts.js';
 import { count, number, short, timeAgo, when } from '../words.js';
 
 /** @param {Commit} c @param {Visit['live']} live */
@@ -38,6 +38,12 @@ function times(c) {
   );
 }
 
+/** @param {Commit} c */
+const included = (c) => [
+  h('p.dim', 'Includes ', h('code', short(c.commit)), ' by ', h('bdi', c.author), ': ', h('bdi', c.subject)),
+  c.body && h('p.body', c.body),
+];
+
 /** @type {Page} */
 export async function commit({ part, live }) {
   const { commit: c, older, newer } = await get(`commits/${part}`);
@@ -54,13 +60,15 @@ export async function commit({ part, live }) {
         h('h1', c.subject || '(no subject)'),
         h(
           'p.dim.meta',
-          c.author && h('span', h('bdi', c.author)),
+          c.author && h('span', h('bdi', c.author), merger(c)),
           c.source && h('span', 'in ', sourceLink(c.source)),
           c.commit && h('span', h('code', short(c.commit)), copyButton(c.commit, 'Copy the full commit ID')),
         ),
         times(c),
         c.rollout && h('p.dim', h('bdi', c.rollout)),
+        c.note && h('p.dim', c.note),
         c.body && h('p.body', c.body),
+        c.includes?.map(included),
         c.result === 'refused' &&
           h(
             'p.red',
@@ -78,6 +86,12 @@ export async function commit({ part, live }) {
         c.forge && out(c.forge, 'View on Git provider'),
       ),
     ),
+    c.access &&
+      h(
+        'section',
+        h('h2', 'Changed permissions'),
+        c.access.map((change) => h('p', h('bdi', change))),
+      ),
     await content(c, live).catch(problem),
   ];
 }

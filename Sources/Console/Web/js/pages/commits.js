@@ -1,17 +1,18 @@
 // The line down the page is the store. A commit on it was applied, and one beside it was not.
 
-import { get, queryText } from '../api.js';
-import { h, icon, more } from '../dom.js';
-import { commitLink, commitPage, counts, firstFinding, timeLabel } from '../parts.js';
-import { count, day, hour, number, short, timeAgo } from '../words.js';
+import { exportPage, get, queryText } from '../api.js';
+import { all, h, icon, more } from '../dom.js';
+import { commitLink, commitPage, counts, firstFinding, merger, timeLabel } from '../parts.js';
+import { count, day, hour, number, short, timeAgo, zone } from '../words.js';
 
 /** @param {Commit} c @param {boolean} isNewest true for the newest refusal, whose finding is unfolded */
 function entry(c, isNewest) {
   const isRefused = c.result === 'refused';
   const facts = [
     c.commit && h('code', short(c.commit)),
-    c.author && [h('bdi', c.author), timeAgo(c.committed) && [', committed ', timeAgo(c.committed)]],
+    c.author && [h('bdi', c.author), merger(c), timeAgo(c.committed) && [', committed ', timeAgo(c.committed)]],
     c.source,
+    c.note,
     isRefused && h('span.red', 'refused'),
     c.result === 'waiting' && 'waiting',
     c.revertedBy && ['rolled back by ', commitLink(c.revertedBy)],
@@ -58,6 +59,22 @@ function days(page, wanted, lastDay = '') {
   ];
 }
 
+/**
+ * Returns a field for a time. The address has it in UTC, so that a link means the same to every reader.
+ * @param {string} name @param {string} label @param {Query} wanted
+ */
+function timeField(name, label, wanted) {
+  const time = new Date(wanted[name]);
+  const value = +time ? new Date(+time - time.getTimezoneOffset() * 60000).toISOString().slice(0, 16) : '';
+  return h('label.time', h('span.small.dim', label), h('input', { name, type: 'datetime-local', value }));
+}
+
+/** @param {string} name @param {string} value */
+function filterValue(name, value) {
+  const second = { since: '00', until: '59' }[name];
+  return (second && value ? new Date(`${value}:${second}`).toJSON() : value) || null;
+}
+
 /** @param {CommitList} found @param {Query} wanted */
 function filters(found, wanted) {
   /** @param {string} name @param {string[]} values */
@@ -89,12 +106,26 @@ function filters(found, wanted) {
       h('span.unseen', 'Path'),
       h('input', { name: 'path', type: 'search', placeholder: 'Path, such as production/api', value: wanted.path }),
     ),
+    timeField('since', 'From', wanted),
+    timeField('until', 'To', wanted),
+    h('span.small.dim', `Time zone: ${zone}`),
+    h('a', { href: exportPage(wanted) }, 'Export CSV'),
     Object.keys(wanted).length > 0 && h('a', { href: '#/commits' }, 'Clear'),
   );
-  form.onsubmit = (event) => event.preventDefault();
-  form.onchange = () => {
-    location.hash = `/commits${queryText(Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value) || null])))}`;
+  const apply = () => {
+    const fields = [...new FormData(form)].map(([name, value]) => [name, filterValue(name, String(value))]);
+    location.hash = `/commits${queryText(Object.fromEntries(fields))}`;
   };
+  form.onsubmit = (event) => event.preventDefault();
+  form.onchange = apply;
+  // A time changes with each digit that is typed, so it counts only when it is finished.
+  for (const field of all('.time input', form)) {
+    field.onkeydown = (event) => (event.key === 'Enter' ? apply() : undefined);
+    field.onchange = (event) => {
+      event.stopPropagation();
+      field.onblur = apply;
+    };
+  }
   return form;
 }
 

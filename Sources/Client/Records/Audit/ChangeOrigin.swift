@@ -1,0 +1,99 @@
+package import ConfigModel
+
+/// The person or process behind a revision, or behind the value that it gave one key.
+package struct ChangeOrigin: Sendable {
+  package enum Kind: String, Sendable, Encodable {
+    case commit, correction, refresh, emergency, manual
+    /// A commit's revision wrote the key although Git had not changed it.
+    case rewrite
+
+    /// The name for people.
+    package var label: String {
+      switch self {
+      case .commit: "commit"
+      case .correction: "drift correction"
+      case .refresh: "secret refresh"
+      case .emergency: "emergency restore"
+      case .manual: "manual write"
+      case .rewrite: "drift correction or secret refresh"
+      }
+    }
+  }
+
+  package let kind: Kind
+  /// The entry of the revision; nil for a manual write.
+  package let entry: AuditEntry?
+  /// The commit that wrote the value; nil if there is none, or if it is unknown.
+  package var contribution: Contribution?
+  /// The information that the records lack, for people.
+  package var gap: String?
+
+  /// Creates the origin of a whole revision.
+  package init(of entry: AuditEntry?) {
+    self.entry = entry
+    switch entry?.event {
+    case .applied(let record):
+      kind = .commit
+      contribution = record.contributions.first
+      gap = record.gap
+    case .restored(let record):
+      kind =
+        record.emergency != nil ? .emergency : record.isRefresh == true ? .refresh : .correction
+    case .refused, nil: kind = .manual
+    }
+  }
+
+  init(rewriteAt entry: AuditEntry) {
+    self.entry = entry
+    kind = .rewrite
+  }
+}
+
+/// A commit that changed keys, and its way to the followed branch.
+package struct Contribution: Hashable, Sendable {
+  package let facts: CommitFacts
+  package let merge: MergeRecord
+
+  init(_ facts: CommitFacts, merge: MergeRecord? = nil) {
+    self.facts = facts
+    self.merge = merge ?? MergeRecord(of: facts)
+  }
+}
+
+extension CommitRecord {
+  /// The commits whose changes this one made live. A merge commit counts only if it merged none.
+  package var contributions: [Contribution] {
+    let others: [Contribution] = (credits ?? []).filter { $0.facts.commit != facts.commit }
+      .uniqued(by: \.facts.commit).map { Contribution($0.facts, merge: $0.merge) }
+    // Credits without a merge are those of refused commits that came before.
+    let merged = Set((credits ?? []).filter { $0.merge != nil }.map(\.facts.commit))
+    guard facts.parents.count > 1, !merged.isEmpty else { return [Contribution(facts)] + others }
+    return others.filter { merged.contains($0.facts.commit) }
+      + others.filter { !merged.contains($0.facts.commit) }
+  }
+
+  /// The information that a record of an earlier release lacks; nil if it is complete.
+  var gap: String? {
+    guard provenance == nil else { return nil }
+    if facts.parents.count > 1 { return "an earlier release recorded only the merger" }
+    if credits != nil { return "an earlier release recorded authors by file, not by key" }
+    let isFirstSync: Bool = !facts.parents.isEmpty && changes?.added ?? counts.puts == counts.keys
+    return isFirstSync ? "an earlier release recorded only the last commit of the first sync" : nil
+  }
+}
+
+extension AuditEntry {
+  /// Returns true if the name or address of an author, co-author, merger or operator contains a
+  /// string, in any letter case.
+  package func involves(_ person: String) -> Bool {
+    var names: [String] = correction?.emergency.map { [$0.by] } ?? []
+    for contribution in (applied?.contributions ?? []) + (facts.map { [Contribution($0)] } ?? []) {
+      names += [contribution.facts.author, contribution.merge.by].compactMap(\.self).map {
+        "\($0.name) <\($0.email)>"
+      }
+      names += (contribution.facts.body ?? "").lowercased().split(whereSeparator: \.isNewline)
+        .filter { $0.hasPrefix("co-authored-by:") }.map { String($0.drop { $0 != ":" }) }
+    }
+    return names.contains { $0.lowercased().contains(person.lowercased()) }
+  }
+}

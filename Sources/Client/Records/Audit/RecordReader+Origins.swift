@@ -1,0 +1,128 @@
+import ConfigModel
+import StoreModel
+
+/// The value that a revision gave a key.
+package struct KeyVersion: Hashable, Sendable {
+  package let key: [UInt8]
+  package let revision: Int64
+
+  package init(key: [UInt8], revision: Int64) {
+    self.key = key
+    self.revision = revision
+  }
+}
+
+/// The origins of the keys that one revision wrote.
+private struct OriginIndex {
+  static let unknownAuthor: String = "the author could not be traced; use 'git blame'"
+
+  private var listed: [[UInt8]: ChangeOrigin] = [:]
+  private var rest: ChangeOrigin
+
+  init(of entry: AuditEntry?) {
+    let whole = ChangeOrigin(of: entry)
+    rest = whole
+    guard let entry, let record: CommitRecord = entry.applied else { return }
+    func origin(_ contribution: Contribution?) -> ChangeOrigin {
+      var origin: ChangeOrigin = whole
+      origin.contribution = contribution
+      if contribution == nil { origin.gap = Self.unknownAuthor }
+      return origin
+    }
+    switch record.provenance?.rest {
+    case nil: rest = origin(Contribution(record.facts))
+    case .unchanged: rest = ChangeOrigin(rewriteAt: entry)
+    case .unknown, .credited: rest = origin(nil)
+    }
+    for credit in record.credits ?? [] {
+      let credited: ChangeOrigin = origin(Contribution(credit.facts, merge: credit.merge))
+      if credit.keys.isEmpty { rest = credited }
+      for key in credit.keys { listed[Array(key.utf8)] = credited }
+    }
+    for key in record.provenance?.unknown ?? [] { listed[Array(key.utf8)] = origin(nil) }
+    for key in record.provenance?.unchanged ?? [] {
+      listed[Array(key.utf8)] = ChangeOrigin(rewriteAt: entry)
+    }
+  }
+
+  subscript(key: [UInt8]) -> ChangeOrigin { listed[key] ?? rest }
+}
+
+extension RecordReader {
+  /// Returns the origin of each version. A value that was only written again, as by a drift
+  /// correction, gets the commit that first made it live.
+  ///
+  /// - Parameters:
+  ///   - entries: the entries of the versions' revisions.
+  ///   - scanLimit: the number of a source's entries that are searched for such commits.
+  package func origins(
+    of versions: [KeyVersion], among entries: [Int64: AuditEntry], scanLimit: Int = .max
+  ) async throws -> [ChangeOrigin] {
+    let indexes: [Int64: OriginIndex] = entries.mapValues(OriginIndex.init)
+    var origins: [ChangeOrigin] = versions.map {
+      indexes[$0.revision]?[$0.key] ?? ChangeOrigin(of: nil)
+    }
+    // By source and position in `versions`: the key, and the revision by which it had its value.
+    var open: [String: [Int: KeyVersion]] = [:]
+    for (position, origin) in origins.enumerated() where origin.kind != .commit {
+      guard let entry: AuditEntry = origin.entry else { continue }
+      open[entry.source, default: [:]][position] = entry.original(of: versions[position].key)
+    }
+    for (source, wanted) in open {
+      let found: [Int: ChangeOrigin] = try await firstOrigins(
+        of: wanted, in: source, scanLimit: scanLimit)
+      for position in wanted.keys {
+        origins[position].contribution = found[position]?.contribution
+        origins[position].gap = found[position].map(\.gap) ?? OriginIndex.unknownAuthor
+      }
+    }
+    return origins
+  }
+
+  /// Returns the latest entry that made the changes of a merged or skipped commit live; nil if it
+  /// is not among the last `RecordLimits.page`.
+  package func entry(carrying prefix: String) async throws -> AuditEntry? {
+    var cursor: AuditCursor = entries(.older, than: .max, of: nil, pageSize: 8)
+    for _ in 0..<RecordLimits.page {
+      guard let entry: AuditEntry = try await cursor.next() else { break }
+      if entry.applied?.credits?.contains(where: { $0.facts.commit.text.hasPrefix(prefix) }) == true
+      {
+        return entry
+      }
+    }
+    return nil
+  }
+
+  private func firstOrigins(of versions: [Int: KeyVersion], in source: String, scanLimit: Int)
+    async throws -> [Int: ChangeOrigin]
+  {
+    var open: [Int: KeyVersion] = versions
+    var found: [Int: ChangeOrigin] = [:]
+    var cursor: AuditCursor = writes(
+      .older, than: (open.values.map(\.revision).max() ?? 0) + 1, of: source)
+    for _ in 0..<scanLimit {
+      guard !open.isEmpty, let entry: AuditEntry = try await cursor.next() else { break }
+      let changes: ChangedKeys = entry.changedKeys
+      let listed = Set(changes.listed.map(\.key))
+      lazy var index = OriginIndex(of: entry)
+      for (position, version) in open where entry.revision <= version.revision {
+        if listed.contains(version.key) {
+          let origin: ChangeOrigin = index[version.key]
+          if origin.kind == .commit { found[position] = origin }
+          open[position] = origin.kind == .commit ? nil : entry.original(of: version.key)
+        } else if !changes.isComplete, version.key.starts(with: changes.prefix) {
+          // This commit may have changed the key, so an older one could be a bystander.
+          open[position] = nil
+        }
+      }
+    }
+    return found
+  }
+}
+
+extension AuditEntry {
+  /// Returns the revision by which a key had the value that this entry wrote again.
+  fileprivate func original(of key: [UInt8]) -> KeyVersion {
+    KeyVersion(key: key, revision: correction?.emergency?.revision ?? revision - 1)
+  }
+}

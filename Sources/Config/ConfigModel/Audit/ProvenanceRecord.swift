@@ -1,0 +1,18 @@
+/// The part of a commit's record that accounts for the changed keys that no credit lists.
+package struct ProvenanceRecord: Hashable, Sendable, Codable {
+  package enum Kind: String, Sendable, Codable {
+    /// The keys were changed by the commit of the credit that lists no keys.
+    case credited
+    /// The keys were written without a change in Git: to correct drift, or to refresh a secret.
+    case unchanged
+    /// The search for the keys' author failed or reached a limit.
+    case unknown
+  }
+
+  package var unchanged: [String]?
+  package var unknown: [String]?
+  /// The kind of all keys that are listed nowhere; nil if the applied commit changed them.
+  package var rest: Kind?
+
+  package init(rest: Kind? = nil) { self.rest = rest }
+}

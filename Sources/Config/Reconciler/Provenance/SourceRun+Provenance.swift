@@ -1,0 +1,39 @@
+import Compiler
+import ConfigModel
+
+extension SourceRun {
+  /// Finds the commits that wrote the keys of a plan.
+  ///
+  /// - Complexity: nothing is compiled for a commit that directly follows the live one, if the
+  ///   live keys are known.
+  func provenance(
+    of plan: Plan, publishing keys: KeySpace, _ facts: CommitFacts, _ application: Plan.Application
+  )
+    async throws -> Provenance
+  {
+    var found = Provenance()
+    guard !facts.parents.isEmpty else { return found }
+    let written: [ConfigPath] = plan.puts.map(\.path) + plan.deletes
+    // Readers look up unchanged keys in earlier records, which don't explain them in these cases.
+    var previous: KeySpace?
+    if application == .first, actual.hold == nil {
+      previous = if let known = actual.published { known } else { await compileHead()?.keySpace }
+    }
+    if let previous { found.unchanged = written.filter { previous[$0].hasValue(of: keys[$0]) } }
+    let isDirect: Bool = previous != nil && facts.parents == [actual.head]
+    guard !isDirect || !found.unchanged.isEmpty else { return found }
+    let changed: Set<ConfigPath> = Set(written).subtracting(found.unchanged)
+    guard !changed.isEmpty else { return found }
+    var live: ValueProbe.Snapshot?
+    // A force push may have removed the live commit.
+    if let previous, let head = actual.head, let tree = try? await source.tree(of: head) {
+      live = ValueProbe.Snapshot(tree: tree, keys: previous)
+    }
+    let applied = ValueProbe.Snapshot(tree: try await source.tree(of: facts.commit), keys: keys)
+    try await AuthorSearch(
+      source: source.withoutFetching, cache: cache, clock: clock,
+      probe: ValueProbe(applied: applied, previous: live), live: live == nil ? nil : actual.head
+    ).trace(changed, from: facts, into: &found)
+    return found
+  }
+}

@@ -1,0 +1,73 @@
+import ConfigModel
+import ConfigSyncClient
+import Records
+import StoreModel
+
+/// The latest entries of the audit trail that meet some conditions.
+struct FilteredLog: Sendable {
+  struct Filter: Sendable {
+    var prefix: [UInt8]?
+    var source: String?
+    var author: String?
+    var first: Int64 = 1
+    var last: Int64 = .max - 1
+    var includesCorrections: Bool
+
+    fileprivate func admits(_ entry: AuditEntry) -> Bool {
+      let isListed: Bool =
+        entry.applied != nil
+        || entry.correction.map { includesCorrections || $0.emergency != nil } == true
+      return isListed && author.map(entry.involves) ?? true
+    }
+  }
+
+  /// Latest first.
+  private(set) var entries: [AuditEntry] = []
+  /// True if an older entry meets the conditions, too.
+  private(set) var hasMore: Bool = false
+  /// Revisions of commits whose history was compacted, and whose records list only some of their keys.
+  private(set) var undecided: [Int64] = []
+
+  /// Reads the records backward until `limit` entries are found.
+  init(_ filter: Filter, limit: Int, from client: ConfigClient) async throws {
+    let records: RecordReader = client.records()
+    var sources: [String]? = filter.source.map { [$0] }
+    if let prefix: [UInt8] = filter.prefix {
+      // Records name keys, so the user must be allowed to read those keys, too.
+      _ = try await client.range(.prefix(prefix), limit: 1, secrets: .hidden)
+      if sources == nil { sources = try await records.sources(publishing: KeySpan(prefix: prefix)) }
+    }
+    var cursor: AuditCursor = records.entries(
+      .older, than: min(filter.last, .max - 1) + 1, of: sources, pageSize: min(limit, .max - 1) + 1)
+    var isRetained: Bool = true
+    while let entry = try await cursor.next(), entry.revision >= filter.first {
+      guard filter.admits(entry) else { continue }
+      var match: ChangedKeys.Match =
+        filter.prefix.map { entry.changedKeys.match(KeySpan(prefix: $0)) } ?? .yes
+      if match == .unknown, isRetained, let prefix: [UInt8] = filter.prefix {
+        let didChange: Bool? = try await client.didChange(prefix, at: entry.revision)
+        match = didChange.map { $0 ? .yes : .no } ?? .unknown
+        isRetained = didChange != nil
+      }
+      switch match {
+      case .no: break
+      case .unknown: undecided.append(entry.revision)
+      case .yes where entries.count < limit: entries.append(entry)
+      case .yes:
+        hasMore = true
+        return
+      }
+    }
+  }
+}
+
+/// Warns of commits that may have changed `subject`, and whose records don't tell.
+func warnOfUndecided(_ revisions: [Int64], changing subject: String) {
+  guard !revisions.isEmpty else { return }
+  let named: Int = 10
+  let list: String = revisions.prefix(named).map(String.init).joined(separator: ", ")
+  printError(
+    "configsync: \(counted(revisions.count, "more commit")) may have changed \(printableLine(subject)): the history "
+      + "was compacted, and not all changed keys were recorded (revision \(list)\(revisions.count > named ? ", …" : ""))"
+  )
+}

@@ -1,0 +1,45 @@
+import ConfigModel
+import Reconciler
+import Records
+import Synchronization
+
+/// A store in memory that keeps every revision.
+final class VersionedStore: ConfigTarget, RecordStore {
+  private let revisions = Mutex<[[[UInt8]: StoredItem]]>([[:]])
+
+  var revision: Int64 { revisions.withLock { Int64($0.count) } }
+
+  /// Returns the keys without records and marks; revision 0 is the latest.
+  func values(at revision: Int64 = 0) -> [String: String] {
+    items(under: [], at: revision).filter { !ReservedKeys.contains($0.key) }.reduce(into: [:]) {
+      $0[String(decoding: $1.key, as: UTF8.self)] = String(decoding: $1.value, as: UTF8.self)
+    }
+  }
+
+  func items(under prefix: [UInt8], at revision: Int64) -> [StoredItem] {
+    revisions.withLock { $0[(revision == 0 ? $0.count : Int(revision)) - 1] }.values
+      .filter { $0.key.starts(with: prefix) }.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+  }
+
+  func items(under prefix: [UInt8]) -> [StoredItem] { items(under: prefix, at: 0) }
+  func item(_ key: [UInt8]) -> StoredItem? { revisions.withLock { $0.last?[key] } }
+  func access(unlessAt revision: UInt64?) -> StoredAccess? { StoredAccess() }
+  func watch(under prefix: String, _ changed: @escaping @Sendable (Int64, [[UInt8]]) -> Void) {}
+
+  func commit(_ transaction: StoreTransaction) -> CommitOutcome {
+    revisions.withLock { revisions in
+      var items: [[UInt8]: StoredItem] = revisions[revisions.count - 1]
+      guard transaction.fences.allSatisfy({ items[$0.key]?.modRevision ?? 0 == $0.modRevision })
+      else { return .fenced }
+      let next = Int64(revisions.count + 1)
+      for key in transaction.deletes { items[key] = nil }
+      for (key, value) in transaction.puts {
+        items[key] = StoredItem(
+          key: key, value: value, createRevision: items[key]?.createRevision ?? next,
+          modRevision: next)
+      }
+      revisions.append(items)
+      return .applied(revision: next)
+    }
+  }
+}
