@@ -115,8 +115,8 @@ extension ConfigClient {
     default:
       throw CommandFailure(
         .no,
-        "the store has no record of commit '\(name)'. It has not been applied yet, or its changes went "
-          + "live with a later commit: 'configsync log' lists the applied ones")
+        "the store has no record of commit '\(name)'. It has not been applied yet, or its changes "
+          + "may have gone live with a later commit: 'configsync log' lists the applied ones")
     }
   }
 }
