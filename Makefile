@@ -127,8 +127,9 @@ search: setup ## Visit every state of a small cluster, within bounds.
 	.build/release/simulate search --terms 2 --proposals 1 --crashes 0 --changes 1 --messages 1 --disks immediate
 	.build/release/simulate search --terms 3 --proposals 2 --crashes 1 --changes 1 --messages 2 --disks slow --states 2000000
 
-mutants: setup ## Plant known bugs one at a time. The simulator must find each.
+mutants: setup ## Plant known bugs one at a time. The simulator or a model test must find each.
 	@Scripts/mutants.py
+	@Scripts/mutants.py --models
 
 fuzz: setup ## Fuzz each decoder for ten minutes, or for SECONDS_EACH.
 	@SECONDS_EACH=$(or $(SECONDS_EACH),600) Scripts/fuzz.sh
@@ -153,6 +154,10 @@ record-costs: setup ## Compare the bytes that commands read at 1,000 and at 100,
 teamwork: ## Run the models of pull requests, rollbacks and the audit trail with 300 seeds.
 	@Scripts/setup.sh --test
 	MODEL_SEEDS=300 Scripts/with-precompiled.sh swift test --filter 'TeamModelTests|RollbackModelTests|WorkingTreeModelTests'
+
+fleet-model: ## Run the model of rollouts to a changing fleet with 2,000 seeds.
+	@Scripts/setup.sh --test
+	MODEL_SEEDS=2000 Scripts/with-precompiled.sh swift test --filter FleetModelTests
 
 forges: setup build ## Run all pull request scenarios against Gitea.
 	@for script in $$(grep -l '^#!' Tests/CLITests/Forges/*.sh); do \

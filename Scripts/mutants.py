@@ -5,7 +5,10 @@ Builds the simulator once with all bugs, each behind a switch, then runs it with
 
 The list is .build-mutants/found.md.
 
-usage: Scripts/mutants.py [--seeds N] [--only NAME,...]
+With --models, it checks the bugs that name a model test instead. They are planted in the checkout
+for the time of one incremental debug build, so don't edit or commit meanwhile.
+
+usage: Scripts/mutants.py [--seeds N] [--only NAME,...] [--models]
 """
 
 import argparse
@@ -15,6 +18,7 @@ import subprocess
 import sys
 import time
 from dataclasses import dataclass, replace
+from pathlib import Path
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 TREE = os.path.join(ROOT, ".build-mutants", "tree")
@@ -24,6 +28,8 @@ REPORT = os.path.join(ROOT, ".build-mutants", "found.md")
 BUILT = ("Package.swift", "Sources/", "Tests/Simulator/", "Tests/simulate/")
 # Limit for the search for one bug. A seed takes a fraction of a second, so a longer run hangs.
 SECONDS_PER_MUTANT = 900
+# Seeds within which a model test must find a bug.
+MODEL_SEEDS = {"FleetModelTests": 100, "TeamModelTests": 12}
 SWITCH = b"""import Glibc
 
 let activeMutant: Int = getenv("CONFIGSYNC_MUTANT").flatMap { Int(String(cString: $0)) } ?? 0
@@ -50,6 +56,8 @@ class Mutant:
     places: list[tuple[str, str]]
     # Name of another bug at the same place; empty if there is none.
     also: str
+    # Name of the model test that must find the bug; empty if the simulator must.
+    test: str
 
 
 def catalogue() -> list[Mutant]:
@@ -73,7 +81,8 @@ def parsed(block: str) -> Mutant:
     last, _, also = parts[-1].partition("\nalso: ")
     parts = [part.rstrip("\n") for part in [*parts[:-1], last]]
     places = list(zip(parts[::2], parts[1::2], strict=True))
-    return Mutant(title.strip(), fields["why"], fields["file"], places, also.strip())
+    test = fields.get("test", "")
+    return Mutant(title.strip(), fields["why"], fields["file"], places, also.strip(), test)
 
 
 def plant(mutants: list[Mutant]) -> None:
@@ -228,13 +237,63 @@ def write_report(rows: list[tuple[Mutant, int | None, str]], seeds: int) -> None
             report.write(f"| {mutant.name} | {mutant.why} | {shown} | {found} |\n")
 
 
+def build_tests(mutants: list[Mutant]) -> None:
+    """Builds the checkout's tests with all bugs, and restores its sources."""
+    originals = {mutant.file: Path(ROOT, mutant.file).read_text() for mutant in mutants}
+    texts = planted(dict(originals), mutants)
+    try:
+        for path, content in texts.items():
+            Path(ROOT, path).write_bytes(content)
+        command = ["Scripts/with-precompiled.sh", "swift", "build", "--build-tests"]
+        subprocess.run(command, cwd=ROOT, check=True)
+    finally:
+        for path in texts:
+            if path in originals:
+                Path(ROOT, path).write_text(originals[path])
+            else:
+                Path(ROOT, path).unlink(missing_ok=True)
+
+
+def first_issue(test: str, number: int) -> str | None:
+    """Runs a model test with one bug, or with none if `number` is 0, until it records an issue."""
+    binary = os.path.join(ROOT, ".build", "debug", "configsyncPackageTests.xctest")
+    command = [binary, "--testing-library", "swift-testing", "--no-parallel", "--filter", test]
+    switches = {"CONFIGSYNC_MUTANT": str(number), "MODEL_SEEDS": str(MODEL_SEEDS[test])}
+    with subprocess.Popen(
+        command, stderr=subprocess.PIPE, text=True, env={**os.environ, **switches}
+    ) as process:
+        issue = next((line for line in process.stderr or [] if "recorded an issue" in line), None)
+        process.kill()
+    return issue
+
+
+def check_models(mutants: list[Mutant]) -> None:
+    """Checks that each model test passes without a bug, and fails with each of its bugs."""
+    build_tests(mutants)
+    missed = []
+    for number, mutant in enumerate(mutants, 1):
+        issue = first_issue(mutant.test, number)
+        print(f"{mutant.name:30} {(issue or 'NOT FOUND').strip()[:160]}", flush=True)
+        missed += [] if issue else [mutant.name]
+    for test in sorted({mutant.test for mutant in mutants}):
+        if issue := first_issue(test, 0):
+            sys.exit(f"{test} fails without any bug: {issue}")
+    if missed:
+        sys.exit(f"{len(missed)} of {len(mutants)} bugs were not found: {', '.join(missed)}")
+    print(f"all {len(mutants)} bugs were found")
+
+
 def main() -> None:
     """Plants, builds and searches. The exit code is not 0 if a bug was not found."""
     parser = argparse.ArgumentParser(description="Checks that the simulator finds planted bugs.")
     parser.add_argument("--seeds", type=int, default=3000)
     parser.add_argument("--only", default="", help="names of bugs, separated by commas")
+    parser.add_argument("--models", action="store_true", help="check the model tests instead")
     options = parser.parse_args()
-    mutants = catalogue()
+    mutants = [mutant for mutant in catalogue() if bool(mutant.test) == options.models]
+    if options.models:
+        check_models(mutants)
+        return
     plant(mutants)
     start = time.time()
     simulate = build()

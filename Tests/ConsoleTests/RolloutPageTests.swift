@@ -50,7 +50,7 @@ struct RolloutPageTests {
     func versions(of key: KeyBytes, at revision: Int64, limit: Int) -> [StoredItem] { [] }
     func author(of key: KeyBytes, at revision: Int64) -> String? { nil }
     func search(_ words: WordSearch, in span: KeySpan, limit: Int) -> [StoredItem]? { nil }
-    func requestSync(of source: String, _ request: SyncRecord) -> Bool { false }
+    func put(_ request: some Encodable & Sendable, at name: String) -> Bool { false }
   }
 
   private var store: History = History()

@@ -20,7 +20,6 @@ struct RolloutCheckTests {
     of response: OutboundResponse, canaries: [String] = ["a"], baseline: [String] = ["b"]
   ) async throws -> CheckReading {
     let check: PrometheusCheck = PrometheusCheck(
-      server: try #require(PrometheusServer(url: "http://127.0.0.1:1")),
       query: try QueryTemplate(Self.comparison), max: 1)
     return await check.reading(
       for: CheckRequest(name: "errors", folder: "/a/", canaries: canaries, baseline: baseline)
@@ -38,20 +37,25 @@ struct RolloutCheckTests {
     return success("vector", "[\(series.joined(separator: ","))]", more: more)
   }
 
-  @Test func readsTheSettingsOfASource() throws {
+  @Test func readsTheSettingsOfASource() async throws {
     let result = read(
       "selectionTTL: 1m, rollout: {folders: [/a/], steps: [{percent: 1, bake: 1m}], checks: [x]}, "
-        + "checks: {x: {\(Self.server), query: up, max: -0.5, delay: 2m}}")
+        + "checks: {x: {\(Self.server), query: '\(Self.comparison)', max: -0.5, delay: 2m}}")
     let config: RolloutConfig = try #require(result.file).sources[0].rollout
     let options: RolloutOptions = config.options
     #expect(options.selectionTTL == .seconds(60) && options.settings?.checks == ["x"])
     #expect(options.checks["x"]?.delay == .seconds(120))
     #expect(options.checks["x"]?.interval == .seconds(30))
-    #expect(config.checks["x"]?.max == -0.5)
-    let server: PrometheusServer = try #require(config.checks["x"]).server
-    let request: OutboundRequest = server.request("a+b&c", authorization: nil)
+    let server = PrometheusServer(
+      endpoint: try #require(config.checks["x"]).endpoint, parameters: [("dedup", "a b")])
+    let request: OutboundRequest = server.request("a+b&c")
+    let reading: CheckReading? = await options.checks["x"]?.evaluate(
+      CheckRequest(name: "x", folder: "/a/", canaries: [], baseline: []))
+    #expect(reading?.max == -0.5)
     #expect(request.url.absoluteString == "http://127.0.0.1:1/prom/api/v1/query")
-    #expect(String(decoding: request.body ?? Data(), as: UTF8.self).hasPrefix("query=a%2Bb%26c&"))
+    #expect(
+      String(decoding: request.body ?? Data(), as: UTF8.self)
+        == "query=a%2Bb%26c&timeout=10s&dedup=a%20b")
   }
 
   @Test(arguments: [
@@ -66,6 +70,10 @@ struct RolloutCheckTests {
     ("checks: {x: {prometheus: {url: 'http://u:hunter2@h'}, query: up, max: 1}}", "credentials"),
     ("checks: {x: {prometheus: {url: 'http://h', token: hunter2}, query: up, max: 1}}", "secrets"),
     ("checks: {x: {prometheus: {url: 'http://h', user: u}, query: up, max: 1}}", "together"),
+    ("checks: {x: {http: {url: 'http://h', certFile: c}}}", "together"),
+    ("checks: {x: {http: {url: 'http://h', headers: {authorization: hunter2}}}}", "secrets"),
+    ("checks: {x: {http: {url: 'http://h', sigv4: {service: aps}}}}", "requires 'region'"),
+    ("checks: {x: {http: {url: 'http://h'}, query: up}}", "has no"),
   ])
   func reportsAnErrorAtItsLine(fields: String, message: String) {
     let result = read(fields)
@@ -80,15 +88,16 @@ struct RolloutCheckTests {
       "a{f=\"{{folder}}\", g=~'{{ folder }}.*', p=~\"{{canary}}:80\"} # it's {{baseline}}")
     #expect(!template.uses(.baseline))
     #expect(
-      template.expanded(folder: "/a.b'/", canaries: ["x.y", "\"}|\\\n"], baseline: [])
+      template.expanded(
+        folder: "/a.b'/", canaries: ["x.y", "\"}|\\\n"], baseline: .init(names: []))
         == #"a{f="/a.b'/", g=~'/a\\.b\'/.*', p=~"(?:x\\.y|\"\\}\\|\\\\\x0a):80"} # it's {{baseline}}"#
     )
   }
 
-  @Test func aPlaceholderHasAtMostTwentyInstances() async throws {
-    let many: [String] = (10..<50).map { "i\($0)" }
+  @Test func aPlaceholderHasAtMost200Instances() async throws {
+    let many: [String] = (100..<400).map { "i\($0)" }
     let query: String = try #require(await reading(of: vector(["0"]), canaries: many).query)
-    #expect(query.contains("|i29)") && !query.contains("i30"))
+    #expect(query.contains("|i299)") && !query.contains("i300"))
   }
 
   @Test(
@@ -109,6 +118,7 @@ struct RolloutCheckTests {
     let echo: String = #"{"status":"error","error":"bad token hunter2"}"#
     for response in [
       vector(["0"], more: #""warnings":["remote read failed"],"#), success("matrix", "[]"),
+      vector(["0"], more: #""isPartial":true,"#),
       success("vector", #"[{"value":[1,"0"]},{"histogram":[1,{}]}]"#),
       OutboundResponse(status: 200, body: Data("<html>".utf8)),
       OutboundResponse(status: 302, body: vector(["0"]).body),
@@ -122,8 +132,46 @@ struct RolloutCheckTests {
     #expect(try await reading(of: hinted).result == .ok)
   }
 
+  @Test func measuresTheAddedCanariesAloneAndEachOnce() async throws {
+    let check = PrometheusCheck(query: try QueryTemplate(#"avg(e{p=~"{{canary}}"})"#), max: 1)
+    var request = CheckRequest(name: "e", folder: "/a/", canaries: ["new", "old"], baseline: [])
+    request.added = ["new"]
+    let diluted: CheckReading = await check.reading(for: request) { $0.contains("old") ? [1] : [2] }
+    #expect(diluted.result == .exceeded)
+    let silent: CheckReading = await check.reading(for: request) { query in
+      try PrometheusServer.values(in: vector(query.contains("new") ? ["0"] : []), hiding: [])
+    }
+    #expect(silent.result == .unknown && silent.reason?.hasSuffix("for canary old") == true)
+  }
+
+  @Test func withoutOtherInstancesTheBaselineIsTheTimeBeforeTheRollout() async throws {
+    let check = PrometheusCheck(
+      query: try QueryTemplate(#"rate(e{p=~"{{baseline}}"}[1m])"#), max: 1)
+    var request = CheckRequest(name: "e", folder: "/a/", canaries: ["a"], baseline: [])
+    request.startedAt = "1970-01-01T00:00:10Z"
+    let reading: CheckReading = await check.reading(for: request, now: 70) { _ in [0] }
+    #expect(reading.query == #"rate(e{p=~"(?:a)"}[1m] offset 61s)"#)
+  }
+
+  @Test(
+    arguments: [
+      (200, #"{"healthy":true}"#, nil, .ok), (200, #"{"healthy":false}"#, nil, .exceeded),
+      (200, #"{"value":2}"#, 1, .exceeded), (200, #"{"value":1}"#, 1, .ok),
+      (200, #"{"healthy":true}"#, 1, .unknown), (200, "<html>", nil, .unknown),
+      (503, #"{"healthy":true}"#, nil, .unknown),
+    ] as [(Int, String, Double?, CheckReading.Result)])
+  func anHTTPCheckNeedsAVerdict(
+    status: Int, body: String, max: Double?, result: CheckReading.Result
+  ) throws {
+    let check = HTTPCheck(
+      endpoint: try #require(CheckEndpoint(url: "http://127.0.0.1:1")), max: max)
+    var reading = CheckReading(name: "e", folder: "/a/", result: .unknown)
+    check.read(OutboundResponse(status: status, body: Data(body.utf8)), into: &reading)
+    #expect(reading.result == result)
+  }
+
   @Test func aComparisonNeedsBothSides() async throws {
-    #expect(try await reading(of: vector(["0"]), baseline: []).result == .skipped)
+    #expect(try await reading(of: vector(["0"]), baseline: []).result == .unknown)
     #expect(try await reading(of: vector(["0"]), baseline: ["a"]).result == .unknown)
     #expect(try await reading(of: vector(["0"]), canaries: [], baseline: []).result == .unknown)
   }

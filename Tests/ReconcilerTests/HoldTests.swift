@@ -68,7 +68,7 @@ struct HoldTests {
     try await gate.run()
     let fix: CommitID = gate.commit(files: ["production/api.yaml": "v: 1\nw: 1"])
     try await gate.fail(failed)
-    #expect(try await gate.decide(.skip, fix, withEarlier: true).answer == .refused)
+    #expect(try await gate.decide(.skip, fix).answer == .refused)
     #expect(try await gate.decide(.retry, fix).answer == .done)
     gate.restart()
     try await gate.run()
@@ -80,7 +80,9 @@ struct HoldTests {
 
   @Test func aSkipIsRecordedAndTakesEarlierCommitsOnlyOnRequest() async throws {
     let gate: GateFixture = try await GateFixture()
-    let commits: [CommitID] = (1...3).map { gate.commit(["api": $0]) }
+    let commits: [CommitID] = ["v: 1", "v: 1\nw: 2", "v: 3"].map {
+      gate.commit(files: ["production/api.yaml": $0])
+    }
     try await gate.run()
     #expect(try await gate.decide(.skip, commits[1]).refusal?.contains("--with-earlier") == true)
     #expect(gate.live == "0 0 0")

@@ -26,6 +26,8 @@ struct MonitoredFleet {
   var dead: Set<Int64> = []
   /// The result of each check; nil if it never responds.
   var result: CheckReading.Result? = .ok
+  /// Instances that make a check exceed its maximum if it measures them.
+  var failing: Set<String> = []
   private(set) var requests: [CheckRequest] = []
   private(set) var hasWokenLoop: Bool = false
 
@@ -179,13 +181,13 @@ struct MonitoredFleet {
   func skip(seconds: Int) { time.uptime.withLock { $0 += .seconds(seconds) } }
 
   /// Lets the monitor and the instances react to each other while no time passes.
-  mutating func settle() async throws {
-    for _ in 0..<5 {
+  mutating func settle(rounds: Int = 5) async throws {
+    for _ in 0..<rounds {
       let poll: RolloutMonitor.Poll = await monitor.poll()
       hasWokenLoop = hasWokenLoop || poll.wakesLoop
       for query in poll.checks {
         requests.append(query.request)
-        if let result {
+        if let result = failing.isDisjoint(with: query.request.canaries) ? result : .exceeded {
           monitor.take(CheckReading(name: "", folder: "", result: result), for: query)
         }
       }

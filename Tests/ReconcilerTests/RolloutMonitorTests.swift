@@ -34,8 +34,13 @@ private let web: String = "/production/web/"
 
   @Test(arguments: [(1.0, 10, 1), (1, 101, 2), (7, 100, 7), (0.1, 1000, 1), (99.9, 10, 10)])
   func roundsSharesUp(percent: Double, count: UInt64, selected: UInt64) {
-    let draws: [Draw] = (1...count).reversed().map(Draw.init)
-    #expect(CanaryCensus.threshold(for: percent, of: draws, previous: nil) == Draw(selected))
+    let instances: [CanaryCensus.Instance] = (1...count).reversed().map {
+      CanaryCensus.Instance(
+        lease: Int64($0), record: ConsumerRecord(instance: "", prefix: "/"), folders: [],
+        profile: CanaryProfile(name: "", draw: Draw($0), labels: [:], leaseSeconds: 1))
+    }
+    let choice = CanaryChoice(for: Fleet.step(percent), among: instances, after: nil)
+    #expect(choice.entry.threshold == Draw(selected))
   }
 
   @Test func theOldRecordOfARestartedInstanceWidensNoStep() async throws {
@@ -51,20 +56,20 @@ private let web: String = "/production/web/"
   @Test func narrowsAStepAfterTheFleetHasGrown() async throws {
     var fleet: Fleet = try Fleet(count: 0)
     try fleet.start(10)
-    try await fleet.settle()
+    try await fleet.run(seconds: 1)
     try fleet.start(9)
     try await fleet.settle()
     #expect(try fleet.canaries == [9, 10])
     for lease in Int64(1)...8 { try fleet.start(lease) }
     try await fleet.settle()
-    #expect(try fleet.canaries == [1])
+    #expect(try fleet.canaries == [10], "the longest-running canary stays")
   }
 
   @Test func skipsAStepWithoutCanariesButNotItsApproval() async throws {
     var fleet: Fleet = try Fleet(steps: [
       Fleet.step(100, under: "/staging/", approval: true),
       Fleet.step(100, labels: ["zone": "a"], approval: true), Fleet.step(1),
-    ])
+    ]) { $0.withoutConsumers = .pass }
     try fleet.start(20, following: [web], labels: ["zone": "a"])
     try await fleet.run(seconds: 1)
     #expect(try (fleet.record.phase, fleet.record.step) == (.approval, 2))
@@ -176,10 +181,10 @@ private let web: String = "/production/web/"
     #expect(try fleet.record.phase == .baking)
     try await fleet.run(seconds: 1)
     #expect(try fleet.record.phase == .passed)
-    #expect(
-      fleet.requests == [
-        CheckRequest(name: "errors", folder: Fleet.api, canaries: ["i1"], baseline: ["i2", "i3"])
-      ])
+    var request = CheckRequest(
+      name: "errors", folder: Fleet.api, canaries: ["i1"], baseline: ["i2", "i3"])
+    request.added = ["i1"]
+    #expect(fleet.requests == [request])
   }
 
   @Test func theBaselineHasOlderInstancesAndThoseThatShareAName() async throws {

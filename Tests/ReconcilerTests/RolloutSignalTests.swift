@@ -32,11 +32,11 @@ private let web: String = "/production/web/"
     #expect(try fleet.keys(under: ReservedKeys.consumers()).count == 9)
   }
 
-  @Test func aReplacementMustRunForALease() async throws {
+  @Test func aReplacementMustRunForTheWholeBake() async throws {
     var fleet: Fleet = try Fleet(steps: [Fleet.step(1)])
     try await fleet.run(seconds: 9)
     fleet.exit(1)
-    try await fleet.run(seconds: Fleet.leaseSeconds - 1)
+    try await fleet.run(seconds: 9)
     #expect(try fleet.canaries == [2])
     #expect(try fleet.record.phase == .baking)
     try await fleet.run(seconds: 1)
@@ -62,10 +62,11 @@ private let web: String = "/production/web/"
       try await fleet.run(seconds: Fleet.leaseSeconds)
       for lease: Int64 in first..<first + 3 {
         fleet.exit(lease)
+        try fleet.start(lease + 100)
         try await fleet.run(seconds: 1)
       }
     }
-    try await fleet.run(seconds: 10)
+    try await fleet.run(seconds: 30)
     #expect(try fleet.record.phase == .passed)
   }
 
@@ -83,7 +84,7 @@ private let web: String = "/production/web/"
     fleet.exit(1)
     try await fleet.run(seconds: 2)
     fleet.dead = [2]
-    try await fleet.run(seconds: 20)
+    try await fleet.run(seconds: 40)
     #expect(try fleet.record.phase == .stalled)
   }
 

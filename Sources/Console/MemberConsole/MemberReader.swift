@@ -79,8 +79,8 @@ struct MemberReader: StoreReader {
     try view.search(words, in: span.range, limit: limit).map(\.shown)
   }
 
-  func requestSync(of source: String, _ request: SyncRecord) async throws -> Bool {
-    let key: Key = Key(Array(ReservedKeys.ring(of: source).utf8))
+  func put(_ request: some Encodable & Sendable, at name: String) async throws -> Bool {
+    let key: Key = Key(Array(name.utf8))
     return try await logins?.put(key, ReservedKeys.encode(request), for: view.caller) ?? false
   }
 

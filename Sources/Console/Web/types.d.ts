@@ -42,6 +42,7 @@ type Commit = {
   note?: string;
   includes?: Commit[];
   access?: string[];
+  decisions?: { kind: string; by: string; time: string; reason?: string; step?: number }[];
   counts?: Counts;
   folder?: string;
   revertedBy?: string;
@@ -104,6 +105,7 @@ type KeyPage = {
   value: Value;
   live: Value;
   type?: string;
+  canaries?: string[];
   history: Version[];
   note?: string;
   next?: number;
@@ -177,9 +179,11 @@ type Rollout = {
   };
   step: number;
   healthySeconds: number;
+  elapsedSeconds?: number;
   bakeSeconds: number;
   skip?: { by: string; reason?: string };
-  prefixes: ({ prefix: string } & Record<
+  prefixes: ({
+ prefix: string; canaries?: { instance: string; since: number }[]; provenBy?: string; exits?: number; otherExits?: number } & Record<
     'instances' | 'unsupported' | 'selected' | 'accepted' | 'rejected' | 'lost',
     number
   >)[];

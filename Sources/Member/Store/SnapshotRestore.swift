@@ -72,6 +72,13 @@ extension KeyValueStore {
             DELETE FROM alarms; DELETE FROM integrity;
             UPDATE leases SET remaining = ttl, grantedAt = 0;
             """)
+        // The leased keys under this prefix select canaries, for a rollout that may have been aborted
+        // since. An empty one selects none.
+        try db.execute(
+          sql: """
+            UPDATE history SET value = x'' WHERE lease != 0 AND version > 0
+              AND key >= CAST('.candidate:' AS BLOB) AND key < CAST('.candidate;' AS BLOB)
+            """)
         try db.execute(
           sql: "UPDATE state SET cluster = ?, appliedIndex = ?, appliedTerm = ?",
           arguments: [

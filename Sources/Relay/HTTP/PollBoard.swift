@@ -157,10 +157,12 @@ final class PollBoard: Sendable {
       // A restart with the candidate is a crash. The marker stays, and the instance starts again on the live keys.
       reports.remove(known.reporter, after: known.instance.canary.given == nil ? .exit : .crash)
     }
-    // As for the library, the process id in HOST:PID does not count for the draw.
+    // As in the library, the processes in HOST:PID share a name and have adjacent draws.
+    let process: Int? = name.instance.firstMatch(of: /:([0-9]+)$/).flatMap { Int($0.1) }
     let profile: CanaryProfile = CanaryProfile(
       name: name.instance.replacing(/:[0-9]+$/, with: ""), labels: labels,
-      leaseSeconds: Int(relay.settings.recordLifetime.components.seconds))
+      leaseSeconds: Int(relay.settings.recordLifetime.components.seconds)
+    ).distinguished(byProcess: process ?? 0)
     return Tracked(
       instance: PollingInstance(name: name.instance, prefix: request.folder, profile: profile),
       reporter: ReportTable.Reporter(user: name.user, id: Int64.random(in: 1 ... .max)), request: id

@@ -33,6 +33,8 @@ struct ShowCommand: AsyncParsableCommand {
     var isComplete: Bool
     /// The recorded errors of a refused commit; otherwise nil.
     var findings: [RefusalRecord.Finding]?
+    /// The failures of the commit's rollouts and the decisions about them, oldest first.
+    var decisions: [RolloutEvent]
   }
 
   static let configuration = CommandConfiguration(
@@ -70,6 +72,7 @@ struct ShowCommand: AsyncParsableCommand {
         for line in shown.change.bodyLines + shown.change.includedLines() { print(line) }
         if let rollout = shown.change.rollout { print("    \(printableLine(rollout.summary))") }
       }
+      for event in shown.decisions { print(printableLine("    \(event.time)  \(event.summary)")) }
       for finding in shown.findings ?? [] {
         print(
           printableLine(
@@ -136,7 +139,8 @@ struct ShowCommand: AsyncParsableCommand {
       keys: zip(found.changes, origins).map(Self.change),
       event: commit == nil ? written.compactMap(RecordedEvent.init).first : nil,
       access: written.compactMap(\.accessChanges).first ?? [], isCompacted: found.isCompacted,
-      isComplete: found.isComplete, findings: entry?.refusal?.findings)
+      isComplete: found.isComplete, findings: entry?.refusal?.findings,
+      decisions: try await records.rolloutEvents(of: entry))
     return (shown, found)
   }
 

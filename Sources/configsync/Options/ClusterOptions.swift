@@ -123,9 +123,17 @@ struct ClusterOptions: ParsableArguments {
 
   /// Name of the operator for records: the user of the cluster, by name or by certificate, or else of
   /// this machine.
-  var operatorName: String {
+  var operatorName: String { signedInName ?? NSUserName() }
+
+  /// Returns the name for the audit trail. `--by` can't hide the user who has signed in.
+  func operatorName(given name: String?) -> String {
+    guard let name, !name.isEmpty, name != operatorName else { return operatorName }
+    return signedInName.map { "\(name) (signed in as \($0))" } ?? name
+  }
+
+  private var signedInName: String? {
     let user = user.prefix { $0 != ":" }
-    return user.isEmpty ? storedLogin?.user ?? certifiedName ?? NSUserName() : String(user)
+    return user.isEmpty ? storedLogin?.user ?? certifiedName : String(user)
   }
 
   /// The user that `--cert` names; nil without one.

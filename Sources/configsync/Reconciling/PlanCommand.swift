@@ -187,6 +187,7 @@ struct PlanCommand: AsyncParsableCommand {
     for key in plan.leftDrifted { print("drifted (not corrected)  \(printableLine(key))") }
     if let waiting = plan.waiting { print("on hold: \(printableLine(waiting))") }
     for rollout in plan.rollouts ?? [] { PrintedRollout(rollout).printText() }
+    if let keys = plan.unstaged { print("not staged: \(printableLine(Rollback.list(keys)))") }
     table(plan).printText(color.style())
   }
 
@@ -207,6 +208,9 @@ struct PlanCommand: AsyncParsableCommand {
       print()
     }
     for rollout in plan.rollouts ?? [] { PrintedRollout(rollout).printMarkdown() }
+    if let keys = plan.unstaged {
+      print("Not staged: \(ChangeTable.code(printableLine(Rollback.list(keys))))\n")
+    }
     table(plan, places: places).printMarkdown()
   }
 }
@@ -299,6 +303,7 @@ private struct PrintedPlan: Encodable {
   var resealed: [String]?
   var secretProblem: String?
   var rollouts: [PrintedRollout]?
+  var unstaged: [String]?
 
   init(_ plan: ReconcilePlan) {
     source = plan.source
@@ -324,6 +329,7 @@ private struct PrintedPlan: Encodable {
     drifted = plan.drifted
     leftDrifted = plan.leftDrifted
     waiting = plan.waiting
+    unstaged = plan.unstaged
     rollouts = plan.rollouts?.map(PrintedRollout.init)
     (resealed, secretProblem) = (plan.resealed, plan.secretProblem)
   }

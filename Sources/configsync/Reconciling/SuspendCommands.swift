@@ -60,8 +60,7 @@ struct OperatorOptions: ParsableArguments {
   }
 
   func name(_ cluster: ClusterOptions) -> String {
-    if let by, !by.isEmpty { return by }
-    return cluster.operatorName
+    cluster.operatorName(given: by)
   }
 }
 

@@ -1,5 +1,6 @@
 import Compiler
 import ConfigModel
+import ConfigSyncClient
 import Daemon
 import GitSource
 import Records
@@ -17,7 +18,7 @@ extension RollbackCommand {
   /// Prints the commit, the keys that it changes, and last whether it is live.
   func report(
     _ outcome: Outcome, of source: RollbackSource, in repository: GitRepository, cache: CompileCache
-  ) throws {
+  ) async throws {
     let commit: CommitID = outcome.commit
     let isNew: Bool = !outcome.rollback.changesNothing
     print(
@@ -56,10 +57,29 @@ extension RollbackCommand {
           + "rollout. To apply it now, run '\(command(for: outcome.target)) --with-waiting', which "
           + "also reverts all commits that are not live yet")
     } else {
+      let progress = RollbackProgress(of: commit, at: outcome.location, source: source.status)
+      let isStaged: Bool =
+        source.status?.registration?.hasOwnRollout == true
+        || live.flatMap(readSettings)?.rollout != nil
       print(
         printableLine(
-          RollbackProgress(of: commit, at: outcome.location, source: source.status).summary))
+          isStaged
+            ? progress.summary(atGate: await fate(of: outcome, in: source)) : progress.summary))
     }
+  }
+
+  /// Asks the reconciler whether the rollback needs a bake, which only it can decide.
+  private func fate(of outcome: Outcome, in source: RollbackSource) async -> CommitFate {
+    guard case .published = outcome.location, let status = source.status, status.reconciler != nil
+    else { return .pending }
+    let commit: CommitID = outcome.commit
+    // The rollback is on the branch, whether or not this user may ask.
+    let fate: CommitFate? = try? await cluster.withClient { client in
+      _ = try await client.sync(
+        status.name, by: cluster.operatorName, timeout: TimeSpan(.seconds(20)))
+      return try await client.records().fate(ofCommit: commit.text, in: status.name)
+    }
+    return fate ?? .pending
   }
 
   /// Returns a command line that repeats this rollback, even after the branch has moved.

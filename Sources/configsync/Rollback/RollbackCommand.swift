@@ -191,7 +191,7 @@ struct RollbackCommand: AsyncParsableCommand {
         try repository.advance(to: outcome.commit)
       }
     }
-    try report(outcome, of: source, in: repository, cache: cache)
+    try await report(outcome, of: source, in: repository, cache: cache)
   }
 
   private func location(

@@ -12,7 +12,9 @@ struct PrintedRollout: Encodable {
     commits = planned.commits.map(\.commit)
     folders = Set(planned.commits.flatMap(\.folders)).sorted()
     steps = planned.settings.steps
-    checks = planned.settings.checks
+    checks =
+      planned.settings.overrides == nil
+      ? planned.settings.checks : Set(folders.flatMap(planned.settings.checks(for:))).sorted()
   }
 
   func printText() {

@@ -20,7 +20,7 @@ struct RolloutChangeOptions: ParsableArguments {
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
-  var operatorName: String { by.flatMap { $0.isEmpty ? nil : $0 } ?? cluster.operatorName }
+  var operatorName: String { cluster.operatorName(given: by) }
 
   func validate() throws { try OperatorOptions.validate(source: source, reason: reason, by: by) }
 
@@ -52,7 +52,7 @@ extension RolloutCommand {
 
     @Argument(help: "A commit ID, or any name that resolves to one in the repository.")
     var commit: String
-    @Flag(help: "Apply the commit now, without its remaining steps. Requires --reason.")
+    @Flag(help: "Apply the commit now, even if its rollout has failed. Requires --reason.")
     var skip: Bool = false
     @Flag(help: "With --skip, also apply earlier commits that have not passed their rollout.")
     var withEarlier: Bool = false

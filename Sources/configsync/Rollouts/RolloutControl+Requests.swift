@@ -69,7 +69,7 @@ extension RolloutControl {
     guard let item, let found: RolloutDecision = try? ReservedKeys.decode(from: item.value),
       found.answer == nil
     else { return nil }
-    guard found.action == .approve else { return found }
+    guard found.action.isForMonitor else { return found }
     let record: RolloutRecord? = try await client.records().rollouts(of: source).current?.record
     return record?.attempt == found.attempt && record?.phase != .failed ? found : nil
   }

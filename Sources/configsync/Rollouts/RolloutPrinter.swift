@@ -15,7 +15,7 @@ struct RolloutPrinter {
     print(rollout.isUnhealthy ? style.red(headline) : headline)
     print(
       "started \(printableLine(ago(record.startedAt))); the live commit was \(record.base.short)")
-    for table in [commits, steps, prefixes, checks] where table.count > 1 {
+    for table in [commits, steps, prefixes, evidence, checks] where table.count > 1 {
       print()
       printTable(table.map { $0.map(printableLine) })
     }
@@ -80,6 +80,22 @@ struct RolloutPrinter {
       }
   }
 
+  private var evidence: [[String]] {
+    [["PREFIX", "WHOLE BAKE", "EXITS (OTHERS)", "CANARIES OF THIS STEP"]]
+      + record.prefixes.compactMap { found in
+        found.canaries.map { canaries in
+          let names: [String] = canaries.map {
+            "\($0.instance) (\(timeText((record.elapsedSeconds ?? 0) - $0.since)))"
+          }
+          return [
+            found.prefix, found.provenBy ?? "not yet",
+            "\(found.exits ?? 0) (\(found.otherExits ?? 0))",
+            names.isEmpty ? "-" : names.joined(separator: ", "),
+          ]
+        }
+      }
+  }
+
   private var checks: [[String]] {
     [["CHECK", "PREFIX", "VALUE", "MAX", "RESULT"]]
       + record.checks.map { check in
@@ -102,6 +118,7 @@ extension RolloutSettings.Step {
     let share: String = Int(exactly: percent).map { String($0) } ?? "\(percent)"
     let pairs: [String] = labels.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
     return "\(share)% of instances" + (under.map { " under \($0)" } ?? "")
+      + (except.map { " except \($0.joined(separator: ", "))" } ?? "")
       + (pairs.isEmpty ? "" : " with " + pairs.joined(separator: ","))
       + ", bake \(timeText(bakeSeconds))" + (approval ? ", then approval" : "")
   }

@@ -9,8 +9,9 @@ extension SchemaNode {
   ]
 
   private static let check: SchemaNode = .map(
-    "", required: ["prometheus", "query", "max"],
+    "Either 'http', or 'prometheus' with 'query' and 'max'.",
     [
+      ("http", endpoint("A service that judges the canaries.", url: "The URL to post to.")),
       ("prometheus", prometheus),
       ("query", .string("PromQL. Its strings can use {{canary}}, {{baseline}} and {{folder}}.")),
       ("max", .typed("The highest healthy result.", ["number"])),
@@ -18,14 +19,36 @@ extension SchemaNode {
       ("interval", .duration("The time between queries.")),
     ])
 
-  private static let prometheus: SchemaNode = .map(
-    "The server to query.", required: ["url"],
+  private static let prometheus: SchemaNode = endpoint(
+    "The server to query.", url: "The URL, without /api/v1/query.",
+    extra: [("parameters", .dictionary("Extra parameters of each query.", of: scalar))])
+
+  private static let scalar: SchemaNode = .typed("", ["string", "number", "boolean"])
+
+  private static let signature: SchemaNode = .map(
+    "Signs requests with AWS Signature Version 4.", required: ["region"],
     [
-      ("url", .string("The URL, without /api/v1/query.", pattern: "^https?://[^@?#]+$")),
+      ("region", .string("The AWS region.")),
+      ("service", .string("The signing name of the service. The default is aps.")),
+      ("profile", .string("A profile in the shared credentials file.")),
+    ])
+
+  private static func endpoint(
+    _ description: String, url: String, extra: [(String, SchemaNode)] = []
+  ) -> SchemaNode {
+    let fields: [(String, SchemaNode)] = [
+      ("url", .string(url, pattern: "^https?://[^@?#]+$")),
       ("tokenFile", .string("A file with a bearer token.")),
       ("user", .string("The user for basic authentication.")),
       ("passwordFile", .string("A file with that user's password.")),
       ("caFile", .string("A PEM file with the CAs that verify the server.")),
+      ("certFile", .string("A PEM file with a client certificate.")),
+      ("keyFile", .string("A PEM file with that certificate's key.")),
       ("tenant", .string("The value of the X-Scope-OrgID header.")),
-    ])
+      ("headers", .dictionary("Extra headers.", of: scalar)),
+      ("headerFiles", .dictionary("Headers whose values are read from files.", of: .string(""))),
+      ("sigv4", signature),
+    ]
+    return .map(description, required: ["url"], fields + extra)
+  }
 }

@@ -79,6 +79,7 @@ public struct ConsumerSettings: Sendable {
     guard let instance, followsChanges else { return nil }
     let name: String = instance == Self.hostAndProcess ? Self.host : instance
     return CanaryProfile(name: name, labels: labels, leaseSeconds: Int(leaseSeconds))
+      .distinguished(byProcess: name == instance ? 0 : Int(getpid()))
   }
 
   private static var hostAndProcess: String { "\(host):\(getpid())" }

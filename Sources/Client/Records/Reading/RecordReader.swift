@@ -7,7 +7,7 @@ import StoreModel
 /// requests do not share a snapshot: a later one may see a later revision.
 package struct RecordReader: Sendable {
   let store: any RecordStore
-  private let reportCorrupt: @Sendable (_ key: String) -> Void
+  let reportCorrupt: @Sendable (_ key: String) -> Void
 
   /// - Parameter reportCorrupt: receives the key of each record that can't be decoded and is skipped.
   package init(

@@ -118,7 +118,8 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
       message: "\(subject) failed" + (record.failure.map { " (\($0.label))" } ?? ""),
       detail: reason.map { oneLine($0) },
       fix: "push a commit that reverts or fixes it; after a false alarm, run 'configsync "
-        + "rollout retry --source \(source) --reason TEXT'")
+        + "rollout retry --source \(source) --reason TEXT'. To apply it anyway, use 'rollout promote \(commit) --skip'"
+    )
   }
 
   /// Returns the number of instances that have been selected for a commit, or with nil for the batch.

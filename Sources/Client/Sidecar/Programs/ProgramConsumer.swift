@@ -13,6 +13,9 @@ package actor ProgramConsumer {
   private var state: ReloadState
   /// True if the keys that were offered last are a candidate.
   private var isTryingCandidate: Bool = false
+  /// Nil unless the program is running with a candidate that it has accepted.
+  private var watch: ReadinessWatch?
+  private var offers: Int = 0
   private var namesWarnedOf: [String] = []
 
   private init(_ settings: ProgramSettings, following keys: ConsumerSettings, client: ConfigClient)
@@ -92,6 +95,10 @@ package actor ProgramConsumer {
         await self.gate?.run()
         return nil
       }
+      group.addTask {
+        await self.watchReadiness(consumer)
+        return nil
+      }
       for try await case let status? in group {
         exited(status)
         return status
@@ -116,6 +123,22 @@ package actor ProgramConsumer {
     if settings.followsChanges { await consumer.follow(client) }
   }
 
+  /// Repeats the readiness check while the program has a candidate, until the task is cancelled.
+  private func watchReadiness(_ consumer: Consumer) async {
+    while settings.readiness.check != nil,
+      (try? await Task.sleep(for: ReadinessWatch.interval)) != nil
+    {
+      guard let started: ReadinessWatch = watch else { continue }
+      let start: ContinuousClock.Instant = .now
+      // The only error is a cancellation, which ends the loop.
+      let problem: String? = try? await settings.readiness.wait(.one, variables: started.variables)
+      // A program that is shutting down is expected to become unready.
+      guard await !supervisor.hasHadStopSignal, watch?.serial == started.serial else { continue }
+      watch?.note(isReady: problem == nil, after: .now - start)
+      if watch?.hasFailed == true { consumer.refresh() }
+    }
+  }
+
   private var logger: Logger { consumerSettings.logger }
 
   private func use(_ keys: ConfigKeys, from origin: ConfigOrigin) async throws {
@@ -124,7 +147,15 @@ package actor ProgramConsumer {
     let environment: ProgramVariables = try variables.environment()
     warnOfLostCase(in: merged)
     isTryingCandidate = keys.isCandidate
-    guard !keys.isCandidate else { return try await use(candidate: variables, of: keys) }
+    offers += 1
+    if watch.take()?.hasFailed == true, keys.isCandidate {
+      throw ConfigRejection("the program stopped passing its readiness check")
+    }
+    guard !keys.isCandidate else {
+      try await use(candidate: variables, of: keys)
+      watch = ReadinessWatch(serial: offers, variables: environment)
+      return
+    }
     let plan: ReloadState.Plan = state.plan(for: variables, from: origin)
     guard plan != .refuse else {
       throw ConfigRejection("the program already failed with the same keys")

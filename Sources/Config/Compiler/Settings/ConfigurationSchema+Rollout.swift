@@ -12,42 +12,17 @@ extension ConfigurationSchema {
           "type": "array", "minItems": 1, "maxItems": 100,
           "items": {"type": "string", "minLength": 1}
         },
-        "steps": {
-          "description": "The steps, in order. A canary stays selected in later steps.",
-          "type": "array", "minItems": 1, "maxItems": 100,
-          "items": {
+    \#(stepsAndChecks(indent: 4)),
+        "overrides": {
+          "description": "Steps or checks that replace the common ones under a prefix.",
+          "type": "object", "maxProperties": 100,
+          "additionalProperties": {
             "type": "object",
-            "required": ["percent", "bake"],
             "additionalProperties": false,
             "properties": {
-              "under": {
-                "description": "Selects only consumers under this prefix.",
-                "type": "string", "minLength": 1
-              },
-              "labels": {
-                "description": "Selects only instances with all of these labels.",
-                "type": "object", "additionalProperties": {"type": "string"}
-              },
-              "percent": {
-                "description": "The share of instances to select, rounded up.",
-                "type": ["number", "string"], "exclusiveMinimum": 0, "maximum": 100,
-                "pattern": "^[0-9.]+%$"
-              },
-              "bake": {
-                "description": "How long the canaries must stay healthy, such as 10m.",
-                "type": ["string", "integer"], "maximum": 0, "pattern": "^([0-9.]+[dhms]+)+$"
-              },
-              "approval": {
-                "description": "Waits for 'configsync rollout promote' after the bake.",
-                "type": "boolean", "default": false
-              }
+    \#(stepsAndChecks(indent: 10))
             }
           }
-        },
-        "checks": {
-          "description": "Names of health checks from the reconciler's config file.",
-          "type": "array", "maxItems": 100, "uniqueItems": true,
-          "items": {"type": "string", "pattern": "^[A-Za-z0-9._-]+$"}
         },
         "maxFailed": {
           "description": "The share of canaries that may fail, rounded down.",
@@ -69,4 +44,47 @@ extension ConfigurationSchema {
       }
     }
     """#
+
+  private static func stepsAndChecks(indent: Int) -> String {
+    #"""
+    "steps": {
+      "description": "The steps, in order. A canary stays selected in later steps.",
+      "type": "array", "minItems": 1, "maxItems": 100,
+      "items": {
+        "type": "object",
+        "required": ["percent", "bake"],
+        "additionalProperties": false,
+        "properties": {
+          "under": {
+            "description": "Selects only consumers under this prefix.",
+            "type": "string", "minLength": 1
+          },
+          "labels": {
+            "description": "Selects only instances with all of these labels.",
+            "type": "object", "additionalProperties": {"type": "string"}
+          },
+          "percent": {
+            "description": "The share of instances to select, rounded up.",
+            "type": ["number", "string"], "exclusiveMinimum": 0, "maximum": 100,
+            "pattern": "^[0-9.]+%$"
+          },
+          "bake": {
+            "description": "How long the canaries must stay healthy, such as 10m.",
+            "type": ["string", "integer"], "maximum": 0, "pattern": "^([0-9.]+[dhms]+)+$"
+          },
+          "approval": {
+            "description": "Waits for 'configsync rollout promote' after the bake.",
+            "type": "boolean", "default": false
+          }
+        }
+      }
+    },
+    "checks": {
+      "description": "Names of health checks from the reconciler's config file.",
+      "type": "array", "maxItems": 100, "uniqueItems": true,
+      "items": {"type": "string", "pattern": "^[A-Za-z0-9._-]+$"}
+    }
+    """#.split(separator: "\n").map { String(repeating: " ", count: indent) + $0 }.joined(
+      separator: "\n")
+  }
 }

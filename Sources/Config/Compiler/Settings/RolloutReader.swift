@@ -7,7 +7,8 @@ package struct RolloutReader: SettingsFileReader {
   private static let itemLimit: Int = 100
   private static let longestDuration: Duration = .seconds(30 * 86_400)
   private static let keys: [String] = [
-    "checks", "folders", "maxFailed", "revertWindow", "steps", "timeout", "withoutConsumers",
+    "checks", "folders", "maxFailed", "overrides", "revertWindow", "steps", "timeout",
+    "withoutConsumers",
   ]
 
   package var diagnostics: [Diagnostic] = []
@@ -33,6 +34,7 @@ package struct RolloutReader: SettingsFileReader {
       case "steps":
         for item in list(member, minimum: 1) { steps.append((step(item), item.span)) }
       case "checks": settings.checks = checkNames(member)
+      case "overrides": break
       case "maxFailed": settings.maxFailedPercent = maxFailed(member.value)
       case "timeout": settings.timeoutSeconds = seconds(member, from: 1)
       case "revertWindow": settings.revertWindowSeconds = seconds(member, from: 0)
@@ -41,8 +43,13 @@ package struct RolloutReader: SettingsFileReader {
       }
     }
     guard !diagnostics.hasErrors else { return nil }
-    checkCoverage(by: steps)
     settings.folders = folders.map(\.pattern)
+    for member in value["overrides"].map({ members($0, "overrides") }) ?? [] {
+      guard let own: RolloutSettings.Override = override(member, in: settings) else { continue }
+      settings.overrides = (settings.overrides ?? []) + [own]
+    }
+    checkCoverage(
+      by: steps + (settings.overrides ?? []).flatMap { $0.steps ?? [] }.map { ($0, value.span) })
     settings.steps = steps.map(\.step)
     return diagnostics.hasErrors ? nil : settings
   }
@@ -141,6 +148,43 @@ package struct RolloutReader: SettingsFileReader {
   }
 
   // MARK: - Steps
+
+  private mutating func override(_ entry: ConfigValue.Member, in settings: RolloutSettings)
+    -> RolloutSettings.Override?
+  {
+    guard
+      let prefix: String = folder(ConfigValue(.string(entry.key), at: entry.keySpan), "overrides")
+    else { return nil }
+    let others: [String] = (settings.overrides ?? []).map(\.prefix)
+    if prefix.contains("*") || settings.stagedFolder(of: Array(prefix.utf8)) ?? prefix != prefix
+      || !settings.folders.contains(where: { Self.overlaps(pattern: $0, prefix: prefix) })
+    {
+      invalid(
+        entry.keySpan,
+        "an override must name a staged prefix, or a prefix above some, without wildcards")
+    } else if others.count == Self.itemLimit
+      || others.contains(where: { Self.overlaps(pattern: $0, prefix: prefix) })
+    {
+      invalid(entry.keySpan, "overrides must not overlap, and are limited to \(Self.itemLimit)")
+    }
+    var own = RolloutSettings.Override(prefix: prefix)
+    for member in members(entry.value, "an override") {
+      switch member.key {
+      case "checks": own.checks = checkNames(member)
+      case "steps":
+        own.steps = list(member, minimum: 1).map { item in
+          var step: RolloutSettings.Step = step(item)
+          step.under = step.under ?? prefix
+          if step.under?.hasPrefix(prefix) != true {
+            invalid(item.span, "under must be inside '\(prefix)'")
+          }
+          return step
+        }
+      default: unknown(member, among: ["checks", "steps"])
+      }
+    }
+    return own
+  }
 
   private mutating func step(_ value: ConfigValue) -> RolloutSettings.Step {
     var step: RolloutSettings.Step = RolloutSettings.Step(percent: 100, bakeSeconds: 0)

@@ -55,12 +55,13 @@ public struct TreeReview: Sendable {
     -> [Diagnostic]
   {
     settings.stagedPatterns.compactMap { (pattern: String, span: SourceSpan) -> Diagnostic? in
-      let fixed: String = ConfigPath.segments(of: pattern).prefix { $0 != "*" }
-        .joined(separator: "/")
-      let path: ConfigPath = ConfigPath(key: fixed).folder
-      guard !fixed.isEmpty,
-        keySpace.items.first(from: path.appending(escaped: ""))?.key.isInside(path) != true
-      else { return nil }
+      let alone = RolloutSettings(folders: [pattern], steps: [])
+      let fixed: Substring = pattern.prefix { $0 != "*" }.dropLast()
+      let isUsed: Bool = keySpace.items.contains { key, _ in
+        key.text.utf8.starts(with: fixed.utf8)
+          && alone.stagedFolder(of: Array(key.text.utf8)) != nil
+      }
+      guard !isUsed else { return nil }
       return Diagnostic(
         .configUnused, .warning, at: span, "no key matches '\(pattern)', so it stages nothing",
         hint: "write the full key, including the source's prefix")

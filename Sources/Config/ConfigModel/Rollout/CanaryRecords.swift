@@ -14,6 +14,14 @@ package struct CanaryProfile: Hashable, Sendable, Codable {
     self.leaseSeconds = leaseSeconds
   }
 
+  /// Returns the profile of one of several processes on a host. Their draws are adjacent, so a step
+  /// can select one of them, and still spreads to as few hosts as possible.
+  package func distinguished(byProcess id: Int) -> CanaryProfile {
+    var profile: CanaryProfile = self
+    profile.draw = Draw(draw.value ^ UInt64(truncatingIfNeeded: id) & 0xff_ffff)
+    return profile
+  }
+
   /// Returns true if the instance has all these labels.
   package func has(labels wanted: [String: String]) -> Bool {
     wanted.allSatisfy { labels[$0.key] == $0.value }

@@ -5,6 +5,10 @@ package struct CheckRequest: Hashable, Sendable {
   /// The `CanaryProfile.name` of selected and of unselected instances, sorted.
   package var canaries: [String]
   package var baseline: [String]
+  /// The canaries that the current step added, longest-running first.
+  package var added: [String] = []
+  /// The start of the rollout, in the format of RFC 3339.
+  package var startedAt: String = ""
 
   package init(name: String, folder: String, canaries: [String], baseline: [String]) {
     self.name = name
@@ -23,7 +27,7 @@ package struct CheckReading: Hashable, Sendable, Codable {
     case exceeded
     /// The check is undefined or unreachable, or its result is empty or not a number.
     case unknown
-    /// The query needs a baseline, and every instance is a canary.
+    /// The query had no baseline. Only 1a9946b writes this, and it does not count as health.
     case skipped
   }
 
@@ -39,6 +43,8 @@ package struct CheckReading: Hashable, Sendable, Codable {
   package var reason: String?
   /// The number of consecutive readings that exceeded `max`.
   package var strikes: Int = 0
+  /// The latest readings since one exceeded `max`, oldest first: true for those that did.
+  package var recent: [Bool]?
 
   package init(name: String, folder: String, result: Result) {
     self.name = name

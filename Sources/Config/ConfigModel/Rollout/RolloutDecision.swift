@@ -4,6 +4,11 @@ package struct RolloutDecision: Hashable, Sendable, Codable {
     case approve
     case skip
     case retry
+    /// The console's request. The CLI fails a rollout itself, which needs no reconciler.
+    case abort
+
+    /// True if the monitor of the running rollout answers, and false if the gate does.
+    package var isForMonitor: Bool { self == .approve || self == .abort }
   }
 
   package enum Answer: String, Hashable, Sendable, Codable {

@@ -59,10 +59,32 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     package var rejected: Int = 0
     /// The number of canaries that crashed or disappeared while they had the candidate.
     package var lost: Int = 0
+    /// The canaries that this step added and that run the candidate, longest first. Only a few are listed.
+    package var canaries: [Canary]?
+    /// The canary that has run the candidate for this step's whole bake; nil until one has.
+    package var provenBy: String?
+    /// The recent exits of canaries and of other instances; nil if there were none.
+    package var exits: Int?
+    package var otherExits: Int?
 
     package init(prefix: String, commit: CommitID) {
       self.prefix = prefix
       self.commit = commit
+    }
+  }
+
+  /// A process that runs the candidate.
+  package struct Canary: Hashable, Sendable, Codable {
+    package var instance: String
+    /// The process's lease, in decimal digits.
+    package var process: String
+    /// The value of `elapsedSeconds` since which it has been running the candidate.
+    package var since: Int
+
+    package init(instance: String, process: String, since: Int) {
+      self.instance = instance
+      self.process = process
+      self.since = since
     }
   }
 
@@ -96,6 +118,9 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
   package var prefix: String
   /// The batch, oldest first.
   package var commits: [Commit]
+  /// Later commits that were taken out of the batch because they held it up. Their keys stay in the
+  /// candidate without canaries, and they get a rollout of their own.
+  package var deferred: [Commit]?
   /// The commits that wait behind the batch, oldest first; at most `queueLimit` are listed.
   package var queue: [Commit] = []
   /// The number of all commits that wait behind the batch.
@@ -105,8 +130,10 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
   package var phase: Phase = .baking
   /// The current step, counted from 1.
   package var step: Int = 1
-  /// Healthy time of the current step, as last saved.
+  /// The part of the bake for which every prefix has had one and the same canary, as last saved.
   package var healthySeconds: Int = 0
+  /// Healthy time of the current step, as last saved; nil in records of 1a9946b.
+  package var elapsedSeconds: Int?
   /// Healthy time that the current step needs: its `bake`, or the canaries' lease if that is longer.
   package var bakeSeconds: Int = 0
   package var stalledSeconds: Int = 0
@@ -125,9 +152,11 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
   /// The number of the candidate's keys, without selections. They were written together with this
   /// record, so their revision is the one that created it.
   package var candidateKeys: Int = 0
+  /// The versions of the external secrets in the candidate, by reference; nil if it has none.
+  package var secretVersions: [String: String]?
   /// The override with which the rollout was started; the batch is then exempt from freezes.
   package var freezeOverride: CommitRecord.Override?
-  /// The time of the start, in the format of RFC 3339. It is for display only.
+  /// The time of the start, in the format of RFC 3339.
   package var startedAt: String
 
   /// The maximum number of commits in `queue`.
@@ -151,12 +180,9 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     guard step >= 1, let current = settings.steps.dropFirst(step - 1).first, current.approval else {
       return []
     }
-    let under: String = current.under ?? ""
     return commits.filter { commit in
       !commit.approvals.contains { $0.step == step }
-        && commit.folders.contains {
-          $0.utf8.starts(with: under.utf8) || under.utf8.starts(with: $0.utf8)
-        }
+        && commit.folders.contains(where: current.concerns)
     }
   }
 
@@ -164,6 +190,7 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
   ///
   /// - Parameter key: a live key, or a folder with its final slash for a type mark.
   package func commit(changing key: [UInt8]) -> Commit? {
+    let commits: [Commit] = commits + (deferred ?? [])
     guard commits.count > 1 else { return commits.first }
     let area: String = settings.area(of: key)
     return commits.first { commit in

@@ -32,6 +32,15 @@ package struct Selection: Hashable, Sendable, Codable {
   package struct Entry: Hashable, Sendable, Codable {
     package var labels: [String: String]
     package var threshold: Draw
+    /// Running canaries above the threshold, which stay selected after the fleet has grown.
+    package var kept: [Draw]?
+    /// Instances below the threshold that were already unhealthy.
+    package var excluded: [Draw]?
+
+    package func selects(_ instance: CanaryProfile) -> Bool {
+      (instance.draw <= threshold || kept?.contains(instance.draw) == true)
+        && excluded?.contains(instance.draw) != true && instance.has(labels: labels)
+    }
 
     package init(labels: [String: String], threshold: Draw) {
       self.labels = labels
@@ -68,6 +77,6 @@ package struct Selection: Hashable, Sendable, Codable {
 
   /// Returns true if the instance is a canary.
   package func selects(_ instance: CanaryProfile) -> Bool {
-    entries.contains { instance.draw <= $0.threshold && instance.has(labels: $0.labels) }
+    entries.contains { $0.selects(instance) }
   }
 }

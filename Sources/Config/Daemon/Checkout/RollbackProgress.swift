@@ -26,6 +26,24 @@ package struct RollbackProgress {
     self.source = source
   }
 
+  /// Returns the summary for a source with staged rollouts.
+  package func summary(atGate fate: CommitFate) -> String {
+    let name: String = if case .pullRequest = location { "COMMIT" } else { commit.short }
+    let skip: String =
+      "run 'configsync rollout promote \(name) --skip --source \(source?.name ?? "NAME") --reason TEXT'"
+    switch fate {
+    case .live(let revision), .superseded(let revision):
+      return "live: applied as revision \(revision)"
+    case .staged, .queued:
+      return
+        "not live yet: the rollback has to bake, because its values were not live recently, or were "
+        + "rolled back themselves. To apply it now, \(skip)"
+    case .refused, .rolloutFailed:
+      return "not live: 'configsync show \(name)' says why it is refused or held"
+    default: return "\(summary). If it has to bake, \(skip)"
+    }
+  }
+
   package var summary: String {
     var steps: [String] = []
     switch location {

@@ -1,44 +1,66 @@
 import ConfigModel
+import Foundation
 
 /// A health check that compares the result of a PromQL query with a maximum.
 struct PrometheusCheck: Sendable {
-  var server: PrometheusServer
+  /// The canaries that are also queried one by one, since an aggregate hides those without metrics.
+  private static let verifiedCanaries: Int = 10
+  /// The part of a query that the rollout's record keeps.
+  private static let recordedCharacters: Int = 2_000
+
   var query: QueryTemplate
   var max: Double
-  var delay: Duration = .zero
-  var interval: Duration = .seconds(30)
 
   /// Takes a reading. Missing data makes it `unknown`, never `ok`.
   ///
   /// - Parameter fetch: returns the value of each series of a query.
   func reading(
-    for request: CheckRequest, from fetch: (String) async throws -> [Double]
+    for request: CheckRequest, now: Int64 = Int64(Date().timeIntervalSince1970),
+    from fetch: (String) async throws -> [Double]
   ) async -> CheckReading {
-    var reading: CheckReading = CheckReading(
-      name: request.name, folder: request.folder, result: .unknown)
+    var reading = CheckReading(name: request.name, folder: request.folder, result: .unknown)
     reading.max = max
     // An empty name would match every series without the label.
-    let canaries: Set<String> = Set(request.canaries).subtracting([""])
-    let baseline: Set<String> = Set(request.baseline).subtracting(canaries).subtracting([""])
+    let added: [String] = request.added.filter { !$0.isEmpty }
+    let canaries: [String] = added + Set(request.canaries).subtracting(added + [""]).sorted()
+    var baseline = QueryTemplate.Baseline(
+      names: Set(request.baseline).subtracting(canaries + [""]).sorted())
     if canaries.isEmpty, query.uses(.canary) || query.uses(.baseline) {
       reading.reason = "there is no canary to measure"
       return reading
     }
-    if baseline.isEmpty, query.uses(.baseline) {
-      if request.baseline.isEmpty {
-        reading.result = .skipped
-      } else {
-        reading.reason = "the other instances have the same names as the canaries; set --instance"
+    if baseline.names.isEmpty, query.uses(.baseline) {
+      guard let start: Int64 = secondsSince1970(ofTimestamp: request.startedAt),
+        query.canShiftBaseline
+      else {
+        reading.reason =
+          "there is no baseline: every instance is a canary, or has a canary's name (see --instance)"
+        return reading
       }
-      return reading
+      baseline = QueryTemplate.Baseline(names: canaries, secondsAgo: Swift.max(0, now - start) + 1)
     }
-    let text: String = query.expanded(
-      folder: request.folder, canaries: canaries.sorted(), baseline: baseline.sorted())
-    reading.query = text
+    func text(for names: [String]) -> String {
+      query.expanded(folder: request.folder, canaries: names, baseline: baseline)
+    }
+    var subject: String =
+      baseline.secondsAgo == nil ? "" : ", with the time before the rollout as the baseline"
     do {
-      judge(try await fetch(text), into: &reading)
+      // Many healthy canaries of earlier steps must not outweigh the few that this step added.
+      let isMixed: Bool = query.uses(.canary) && !added.isEmpty && added != canaries
+      for names in isMixed ? [canaries, added] : [canaries] {
+        reading.query = String(text(for: names).prefix(Self.recordedCharacters))
+        judge(try await fetch(text(for: names)), into: &reading)
+        guard reading.result == .ok else { return reading }
+      }
+      for name in canaries.prefix(Self.verifiedCanaries)
+      where canaries.count > 1 && query.uses(.canary) {
+        subject = " for canary \(name)"
+        _ = try await fetch(text(for: [name]))
+      }
     } catch {
-      reading.reason = oneLine((error as? PrometheusServer.Failure)?.reason ?? "\(error)")
+      reading.result = .unknown
+      reading.reason = oneLine(
+        ((error as? PrometheusServer.Failure)?.reason ?? "\(error)") + subject)
     }
     return reading
   }
@@ -53,6 +75,7 @@ struct PrometheusCheck: Sendable {
       reading.result = .ok
       reading.value = worst
     } else {
+      reading.result = .unknown
       reading.reason = "the query returned \(values.contains(-.infinity) ? "-Inf" : "NaN")"
     }
   }

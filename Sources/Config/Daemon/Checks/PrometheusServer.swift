@@ -1,88 +1,46 @@
 import ConfigModel
 import Foundation
-import GitSource
 import OutboundHTTP
-import TextCoding
 
-/// A server with Prometheus' query API. Its files are read for each query, so they can be rotated.
+/// A server with Prometheus' query API.
 struct PrometheusServer: Sendable {
   /// The reason why a query has no usable result. It holds no credentials.
   struct Failure: Error {
     var reason: String
   }
 
-  /// The time after which a query counts as unanswered.
-  private static let timeoutSeconds: Int = 10
-  /// A larger response fails the query.
-  private static let responseBytes: Int = 1 << 20
   /// The most bytes of the server's own text in a reason.
   private static let quotedBytes: Int = 200
 
-  private let endpoint: URL
-  var tokenFile: String?
-  var user: String?
-  var passwordFile: String?
-  var caFile: String?
-  /// The `X-Scope-OrgID` of Mimir, Cortex and similar servers.
-  var tenant: String?
-
-  /// - Returns: nil unless the URL is HTTP or HTTPS, without credentials or a query.
-  init?(url text: String) {
-    guard let url: URL = URL(string: text), ["http", "https"].contains(url.scheme),
-      url.host?.isEmpty == false, !text.contains(where: "@?#".contains)
-    else { return nil }
-    endpoint = url.appendingPathComponent("api/v1/query")
-  }
-
-  private var client: OutboundClient {
-    OutboundClient(
-      caFile: caFile, timeout: .seconds(PrometheusServer.timeoutSeconds),
-      maxResponseBytes: PrometheusServer.responseBytes)
-  }
-
-  /// Reads the files, so that a mistake in them is reported at startup.
-  func checkFiles() throws {
-    _ = try credentials()
-    try client.checkTLSFiles()
-  }
+  var endpoint: CheckEndpoint
+  /// Further parameters of each query. None is sent by default, since some servers refuse unknown ones.
+  var parameters: [(name: String, value: String)] = []
 
   /// Returns the value of each series of an instant query.
   func values(of query: String) async throws(Failure) -> [Double] {
-    let response: OutboundResponse
-    let secrets: [String]
+    let result: (response: OutboundResponse, secrets: [String])
     do {
-      let credentials: (header: String, secrets: [String])? = try credentials()
-      secrets = credentials?.secrets ?? []
-      response = try await client.send(request(query, authorization: credentials?.header))
+      result = try await endpoint.send(request(query))
     } catch {
       throw Failure(reason: "can't query Prometheus: \(error)")
     }
-    return try PrometheusServer.values(in: response, hiding: secrets)
+    return try PrometheusServer.values(in: result.response, hiding: result.secrets)
   }
 
-  func request(_ query: String, authorization: String?) -> OutboundRequest {
-    var headers: [(String, String)] = [("Content-Type", "application/x-www-form-urlencoded")]
-    if let authorization { headers.append(("Authorization", authorization)) }
-    if let tenant { headers.append(("X-Scope-OrgID", tenant)) }
-    let unreserved: CharacterSet = CharacterSet(
+  func request(_ query: String) -> OutboundRequest {
+    let unreserved = CharacterSet(
       charactersIn: "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~")
-    let encoded: String = query.addingPercentEncoding(withAllowedCharacters: unreserved) ?? ""
-    // By default, Thanos answers from the stores that it can reach.
-    let form: String =
-      "query=\(encoded)&timeout=\(PrometheusServer.timeoutSeconds)s&partial_response=false"
-    return OutboundRequest(method: "POST", url: endpoint, headers: headers, body: Data(form.utf8))
-  }
-
-  /// Returns the `Authorization` header, and the strings that no message may contain.
-  func credentials() throws -> (header: String, secrets: [String])? {
-    if let tokenFile {
-      let token: String = try SecretFile.read(tokenFile)
-      return ("Bearer " + token, [token])
+    let fields: [[String]] =
+      [["query", query], ["timeout", "\(CheckEndpoint.timeoutSeconds)s"]]
+      + parameters.map { [$0.name, $0.value] }
+    let form: [String] = fields.map {
+      $0.map { $0.addingPercentEncoding(withAllowedCharacters: unreserved) ?? "" }.joined(
+        separator: "=")
     }
-    guard let user, let passwordFile else { return nil }
-    let password: String = try SecretFile.read(passwordFile)
-    let encoded: String = Base64.padded.encode("\(user):\(password)".utf8)
-    return ("Basic " + encoded, [password, encoded])
+    return OutboundRequest(
+      method: "POST", url: endpoint.url.appendingPathComponent("api/v1/query"),
+      headers: [("Content-Type", "application/x-www-form-urlencoded")],
+      body: Data(form.joined(separator: "&").utf8))
   }
 
   /// Reads a response. The result is never empty, and may contain NaN.
@@ -103,10 +61,14 @@ struct PrometheusServer: Sendable {
         default: ""
         }
       throw Failure(
-        reason: "Prometheus responded with HTTP \(response.status)" + quoted(body?.error) + hint)
+        reason: "Prometheus responded with HTTP \(response.status)" + quoted(body?.error?.text)
+          + hint)
     }
     guard let body, body.status == "success", let result: Body.Result = body.data else {
       throw Failure(reason: "the response is not from Prometheus' query API; check the URL")
+    }
+    guard body.isPartial != true else {
+      throw Failure(reason: "the server marked the result as partial")
     }
     // Prometheus 2 lists its style hints among the warnings. Any other warning means missing data.
     if let warning: String = body.warnings?.first(where: { !$0.hasPrefix("PromQL info") }) {
@@ -158,8 +120,23 @@ private struct Body: Decodable {
     }
   }
 
-  var status: String
-  var error: String?
+  /// A string or, at Google, an object with a message.
+  struct Message: Decodable {
+    private enum CodingKeys: CodingKey { case message }
+
+    var text: String
+
+    init(from decoder: any Decoder) throws {
+      text =
+        try (try? String(from: decoder))
+        ?? decoder.container(keyedBy: CodingKeys.self).decode(String.self, forKey: .message)
+    }
+  }
+
+  var status: String?
+  var error: Message?
+  /// VictoriaMetrics sets this instead of a warning.
+  var isPartial: Bool?
   var warnings: [String]?
   var data: Result?
 }

@@ -13,6 +13,14 @@ struct QueryTemplate: Sendable {
   private enum Part {
     case text(Substring)
     case placeholder(Placeholder, Literal)
+    /// The end of a selector with `{{baseline}}`, where an `offset` can follow.
+    case offset
+  }
+
+  /// The instances to compare with. If all are canaries, it is they themselves, before the rollout.
+  struct Baseline {
+    var names: [String]
+    var secondsAgo: Int64?
   }
 
   /// A string in the query.
@@ -23,10 +31,12 @@ struct QueryTemplate: Sendable {
   }
 
   /// The most instances in a placeholder. Further ones are left out.
-  static let instanceLimit: Int = 20
+  static let instanceLimit: Int = 200
   private static let byteLimit: Int = 4_096
 
   private var parts: [Part] = []
+  /// False if `{{baseline}}` is not in a selector, or if that has its own `offset` or `@`.
+  private(set) var canShiftBaseline: Bool = true
 
   init(_ query: String) throws(Problem) {
     guard query.utf8.count <= QueryTemplate.byteLimit else {
@@ -37,10 +47,19 @@ struct QueryTemplate: Sendable {
     var rest: Substring = query[...]
     var literal: Literal?
     var lead: Character?
+    var isInBaseline: Bool = false
     while let next: Character = rest.first {
       if let match = rest.prefixMatch(of: /\{\{ *([A-Za-z_.][A-Za-z0-9_.-]*) *\}\}/) {
         parts.append(try QueryTemplate.placeholder(String(match.output.1), in: literal))
         rest = rest[match.range.upperBound...]
+        isInBaseline = isInBaseline || match.output.1 == Placeholder.baseline.rawValue
+        continue
+      }
+      if literal == nil, isInBaseline, let end = rest.prefixMatch(of: /\}(?:\s*\[[^\]:]*\])?/) {
+        parts += [.text(end.output), .offset]
+        rest = rest[end.range.upperBound...]
+        isInBaseline = false
+        if rest.prefixMatch(of: /\s*(?:offset|@)/) != nil { canShiftBaseline = false }
         continue
       }
       var length: Int = 1
@@ -56,6 +75,7 @@ struct QueryTemplate: Sendable {
       parts.append(.text(rest.prefix(length)))
       rest = rest.dropFirst(length)
     }
+    if isInBaseline { canShiftBaseline = false }
     guard literal == nil else { throw Problem(message: "query has an unterminated string") }
   }
 
@@ -64,16 +84,17 @@ struct QueryTemplate: Sendable {
   }
 
   /// Returns the query for a prefix and its instances.
-  func expanded(folder: String, canaries: [String], baseline: [String]) -> String {
+  func expanded(folder: String, canaries: [String], baseline: Baseline) -> String {
     parts.map { (part: Part) -> String in
       switch part {
+      case .offset: return baseline.secondsAgo.map { " offset \($0)s" } ?? ""
       case .text(let text): return String(text)
       case .placeholder(let placeholder, let literal):
         let content: String =
           switch placeholder {
           case .folder: literal.lead == "~" ? QueryTemplate.pattern(matching: folder) : folder
           case .canary: QueryTemplate.pattern(matchingAnyOf: canaries)
-          case .baseline: QueryTemplate.pattern(matchingAnyOf: baseline)
+          case .baseline: QueryTemplate.pattern(matchingAnyOf: baseline.names)
           }
         return QueryTemplate.escaped(content, between: literal.quote)
       }

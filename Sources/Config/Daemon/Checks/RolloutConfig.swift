@@ -7,7 +7,7 @@ package struct RolloutConfig: Sendable {
   package static let selectionTTLs: ClosedRange<Duration> = .seconds(2) ... .seconds(86_400)
 
   var settings: RolloutSettings?
-  var checks: [String: PrometheusCheck] = [:]
+  var checks: [String: (check: RolloutCheck, endpoint: CheckEndpoint)] = [:]
   /// Nil for the default.
   package var selectionTTL: Duration?
 
@@ -18,11 +18,7 @@ package struct RolloutConfig: Sendable {
     var options: RolloutOptions = RolloutOptions()
     options.settings = settings
     options.selectionTTL = selectionTTL ?? options.selectionTTL
-    options.checks = checks.mapValues { (check: PrometheusCheck) -> RolloutCheck in
-      RolloutCheck(delay: check.delay, interval: check.interval) { request in
-        await check.reading(for: request) { try await check.server.values(of: $0) }
-      }
-    }
+    options.checks = checks.mapValues(\.check)
     return options
   }
 
@@ -30,7 +26,7 @@ package struct RolloutConfig: Sendable {
   package func checkFiles() throws(DaemonError) {
     for (name, check) in checks.sorted(by: { $0.key < $1.key }) {
       do {
-        try check.server.checkFiles()
+        try check.endpoint.checkFiles()
       } catch {
         throw DaemonError("the check '\(name)' can't run: \(error)")
       }

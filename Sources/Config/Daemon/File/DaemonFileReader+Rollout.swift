@@ -1,9 +1,11 @@
 import Compiler
 import ConfigModel
+import Identity
+import KeyServices
 
 extension DaemonFileReader {
   private static let serverKeys: [String] = [
-    "caFile", "passwordFile", "tenant", "tokenFile", "url", "user",
+    "caFile", "certFile", "keyFile", "passwordFile", "tenant", "tokenFile", "url", "user",
   ]
 
   /// Reads `checks`, `rollout` and `selectionTTL` of a source.
@@ -23,7 +25,7 @@ extension DaemonFileReader {
       default: break
       }
     }
-    for name in config.settings?.checks ?? [] where source["checks"]?[name] == nil {
+    for name in config.settings?.allChecks ?? [] where source["checks"]?[name] == nil {
       invalid(
         (source["rollout"]?["checks"] ?? source).span, "the check '\(name)' is not defined",
         hint: "define it under this source's 'checks'")
@@ -31,35 +33,84 @@ extension DaemonFileReader {
     return config
   }
 
-  private mutating func check(_ entry: ConfigValue.Member) -> PrometheusCheck? {
+  private mutating func check(_ entry: ConfigValue.Member) -> (RolloutCheck, CheckEndpoint)? {
     if !RolloutReader.isCheckName(entry.key) {
       invalid(entry.keySpan, "a check's name must be \(SourceName.rule)")
     }
-    var server: PrometheusServer?
+    var endpoint: CheckEndpoint?
     var query: QueryTemplate?
     var max: Double?
     var delay: Duration?
     var interval: Duration?
     for member in members(entry.value, "a check") {
       switch member.key {
-      case "prometheus": server = prometheus(member.value)
+      case "prometheus", "http": endpoint = self.endpoint(member.value, named: member.key)
       case "query": query = template(member.value)
       case "max":
         if case .number(let digits) = member.value.content { max = Double(digits) }
         if max?.isFinite != true { invalid(member.value.span, "max must be a number") }
       case "delay": delay = duration(member, from: .zero)
       case "interval": interval = duration(member, from: .milliseconds(100))
-      default: unknown(member, among: ["delay", "interval", "max", "prometheus", "query"])
+      default: unknown(member, among: ["delay", "http", "interval", "max", "prometheus", "query"])
       }
     }
-    for key in ["prometheus", "query", "max"] where entry.value[key] == nil {
+    let isHTTP: Bool = entry.value["http"] != nil
+    for key in ["prometheus", "query", "max"] where !isHTTP && entry.value[key] == nil {
       invalid(entry.keySpan, "the check is missing '\(key)'")
     }
-    guard let server, let query, let max else { return nil }
-    var check: PrometheusCheck = PrometheusCheck(server: server, query: query, max: max)
-    check.delay = delay ?? check.delay
-    check.interval = interval ?? check.interval
-    return check
+    if isHTTP,
+      let extra = entry.value["prometheus"] ?? entry.value["query"]
+        ?? entry.value["http"]?["parameters"]
+    {
+      invalid(extra.span, "an 'http' check has no 'prometheus', 'query' or 'parameters'")
+    }
+    guard let endpoint else { return nil }
+    var check = RolloutCheck(
+      delay: delay ?? .zero, interval: interval ?? .seconds(30),
+      evaluate: HTTPCheck(endpoint: endpoint, max: max).reading)
+    if let query, let max {
+      let server = PrometheusServer(
+        endpoint: endpoint, parameters: pairs("parameters", in: entry.value["prometheus"]))
+      check.evaluate = {
+        await PrometheusCheck(query: query, max: max).reading(for: $0, from: server.values)
+      }
+    }
+    return (check, endpoint)
+  }
+
+  /// Reads a map of strings, in the order of the file.
+  private mutating func pairs(_ name: String, in parent: ConfigValue?) -> [(
+    name: String, value: String
+  )] {
+    guard let value: ConfigValue = parent?[name] else { return [] }
+    return members(value, name).compactMap { member in
+      if name == "headers", member.key.lowercased() == "authorization" {
+        invalid(
+          member.keySpan, "secrets are not allowed in this file",
+          hint: "use 'tokenFile' or 'headerFiles'")
+      }
+      switch member.value.content {
+      case .number(let digits): return (member.key, digits)
+      case .boolean(let flag): return (member.key, String(flag))
+      default: return text(member.value, member.key).map { (member.key, $0) }
+      }
+    }
+  }
+
+  private mutating func signer(in server: ConfigValue) -> AWSSigner? {
+    guard let value: ConfigValue = server["sigv4"] else { return nil }
+    let fields = Dictionary(pairs("sigv4", in: server)) { first, _ in first }
+    guard let region: String = fields["region"], region.wholeMatch(of: /[a-z0-9-]+/) != nil,
+      Set(fields.keys).isSubset(of: ["region", "service", "profile"]),
+      server["tokenFile"] ?? server["user"] == nil
+    else {
+      invalid(
+        value.span,
+        "sigv4 requires 'region', may have 'service' and 'profile', and excludes other credentials")
+      return nil
+    }
+    return AWSSigner(
+      service: fields["service"] ?? "aps", region: region, profile: fields["profile"])
   }
 
   private mutating func template(_ value: ConfigValue) -> QueryTemplate? {
@@ -72,9 +123,10 @@ extension DaemonFileReader {
     }
   }
 
-  private mutating func prometheus(_ value: ConfigValue) -> PrometheusServer? {
+  private mutating func endpoint(_ value: ConfigValue, named name: String) -> CheckEndpoint? {
+    let maps: [String] = ["headerFiles", "headers", "parameters", "sigv4"]
     var fields: [String: String] = [:]
-    for member in members(value, "prometheus") {
+    for member in members(value, name) where !maps.contains(member.key) {
       if ["token", "password"].contains(member.key) {
         invalid(
           member.keySpan, "secrets are not allowed in this file",
@@ -82,7 +134,7 @@ extension DaemonFileReader {
       } else if DaemonFileReader.serverKeys.contains(member.key) {
         fields[member.key] = text(member.value, member.key)
       } else {
-        unknown(member, among: DaemonFileReader.serverKeys)
+        unknown(member, among: DaemonFileReader.serverKeys + maps)
       }
     }
     if (value["user"] == nil) != (value["passwordFile"] == nil) {
@@ -90,18 +142,26 @@ extension DaemonFileReader {
     } else if value["user"] != nil, value["tokenFile"] != nil {
       invalid(value.span, "'tokenFile' can't be combined with 'user'")
     }
-    guard var server: PrometheusServer = PrometheusServer(url: fields["url"] ?? "") else {
+    if (value["certFile"] == nil) != (value["keyFile"] == nil) {
+      invalid(value.span, "'certFile' and 'keyFile' must be set together")
+    }
+    guard var server = CheckEndpoint(url: fields["url"] ?? "") else {
       invalid(
         (value["url"] ?? value).span,
-        "prometheus requires an HTTP or HTTPS 'url', without credentials or a query string",
+        "\(name) requires an HTTP or HTTPS 'url', without credentials or a query string",
         hint: "for example {url: \"https://prometheus.example.com\"}")
       return nil
     }
     server.tokenFile = fields["tokenFile"]
     server.user = fields["user"]
     server.passwordFile = fields["passwordFile"]
-    server.caFile = fields["caFile"]
-    server.tenant = fields["tenant"]
+    server.tls.authorityFile = fields["caFile"] ?? ""
+    server.tls.certificateFile = fields["certFile"] ?? ""
+    server.tls.keyFile = fields["keyFile"] ?? ""
+    server.headers =
+      pairs("headers", in: value) + (fields["tenant"].map { [("X-Scope-OrgID", $0)] } ?? [])
+    server.headerFiles = pairs("headerFiles", in: value)
+    server.signer = signer(in: value)
     return server
   }
 }

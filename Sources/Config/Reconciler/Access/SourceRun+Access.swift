@@ -64,7 +64,7 @@ extension SourceRun {
 
   /// Compares the users and roles with the access.yaml of the store's commit, and restores them if the
   /// options say so. A change that was interrupted is finished in any case.
-  mutating func correctAccess(
+  func correctAccess(
     _ policy: AccessPolicy?, of head: CommitID, _ report: inout DriftReport
   ) async throws {
     guard policy != nil || actual.access != nil else { return }

@@ -126,6 +126,8 @@ public struct ReconcileReport: Sendable {
   package var rollout: RolloutRecord?
   /// The rollouts that a plan's commits would go through, in order.
   var plannedRollouts: [PlannedRollout] = []
+  /// The keys that a plan changes without a rollout, although the source has rollout settings.
+  var unstagedKeys: Set<ConfigPath> = []
 }
 
 extension ReconcileOptions {

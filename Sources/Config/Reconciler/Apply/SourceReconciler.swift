@@ -49,10 +49,10 @@ public struct SourceReconciler: Sendable {
       }
       // The state is kept again at the end of the run. After a failure, the next run reads the store.
       let actual = try await reader.read(knowing: memory.take())
-      var run = SourceRun(self, options, reader, to: opening, from: actual)
+      let run = SourceRun(self, options, reader, to: opening, from: actual)
       try await run.suspendIfRestored()
       defer { run.noteWatermark() }
-      defer { memory.gate = run.gate.memory }
+      defer { memory.gate = run.gateMemory }
       try await run.complete(began: began, finished: finished)
       memory.keep(run.actual)
       run.secrets.endRun()

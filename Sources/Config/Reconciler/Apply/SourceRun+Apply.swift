@@ -8,7 +8,7 @@ extension SourceRun {
   /// - Parameters:
   ///   - access: the changes of users and roles; nil if access.yaml is the same.
   ///   - freeze: the operator's override, if changes are frozen.
-  mutating func apply(
+  func apply(
     _ desired: KeySpace, _ facts: CommitFacts, _ verdict: CommitJudge.Verdict,
     _ secrets: SecretWrites, _ marks: MarkPlan, _ access: AccessPlan?,
     over freeze: CommitRecord.Override?, through passage: GatePassage?
@@ -104,7 +104,7 @@ extension SourceRun {
   }
 
   /// Refuses a commit, and records its findings.
-  mutating func refuse(
+  func refuse(
     _ facts: CommitFacts, _ findings: [Diagnostic]
   ) async throws -> CommitResult {
     try await record(findings, of: facts)
@@ -112,7 +112,7 @@ extension SourceRun {
   }
 
   /// Records that a commit was refused: once, and again if another commit was applied since.
-  private mutating func record(_ findings: [Diagnostic], of facts: CommitFacts) async throws {
+  private func record(_ findings: [Diagnostic], of facts: CommitFacts) async throws {
     guard actual.refusals[facts.commit] == nil else { return }
     let key = Array((ReservedKeys.refusals(of: actual.source) + facts.commit.text).utf8)
     let former: Int64 = try await target.item(key)?.modRevision ?? 0

@@ -4,7 +4,9 @@ import HostSystem
 
 /// A run of a reconciler: it applies the commits that the store lacks, then restores the keys that
 /// other clients have changed.
-struct SourceRun {
+final class SourceRun {
+  typealias Observer = (CommitFacts, CommitResult) -> Void
+
   /// Attempts at a transaction that verifiably had no effect.
   static let attempts = 5
 
@@ -14,13 +16,14 @@ struct SourceRun {
   let memory: ReconcilerMemory
   let clock: ReconcilerClock
   let options: ReconcileOptions
+  let rolloutOptions: RolloutOptions
   let reader: StateReader
   /// The newest commit, at which the run ends.
   let tip: CommitID
   /// The store's content, updated by each transaction.
   var actual: ActualState
   var secrets: SecretStage
-  var gate: GateState
+  var gateMemory: GateMemory
   var report: ReconcileReport
   /// True if a commit is live, and writing the rest of its type marks has failed.
   var hasUnfinishedMarks: Bool = false
@@ -37,7 +40,8 @@ struct SourceRun {
     self.actual = actual
     memory = reconciler.memory
     secrets = reconciler.memory.secrets ?? SecretStage(reconciler.secrets)
-    gate = GateState(reconciler.rollout, reconciler.memory.gate, for: options, from: actual)
+    rolloutOptions = reconciler.rollout
+    gateMemory = reconciler.memory.gate.valid(for: options)
     report = ReconcileReport(
       source: opening.name, head: actual.head, tip: opening.tip, staleness: options.staleness,
       prefix: opening.prefix)
@@ -50,7 +54,7 @@ struct SourceRun {
   /// - Parameters:
   ///   - began: gets the number of commits to judge.
   ///   - finished: gets each commit and its result, in order.
-  mutating func complete(
+  func complete(
     began: (Int) -> Void, finished: (CommitFacts, CommitResult) -> Void
   ) async throws {
     if let expected = options.expectedHeadRevision, expected != actual.headRevision {
@@ -62,25 +66,25 @@ struct SourceRun {
       report.prefix = record.path
       actual.branch = record.branch
     }
-    let release: CatchUp? = try await reviewHold()
+    let gate = RolloutGate(of: self)
+    let release: CatchUp? = try await reviewHold(at: gate)
     if let suspension = actual.suspension, suspension.isSuspended {
       report.suspension = suspension
-      if !options.plansAhead { return try await suspendGate() }
+      if !options.plansAhead { return try await gate.suspend() }
     }
     let isFirstRead: Bool = !actual.prefixes.contains(report.prefix)
     var looksForDrift =
       options.looksForDrift || secrets.nextLook.map { $0 <= clock.uptime() } == true
     if !looksForDrift { looksForDrift = try await hasAccessMoved() }
     if looksForDrift { actual.forgetItems() }
-    var commits = try await commitsAtGate()
+    var commits = try await gate.newCommits()
     if !commits.isEmpty { try await revalidateRefusalCache() }
-    let isGated: Bool = try await gateSettings(before: commits.first) != nil
-    try await checkForForeignGate()
+    let isGated: Bool = try await gate.settings(before: commits.first) != nil
+    try await gate.checkForForeignGate()
     // Another reconciler may have deleted refusals after a retry.
     if isGated, looksForDrift { actual.refusals = [:] }
     let catchUp: CatchUp? =
       if let release { release } else { try await catchUp(through: commits, isGated: isGated) }
-    gate.catchUp = catchUp
     if let catchUp { commits = Array(commits.drop { $0 != catchUp.commit }) }
     began(commits.count)
     if actual.head != nil, !commits.isEmpty || looksForDrift {
@@ -90,7 +94,8 @@ struct SourceRun {
       if isFirstRead, actual.hasForeignWrites { try await reader.checkOverlap(report.prefix) }
     }
     try options.checkItems(actual)
-    try await judge(commits, after: catchUp, finished)
+    gate.enqueue(commits, after: catchUp)
+    try await applyCommits(through: gate, reporting: finished)
     if actual.hold?.release == .forced, release == nil { try await reapplyHead(finished) }
     if looksForDrift || hasUnfinishedMarks { try await restoreKeys() }
     await recordMarkPermission()
@@ -103,76 +108,58 @@ struct SourceRun {
       live: LiveHistory(recordedBy: reader), isFirstSync: actual.head == nil)
   }
 
-  /// Judges commits in order and applies the valid ones, until changes are frozen or a rollout must pass.
-  private mutating func judge(
-    _ commits: [CommitID], after catchUp: CatchUp?, _ finished: (CommitFacts, CommitResult) -> Void
-  ) async throws {
+  /// Applies the valid commits in order, until changes are frozen or a rollout must pass.
+  private func applyCommits(through gate: RolloutGate, reporting finished: Observer) async throws {
     let judge: CommitJudge = makeJudge()
-    var rest: ArraySlice<CommitID> = commits[...]
     defer { lookahead?.cancel() }
     while true {
-      if let settings: RolloutSettings = try await gateSettings(before: rest.first) {
-        guard try await passGate(&rest, under: settings, finished) else { break }
-        continue
+      do {
+        guard let turn: CommitTurn = try await gate.nextTurn(reporting: finished) else { return }
+        let result: CommitResult = try await settle(turn, by: judge)
+        report.count(result, of: turn.facts.commit)
+        finished(turn.facts, result)
+        try await gate.endTurn(with: result)
+      } catch ReconcileError.fenced where gate.mayRetry {
+        try await gate.recoverFromConflict()
       }
-      try await closeGate()
-      guard let commit: CommitID = rest.popFirst() else { break }
-      try Task.checkCancellation()
-      Watchdog.noteProgress()
-      let summary: RefusalCache.Summary = try await summary(of: commit, by: judge)
-      let facts: CommitFacts = summary.facts
-      let freeze = try clock.freeze(by: summary.freezes)
-      if freeze != nil, options.freezeOverride == nil {
-        report.freeze = freeze
-        if !options.plansAhead { break }
-      }
-      let override = freeze == nil ? nil : options.freezeOverride
-      let ready: CommitJudge.Verdict? = catchUp?.commit == commit ? catchUp?.verdict : nil
-      let result = try await settle(
-        facts, by: judge, validated: ready, over: override, before: rest.first)
-      report.count(result, of: commit)
-      finished(facts, result)
     }
   }
 
   /// Applies one commit if it is valid, and records its findings if it is not.
-  ///
-  /// - Parameters:
-  ///   - ready: the verdict, if the commit has been validated already.
-  ///   - passage: the gate's changes of its records; nil if the source has no rollout settings.
-  ///   - next: the commit that follows, if it is known.
-  mutating func settle(
-    _ facts: CommitFacts, by judge: CommitJudge, validated ready: CommitJudge.Verdict?,
-    over freeze: CommitRecord.Override?, through passage: GatePassage? = nil,
-    before next: CommitID? = nil
-  ) async throws -> CommitResult {
+  func settle(_ turn: CommitTurn, by judge: CommitJudge) async throws -> CommitResult {
+    let facts: CommitFacts = turn.facts
     if let rejection = actual.rejections[facts.commit] {
       return try await refuse(facts, [rejection.finding(of: facts.commit)])
     }
-    if ready == nil, let known: [Diagnostic] = refusalCache.diagnostics(of: facts.commit) {
+    if turn.verdict == nil, let known: [Diagnostic] = refusalCache.diagnostics(of: facts.commit) {
       return try await refuse(facts, known)
     }
     let start = clock.uptime()
     await lookahead.take()?.value
     let verdict: CommitJudge.Verdict =
-      if let ready { ready } else { try await judge.verdict(on: facts, after: actual.head) }
+      if let ready = turn.verdict { ready } else {
+        try await judge.verdict(on: facts, after: actual.head)
+      }
     let judged = clock.uptime()
     report.timings.compile += judged - start
     defer { report.timings.commit += clock.uptime() - judged }
-    if let next, verdict.compilation.keySpace != nil { compileAhead(next) }
+    if let next: CommitID = turn.successor, verdict.compilation.keySpace != nil {
+      compileAhead(next)
+    }
     switch try await validate(verdict) {
     case .invalid(let diagnostics, let premises):
       return try await refuse(facts, diagnostics, after: verdict, given: premises)
     case .valid(let keySpace, let writes, let marks, let access):
       let applied = try await apply(
-        keySpace, facts, verdict, writes, marks, access, over: freeze, through: passage)
+        keySpace, facts, verdict, writes, marks, access, over: turn.freezeOverride,
+        through: turn.passage)
       report.prefix = verdict.compilation.settings.prefix
-      gate.memory.declared = (facts.commit, verdict.compilation.settings.rollout)
+      gateMemory.declared = (facts.commit, verdict.compilation.settings.rollout)
       return .applied(revision: applied.revision, applied.plan)
     }
   }
 
-  private mutating func compileAhead(_ commit: CommitID) {
+  private func compileAhead(_ commit: CommitID) {
     // An operator may have rejected a commit because compiling it does harm.
     guard options.compilesAhead, actual.rejections[commit] == nil,
       refusalCache.diagnostics(of: commit) == nil
@@ -193,7 +180,7 @@ struct SourceRun {
   }
 
   /// Checks a commit's prefix, roles and secrets, and plans their changes. It writes nothing.
-  mutating func validate(_ verdict: CommitJudge.Verdict) async throws -> Validation {
+  func validate(_ verdict: CommitJudge.Verdict) async throws -> Validation {
     guard let keySpace = verdict.compilation.keySpace else {
       return .invalid(verdict.compilation.diagnostics, given: [])
     }
@@ -201,6 +188,7 @@ struct SourceRun {
     if let finding = try await overlap(of: settings.prefix) {
       return .invalid([finding], given: [.overlap(settings.prefix, finding)])
     }
+    if let finding = await undefinedCheck(in: settings) { return .invalid([finding], given: []) }
     let access = try await planAccess(settings.access)
     if let access, let finding = try await refusal(of: access, in: settings) {
       return .invalid([finding], given: [.access(settings, finding)])
@@ -212,12 +200,46 @@ struct SourceRun {
     return .valid(keySpace, writes, marks, access)
   }
 
+  /// Compiles a commit without validating it; nil if it has errors.
+  func compileState(of commit: CommitID) async throws -> PublishedState? {
+    try Task.checkCancellation()
+    Watchdog.noteProgress()
+    let compilation: Compilation = compileValues(try await source.tree(of: commit), cache: cache)
+    if let failure = compilation.unknown { throw ReconcileError.uncompiled(failure.message) }
+    return compilation.keySpace.map { PublishedState($0, compilation.settings) }
+  }
+
+  /// Returns an error if a commit names a check that this reconciler lacks, which would stall every later rollout.
+  func undefinedCheck(in settings: Settings) async -> Diagnostic? {
+    // A single run without a config file can't know the checks of the source's daemon.
+    guard rolloutOptions.settings == nil, options.isRepeated || !rolloutOptions.checks.isEmpty
+    else {
+      return nil
+    }
+    var missing: [String] = (settings.rollout?.allChecks ?? []).filter {
+      rolloutOptions.checks[$0] == nil
+    }
+    // A check that has gone missing since must not refuse other commits, such as a rollback.
+    if !missing.isEmpty, let live = await compileHead()?.settings.rollout {
+      missing.removeAll(where: live.allChecks.contains)
+    }
+    return missing.first.map { name in
+      Diagnostic(
+        .configInvalid, at: SourceSpan(file: Settings.fileName),
+        "the rollout check '\(name)' is not defined in the reconciler's config file",
+        hint: Spelling.nearest(to: name, among: rolloutOptions.checks.keys.sorted()).map {
+          "did you mean '\($0)'?"
+        }
+          ?? "define it under the source's 'checks' first")
+    }
+  }
+
   /// Adds the keys under a commit's prefix to the state.
   ///
   /// - Returns: the finding that refuses the commit if another source publishes there; else nil.
   /// - Throws: `ReconcileError.overlaps` for the first commit of a source, since the whole source is
   ///   misplaced then.
-  mutating func overlap(of prefix: ConfigPath) async throws -> Diagnostic? {
+  func overlap(of prefix: ConfigPath) async throws -> Diagnostic? {
     do {
       try await reader.include(prefix, in: &actual)
       return nil
@@ -229,7 +251,7 @@ struct SourceRun {
 
   /// Compares all keys with the store's commit and restores the changed ones, unless the source is
   /// suspended or frozen.
-  private mutating func restoreKeys() async throws {
+  private func restoreKeys() async throws {
     if report.freeze == nil { report.freeze = try await freezeOfHead() }
     guard report.freeze == nil, report.suspension == nil, actual.hold == nil else { return }
     report.lookedForDrift = true

@@ -39,7 +39,7 @@ extension SourceRun {
   /// Compares the keys with the commit that the store holds, and restores them if the options say so.
   ///
   /// - Throws: `ReconcileError.uncompiled` if that commit no longer compiles.
-  mutating func correctDrift() async throws -> DriftReport {
+  func correctDrift() async throws -> DriftReport {
     if let mismatch: ReconcileError = directoryMismatch { throw mismatch }
     // The source may lack the store's commit, because it was not pushed yet or the branch was
     // rewritten. Then there is nothing to compare the keys with.
@@ -61,7 +61,7 @@ extension SourceRun {
     return report
   }
 
-  private mutating func correctKeys(
+  private func correctKeys(
     _ desired: KeySpace, _ opened: OpenedKeys, of head: CommitID
   ) async throws -> DriftReport {
     var report = DriftReport()
@@ -99,7 +99,7 @@ extension SourceRun {
   }
 
   /// Restores keys in as many transactions as their records need, and returns the revisions.
-  private mutating func putBack(
+  private func putBack(
     all keys: [DriftedKey], _ correction: Correction, of head: CommitID
   ) async throws -> [Int64] {
     var revisions: [Int64] = []
@@ -112,7 +112,7 @@ extension SourceRun {
   }
 
   /// Writes keys with the values of the store's commit, and a record of that.
-  mutating func putBack(_ keys: [DriftedKey], _ correction: Correction, of head: CommitID)
+  func putBack(_ keys: [DriftedKey], _ correction: Correction, of head: CommitID)
     async throws -> Int64
   {
     let secrets = correction.secrets.values

@@ -7,7 +7,7 @@ extension SourceRun {
   static let limitRetryDelay: Duration = .seconds(3600)
 
   /// Empties the refusal cache if anything that its results depend on has changed.
-  mutating func revalidateRefusalCache() async throws {
+  func revalidateRefusalCache() async throws {
     refusalCache.enter(refusalScope)
     if try await !hold(refusalCache.premises) { refusalCache.removeAll() }
   }
@@ -27,7 +27,7 @@ extension SourceRun {
   /// Refuses a commit, and caches the result until one of its premises changes.
   ///
   /// - Parameter premises: the premises of `diagnostics` other than those of the verdict.
-  mutating func refuse(
+  func refuse(
     _ facts: CommitFacts, _ diagnostics: [Diagnostic], after verdict: CommitJudge.Verdict,
     given premises: [RefusalPremise] = []
   ) async throws -> CommitResult {
@@ -55,7 +55,7 @@ extension SourceRun {
   }
 
   /// Returns true if all premises still hold. This compiles nothing.
-  mutating func hold(_ premises: [RefusalPremise]) async throws -> Bool {
+  func hold(_ premises: [RefusalPremise]) async throws -> Bool {
     var opened: [(secret: Secret, hash: Int)] = []
     for premise in premises {
       switch premise {

@@ -39,7 +39,7 @@ extension AccessPlan {
 
 extension SourceRun {
   /// Adds the missing grants on type marks and candidates. That is neither reported nor recorded as drift.
-  mutating func grantMirrors(_ plan: AccessPlan) async throws {
+  func grantMirrors(_ plan: AccessPlan) async throws {
     guard !options.plansAhead else { return }
     let transaction: StoreTransaction = StoreTransaction(
       fences: actual.fences, puts: [], deletes: [], access: try plan.edit(of: actual.source))

@@ -20,7 +20,7 @@ struct MarkPlan: Sendable {
 /// Type marks never hold up a commit: if the store refuses them, the commit is applied without them.
 extension SourceRun {
   /// Compares the marks of a valid commit with those in the store. A plan leaves marks out.
-  mutating func planMarks(of keys: KeySpace, _ settings: Settings) async throws -> MarkPlan {
+  func planMarks(of keys: KeySpace, _ settings: Settings) async throws -> MarkPlan {
     guard !options.plansAhead else { return MarkPlan() }
     let desired: DesiredMarks = DesiredMarks(of: keys, settings)
     guard let edits = try await markEdits(toward: desired, settings) else { return MarkPlan() }
@@ -47,7 +47,7 @@ extension SourceRun {
   /// Commits a transaction with as many of its marks as the store accepts.
   ///
   /// - Returns: the revision, and the edits that are left for `finishMarks`.
-  mutating func commit(
+  func commit(
     _ transaction: StoreTransaction, of id: CommitID, _ marks: MarkPlan, publishing keys: KeySpace
   ) async throws -> (revision: Int64, rest: [MarkEdit]) {
     guard !marks.edits.isEmpty else { return (try await commit(transaction, id), []) }
@@ -73,7 +73,7 @@ extension SourceRun {
   /// Writes the marks that the commit's transaction left out.
   ///
   /// - Precondition: `actual` includes the commit.
-  mutating func finishMarks(_ rest: [MarkEdit], of plan: MarkPlan) async {
+  func finishMarks(_ rest: [MarkEdit], of plan: MarkPlan) async {
     guard let desired = plan.desired else { return }
     do {
       try await completeMarks(rest, toward: desired)
@@ -84,7 +84,7 @@ extension SourceRun {
   }
 
   /// Makes the store's marks those of its commit: after a change by another client, and after an upgrade.
-  mutating func restoreMarks(of keys: KeySpace, _ settings: Settings) async throws {
+  func restoreMarks(of keys: KeySpace, _ settings: Settings) async throws {
     guard !options.plansAhead else { return }
     let desired: DesiredMarks = DesiredMarks(of: keys, settings)
     guard let edits = try await markEdits(toward: desired, settings) else { return }
@@ -92,7 +92,7 @@ extension SourceRun {
   }
 
   /// Writes or deletes the record from which `status` learns of a missing permission.
-  mutating func recordMarkPermission() async {
+  func recordMarkPermission() async {
     guard let permission = actual.marks.permission, actual.head != nil else { return }
     if case .missing(let prefix) = permission { report.deniedMarks = prefix }
     guard permission != actual.marks.recordedPermission else { return }
@@ -121,7 +121,7 @@ extension SourceRun {
   }
 
   /// Returns the edits toward some marks; nil if the user may not read the store's.
-  private mutating func markEdits(
+  private func markEdits(
     toward desired: DesiredMarks, _ settings: Settings
   ) async throws -> [MarkEdit]? {
     let previous: ConfigPath? = actual.headRecord?.path
@@ -135,7 +135,7 @@ extension SourceRun {
     return actual.marks.edits(toward: desired, from: previous, isForeign: actual.isForeign)
   }
 
-  private mutating func completeMarks(_ edits: [MarkEdit], toward desired: DesiredMarks)
+  private func completeMarks(_ edits: [MarkEdit], toward desired: DesiredMarks)
     async throws
   {
     do {
@@ -147,7 +147,7 @@ extension SourceRun {
     }
   }
 
-  private mutating func writeMarks(_ edits: [MarkEdit]) async throws {
+  private func writeMarks(_ edits: [MarkEdit]) async throws {
     actual.marks.matched = nil
     let writer: MarkWriter = MarkWriter(
       target: target, source: actual.source, fences: actual.fences)
@@ -157,7 +157,7 @@ extension SourceRun {
     }
   }
 
-  private mutating func commit(
+  private func commit(
     _ transaction: StoreTransaction, of id: CommitID, with edits: [MarkEdit]
   ) async throws -> Int64 {
     let revision: Int64 = try await commit(transaction.adding(edits), id)

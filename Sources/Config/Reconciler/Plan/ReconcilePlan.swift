@@ -55,6 +55,8 @@ public struct ReconcilePlan: Hashable, Sendable, Codable {
   public var secretProblem: String?
   /// The rollouts that must pass before the changes are live, in order; nil if there are none.
   package var rollouts: [PlannedRollout]?
+  /// The changed keys that no canary tries although the source has rollout settings; nil if there are none.
+  package var unstaged: [String]?
 
   public func count(of kind: KeySpaceDiff.Change.Kind) -> Int { changes.count { $0.kind == kind } }
   public var isEmpty: Bool {
@@ -168,7 +170,8 @@ extension SourceReconciler {
       leftDrifted: (report.drift.reported + report.drift.contested).map(\.path.text),
       waiting: report.waiting, resealed: resealed.isEmpty ? nil : resealed,
       secretProblem: report.secretProblem,
-      rollouts: report.plannedRollouts.isEmpty ? nil : report.plannedRollouts)
+      rollouts: report.plannedRollouts.isEmpty ? nil : report.plannedRollouts,
+      unstaged: report.unstagedKeys.isEmpty ? nil : report.unstagedKeys.sorted().map(\.text))
   }
 
   /// Applies exactly the changes of a plan, or none.
@@ -192,6 +195,7 @@ extension SourceReconciler {
     (then.secretProblem, here.secretProblem) = (nil, nil)
     // Batches depend on the running consumers, and a plan never exempts a commit from its rollout.
     (then.rollouts, here.rollouts) = (nil, nil)
+    (then.unstaged, here.unstaged) = (nil, nil)
     // The commits decide the types, and plans of earlier releases lack them.
     then.removeTypes()
     here.removeTypes()

@@ -8,13 +8,13 @@ extension SourceRun {
   /// Resumes the source if a commit can end its hold, and suspends it again if that commit is gone.
   ///
   /// - Returns: that commit; nil if there is none, or no hold.
-  mutating func reviewHold() async throws -> CatchUp? {
+  func reviewHold(at gate: RolloutGate) async throws -> CatchUp? {
     guard let hold: EmergencyHold = actual.hold, var record = actual.suspension else { return nil }
     // The restore changed keys without moving the head.
     actual.forgetItems()
     guard hold.release != .afterResume else { return nil }
-    if record.isSuspended { try await suspendGate() }
-    let found: CatchUp? = try await commit(ending: hold)
+    if record.isSuspended { try await gate.suspend() }
+    let found: CatchUp? = try await commit(ending: hold, failed: failedRollout(in: gate.records))
     let mustWait: Bool = found == nil && hold.release == .onAgreement
     guard record.isSuspended != mustWait else { return found }
     record.isSuspended = mustWait
@@ -27,20 +27,20 @@ extension SourceRun {
   }
 
   /// Undoes an emergency restore that an operator has overridden, if the branch has no new valid commit.
-  mutating func reapplyHead(_ finished: Observer) async throws {
+  func reapplyHead(_ finished: Observer) async throws {
     guard let head = actual.head, let compilation = await compileHead() else { return }
     let facts: CommitFacts = try await source.facts(of: head)
     let result: CommitResult = try await settle(
-      facts, by: makeJudge(),
-      validated: CommitJudge.Verdict(compilation: compilation, signatures: []), over: nil)
+      CommitTurn(
+        facts: facts, verdict: CommitJudge.Verdict(compilation: compilation, signatures: [])),
+      by: makeJudge())
     report.count(result, of: head)
     finished(facts, result)
   }
 
   /// Returns the first valid commit with the restored values or, for a forced hold, the last valid one.
-  private mutating func commit(ending hold: EmergencyHold) async throws -> CatchUp? {
+  private func commit(ending hold: EmergencyHold, failed: CommitID?) async throws -> CatchUp? {
     // A commit whose rollout has failed since the resumption must still hold the later ones.
-    let failed: CommitID? = try await failedRollout()
     let commits: [CommitID] = try await commits().filter {
       actual.rejections[$0] == nil || $0 == failed
     }
@@ -66,9 +66,9 @@ extension SourceRun {
     return hold.release == .forced ? found : nil
   }
 
-  private mutating func failedRollout() async throws -> CommitID? {
-    try await readGate()
-    return [gate.current, gate.failed].compactMap { $0.content?.failure?.commit }
+  private func failedRollout(in records: GateRecords) async throws -> CommitID? {
+    try await records.read()
+    return [records.current, records.failed].compactMap { $0.content?.failure?.commit }
       .first { actual.rejectionRevisions[$0] ?? 0 > actual.suspensionRevision }
   }
 

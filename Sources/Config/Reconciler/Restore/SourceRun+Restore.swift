@@ -6,7 +6,7 @@ import HostSystem
 /// those that were rolled back. So a restored source waits for an operator, and then catches up in one step.
 extension SourceRun {
   /// Suspends the source if the store was restored since the source's last commit or resumption.
-  mutating func suspendIfRestored() async throws {
+  func suspendIfRestored() async throws {
     if actual.head != nil, actual.suspension?.isSuspended != true, try await wasRestored() {
       var record: SuspensionRecord = SuspensionRecord(
         isSuspended: true, by: "configsync",

@@ -40,7 +40,7 @@ package struct StoredRollout: Hashable, Sendable {
     _ failure: RolloutRecord.Failure, reason: String, time: String
   ) throws -> StoreTransaction {
     let rejection: RejectionRecord = RejectionRecord(
-      by: failure.by ?? "the rollout", reason: reason, time: time)
+      by: failure.by ?? RejectionRecord.monitor, reason: reason, time: time)
     var transaction: StoreTransaction = try replacing(with: record.failed(failure, reason: reason))
     transaction.puts.append(
       (

@@ -21,7 +21,7 @@ extension SourceRun {
   /// outage, or a bad value in another store, holds up no other commit.
   ///
   /// - Throws: `ReconcileError.uncompiled` if a service that has a new secret does not answer.
-  mutating func secretWrites(of compilation: Compilation, _ marks: MarkPlan) async throws
+  func secretWrites(of compilation: Compilation, _ marks: MarkPlan) async throws
     -> SecretWrites
   {
     let opened = await secrets.open(compilation, of: actual.source)
@@ -68,7 +68,7 @@ extension SourceRun {
     var outdated: [DriftedKey] = []
   }
 
-  mutating func secretDrift(of opened: OpenedKeys) async throws -> SecretDrift {
+  func secretDrift(of opened: OpenedKeys) async throws -> SecretDrift {
     noteLook(at: opened)
     var drift = SecretDrift()
     let doubtful = opened.keys.filter { key in
@@ -97,7 +97,7 @@ extension SourceRun {
   }
 
   /// Notes what kept secrets from being compared, and when they are to be compared again.
-  private mutating func noteLook(at opened: OpenedKeys) {
+  private func noteLook(at opened: OpenedKeys) {
     let locked = actual.locked.isEmpty ? nil : "the store's master key is unavailable"
     report.secretProblem = (opened.firstFailure?.message ?? locked).map {
       "secrets are not compared: \($0)"
@@ -135,7 +135,7 @@ extension SecretTemplate {
 
 extension SourceRun {
   /// Takes the locked keys that this source wrote last, and that are no secrets, to have their values in `keys`.
-  mutating func assumeLocked(hold keys: KeySpace) async throws {
+  func assumeLocked(hold keys: KeySpace) async throws {
     let own: Set<Int64> = try await ownWrites(of: Array(actual.locked))
     for path in actual.locked {
       guard let item = actual.items[path], item.secrecy == .locked, own.contains(item.modRevision),
@@ -146,7 +146,7 @@ extension SourceRun {
   }
 
   /// Returns the revisions at which the source wrote the current versions of some keys.
-  private mutating func ownWrites(of paths: [ConfigPath]) async throws -> Set<Int64> {
+  private func ownWrites(of paths: [ConfigPath]) async throws -> Set<Int64> {
     let revisions: Set<Int64> = Set(paths.compactMap { actual.items[$0]?.modRevision })
     return try await reader.ownRevisions(among: revisions, in: &actual)
   }

@@ -35,6 +35,7 @@ struct CommitRow: Encodable, Sendable {
   /// On a commit's page: the other commits that it made live, and its changes of permissions.
   var includes: [CommitRow]?
   var access: [String]?
+  var decisions: [RolloutEvent]?
   var counts: ChangeCounts?
   var folder: String?
   var revertedBy: CommitID?

@@ -156,6 +156,12 @@ extension Viewer {
       .newer, than: revision, count: ConsoleLimits.nearbyEntries)
     if let entry, knows(entry.source) {
       try row.addDetails(of: entry)
+      row.decisions = try await records.rolloutEvents(of: entry).map { event in
+        var event: RolloutEvent = event
+        // A canary's reason may quote keys.
+        if event.kind == .failed, !readsAll(of: entry.source) { event.reason = nil }
+        return event
+      }.fitting()
       row.revertedBy = Reverts(later).revert(of: entry)
     }
     return CommitPage(

@@ -43,6 +43,8 @@ extension Viewer {
     /// The type that `value` has in Git; nil if it is unknown.
     var type: TypeMark?
     /// The versions up to the revision that was asked for, newest first.
+    /// The instances that run a candidate with another value; nil if no rollout changes the key.
+    var canaries: [String]?
     var history: [Version] = []
     /// The revision at which to ask for older ones; nil if there are none.
     var next: Int64?
@@ -118,6 +120,7 @@ extension Viewer {
       value: ShownValue(value ?? .compacted, limit: 3 * ConsoleLimits.valueBytes),
       live: ShownValue(content(of: key, at: now)))
     guard visible.contains(key) else { return page }
+    if at == now { page.canaries = try await canaries(changing: key) }
     page.type = try await type(of: key, value ?? .absent, at: at)
     let versions: [PastVersion] = try await versions(of: key, at: at, noting: &page)
     let entries: [Int64: AuditEntry] = try await records.entries(at: Set(versions.map(\.revision)))

@@ -97,6 +97,18 @@ extension Viewer {
     return try await reader.items(in: KeySpan(key: Array(key.utf8)), at: revision, limit: 1).first
   }
 
+  /// Returns the instances that run a candidate with a change to a key; nil if there is no such change.
+  func canaries(changing key: KeyBytes) async throws -> [String]? {
+    guard let source: Ledger.Source = ledger.source(of: key), knows(source.name),
+      let rollout = source.status.rollout,
+      try await storedItem(CandidateKeys.change(ofKey: key).text, at: now) != nil
+    else { return nil }
+    return try consumerRecords(in: await consumerItems(at: now)).filter {
+      $0.follows(key: key) && $0.candidate?.attempt == rollout.record.attempt
+        && $0.candidate?.verdict == .accepted
+    }.map { oneLine($0.instance, bytes: 200) }.fitting()
+  }
+
   private static func headline(of status: RolloutStatus) -> String {
     let record: RolloutRecord = status.record
     let step: String = "\(record.step) of \(record.settings.steps.count)"
@@ -135,7 +147,15 @@ extension Viewer {
     shown.skip = record.skip
     shown.queueLength = record.queueLength
     shown.queue = try record.queue.map(Viewer.brief).fitting()
-    shown.prefixes = try record.prefixes.filter { readsFolder($0.prefix) }.fitting()
+    shown.elapsedSeconds = record.elapsedSeconds
+    shown.prefixes = try record.prefixes.filter { readsFolder($0.prefix) }.map { counts in
+      var counts: RolloutRecord.Prefix = counts
+      if !readsFolder(ReservedKeys.consumers(of: counts.prefix)) {
+        counts.canaries = nil
+        counts.provenBy = nil
+      }
+      return counts
+    }.fitting()
     // Failing checks come first, so that a full page never leaves them out.
     let order: [CheckReading.Result] = [.exceeded, .unknown, .waiting, .ok, .skipped]
     let checks: [CheckReading] = order.flatMap { result in

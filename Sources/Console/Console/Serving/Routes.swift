@@ -128,6 +128,11 @@ final class Routes: Sendable {
         "opened a pull request from the console",
         metadata: ["user": "\(viewer.reader.user ?? "")", "url": "\(opened["url"] ?? "")"])
       return try .json(opened)
+    case (.POST, "rollout"):
+      return try await .json(
+        viewer(for: request).decide(Query(json: request.body)) {
+          RecordReader(try await store.recordReader())
+        })
     case (.POST, "sync"):
       return try await .json(viewer(for: request).requestSync(Query(json: request.body)))
     case (.GET, "commits.csv"): return try await viewer(for: request).export(Query(request.query))

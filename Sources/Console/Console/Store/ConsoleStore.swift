@@ -46,8 +46,8 @@ package protocol StoreReader: RecordStore {
   func author(of key: KeyBytes, at revision: Int64) async throws -> String?
   /// Returns the first of the newest keys that have the words; nil if the store can't search.
   func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredItem]?
-  /// Writes a request to sync a source as this user, and returns false if the store denies that.
-  func requestSync(of source: String, _ request: SyncRecord) async throws -> Bool
+  /// Writes a request for the reconciler as the user; false if the user lacks permission.
+  func put(_ request: some Encodable & Sendable, at name: String) async throws -> Bool
   /// Returns the time since a lease was renewed; nil if it has expired. It needs a leader.
   func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64?
 }

@@ -81,8 +81,8 @@ struct EtcdReader: StoreReader {
 
   func search(_ words: WordSearch, in span: KeySpan, limit: Int) -> [StoredItem]? { nil }
 
-  func requestSync(of source: String, _ request: SyncRecord) async throws -> Bool {
-    let key: KeyBytes = Array(ReservedKeys.ring(of: source).utf8)
+  func put(_ request: some Encodable & Sendable, at name: String) async throws -> Bool {
+    let key: KeyBytes = Array(name.utf8)
     do {
       _ = try await EtcdReader.translating {
         try await client.put(key, ReservedKeys.encode(request))

@@ -28,7 +28,7 @@ struct AWSCredentials: Hashable, Sendable, CustomReflectable {
     let headers = request.headers.sorted(by: <)
     let names = headers.map(\.key).joined(separator: ";")
     let canonical = [
-      "POST", "/", "", headers.map { "\($0):\($1)\n" }.joined(), names,
+      "POST", request.canonicalPath, "", headers.map { "\($0):\($1)\n" }.joined(), names,
       SHA256.hash(data: request.body ?? Data()).hexadecimal,
     ].joined(separator: "\n")
     let scope = [String(time.prefix(8)), region, service, "aws4_request"]

@@ -83,7 +83,7 @@ actor AWSSession {
     return next == used ? response : try await send(with: next)
   }
 
-  private func credentials() async throws(KeyServiceError) -> AWSCredentials {
+  func credentials() async throws(KeyServiceError) -> AWSCredentials {
     if let cached = cache.result(at: KeyServiceRuntime.current.date()) { return try cached.get() }
     let task: Task<Result<AWSCredentials, KeyServiceError>, Never> =
       flight ?? Task { await fetch() }

@@ -20,23 +20,22 @@ struct RolloutDoubt {
   var grace: Duration = .zero
 }
 
-extension CanaryCensus {
-  /// The counts for the record.
-  var counts: [RolloutRecord.Prefix] {
-    groups.compactMap { group in
-      guard let commit: CommitID = group.commit, !group.instances.isEmpty || !group.lost.isEmpty
-      else { return nil }
-      var counts: RolloutRecord.Prefix = RolloutRecord.Prefix(prefix: group.prefix, commit: commit)
-      counts.instances = group.instances.count { $0.profile != nil }
-      counts.unsupported = group.instances.count - counts.instances
-      counts.selected = group.instances.count(where: \.isSelected)
-      counts.accepted = group.instances.count(where: \.hasAccepted)
-      counts.rejected = group.instances.count(where: \.hasRejected)
-      counts.lost = group.lost.count
-      return counts
-    }
+extension CanaryCensus.Group {
+  /// The counts for the record; nil if the prefix has no consumers.
+  var counts: RolloutRecord.Prefix? {
+    guard let commit, !instances.isEmpty || !lost.isEmpty else { return nil }
+    var counts = RolloutRecord.Prefix(prefix: prefix, commit: commit)
+    counts.instances = instances.count { $0.profile != nil }
+    counts.unsupported = instances.count - counts.instances
+    counts.selected = instances.count(where: \.isSelected)
+    counts.accepted = instances.count(where: \.hasAccepted)
+    counts.rejected = instances.count(where: \.hasRejected)
+    counts.lost = lost.count
+    return counts
   }
+}
 
+extension CanaryCensus {
   /// The longest lease of a canary.
   var leaseSeconds: Int {
     groups.flatMap(\.instances).filter(\.isSelected).map(\.leaseSeconds).max() ?? 0
@@ -76,21 +75,40 @@ extension CanaryCensus {
     }
     var doubts: [RolloutDoubt] = rollout.commits.flatMap { commit in
       commit.folders.compactMap { folder in
-        gap(in: folder).map { RolloutDoubt(reason: $0, commit: commit.commit) }
+        (gap(in: folder) ?? missingLabels(in: folder)).map {
+          RolloutDoubt(reason: $0, commit: commit.commit)
+        }
       }
     }
-    if rollout.bakeSeconds > 0, !hasCanary {
+    if rollout.bakeSeconds > 0, !hasCanary, rollout.deferred == nil {
       doubts.append(RolloutDoubt(reason: "all canaries of step \(rollout.step) have exited"))
     }
-    // After a mistyped label, the next step would give an untested candidate to far more instances.
-    if let unknownLabels, rollout.settings.withoutConsumers == .hold {
-      let labels: String = unknownLabels.map { "\($0.key)=\($0.value)" }.sorted()
-        .joined(separator: ", ")
+    for group in groups {
+      guard let name: String = group.sharedName else { continue }
       doubts.append(
         RolloutDoubt(
-          reason: "no running consumer has the labels of step \(rollout.step): \(quoted(labels))"))
+          reason: "too many instances of \(group.prefix) share the name \(quoted(name)) to select "
+            + "only some: give each a unique --instance", commit: group.commit))
     }
     return doubts + groups.compactMap(silence(in:))
+  }
+
+  /// Without an instance that has the step's labels, the next step would give an untested candidate to far more.
+  private func missingLabels(in folder: String) -> String? {
+    let all: [Instance] = instances(of: folder)
+    let profiles: [CanaryProfile] = all.filter { step.applies(to: $0.record.prefix) }.compactMap(
+      \.profile)
+    guard rollout.settings.withoutConsumers == .hold, !profiles.isEmpty,
+      !profiles.contains(where: { $0.has(labels: step.labels) }),
+      !knowsLabels || !all.contains(where: \.isSelected)
+    else { return nil }
+    let labels: String = quoted(
+      step.labels.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ", "))
+    guard knowsLabels else {
+      return "no running consumer has the labels of step \(rollout.step): \(labels)"
+    }
+    return "no running consumer of \(folder) has the labels of step \(rollout.step): \(labels); "
+      + "start one, or give the prefix its own steps in 'overrides'"
   }
 
   /// Returns the reasons why the step can't end although its bake is over.
@@ -101,16 +119,10 @@ extension CanaryCensus {
       let alive: [Instance] = canaries.filter {
         $0.hasAccepted && (rollout.bakeSeconds == 0 || rollCall.hasOutlivedBake($0))
       }
-      if canaries.count - alive.count > allowance(of: group) {
-        return RolloutDoubt(
-          reason: "\(canaries.count - alive.count) of \(canaries.count) canaries of "
-            + "\(group.prefix) have not responded since the bake ended",
-          commit: group.commit, grace: grace)
-      }
-      // Half is enough, since a large fleet always has instances that have just started.
-      guard alive.count(where: rollCall.isProven) * 2 < canaries.count else { return nil }
+      guard canaries.count - alive.count > allowance(of: group) else { return nil }
       return RolloutDoubt(
-        reason: "the canaries of \(group.prefix) have not run the candidate long enough",
+        reason: "\(canaries.count - alive.count) of \(canaries.count) canaries of "
+          + "\(group.prefix) have not responded since the bake ended",
         commit: group.commit, grace: grace)
     }
   }
@@ -118,17 +130,24 @@ extension CanaryCensus {
   /// Returns a request of each check for each staged folder that has a selected instance.
   ///
   /// Only instances that run the candidate are named as canaries. The baseline has all unselected instances,
-  /// even older ones, since a check is skipped if it is empty.
+  /// even older ones.
   var checkRequests: [CheckRequest] {
-    guard !rollout.settings.checks.isEmpty else { return [] }
+    guard !rollout.settings.allChecks.isEmpty else { return [] }
     return rollout.commits.flatMap(\.folders).flatMap { folder -> [CheckRequest] in
       let instances: [Instance] = instances(of: folder)
       guard instances.contains(where: \.isSelected) else { return [] }
       let canaries: Set<String> = Set(instances.filter(\.hasAccepted).compactMap(\.profile?.name))
       let baseline: Set<String> = Set(instances.filter { !$0.isSelected }.map(\.name))
-      return rollout.settings.checks.map {
-        CheckRequest(
-          name: $0, folder: folder, canaries: canaries.sorted(), baseline: baseline.sorted())
+      var seen: Set<String> = []
+      let added: [String] = instances.filter { $0.hasAccepted && $0.isAdded }.map(\.name).filter {
+        seen.insert($0).inserted
+      }
+      return rollout.settings.checks(for: folder).map { name in
+        var request = CheckRequest(
+          name: name, folder: folder, canaries: canaries.sorted(), baseline: baseline.sorted())
+        request.added = added
+        request.startedAt = rollout.startedAt
+        return request
       }
     }
   }
@@ -138,7 +157,7 @@ extension CanaryCensus {
   }
 
   /// Returns the number of further canaries that may fail; negative if too many have.
-  private func allowance(of group: Group) -> Int {
+  func allowance(of group: Group) -> Int {
     let canaries: Int = group.instances.count { $0.isSelected || $0.hasRejected } + group.lost.count
     return CanaryCensus.share(rollout.settings.maxFailedPercent, of: canaries, rounded: .down)
       - group.instances.count(where: \.hasRejected) - group.lost.count

@@ -17,6 +17,8 @@ struct CanaryCensus {
     /// The instance's report on this attempt and commit.
     var report: CandidateReport?
     var isSelected: Bool = false
+    /// True if the current step selects the instance, and no earlier one does.
+    var isAdded: Bool = false
 
     var hasAccepted: Bool { isSelected && report?.verdict == .accepted }
 
@@ -37,6 +39,8 @@ struct CanaryCensus {
     var lost: [String] = []
     /// A relay that has counted instances without naming them. It names them once it sees a selection.
     var terseRelay: String?
+    /// See `CanaryChoice.sharedName`.
+    var sharedName: String?
     /// The entry of each step so far that applies to the prefix.
     var entries: [(step: Int, entry: Selection.Entry)] = []
   }
@@ -51,13 +55,18 @@ struct CanaryCensus {
   private(set) var torn: Set<Int64> = []
   /// The instances that some step of the rollout can select.
   private(set) var reachable: Set<Int64> = []
-  /// The current step's labels, if it applies to a staged prefix but no consumer of the source has them.
-  private(set) var unknownLabels: [String: String]?
+  /// True if a consumer of the source has the current step's labels.
+  private(set) var knowsLabels: Bool = false
   let rollout: RolloutRecord
   private let source: String
 
-  /// - Parameter items: the consumer records and markers of the source's prefix, all of one revision.
-  init(of rollout: RolloutRecord, source: String, candidate: CandidateIndex, items: [StoredItem]) {
+  /// - Parameters:
+  ///   - items: the consumer records and markers of the source's prefix, all of one revision.
+  ///   - seniority: the time since which each canary has run the candidate, by its lease.
+  init(
+    of rollout: RolloutRecord, source: String, candidate: CandidateIndex, items: [StoredItem],
+    seniority: [Int64: Duration] = [:]
+  ) {
     self.rollout = rollout
     self.source = source
     var consumers: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = [:]
@@ -78,15 +87,25 @@ struct CanaryCensus {
       group.lost = lost[prefix, default: []].sorted()
       // A canary in a crash loop has a record for each start. It counts once, as failed.
       group.instances.removeAll { lost[prefix]?.contains($0.record.instance) == true }
-      groups.append(group)
+      group.instances.sort {
+        seniority[$0.lease] ?? .seconds(Int32.max) < seniority[$1.lease] ?? .seconds(Int32.max)
+      }
+      // The prefix of a deferred commit keeps a selection, which selects no one.
+      let isDeferred: Bool = rollout.deferred?.contains { $0.commit == group.commit } == true
+      groups.append(
+        isDeferred ? Group(prefix: group.prefix, commit: group.commit, isStaged: false) : group)
       for consumer in consumers[prefix] ?? [] where consumer.record.instances == nil {
         commits[consumer.id, default: []].insert(group.commit)
       }
     }
     torn = Set(commits.filter { $0.value.count > 1 || $0.value.contains(nil) }.keys)
     select(after: candidate.selections)
-    unknownLabels = labelsUnknown(to: consumers.values.joined().compactMap(\.record.canary))
+    knowsLabels = consumers.values.joined().contains {
+      $0.record.canary?.has(labels: step.labels) == true
+    }
   }
+
+  var step: RolloutSettings.Step { rollout.settings.steps[rollout.step - 1] }
 
   /// Returns the selection of each group.
   ///
@@ -164,17 +183,6 @@ struct CanaryCensus {
     return group
   }
 
-  private func labelsUnknown(to profiles: [CanaryProfile]) -> [String: String]? {
-    guard let step: RolloutSettings.Step = rollout.settings.steps.prefix(rollout.step).last,
-      !profiles.isEmpty, !profiles.contains(where: { $0.has(labels: step.labels) })
-    else { return nil }
-    let applies: Bool = groups.contains { group in
-      group.isStaged && !group.instances.isEmpty
-        && group.prefix.utf8.starts(with: (step.under ?? "").utf8)
-    }
-    return applies ? step.labels : nil
-  }
-
   // MARK: - Selecting
 
   private mutating func select(after stored: [[UInt8]: Selection]) {
@@ -190,23 +198,26 @@ struct CanaryCensus {
       var entries: ArraySlice<Selection.Entry> =
         stored[Array(group.prefix.utf8)]?.entries[...] ?? []
       for (number, step) in zip(1..., rollout.settings.steps)
-      where group.prefix.utf8.starts(with: (step.under ?? "").utf8) {
-        let matching: [(lease: Int64, draw: Draw)] = group.instances.compactMap { instance in
-          instance.profile.flatMap { $0.has(labels: step.labels) ? (instance.lease, $0.draw) : nil }
+      where step.applies(to: group.prefix) {
+        let matching: [Instance] = group.instances.filter {
+          $0.profile?.has(labels: step.labels) == true
         }
         reachable.formUnion(matching.map(\.lease))
         guard number <= rollout.step else { continue }
-        let previous: Draw? = entries.popFirst()?.threshold
-        // A restarted instance has two records until its old lease expires, and must not widen the step.
+        let previous: Selection.Entry? = entries.popFirst()
         // The draws of a few instances say nothing about the share that a threshold selects among the others.
-        let draws: [Draw] = group.terseRelay == nil ? Set(matching.map(\.draw)).sorted() : []
-        var threshold: Draw = CanaryCensus.threshold(
-          for: step.percent, of: draws, previous: previous)
+        let choice = CanaryChoice(
+          for: step, among: group.terseRelay == nil ? matching : [], after: previous)
+        var entry: Selection.Entry =
+          group.terseRelay == nil ? choice.entry : previous ?? choice.entry
         // A crashed canary is not replaced, or a bad commit would go from one instance to the next.
-        if !group.lost.isEmpty, let previous { threshold = min(threshold, previous) }
-        groups[index].entries.append(
-          (number, Selection.Entry(labels: step.labels, threshold: threshold)))
-        let selected: [Int64] = matching.filter { $0.draw <= threshold }.map(\.lease)
+        if !group.lost.isEmpty, let previous {
+          entry.threshold = min(entry.threshold, previous.threshold)
+        }
+        groups[index].entries.append((number, entry))
+        groups[index].sharedName = choice.sharedName
+        let selected: [Int64] = matching.filter { $0.profile.map(entry.selects) == true }.map(
+          \.lease)
         if number == rollout.step {
           current.formUnion(selected)
         } else {
@@ -219,25 +230,12 @@ struct CanaryCensus {
     let selected: Set<Int64> = earlier.union(current)
     for index in groups.indices {
       for position in groups[index].instances.indices {
-        groups[index].instances[position].isSelected = selected.contains(
-          groups[index].instances[position].lease)
+        let lease: Int64 = groups[index].instances[position].lease
+        groups[index].instances[position].isSelected = selected.contains(lease)
+        groups[index].instances[position].isAdded =
+          current.contains(lease) && !earlier.contains(lease)
       }
     }
-  }
-
-  /// Returns the threshold that selects a share of the draws, rounded up.
-  ///
-  /// The previous threshold stays while it selects enough instances, and at most a tenth more (but at least one).
-  /// So a canary that restarts causes no second switch, and a fleet that grows does not widen the step.
-  static func threshold(for percent: Double, of draws: [Draw], previous: Draw?) -> Draw {
-    guard percent < 100 else { return .max }
-    guard !draws.isEmpty else { return previous ?? Draw(0) }
-    let wanted: Int = max(1, share(percent, of: draws.count, rounded: .up))
-    if let previous {
-      let surplus: Int = draws.count { $0 <= previous } - wanted
-      if (0...max(1, wanted / 10)).contains(surplus) { return previous }
-    }
-    return draws.sorted()[wanted - 1]
   }
 
   /// Returns a percentage of a count. It is exact for percentages with up to four decimals.

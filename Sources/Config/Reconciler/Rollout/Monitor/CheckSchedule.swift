@@ -43,7 +43,7 @@ struct CheckSchedule: Sendable {
     var reading: CheckReading = result
     reading.name = query.request.name
     reading.folder = query.request.folder
-    if reading.result == .waiting || reading.value?.isFinite == false {
+    if [.waiting, .skipped].contains(reading.result) || reading.value?.isFinite == false {
       reading.result = .unknown
       reading.value = nil
     }
@@ -54,11 +54,17 @@ struct CheckSchedule: Sendable {
       case .unknown, .waiting: probe.reading.strikes
       case .ok, .skipped: 0
       }
+    let latest: [Bool] = reading.result == .unknown ? [] : [reading.result == .exceeded]
+    let recent: [Bool] = ((probe.reading.recent ?? []) + latest).suffix(
+      MonitorLimits.recentReadings)
+    reading.recent = recent.contains(true) ? recent : nil
     probes[key] = Probe(reading: reading, readAt: pending.since)
   }
 
   func faults(of rollout: RolloutRecord) -> [RolloutFault] {
-    readings.filter { $0.strikes >= MonitorLimits.strikes }.compactMap { reading in
+    readings.filter {
+      $0.strikes >= MonitorLimits.strikes || $0.excesses() >= MonitorLimits.scatteredStrikes
+    }.compactMap { reading in
       rollout.commit(changing: Array(reading.folder.utf8)).map {
         RolloutFault(.check, of: $0.commit, CheckSchedule.excess(of: reading))
       }
@@ -87,6 +93,18 @@ struct CheckSchedule: Sendable {
       if let readAt: Duration = probe.readAt, now - readAt <= lifetime { return nil }
       return RolloutDoubt(
         reason: "\(subject) has not responded", commit: commit, grace: MonitorLimits.checkTimeout)
+    }
+  }
+
+  /// Returns the checks that have exceeded their maximum too often of late for the step to pass.
+  func doubtsAfterBake(about rollout: RolloutRecord) -> [RolloutDoubt] {
+    readings.filter { $0.excesses(inLast: MonitorLimits.calmReadings) > 1 }.map { reading in
+      RolloutDoubt(
+        reason:
+          "check '\(reading.name)' for \(reading.folder) keeps exceeding its maximum now and then",
+        commit: rollout.commit(changing: Array(reading.folder.utf8))?.commit,
+        grace: (checks[reading.name]?.interval ?? .zero) * MonitorLimits.calmReadings
+          + MonitorLimits.checkTimeout)
     }
   }
 
@@ -154,7 +172,16 @@ struct CheckSchedule: Sendable {
     if let value: Double = reading.value, let max: Double = reading.max {
       values = " (\(value) > \(max))"
     }
-    let times: String = reading.strikes > 1 ? " \(reading.strikes) times in a row" : ""
+    var times: String = reading.strikes > 1 ? " \(reading.strikes) times in a row" : ""
+    if reading.excesses() > reading.strikes, reading.strikes < MonitorLimits.strikes {
+      times = " in \(reading.excesses()) of the last \(reading.recent?.count ?? 0) readings"
+    }
     return "check '\(reading.name)' for \(reading.folder) exceeded its maximum\(times)\(values)"
+  }
+}
+
+extension CheckReading {
+  fileprivate func excesses(inLast count: Int = .max) -> Int {
+    (recent ?? []).suffix(count).count { $0 }
   }
 }

@@ -22,8 +22,20 @@ enum MonitorLimits {
   static let checkTimeout: Duration = .seconds(60)
   /// Consecutive readings above `max` that fail a rollout.
   static let strikes: Int = 3
-  /// Early exits that are tolerated for each canary of a prefix, as in a deployment. One more fails the rollout.
-  static let earlyExitsPerCanary: Int = 2
+  /// Readings above `max` that fail a rollout if they are among the last `recentReadings`.
+  static let scatteredStrikes: Int = 5
+  static let recentReadings: Int = 20
+  /// The latest readings of which at most one may exceed `max` when a step passes.
+  static let calmReadings: Int = 10
+  /// Bakes after which a step is stalled if no canary has lasted for a whole one.
+  static let bakeAttempts: Int = 3
+  /// Draws that a selection keeps or excludes individually. Only the threshold decides about further ones.
+  static let listedDraws: Int = 100
+  /// Canaries that the record names for one prefix, and for all together. Each prefix gets at least one.
+  static let namedCanaries: Int = 10
+  static let allNamedCanaries: Int = 200
+  /// Time for which a later commit may hold up the earlier ones of its batch before it is deferred.
+  static let batchGrace: Duration = .seconds(15)
   /// Checks that are evaluated at the same time. The others wait.
   static let concurrentChecks: Int = 16
   /// Selections or markers in one transaction, which stays below etcd's default of 128 operations.

@@ -1,7 +1,7 @@
 import ConfigModel
 import StoreModel
 
-/// An operator's approval, with the key and revision on which its answer is fenced.
+/// An operator's approval or abort, with the key and revision on which its answer is fenced.
 struct PendingApproval: Sendable {
   var decision: RolloutDecision
   var fence: StoreTransaction.Fence
@@ -12,6 +12,9 @@ struct PendingApproval: Sendable {
     guard let index: Int = record.commits.firstIndex(where: { $0.commit == decision.commit }) else {
       return refused("\(name) is not being rolled out")
     }
+    var answered: PendingApproval = self
+    answered.decision.answer = .done
+    if decision.action == .abort, decision.attempt == record.attempt { return answered }
     guard decision.attempt == record.attempt, decision.step == record.step else {
       return refused("the rollout has moved on to another step, or has started again")
     }
@@ -23,9 +26,17 @@ struct PendingApproval: Sendable {
     }
     record.commits[index].approvals.append(
       RolloutRecord.Approval(step: record.step, by: decision.by))
-    var answered: PendingApproval = self
-    answered.decision.answer = .done
     return answered
+  }
+
+  /// Returns the transaction that fails the rollout, if this is an accepted abort.
+  func abort(of rollout: StoredRollout) throws -> StoreTransaction? {
+    guard decision.action == .abort, decision.answer == .done else { return nil }
+    var transaction: StoreTransaction = try rollout.failing(
+      RolloutRecord.Failure(commit: decision.commit, signal: .aborted, by: decision.by),
+      reason: decision.reason ?? "", time: decision.time)
+    try add(to: &transaction, of: rollout.source)
+    return transaction
   }
 
   func refused(_ reason: String) -> PendingApproval {
@@ -36,7 +47,12 @@ struct PendingApproval: Sendable {
   }
 
   /// Adds the write of the answer to a transaction.
-  func add(to transaction: inout StoreTransaction) throws {
+  func add(to transaction: inout StoreTransaction, of source: String) throws {
+    if decision.action == .approve, decision.answer == .done {
+      transaction.puts.append(
+        try RolloutEvent(decision).put(
+          for: decision.commit, of: source, revision: fence.modRevision))
+    }
     transaction.fences.append(fence)
     transaction.puts.append((fence.key, try ReservedKeys.encode(decision)))
   }

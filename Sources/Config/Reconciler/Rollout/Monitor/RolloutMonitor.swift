@@ -63,7 +63,7 @@ package struct RolloutMonitor: Sendable {
     // The decision comes first, so that it is never judged by a record older than the operator's.
     let decision: PendingApproval? = try await unansweredDecision()
     let rollout: StoredRollout? = try await StoredRollout.read(of: source, from: target)
-    let approval: PendingApproval? = decision?.decision.action == .approve ? decision : nil
+    let approval: PendingApproval? = decision?.decision.action.isForMonitor == true ? decision : nil
     let hasEnded: Bool = follow(rollout?.record)
     poll.wakesLoop = hasEnded || record?.phase == .passed || decision != nil && approval == nil
     var transaction: StoreTransaction?
@@ -75,7 +75,7 @@ package struct RolloutMonitor: Sendable {
       poll.pause = step.pause
     } else if let approval {
       var refusal: StoreTransaction = StoreTransaction(fences: [], puts: [], deletes: [])
-      try approval.refused("no rollout is awaiting approval").add(to: &refusal)
+      try approval.refused("no rollout is awaiting approval").add(to: &refusal, of: source)
       transaction = refusal
     } else if let rollout, rollout.record.phase == .failed {
       transaction = try await leftovers(of: rollout)

@@ -50,7 +50,10 @@ struct RolloutState: Sendable {
   /// The time at which the bake was first seen to be over.
   private var bakedAt: Duration?
   private var rollCall: RollCall = RollCall()
-  private var earlyExits: EarlyExits = EarlyExits()
+  private var exits = ExitTally()
+  private var evidence = BakeEvidence()
+  /// Time for which only later commits of the batch have kept the step from passing.
+  private var heldUp = Stopwatch()
   private var lastWrite: Duration?
 
   init(_ options: RolloutOptions) {
@@ -75,32 +78,39 @@ struct RolloutState: Sendable {
     guard seen.lease != nil, !seen.rollout.isSuspended, seen.rollout.head == stored.base,
       seen.candidate.changes == changes
     else { return Step(transaction: seen.rollout.withdrawing()) }
-    let census: CanaryCensus = seen.census(of: stored)
+    let census: CanaryCensus = seen.census(of: stored, by: evidence)
     checks.expect(census.checkRequests)
-    rollCall.observe(census, stored: seen.candidate.rollCall, from: seen.start, to: seen.end)
+    rollCall.observe(stored: seen.candidate.rollCall)
     var next: RolloutRecord = stored
-    next.prefixes = census.counts
     next.checks = checks.readings
     let faults: [RolloutFault] =
-      census.faults + earlyExits.observe(census, at: seen.end) + checks.faults(of: stored)
+      census.faults + exits.observe(census, at: seen.end) + checks.faults(of: stored)
+    next.prefixes = counts(of: census)
     for commit in stored.commits {
       if let fault = faults.first(where: { $0.failure.commit == commit.commit }) {
         return try fail(next, because: fault, seen)
       }
     }
     let answer: PendingApproval? = seen.approval?.answered(in: &next)
+    if let abort = try answer?.abort(of: seen.rollout) { return Step(transaction: abort) }
     if stored.lease == nil || stored.bakeSeconds == 0 && census.addsCanary {
       return try enter(step: stored.step, of: next, answer, seen)
     }
     if stored.bakeSeconds > 0 { next.bakeSeconds = max(stored.bakeSeconds, census.leaseSeconds) }
-    let doubt: RolloutDoubt? = measure(&next, census, seen)
+    let doubts: [RolloutDoubt] = measure(&next, census, seen)
+    let doubt: RolloutDoubt? = doubts.min { $0.grace < $1.grace }
+    if deferLaterCommits(of: &next, doubts: doubts, seen) {
+      return Step(transaction: try write(next, [], answer, seen))
+    }
     if next.phase == .stalled, let doubt, stalled.total >= .seconds(next.settings.timeoutSeconds) {
       let reason: String = "inconclusive after \(next.stalledSeconds)s: \(doubt.reason)"
       let commit: CommitID = doubt.commit ?? stored.commits[0].commit
       return try fail(next, because: RolloutFault(.inconclusive, of: commit, reason), seen)
     }
     let selections: [StoreTransaction.LeasedPut] = try outdatedSelections(next, census, seen)
-    guard doubt == nil, selections.isEmpty, let bakedAt, checks.hasReadings(since: bakedAt) else {
+    guard doubt == nil, selections.isEmpty, !census.groups.contains(where: evidence.needsProof),
+      let bakedAt, checks.hasReadings(since: bakedAt)
+    else {
       return try proceed(with: next, selections, answer, doubt, seen)
     }
     if !next.unapproved.isEmpty {
@@ -125,14 +135,17 @@ struct RolloutState: Sendable {
     if current.attempt != stage?.attempt {
       changes = candidate.changes
       rollCall = RollCall()
-      earlyExits = EarlyExits()
+      exits = ExitTally()
     }
-    if current != stage || .seconds(record.healthySeconds) > healthy.total {
-      healthy = Stopwatch(total: .seconds(record.healthySeconds))
+    let saved: Duration = .seconds(record.elapsedSeconds ?? record.healthySeconds)
+    if current != stage || saved > healthy.total {
+      healthy = Stopwatch(total: saved)
+      evidence = BakeEvidence(of: record)
     }
     guard current != stage else { return }
     stage = current
     stalled = Stopwatch(total: .seconds(record.stalledSeconds))
+    heldUp = Stopwatch()
     bakedAt = nil
     rollCall.noteBake(isOver: false)
     checks.restart(from: record.checks)
@@ -140,20 +153,21 @@ struct RolloutState: Sendable {
 
   /// Counts the time since the last observation, and sets the record's times, phase and reason.
   ///
-  /// - Returns: the most urgent reason why the rollout is not known to be healthy; nil if it is.
+  /// - Returns: the reasons why the rollout is not known to be healthy.
   private mutating func measure(
     _ record: inout RolloutRecord, _ census: CanaryCensus, _ seen: Observation
-  ) -> RolloutDoubt? {
+  ) -> [RolloutDoubt] {
     var doubts: [RolloutDoubt] =
       seen.doubts + census.doubts
       + checks.doubts(about: record, healthy: healthy.total, at: seen.end)
     if doubts.isEmpty { healthy.run(from: seen.start, to: seen.end) } else { healthy.stop() }
     bakedAt = healthy.total >= .seconds(record.bakeSeconds) ? bakedAt ?? seen.end : nil
     rollCall.noteBake(isOver: bakedAt != nil && record.bakeSeconds > 0)
-    if bakedAt != nil, doubts.isEmpty {
-      doubts = census.doubtsAfterBake(by: rollCall)
-      if !doubts.isEmpty { rollCall.call() }
-    }
+    evidence.observe(
+      census, healthy: healthy.total, bake: .seconds(record.bakeSeconds),
+      rollCall: seen.candidate.rollCall, at: seen.end)
+    if bakedAt != nil, doubts.isEmpty { doubts = doubtsAfterBake(of: record, census) }
+    record.prefixes = counts(of: census)
     let doubt: RolloutDoubt? = doubts.min { $0.grace < $1.grace }
     if doubt == nil { stalled = Stopwatch() } else { stalled.run(from: seen.start, to: seen.end) }
     if let doubt, record.phase == .stalled || stalled.total >= doubt.grace {
@@ -161,13 +175,76 @@ struct RolloutState: Sendable {
     } else if record.phase != .approval || record.unapproved.isEmpty || bakedAt == nil {
       record.phase = .baking
     }
-    record.healthySeconds = min(record.bakeSeconds, healthy.seconds)
+    record.healthySeconds = min(
+      record.bakeSeconds,
+      Int(evidence.progress(in: census, healthy: healthy.total).components.seconds))
+    // A record that awaits approval is not rewritten just because time passes.
+    if record.phase != .approval { record.elapsedSeconds = healthy.seconds }
     record.stalledSeconds = record.phase == .stalled ? stalled.seconds : 0
     record.reason = record.phase == .stalled ? doubt.map { oneLine($0.reason) } : nil
-    return doubt
+    return doubts
+  }
+
+  private mutating func doubtsAfterBake(of record: RolloutRecord, _ census: CanaryCensus)
+    -> [RolloutDoubt]
+  {
+    var doubts: [RolloutDoubt] =
+      census.doubtsAfterBake(by: rollCall) + checks.doubtsAfterBake(about: record)
+    if doubts.isEmpty { evidence.conclude(census, exits: exits, isMeasured: checks.hasReadings) }
+    rollCall.call(atLeast: evidence.latestEnd?.rollCall ?? 0)
+    guard healthy.total >= .seconds(record.bakeSeconds * MonitorLimits.bakeAttempts),
+      checks.hasReadings(since: .zero)
+    else { return doubts }
+    for group in census.groups where evidence.needsProof(group) {
+      doubts.append(
+        RolloutDoubt(
+          reason:
+            "no canary of \(group.prefix) has lasted for the whole bake of \(record.bakeSeconds)s: "
+            + "find out why they exit, pause deployments, or shorten the bake",
+          commit: group.commit, grace: MonitorLimits.responseGrace))
+    }
+    return doubts
+  }
+
+  private func counts(of census: CanaryCensus) -> [RolloutRecord.Prefix] {
+    let limit: Int = min(
+      MonitorLimits.namedCanaries, 1 + MonitorLimits.allNamedCanaries / max(1, census.groups.count))
+    return census.groups.compactMap { group in
+      guard var counts: RolloutRecord.Prefix = group.counts else { return nil }
+      evidence.write(to: &counts, of: group, limit: limit)
+      exits.write(to: &counts)
+      return counts
+    }
   }
 
   // MARK: - Transitions
+
+  /// Takes commits out of the batch if they have held up earlier ones for too long.
+  ///
+  /// - Returns: true if the batch has changed.
+  private mutating func deferLaterCommits(
+    of record: inout RolloutRecord, doubts: [RolloutDoubt], _ seen: Observation
+  ) -> Bool {
+    var waiting: [CommitID?] = doubts.map(\.commit)
+    if doubts.isEmpty, bakedAt != nil {
+      waiting = record.prefixes.filter { $0.canaries != nil && $0.provenBy == nil }.map(\.commit)
+      if waiting.isEmpty { waiting = record.unapproved.map(\.commit) }
+    }
+    guard !waiting.contains(nil),
+      let first = record.commits.firstIndex(where: { waiting.contains($0.commit) }), first > 0
+    else {
+      heldUp = Stopwatch()
+      return false
+    }
+    heldUp.run(from: seen.start, to: seen.end)
+    let normal: Duration = min(doubts.map(\.grace).min() ?? .zero, MonitorLimits.pendingGrace)
+    guard heldUp.total >= max(normal, MonitorLimits.batchGrace) else { return false }
+    record.deferred = record.commits[first...] + (record.deferred ?? [])
+    record.queue = Array((record.commits[first...] + record.queue).prefix(RolloutRecord.queueLimit))
+    record.queueLength += record.commits.count - first
+    record.commits.removeSubrange(first...)
+    return true
+  }
 
   private func fail(
     _ record: RolloutRecord, because fault: RolloutFault, _ seen: Observation
@@ -189,10 +266,11 @@ struct RolloutState: Sendable {
     next.reason = nil
     next.lease = seen.lease
     next.healthySeconds = 0
+    next.elapsedSeconds = 0
     next.stalledSeconds = 0
     next.bakeSeconds = 0
-    let census: CanaryCensus = seen.census(of: next)
-    next.prefixes = census.counts
+    let census: CanaryCensus = seen.census(of: next, by: evidence)
+    next.prefixes = census.groups.compactMap(\.counts)
     if census.addsCanary {
       next.bakeSeconds = max(next.settings.steps[step - 1].bakeSeconds, census.leaseSeconds)
       next.checks = census.checkRequests.map {
@@ -208,10 +286,13 @@ struct RolloutState: Sendable {
     _ answer: PendingApproval?, _ doubt: RolloutDoubt?, _ seen: Observation
   ) throws -> Step {
     let stored: RolloutRecord = seen.rollout.record
-    let due = checks.start(healthy: healthy.total, bakedAt: bakedAt, at: seen.end)
+    let due = checks.start(
+      healthy: healthy.total, bakedAt: bakedAt.map { max($0, evidence.latestEnd?.time ?? $0) },
+      at: seen.end)
     var step: Step = Step(queries: due.queries, pause: due.pause)
     var untimed: RolloutRecord = next
     untimed.healthySeconds = stored.healthySeconds
+    untimed.elapsedSeconds = stored.elapsedSeconds
     untimed.stalledSeconds = stored.stalledSeconds
     // A short bake is saved more often, so that its progress is visible and survives a failover.
     let total: Int = next.phase == .stalled ? next.settings.timeoutSeconds : next.bakeSeconds
@@ -264,14 +345,16 @@ struct RolloutState: Sendable {
     lastWrite = seen.end
     var transaction: StoreTransaction = try seen.rollout.replacing(with: record)
     transaction.leasedPuts = selections
-    try answer?.add(to: &transaction)
+    try answer?.add(to: &transaction, of: seen.rollout.source)
     return transaction
   }
 }
 
 extension RolloutState.Observation {
-  fileprivate func census(of record: RolloutRecord) -> CanaryCensus {
-    CanaryCensus(of: record, source: rollout.source, candidate: candidate, items: consumers)
+  fileprivate func census(of record: RolloutRecord, by evidence: BakeEvidence) -> CanaryCensus {
+    CanaryCensus(
+      of: record, source: rollout.source, candidate: candidate, items: consumers,
+      seniority: evidence.starts)
   }
 
   /// The reasons why the observation is incomplete. `withoutConsumers: pass` does not excuse them.
@@ -280,25 +363,4 @@ extension RolloutState.Observation {
     guard candidate.changes.count != rollout.record.candidateKeys else { return [] }
     return [RolloutDoubt(reason: "another client has changed the candidate")]
   }
-}
-
-/// A sum of the intervals at both ends of which a condition was observed.
-private struct Stopwatch: Sendable {
-  var total: Duration = .zero
-  /// The time up to which `total` counts; nil if the condition did not hold at the last observation.
-  var countedUntil: Duration?
-
-  var seconds: Int { Int(total.components.seconds) }
-
-  /// Notes that the condition held at some time between `start` and `end`.
-  mutating func run(from start: Duration, to end: Duration) {
-    guard let last: Duration = countedUntil, start - last <= MonitorLimits.longestGap else {
-      countedUntil = end
-      return
-    }
-    total += max(.zero, start - last)
-    countedUntil = max(last, start)
-  }
-
-  mutating func stop() { countedUntil = nil }
 }

@@ -56,13 +56,15 @@ struct PublishedState: Sendable {
 
   /// Returns true if there are keys in a folder.
   func hasKeys(in folder: ConfigPath) -> Bool {
-    keys.items.first(from: folder.appending(escaped: ""))?.key.isInside(folder) == true
+    keys[folder] != nil
+      || keys.items.first(from: folder.appending(escaped: ""))?.key.isInside(folder) == true
   }
 
   /// Returns true if both states have the same keys, values and types in a folder.
   ///
   /// - Complexity: O(*n*) in the keys of the folder, up to the first difference.
   func agrees(with other: PublishedState, in folder: ConfigPath) -> Bool {
+    guard agrees(with: other, on: .key(folder)) else { return false }
     var own = keys.items.elements(from: folder.appending(escaped: ""))
     var others = other.keys.items.elements(from: folder.appending(escaped: ""))
     while true {

@@ -21,6 +21,8 @@ extension RolloutQueue {
     var decision: RolloutDecision?
     /// True if the commit of `decision` carries staged changes of refused commits.
     var carriesRefused: Bool = false
+    /// The commits that were rejected after `decision` was made, which it can't override.
+    var laterRejections: Set<CommitID> = []
   }
 
   /// The next thing to do. After each action but `wait`, the queue is derived again.
@@ -29,7 +31,7 @@ extension RolloutQueue {
     case applyFirst
     /// Apply the commits of the passed rollout.
     case promote
-    /// Reject waiting commits that a later one has reverted.
+    /// Reject waiting commits that a later one has reverted or replaced.
     case supersede([CommitID], by: CommitID)
     /// Delete the rollout and its candidate, without rejecting a commit.
     case withdraw
@@ -89,6 +91,8 @@ extension RolloutQueue {
     var areas: Set<ConfigPath> = []
     var affected: Set<Int> = []
     for entry in entries.prefix(QueueLimits.batch) {
+      // An earlier commit must not wait for steps that only a later one needs.
+      guard entry.folders.isEmpty || steps(of: entry) == steps(of: entries[0]) else { break }
       let keys: [[UInt8]] = entry.changes.map(\.liveKey)
       let own: Set<ConfigPath> = Set(keys.map { ConfigPath(folder: settings.area(of: $0)) })
       let others: [ConfigPath] = own.subtracting(entry.folders).sorted()
@@ -128,25 +132,59 @@ extension RolloutQueue {
     return nil
   }
 
+  private func steps(of entry: Entry) -> [RolloutSettings.Step] {
+    let staged: [String] = entry.folders.map(\.inside)
+    return settings.resolved(for: staged).steps.filter { staged.contains(where: $0.concerns) }
+  }
+
   private func skip(_ decision: RolloutDecision, _ situation: Situation) -> Action {
-    let name: String = "commit \(decision.commit.short)"
     guard let index = entries.firstIndex(where: { $0.commit == decision.commit }) else {
-      guard
-        let code = refusals.first(where: { $0.facts.commit == decision.commit })?.diagnostics.first?
-          .code
-      else { return .refuseDecision("\(name) is not waiting for a rollout") }
-      return .refuseDecision(
-        [.rolloutHeld, .commitRejected].contains(code)
-          ? "\(name) is rejected or held; run 'configsync rollout retry' first"
-          : "\(name) failed validation")
+      return override(decision, situation)
     }
-    let hasEarlier: Bool = entries[..<index].contains { !$0.folders.isEmpty }
-    guard decision.withEarlier == true || !hasEarlier && !situation.carriesRefused else {
-      return .refuseDecision(
-        "\(name) contains changes of earlier commits that have not passed a rollout; "
-          + "add --with-earlier to apply those too")
+    let result: PublishedState = entries[index].state
+    let carries: Bool = entries[..<index].contains { earlier in
+      earlier.staged.contains { result.agrees(with: earlier.state, on: $0) }
     }
-    return .skip(count: index + 1)
+    guard decision.withEarlier == true || !carries && !situation.carriesRefused else {
+      return Self.needsEarlier(decision)
+    }
+    // An unproven value that the commit replaces must not go live on the way.
+    let replaced: [Entry] = entries[..<index].filter { earlier in
+      earlier.staged.contains { !result.agrees(with: earlier.state, on: $0) }
+    }
+    return replaced.isEmpty
+      ? .skip(count: index + 1) : .supersede(replaced.map(\.commit), by: decision.commit)
+  }
+
+  /// Lifts the holds that stand in the way of a skip, which then follows.
+  private func override(_ decision: RolloutDecision, _ situation: Situation) -> Action {
+    let name: String = "commit \(decision.commit.short)"
+    guard
+      let code = refusals.first(where: { $0.facts.commit == decision.commit })?.diagnostics.first?
+        .code
+    else { return .refuseDecision("\(name) is not waiting for a rollout") }
+    guard [.rolloutHeld, .commitRejected].contains(code) else {
+      return .refuseDecision("\(name) failed validation")
+    }
+    guard case .retry(let lifted) = retry(decision.commit) else {
+      return .refuseDecision("\(name) was rejected, and a later commit has replaced it")
+    }
+    guard situation.laterRejections.isDisjoint(with: lifted) else {
+      return .refuseDecision(
+        "the rollout has just failed: see 'configsync rollout status', and repeat the command to override that"
+      )
+    }
+    let hasEarlier: Bool =
+      lifted != [decision.commit] || entries.contains { !$0.folders.isEmpty }
+      || situation.carriesRefused
+    return decision.withEarlier == true || !hasEarlier
+      ? .retry(lifted) : Self.needsEarlier(decision)
+  }
+
+  private static func needsEarlier(_ decision: RolloutDecision) -> Action {
+    .refuseDecision(
+      "commit \(decision.commit.short) contains changes of earlier commits that have not passed a rollout; "
+        + "add --with-earlier to apply those too")
   }
 
   private func retry(_ commit: CommitID) -> Action {

@@ -44,7 +44,7 @@ struct RolloutQueue: Sendable {
     var state: PublishedState
     /// The differences from `base`. They include those of the refused commits in between.
     var changes: [MarkSubject]
-    /// The changes in staged folders that already have keys.
+    /// The changes in staged folders that already have keys or consumers.
     var staged: Set<MarkSubject>
     /// The folders of `staged`, sorted.
     var folders: [ConfigPath]
@@ -66,8 +66,14 @@ struct RolloutQueue: Sendable {
     /// The staged keys that the commit changed, sorted; never empty.
     var subjects: [MarkSubject]
 
+    /// A signal that failed a rollout would fail the next one too, so any change may be the fix. An
+    /// operator saw harm that no signal showed, so every value stays suspect.
     func covers(_ later: PublishedState) -> Bool {
-      subjects.allSatisfy { later.agrees(with: state, on: $0) }
+      remaining(in: later).count >= (rejection.isByOperator ? 1 : subjects.count)
+    }
+
+    func remaining(in later: PublishedState) -> [MarkSubject] {
+      subjects.filter { later.agrees(with: state, on: $0) }
     }
   }
 
@@ -82,6 +88,8 @@ struct RolloutQueue: Sendable {
   let live: PublishedState
   /// The keys of other clients under the source's prefix.
   private let foreign: Set<[UInt8]>
+  /// The prefixes that running consumers follow; nil until a commit creates a staged prefix.
+  var followed: Set<String>?
   private(set) var entries: [Entry] = []
   private(set) var refusals: [Refusal] = []
   /// The holds that are in force after the last commit, oldest first.
@@ -125,7 +133,7 @@ struct RolloutQueue: Sendable {
     // A held commit answers only for its own changes. Any other was tried with all that it carries.
     let before: PublishedState = holds.isEmpty ? baseState : latest
     let subjects: [MarkSubject] = state.changes(since: before).filter { subject in
-      settings.stagedFolder(of: subject).map { isInUse($0, in: baseState) } == true
+      settings.stagedFolder(of: subject) != nil
     }
     latest = state
     guard !subjects.isEmpty else { return }
@@ -148,7 +156,9 @@ struct RolloutQueue: Sendable {
     reach(entry.commit)
     latest = entry.state
     holds.removeAll { entry.isWayBack || !$0.covers(entry.state) }
-    if let diagnostic = holds.first?.diagnostic ?? (entry.passesAtOnce ? nil : entry.exposure) {
+    if let diagnostic = holds.first?.diagnostic(for: entry.state)
+      ?? (entry.passesAtOnce ? nil : entry.exposure)
+    {
       refusals.append(Refusal(facts: entry.facts, diagnostics: [diagnostic]))
       return
     }
@@ -161,11 +171,17 @@ struct RolloutQueue: Sendable {
     holds.removeAll { $0.rejection.retriedFrom == commit }
   }
 
-  /// Returns true if a folder has keys. Those of other clients count, since a commit may overwrite them.
+  /// Returns true if a commit changes a staged prefix that has no live keys.
+  func createsPrefix(_ proposal: Proposal) -> Bool {
+    group(proposal.changes).keys.contains { !live.hasKeys(in: $0) }
+  }
+
+  /// Returns true if a prefix has consumers or keys. Those of other clients count, since a commit may overwrite them.
   private func isInUse(_ folder: ConfigPath, in state: PublishedState) -> Bool {
     if state.hasKeys(in: folder) { return true }
     let start: [UInt8] = Array(folder.inside.utf8)
-    return foreign.contains { $0.starts(with: start) }
+    return foreign.contains { $0.starts(with: start) || $0.elementsEqual(start.dropLast()) }
+      || followed?.contains { $0.utf8.starts(with: start) || start.starts(with: $0.utf8) } == true
   }
 
   private func group(_ subjects: [MarkSubject]) -> [ConfigPath: [MarkSubject]] {
@@ -204,7 +220,8 @@ extension RolloutQueue.Entry {
 }
 
 extension RolloutQueue.Hold {
-  fileprivate var diagnostic: Diagnostic {
+  fileprivate func diagnostic(for later: PublishedState) -> Diagnostic {
+    let subjects: [MarkSubject] = remaining(in: later)
     let key: String = String(decoding: subjects[0].liveKey, as: UTF8.self)
     let more: String = subjects.count > 1 ? " (and \(subjects.count - 1) more)" : ""
     return Diagnostic(

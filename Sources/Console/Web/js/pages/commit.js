@@ -66,6 +66,14 @@ export async function commit({ part, live }) {
         ),
         times(c),
         c.rollout && h('p.dim', h('bdi', c.rollout)),
+        c.decisions?.map((d) =>
+          h(
+            'p.dim',
+            `${when(d.time)}: ${d.step ? `step ${d.step} ` : ''}${d.kind} by `,
+            h('bdi', d.by),
+            d.reason && [': ', h('bdi', d.reason)],
+          ),
+        ),
         c.note && h('p.dim', c.note),
         c.body && h('p.body', c.body),
         c.includes?.map(included),

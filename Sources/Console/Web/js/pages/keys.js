@@ -155,6 +155,13 @@ async function keyView(key, at, status) {
       whole && copyButton(whole, 'Copy the value'),
     ),
     found.type && h('p.small.dim', `Type: ${found.type}`),
+    found.canaries &&
+      h(
+        'p.blue',
+        h('a', { href: `#/sources/${encodeURIComponent(found.source)}/rollout` }, 'A rollout'),
+        ' changes this key. Running its candidate: ',
+        h('bdi', found.canaries.join(', ') || 'no instance that you can view'),
+      ),
     at > 0 && h('p.blue', 'Current value: ', h('code', plainValue(found.live))),
     last && h('p.by', 'Last change: ', subjectLink(last), h('br'), h('span.dim', byline(last))),
     h(

@@ -1,8 +1,8 @@
 // A source's rollout: its step, its canaries, its checks, its changes, and the commits that wait.
 
-import { get } from '../api.js';
+import { get, send } from '../api.js';
 import { difference } from '../diff.js';
-import { command, fill, h, icon } from '../dom.js';
+import { command, fill, h, icon, problem } from '../dom.js';
 import { commitLink, issueText, keyPage, needsCard, phases, sourceLink, staged, subjectLink } from '../parts.js';
 import { count, duration, number, short, timeAgo } from '../words.js';
 
@@ -61,9 +61,9 @@ const steps = (r) =>
 
 /**
  * Returns the consumers of a prefix. Canaries with the same state and reason share a line.
- * @type {(p: Rollout['prefixes'][number], list: RolloutPage['canaries']) => Child}
+ * @type {(p: Rollout['prefixes'][number], list: RolloutPage['canaries'], elapsed: number) => Child}
  */
-function fleet(p, list) {
+function fleet(p, list, elapsed) {
   /** @type {Map<string, typeof list>} */
   const groups = new Map();
   for (const one of list.filter(({ prefix }) => prefix === p.prefix))
@@ -79,6 +79,17 @@ function fleet(p, list) {
       p.rejected > 0 && `, ${number(p.rejected)} rejected`,
       p.lost > 0 && `, ${number(p.lost)} lost`,
     ),
+    p.provenBy
+      ? h('p.dim', h('bdi', p.provenBy), ' has run the candidate for the whole bake.')
+      : p.canaries?.length > 0 &&
+          h(
+            'p.dim',
+            'Longest run: ',
+            h('bdi', p.canaries[0].instance),
+            `, ${duration(Math.max(0, elapsed - p.canaries[0].since))}`,
+          ),
+    p.exits !== undefined &&
+      h('p.dim', `Recent exits: ${p.exits} among canaries, ${p.otherExits} among other instances.`),
     p.unsupported > 0 && h('p.dim', `${number(p.unsupported)} more can't be canaries: too old, or without permission.`),
     [...groups.values()].map((same) =>
       h(
@@ -94,7 +105,9 @@ function fleet(p, list) {
 const canaries = ({ rollout: r, canaries: list, canaryCount }) =>
   section(
     r.phase === 'failed' ? 'Canaries before the withdrawal' : 'Canaries',
-    r.prefixes.length > 0 ? r.prefixes.map((p) => fleet(p, list)) : h('p.dim', 'None that you can view.'),
+    r.prefixes.length > 0
+      ? r.prefixes.map((p) => fleet(p, list, r.elapsedSeconds))
+      : h('p.dim', 'None that you can view.'),
     canaryCount > list.length && h('p.dim', `${number(canaryCount - list.length)} more are not named.`),
   );
 
@@ -140,6 +153,35 @@ function actions({ rollout: r, summary, unapproved }, name) {
   ];
 }
 
+/**
+ * Returns the buttons to approve and abort. The page is redrawn during a bake, so the reason is asked for in a dialog.
+ * @type {(page: RolloutPage, source: string, errors: HTMLElement) => Child}
+ */
+function decisions({ rollout: r, unapproved }, source, errors) {
+  /** @param {string} label @param {string} commit */
+  function button(label, commit) {
+    const onclick = async () => {
+      const reason = prompt(`${label} ${short(commit)}. Reason for the audit trail:`);
+      if (reason === null) return;
+      fill(errors);
+      await send('POST', 'rollout', {
+        source,
+        commit,
+        reason,
+        action: label.toLowerCase(),
+        attempt: `${r.attempt}`,
+        step: `${r.step}`,
+      }).catch((error) => fill(errors, problem(error)));
+    };
+    return h('button', { type: 'button', onclick }, `${label} ${short(commit)}`);
+  }
+  return h(
+    '.filters',
+    unapproved.map((commit) => button('Approve', commit)),
+    r.commits.map(({ commit }) => button('Abort', commit)),
+  );
+}
+
 /** @param {Staged[]} list */
 const commits = (list) =>
   h(
@@ -147,8 +189,8 @@ const commits = (list) =>
     list.map((c) => h('li.waiting', h('span.node'), h('div', h('bdi', c.subject), h('p.small.faint', staged(c))))),
   );
 
-/** @type {(page: RolloutPage, name: string, status: Status) => Child} */
-function draw(page, name, status) {
+/** @type {(page: RolloutPage, name: string, status: Status, errors: HTMLElement) => Child} */
+function draw(page, name, status, errors) {
   const { rollout: r, summary, head } = page;
   const problems = status.report.issues.filter((found) => found.source === name && needsCard(found, status.sources));
   const header = h(
@@ -169,6 +211,7 @@ function draw(page, name, status) {
         !r && head.rollout && `. ${head.rollout}`,
       ),
     page.isPartial && h('p.dim', 'Some prefixes are not shown: you lack permission, or there are too many.'),
+    r && status.user && !['passed', 'failed'].includes(r.phase) && decisions(page, name, errors),
     r && r.phase !== 'passed' && actions(page, name),
   );
   return [
@@ -196,6 +239,7 @@ function draw(page, name, status) {
 /** @type {Page} */
 export async function rollout({ part: name, live }) {
   const changes = h('section.apart');
+  const errors = h('div');
   const query = { to: `candidate:${name}` };
   /** @type {number} */
   let attempt;
@@ -214,7 +258,7 @@ export async function rollout({ part: name, live }) {
       );
       if (typeof found !== 'string') attempt = page.rollout.attempt;
     }
-    return draw(page, name, status);
+    return draw(page, name, status, errors);
   });
-  return [state, changes];
+  return [errors, state, changes];
 }

@@ -2,11 +2,16 @@ import Compiler
 import ConfigModel
 import Records
 
-extension SourceRun {
+/// Starts rollouts, and verifies that a stored candidate is still the one to prove.
+struct CandidateWriter {
+  let run: SourceRun
+  let records: GateRecords
+  let builder: QueueBuilder
+
   /// Writes the candidate of the next batch and the rollout's record, in one transaction.
   ///
   /// If a commit of the batch is no longer valid, nothing is written, and the next queue lacks it.
-  mutating func startRollout(of queue: RolloutQueue) async throws {
+  func startRollout(of queue: RolloutQueue) async throws {
     var batch: [RolloutRecord.Commit] = await batch(of: queue)
     var parts: [StoreTransaction] = []
     for (index, entry) in queue.entries.prefix(batch.count).enumerated() {
@@ -14,28 +19,32 @@ extension SourceRun {
       guard let part = try await candidate(of: entry, after: before, in: queue) else { return }
       parts.append(part)
     }
+    let versions: [String: String]? = try await secretVersions(
+      in: queue.entries.prefix(batch.count))
     let claim: StoreTransaction.Fence = try await claimAttempt(at: queue.live.prefix)
     // The claim may have revealed a failure that the queue predates, and the fences below would accept it.
-    guard batch.allSatisfy({ actual.rejections[$0.commit] == nil }) else {
-      throw ReconcileError.fenced(source: actual.source)
+    guard batch.allSatisfy({ run.actual.rejections[$0.commit] == nil }) else {
+      throw ReconcileError.fenced(source: run.actual.source)
     }
     while true {
       var edits: StoreTransaction = parts.prefix(batch.count).reduce(.nothing) { $0.merging($1) }
       var record: RolloutRecord = RolloutRecord(
         attempt: claim.modRevision, base: queue.head,
         prefix: CommitRecord.prefix(of: queue.live.prefix),
-        commits: batch, settings: queue.settings, startedAt: now)
+        commits: batch, settings: queue.settings.resolved(for: batch.flatMap(\.folders)),
+        startedAt: run.now)
       record.list(waiting: queue.entries.dropFirst(batch.count))
-      record.bakeSeconds = queue.settings.steps.first?.bakeSeconds ?? 0
+      record.bakeSeconds = record.settings.steps.first?.bakeSeconds ?? 0
       record.candidateKeys = edits.puts.count + edits.secrets.count
       record.clearSecrets = clearSecrets(in: edits, under: queue.live.prefix)
-      record.freezeOverride = options.freezeOverride
-      edits.fences = [claim, StoreTransaction.Fence(key: gate.current.key, modRevision: 0)]
-      edits.fences += batch.map { rejectionFence(of: $0.commit) }
-      edits.puts.append((gate.current.key, try ReservedKeys.encode(record)))
+      record.secretVersions = versions
+      record.freezeOverride = run.options.freezeOverride
+      edits.fences = [claim, StoreTransaction.Fence(key: records.current.key, modRevision: 0)]
+      edits.fences += batch.map { records.rejectionFence(of: $0.commit) }
+      edits.puts.append((records.current.key, try ReservedKeys.encode(record)))
       edits.deletes = [claim.key]
       do {
-        try await writeGate(edits)
+        try await records.write(edits)
         return
       } catch ReconcileError.target(let failure)
         where [.tooLarge, .tooManyOperations].contains(failure.cause) && batch.count > 1
@@ -49,7 +58,7 @@ extension SourceRun {
   func batch(of queue: RolloutQueue) async -> [RolloutRecord.Commit] {
     let folder: [UInt8] = Array(ReservedKeys.consumers(of: queue.live.prefix.inside).utf8)
     // If the consumers are unknown, a batch of one is always right.
-    guard queue.entries.count > 1, let items = try? await target.items(under: folder) else {
+    guard queue.entries.count > 1, let items = try? await run.target.items(under: folder) else {
       return queue.entries.prefix(1).map(\.listed)
     }
     let records: [ConsumerRecord] = ConsumerRecord.all(
@@ -68,40 +77,65 @@ extension SourceRun {
   func isIntact(_ rollout: RolloutRecord) async throws -> Bool {
     // The monitor can't advance such a record, so nothing else would end it.
     guard rollout.settings.steps.indices.contains(rollout.step - 1) else { return false }
-    guard actual.suspensionRevision < gate.current.createRevision else {
-      return rollout.skip != nil && actual.suspensionRevision < gate.decision.modRevision
+    guard run.actual.suspensionRevision < records.current.createRevision else {
+      return rollout.skip != nil && run.actual.suspensionRevision < records.decision.modRevision
     }
     guard rollout.skip == nil else { return true }
     var revisions: [Int64] = []
-    for span in candidateRanges(of: rollout) {
-      for stored in try await reader.records.all(matching: RecordQuery(keysIn: span)) {
+    for span in records.candidateRanges(of: rollout) {
+      for stored in try await run.reader.records.all(matching: RecordQuery(keysIn: span)) {
         if case .selection? = CandidateKey(stored.key) { continue }
         revisions.append(stored.modRevision)
       }
     }
     return revisions.count == rollout.candidateKeys
-      && revisions.allSatisfy { $0 == gate.current.createRevision }
+      && revisions.allSatisfy { $0 == records.current.createRevision }
   }
 
-  /// Returns the ranges of a rollout's candidate; for a corrupt record, those of the live commit's prefix.
-  func candidateRanges(of rollout: RolloutRecord?) -> [KeySpan] {
-    let prefix: ConfigPath? =
-      rollout.map { ConfigPath(folder: $0.prefix) } ?? actual.headRecord?.path
-    return prefix.map(CandidateKeys.spans) ?? []
+  /// Returns true if an external secret in the candidate was rotated. The rollout then starts again.
+  func hasOutdatedSecrets(_ rollout: RolloutRecord, in queue: RolloutQueue) async throws
+    -> Bool
+  {
+    guard let staged: [String: String] = rollout.secretVersions, rollout.phase != .passed,
+      run.clock.uptime()
+        >= min(
+          run.gateMemory.nextSecretCheck, run.secrets.nextLook ?? run.gateMemory.nextSecretCheck)
+    else { return false }
+    let current: [String: String] =
+      try await secretVersions(in: queue.entries.prefix(rollout.commits.count)) ?? [:]
+    if current.contains(where: { staged[$0.key] ?? $0.value != $0.value }) { return true }
+    run.gateMemory.nextSecretCheck = run.clock.uptime() + run.secrets.access.refresh
+    return false
+  }
+
+  /// Returns the versions of the external secrets in the keys that a batch changes; nil if there are none.
+  private func secretVersions(in batch: ArraySlice<RolloutQueue.Entry>) async throws
+    -> [String: String]?
+  {
+    guard let last: RolloutQueue.Entry = batch.last else { return nil }
+    var keys: Set<ConfigPath> = []
+    for case .key(let path) in batch.flatMap(\.changes) where last.state.keys[path]?.secret != nil {
+      keys.insert(path)
+    }
+    guard !keys.isEmpty else { return nil }
+    let opened: OpenedKeys = await run.secrets.open(
+      compileValues(try await run.source.tree(of: last.commit), cache: run.cache),
+      of: run.actual.source)
+    return opened.record(of: keys.contains).flatMap { $0.versions.isEmpty ? nil : $0.versions }
   }
 
   /// Deletes the failed rollout and any stray keys of a candidate, and draws the number of the next attempt.
   ///
   /// - Returns: the condition that no other reconciler has done the same since. Its revision is the number.
-  private mutating func claimAttempt(at prefix: ConfigPath) async throws -> StoreTransaction.Fence {
-    let key: [UInt8] = Array((ReservedKeys.source(actual.source) + "attempt").utf8)
-    var edits: StoreTransaction = try keepingFailure()
-    edits.fences = [gate.current.fence]
+  private func claimAttempt(at prefix: ConfigPath) async throws -> StoreTransaction.Fence {
+    let key: [UInt8] = Array((ReservedKeys.source(run.actual.source) + "attempt").utf8)
+    var edits: StoreTransaction = try records.keepingFailure()
+    edits.fences = [records.current.fence]
     edits.puts.append((key, []))
-    edits.deletes = [gate.current.key]
+    edits.deletes = [records.current.key]
     edits.deletedRanges = CandidateKeys.spans(of: prefix)
     do {
-      return StoreTransaction.Fence(key: key, modRevision: try await writeGate(edits))
+      return StoreTransaction.Fence(key: key, modRevision: try await records.write(edits))
     } catch ReconcileError.target(let failure) where failure.cause == .permissionDenied {
       throw ReconcileError.target(
         .refused(
@@ -111,20 +145,21 @@ extension SourceRun {
   }
 
   /// Validates an entry again, and returns the puts of its candidate; nil if it has become invalid.
-  private mutating func candidate(
+  private func candidate(
     of entry: RolloutQueue.Entry, after before: PublishedState, in queue: RolloutQueue
   ) async throws -> StoreTransaction? {
-    let found = try await examine(
+    let found = try await builder.examine(
       entry.facts, after: (entry.base, before), live: queue.live,
       by: makeJudge(after: queue, upTo: entry))
     guard let compilation = found.compilation else {
       if case .invalid(let diagnostics, _) = found.result {
-        gate.refused[entry.commit] = diagnostics
+        builder.refused[entry.commit] = diagnostics
       }
-      gate.memory.examinations[GateMemory.Pair(commit: entry.commit, base: entry.base)] = nil
+      run.gateMemory.examinations[GateMemory.Pair(commit: entry.commit, base: entry.base)] = nil
       return nil
     }
-    let opened: [ConfigPath: Plaintext] = await secrets.open(compilation, of: actual.source).values
+    let opened: [ConfigPath: Plaintext] = await run.secrets.open(compilation, of: run.actual.source)
+      .values
     var edits: StoreTransaction = .nothing
     // If the commit moves the source, its new keys have no consumers within the live prefix.
     for subject in entry.changes where subject.belongs(to: queue.live.prefix) {
@@ -152,7 +187,7 @@ extension SourceRun {
 
   /// Returns a judge for which the entries before one have been live.
   private func makeJudge(after queue: RolloutQueue, upTo entry: RolloutQueue.Entry) -> CommitJudge {
-    var judge: CommitJudge = makeJudge()
+    var judge: CommitJudge = run.makeJudge()
     for earlier in queue.entries.prefix(while: { $0.commit != entry.commit }) {
       judge.live.add(earlier.commit)
     }
@@ -161,7 +196,7 @@ extension SourceRun {
 
   /// Returns the keys whose candidates may be unencrypted secrets, or their prefix if they are too many.
   private func clearSecrets(in candidate: StoreTransaction, under prefix: ConfigPath) -> [String] {
-    guard secrets.access.allowsUnencrypted else { return [] }
+    guard run.secrets.access.allowsUnencrypted else { return [] }
     let keys: [String] = candidate.secrets.map {
       String(decoding: $0.key.dropFirst(CandidateKeys.prefix.utf8.count), as: UTF8.self)
     }

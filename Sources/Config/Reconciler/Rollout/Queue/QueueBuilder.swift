@@ -2,11 +2,34 @@ import Compiler
 import ConfigModel
 import HostSystem
 
-extension SourceRun {
+/// Validates the waiting commits in order, and derives a `RolloutQueue` from the results. It writes nothing.
+final class QueueBuilder {
+  private let run: SourceRun
+  private let records: GateRecords
+  private let history: AppliedHistory
+  var catchUp: SourceRun.CatchUp?
+  /// The queued commits that turned out to be invalid when their turn came.
+  var refused: [CommitID: [Diagnostic]] = [:]
+  /// The last verdict against the live commit, which spares a second compilation.
+  private var lastVerdict: (commit: CommitID, verdict: CommitJudge.Verdict)?
+
+  init(for run: SourceRun, records: GateRecords) {
+    self.run = run
+    self.records = records
+    history = AppliedHistory(run: run)
+  }
+
+  /// Returns a commit's verdict against the live commit, if it is known. It is valid for one use.
+  func takeVerdict(on commit: CommitID) -> CommitJudge.Verdict? {
+    defer { lastVerdict = nil }
+    if catchUp?.commit == commit { return catchUp?.verdict }
+    return lastVerdict?.commit == commit ? lastVerdict?.verdict : nil
+  }
+
   /// Derives the queue from the commits after the live one.
   ///
   /// Without a rollout, it stops at a first commit that needs none: nothing behind that commit can affect it.
-  mutating func makeQueue(
+  func makeQueue(
     of commits: ArraySlice<CommitID>, under settings: RolloutSettings, after head: CommitID
   )
     async throws -> RolloutQueue
@@ -14,11 +37,11 @@ extension SourceRun {
     let live: PublishedState =
       commits.isEmpty ? PublishedState(.empty, Settings()) : try await liveState(of: head)
     var queue: RolloutQueue = RolloutQueue(
-      settings: settings, head: head, live: live, foreign: actual.ownership.foreign)
-    var judge: CommitJudge = makeJudge()
+      settings: settings, head: head, live: live, foreign: run.actual.ownership.foreign)
+    var judge: CommitJudge = run.makeJudge()
     var used: Set<GateMemory.Pair> = []
     for commit in commits {
-      let isDecided: Bool = gate.rollout == nil && queue.entries.first?.passesAtOnce == true
+      let isDecided: Bool = records.rollout == nil && queue.entries.first?.passesAtOnce == true
       guard !isDecided, queue.entries.count < QueueLimits.lookahead else {
         queue.isComplete = false
         break
@@ -28,7 +51,7 @@ extension SourceRun {
       used.insert(GateMemory.Pair(commit: commit, base: queue.base))
       do {
         try await add(commit, to: &queue, by: judge)
-      } catch  where queue.entries.count >= max(1, gate.rollout?.commits.count ?? 0) {
+      } catch  where queue.entries.count >= max(1, records.rollout?.commits.count ?? 0) {
         // A commit that can't be validated must not hold up earlier ones. It fails the run when it is first.
         try Task.checkCancellation()
         if case .stale? = error as? ReconcileError { throw error }
@@ -38,7 +61,7 @@ extension SourceRun {
       if queue.base == commit { judge.live.add(commit) }
     }
     if queue.isComplete {
-      gate.memory.examinations = gate.memory.examinations.filter { used.contains($0.key) }
+      run.gateMemory.examinations = run.gateMemory.examinations.filter { used.contains($0.key) }
     }
     return queue
   }
@@ -46,26 +69,26 @@ extension SourceRun {
   /// Validates a waiting commit against the one before it, without writing anything.
   ///
   /// - Returns: the result, and the compilation if the commit is valid.
-  mutating func examine(
+  func examine(
     _ facts: CommitFacts, after base: (commit: CommitID, state: PublishedState),
     live: PublishedState,
     by judge: CommitJudge
   ) async throws -> (result: GateMemory.Examination, compilation: Compilation?) {
-    let start: Duration = clock.uptime()
+    let start: Duration = run.clock.uptime()
     // These describe the live commit's secrets.
-    let look: (next: Duration?, problem: String?) = (secrets.nextLook, report.secretProblem)
+    let look: (next: Duration?, problem: String?) = (run.secrets.nextLook, run.report.secretProblem)
     defer {
-      report.timings.compile += clock.uptime() - start
-      (secrets.nextLook, report.secretProblem) = look
+      run.report.timings.compile += run.clock.uptime() - start
+      (run.secrets.nextLook, run.report.secretProblem) = look
     }
     let verdict: CommitJudge.Verdict =
-      if let catchUp = gate.catchUp, catchUp.commit == facts.commit { catchUp.verdict } else {
+      if let catchUp, catchUp.commit == facts.commit { catchUp.verdict } else {
         try await judge.verdict(on: facts, after: base.commit)
       }
-    if base.commit == actual.head { gate.verdict = (facts.commit, verdict) }
-    switch try await validate(verdict) {
+    if base.commit == run.actual.head { lastVerdict = (facts.commit, verdict) }
+    switch try await run.validate(verdict) {
     case .invalid(let diagnostics, let given):
-      let premises: [RefusalPremise] = premises(of: diagnostics, after: verdict, given: given)
+      let premises: [RefusalPremise] = run.premises(of: diagnostics, after: verdict, given: given)
       return (.invalid(diagnostics, premises: premises), nil)
     case .valid(let keys, let writes, _, _):
       let state: PublishedState = PublishedState(keys, verdict.compilation.settings)
@@ -92,51 +115,73 @@ extension SourceRun {
     guard let parent = entry.facts.parents.first, parent != entry.base, !entry.staged.isEmpty else {
       return false
     }
-    guard try await source.holds(parent), let before = try await compileState(of: parent) else {
+    guard try await run.source.holds(parent), let before = try await run.compileState(of: parent)
+    else {
       return true
     }
     return entry.staged.contains { before.agrees(with: entry.state, on: $0) }
   }
 
-  private mutating func liveState(of head: CommitID) async throws -> PublishedState {
-    let compiled: PublishedState? =
-      directoryMismatch == nil ? try await state(ofApplied: head) : nil
-    return compiled ?? PublishedState(guessedFrom: actual)
+  /// Leaves out a service that waits for its first keys, since it can't be a canary. A prefix stays
+  /// staged if its consumers exit during the rollout.
+  private func followedPrefixes(under prefix: ConfigPath) async throws -> Set<String> {
+    var items: [StoredItem] = []
+    do {
+      items = try await run.target.items(
+        under: Array(ReservedKeys.consumers(of: prefix.inside).utf8))
+    } catch let failure as StoreFailure where failure.cause == .permissionDenied {
+      // Staging is the safe assumption, and the rollout then reports the missing permission.
+      return [prefix.inside]
+    }
+    let running: [ConsumerRecord] = ConsumerRecord.all(
+      in: items.map { ($0.key, $0.value, $0.lease) })
+    return Set(
+      running.filter { $0.accepted != nil }.map(\.prefix)
+        + (records.rollout?.commits.flatMap(\.folders) ?? []))
   }
 
-  private mutating func add(_ commit: CommitID, to queue: inout RolloutQueue, by judge: CommitJudge)
+  private func liveState(of head: CommitID) async throws -> PublishedState {
+    let compiled: PublishedState? =
+      run.directoryMismatch == nil ? try await history.state(ofApplied: head) : nil
+    return compiled ?? PublishedState(guessedFrom: run.actual)
+  }
+
+  private func add(_ commit: CommitID, to queue: inout RolloutQueue, by judge: CommitJudge)
     async throws
   {
-    let facts: CommitFacts = try await summary(of: commit, by: judge).facts
-    if let diagnostics = gate.refused[commit] { return queue.add(invalid: facts, diagnostics) }
-    let rejection: RejectionRecord? = actual.rejections[commit]
+    let facts: CommitFacts = try await run.summary(of: commit, by: judge).facts
+    if let diagnostics = refused[commit] { return queue.add(invalid: facts, diagnostics) }
+    let rejection: RejectionRecord? = run.actual.rejections[commit]
     switch try await examination(of: facts, isRejected: rejection != nil, in: queue, by: judge) {
     case .compiled(let state):
       if let rejection { queue.add(rejected: facts, rejection, state) }
     case .invalid(let diagnostics, _): queue.add(invalid: facts, diagnostics)
     case .valid(let proposal):
+      if queue.followed == nil, queue.createsPrefix(proposal) {
+        queue.followed = try await followedPrefixes(under: queue.live.prefix)
+      }
       var entry: RolloutQueue.Entry = queue.entry(for: facts, proposal)
-      entry.isWayBack = try await isWayBack(entry, in: queue)
+      entry.isWayBack = try await history.isWayBack(entry, in: queue)
       queue.add(entry)
     }
   }
 
-  private mutating func examination(
+  private func examination(
     of facts: CommitFacts, isRejected: Bool, in queue: RolloutQueue, by judge: CommitJudge
   ) async throws -> GateMemory.Examination {
     let pair: GateMemory.Pair = GateMemory.Pair(commit: facts.commit, base: queue.base)
-    switch gate.memory.examinations[pair] {
+    switch run.gateMemory.examinations[pair] {
     case .compiled(let state)? where isRejected: return .compiled(state)
     case .valid(let proposal)?: return isRejected ? .compiled(proposal.state) : .valid(proposal)
     case .invalid(let diagnostics, let premises)? where !isRejected:
-      if try await hold(premises) { return .invalid(diagnostics, premises: premises) }
+      if try await run.hold(premises) { return .invalid(diagnostics, premises: premises) }
     case .invalid?, .compiled?, nil: break
     }
     let result: GateMemory.Examination
     if isRejected {
       // An operator may reject a commit because its files can't be read. It then holds nothing, and later
       // commits are still staged.
-      do { result = .compiled(try await compileState(of: facts.commit)) } catch {
+      do { result = .compiled(try await run.compileState(of: facts.commit)) } catch {
         try Task.checkCancellation()
         return .compiled(nil)
       }
@@ -145,14 +190,14 @@ extension SourceRun {
         facts, after: (queue.base, queue.baseState), live: queue.live, by: judge
       ).result
     }
-    if gate.memory.examinations.count < QueueLimits.examinations {
-      gate.memory.examinations[pair] = result
+    if run.gateMemory.examinations.count < QueueLimits.examinations {
+      run.gateMemory.examinations[pair] = result
     }
     return result
   }
 
   /// Returns the bytes of a commit's configsync.yaml; nil if there is none, or if it can't be read.
   private func settingsFile(of commit: CommitID) async -> [UInt8]? {
-    try? await source.tree(of: commit).file(at: Settings.fileName)?.bytes()
+    try? await run.source.tree(of: commit).file(at: Settings.fileName)?.bytes()
   }
 }

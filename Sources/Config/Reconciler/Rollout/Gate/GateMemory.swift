@@ -26,6 +26,8 @@ struct GateMemory: Sendable {
     var time: String?
     var keys: ChangedKeys
     var isWayBack: Bool
+    /// True if its message says that it is a rollback.
+    var isRollback: Bool
   }
 
   /// The `rollout` block of a commit.
@@ -39,8 +41,19 @@ struct GateMemory: Sendable {
   var historyWindow: Int = 0
   /// The states of applied commits; nil for one that can't be compiled.
   var states: [CommitID: PublishedState?] = [:]
+  /// The uptime from which the candidate's external secrets are compared again.
+  var nextSecretCheck: Duration = .zero
   /// The waiting commits that are known to have no refusal record.
   var unrefused: Set<CommitID> = []
+
+  /// Returns the part that a run with some options can rely on.
+  func valid(for options: ReconcileOptions) -> GateMemory {
+    var memory: GateMemory =
+      flags == options.validationFlags ? self : GateMemory(flags: options.validationFlags)
+    // Another reconciler may have worked in between.
+    if options.looksForDrift { memory.unrefused = [] }
+    return memory
+  }
 
   mutating func remember(_ state: PublishedState?, of commit: CommitID) {
     if states.count >= QueueLimits.historyStates { states = [:] }

@@ -1,0 +1,37 @@
+import ConfigModel
+
+/// A commit that the gate lets through. It goes live if it is valid.
+struct CommitTurn {
+  var facts: CommitFacts
+  /// The verdict, if the commit has been validated already.
+  var verdict: CommitJudge.Verdict?
+  var freezeOverride: CommitRecord.Override?
+  /// Nil if the source has no rollout settings.
+  var passage: GatePassage?
+  /// The commit to compile while this one is written.
+  var successor: CommitID?
+}
+
+/// The gate's share of a commit's transaction.
+struct GatePassage {
+  /// Nil if the commit changes no staged folder.
+  var outcome: RolloutOutcome?
+  var edits: StoreTransaction
+}
+
+extension StoreTransaction {
+  /// A transaction without conditions or effects.
+  static var nothing: StoreTransaction { StoreTransaction(fences: [], puts: [], deletes: []) }
+
+  /// Returns the transaction with the conditions and the changes of keys of another one.
+  func merging(_ other: StoreTransaction?) -> StoreTransaction {
+    guard let other else { return self }
+    var whole: StoreTransaction = self
+    whole.fences += other.fences.filter { !fences.contains($0) }
+    whole.puts += other.puts
+    whole.deletes += other.deletes
+    whole.secrets += other.secrets
+    whole.deletedRanges += other.deletedRanges
+    return whole
+  }
+}

@@ -1,0 +1,67 @@
+import ConfigModel
+
+extension RolloutGate {
+  private var history: AppliedHistory { AppliedHistory(run: run) }
+
+  /// Passes an operator's rejection on to the commit that has its values after an amend or a rebase.
+  ///
+  /// - Returns: true if it has rejected a commit, so that the queue is outdated.
+  func transferRejection(in queue: RolloutQueue) async throws -> Bool {
+    guard queue.entries.contains(where: { !$0.staged.isEmpty }) else { return false }
+    let failed: [CommitID] = [records.current, records.failed].compactMap {
+      $0.content?.failure?.commit
+    }
+    let recent = run.actual.rejectionRevisions.filter {
+      $0.value > run.actual.headRevision || failed.contains($0.key)
+    }
+    for (commit, _) in recent.sorted(by: { ($0.value, $0.key.text) > ($1.value, $1.key.text) })
+      .prefix(QueueLimits.batch)
+    {
+      guard queue.positions[commit] == nil, var rejection = run.actual.rejections[commit],
+        rejection.isByOperator,
+        rejection.retriedFrom == nil,
+        let heir: RolloutQueue.Entry = try await heir(of: commit, in: queue)
+      else { continue }
+      var edits = StoreTransaction(
+        fences: [heir.commit, commit].map(records.rejectionFence), puts: [], deletes: [])
+      edits.puts.append((edits.fences[0].key, try ReservedKeys.encode(rejection)))
+      rejection.retriedFrom = heir.commit
+      edits.puts.append((edits.fences[1].key, try ReservedKeys.encode(rejection)))
+      for stored in [records.current, records.failed] {
+        guard var record: RolloutRecord = stored.content, record.failure?.commit == commit else {
+          continue
+        }
+        record.failure?.commit = heir.commit
+        record.commits = record.commits.map { $0.commit == commit ? heir.listed : $0 }
+        edits.fences.append(stored.fence)
+        edits.puts.append((stored.key, try ReservedKeys.encode(record)))
+      }
+      try await records.write(edits)
+      try await records.rereadRejections()
+      return true
+    }
+    return false
+  }
+
+  /// Returns the first entry that stages a value which a commit outside the branch introduced.
+  private func heir(of commit: CommitID, in queue: RolloutQueue) async throws
+    -> RolloutQueue.Entry?
+  {
+    guard try await run.source.hasFetched(commit),
+      try await !run.source.isAncestor(commit, of: run.tip),
+      let rejected: PublishedState = try await history.state(ofApplied: commit),
+      let parent: CommitID = try await run.source.facts(of: commit).parents.first
+    else { return nil }
+    let subjects: [MarkSubject] = rejected.changes(
+      since: try await history.state(ofApplied: parent) ?? queue.live)
+    for entry in queue.entries
+    where !entry.isWayBack
+      && subjects.contains(where: {
+        entry.staged.contains($0) && entry.state.agrees(with: rejected, on: $0)
+      })
+    {
+      if try await !run.source.isAncestor(entry.commit, of: commit) { return entry }
+    }
+    return nil
+  }
+}

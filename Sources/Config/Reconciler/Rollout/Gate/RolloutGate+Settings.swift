@@ -1,0 +1,100 @@
+import Compiler
+import ConfigModel
+
+/// The conditions under which the gate stages commits, and the cleanup when it no longer does.
+extension RolloutGate {
+  /// Returns the settings that stage the next commit: the reconciler's own, or else those of the live commit.
+  ///
+  /// - Parameter next: nil if there is no new commit.
+  func settings(before next: CommitID?) async throws -> RolloutSettings? {
+    guard !isFirstSync, let head = run.actual.head else { return nil }
+    if let own = run.rolloutOptions.settings { return own }
+    if let next {
+      if let ruling = try await run.summary(of: next, by: run.makeJudge()).rollout { return ruling }
+      // If the live commit's settings are gone, the new ones are better than none.
+      guard run.options.acceptsLostHead,
+        try await !run.source.holds(head) || run.directoryMismatch != nil
+      else {
+        return nil
+      }
+      return readSettings(try await run.source.tree(of: next))?.rollout
+    }
+    if run.gateMemory.declared?.commit != head {
+      // Without a new commit nothing can go live, so unreadable settings do no harm.
+      guard (try? await run.source.hasFetched(head)) == true,
+        let tree = try? await run.source.tree(of: head)
+      else { return records.current.content?.settings }
+      run.gateMemory.declared = (head, readSettings(tree)?.rollout)
+    }
+    return run.gateMemory.declared?.settings
+  }
+
+  /// Withdraws the rollout of a suspended source.
+  func suspend() async throws {
+    guard try await settings(before: nil) != nil || mayHaveLeftovers else { return }
+    try await records.read()
+    try await records.withdrawRollout(because: "the source is suspended")
+  }
+
+  /// Keeps a run from bypassing the rollout settings of a daemon's config file, even while that daemon is down.
+  ///
+  /// - Throws: `ReconcileError.stagedElsewhere`.
+  func checkForForeignGate() async throws {
+    guard run.rolloutOptions.defersToDaemon, run.rolloutOptions.settings == nil,
+      !run.options.plansAhead,
+      let item: StoredItem = try await run.target.item(
+        Array(ReservedKeys.registration(of: run.actual.source).utf8)),
+      // A corrupt registration says nothing, and the daemon replaces it.
+      let registration: RegistrationRecord = try? ReservedKeys.decode(from: item.value),
+      registration.hasOwnRollout == true, registration.retirement == nil
+    else { return }
+    throw ReconcileError.stagedElsewhere(source: run.actual.source)
+  }
+
+  /// Deletes the records of a source that has no rollout settings any more.
+  func close() async throws {
+    if !records.isRead, mayHaveLeftovers { try await records.read() }
+    try await records.withdrawRollout(because: "the source has no rollout settings")
+    try await records.forgetFailures { _ in true }
+  }
+
+  /// Returns the commits after the live one, and withdraws a rollout that a rewrite has removed from the branch.
+  func newCommits() async throws -> [CommitID] {
+    let commits: [CommitID]
+    do {
+      commits = try await run.commits()
+    } catch let error as ReconcileError where error.unknownHead != nil {
+      // Until the loop has fetched again, the source may only be behind.
+      guard error.unknownHead == run.options.confirmedHead else { throw error }
+      try await records.read()
+      // An operator may have accepted the rewrite, and be rolling out the new branch.
+      if try await !isOnBranch(records.rollout?.commits.last?.commit) {
+        try await records.withdrawRollout(because: "the branch was rewritten")
+      }
+      throw error
+    }
+    guard run.options.acceptsRewrite, commits == [run.tip], let head = run.actual.head,
+      try await settings(before: run.tip) != nil,
+      try await !run.source.isAncestor(head, of: run.tip)
+    else { return commits }
+    // An accepted rewrite yields only the tip. New commits must not restart its rollout, or escape its hold.
+    try await records.read()
+    guard let record = records.current.content, record.base == head,
+      let first = record.commits.first?.commit, try await isOnBranch(first),
+      let later = try await run.source.commits(after: first, to: run.tip)
+    else { return commits }
+    return [first] + later
+  }
+
+  /// True if the reconciler's own settings may have staged a commit before they were removed. Only a loop
+  /// checks, and only with a comparison of all keys, so that a commit costs no further request.
+  private var mayHaveLeftovers: Bool {
+    run.options.isRepeated && run.options.looksForDrift && !isFirstSync
+  }
+
+  private func isOnBranch(_ commit: CommitID?) async throws -> Bool {
+    guard let commit, try await run.source.hasFetched(commit) else { return false }
+    return try await run.source.isAncestor(commit, of: run.tip)
+  }
+
+}

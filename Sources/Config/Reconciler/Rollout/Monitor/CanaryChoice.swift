@@ -1,0 +1,72 @@
+import ConfigModel
+
+/// The instances that one step selects among the consumers of one prefix.
+struct CanaryChoice {
+  private(set) var entry: Selection.Entry
+  /// A name that so many instances share that the step can't keep to its share; it then selects no more.
+  private(set) var sharedName: String?
+
+  /// - Parameters:
+  ///   - matching: the instances with the step's labels, those that have run the candidate longest first.
+  ///   - previous: the step's stored entry.
+  init(
+    for step: RolloutSettings.Step, among matching: [CanaryCensus.Instance],
+    after previous: Selection.Entry?
+  ) {
+    entry = Selection.Entry(labels: step.labels, threshold: previous?.threshold ?? Draw(0))
+    // An instance that fails only after its selection is not replaced: the candidate may be the cause.
+    let unhealthy: [CanaryCensus.Instance] = matching.filter { instance in
+      instance.record.rejected != nil && instance.profile.flatMap { previous?.selects($0) } != true
+    }
+    // If all are unhealthy, the candidate may be their fix.
+    let excluded: Set<Draw> =
+      unhealthy.count == matching.count
+      ? [] : Set(unhealthy.draws.sorted().prefix(MonitorLimits.listedDraws))
+    // A restarted instance has two records until its old lease expires, and must not widen the step.
+    let draws: Set<Draw> = Set(matching.draws).subtracting(excluded)
+    if step.percent >= 100 {
+      entry.threshold = .max
+    } else if !draws.isEmpty {
+      fit(
+        step.percent, of: draws, running: matching.filter { $0.report != nil }.draws,
+        after: previous)
+    }
+    entry.excluded = Self.list(excluded.filter { $0 <= entry.threshold })
+    let selected: [CanaryCensus.Instance] = matching.filter {
+      $0.profile.map(entry.selects) == true
+    }
+    guard selected.count > 2 * CanaryCensus.share(step.percent, of: matching.count, rounded: .up),
+      let name: String = Dictionary(grouping: selected, by: \.profile?.draw).values.filter({
+        $0.count > 2
+      }).map({ $0[0].name }).min()
+    else { return }
+    sharedName = name
+    entry = previous ?? Selection.Entry(labels: step.labels, threshold: Draw(0))
+  }
+
+  /// Selects a share of the draws, rounded up.
+  ///
+  /// The selection stays while it has enough instances, and at most a tenth more (but at least one). Beyond
+  /// that, the latest canaries are released, so that a growing fleet does not shorten the bake.
+  private mutating func fit(
+    _ percent: Double, of draws: Set<Draw>, running: [Draw], after previous: Selection.Entry?
+  ) {
+    let wanted: Int = max(1, CanaryCensus.share(percent, of: draws.count, rounded: .up))
+    // A consumer of 1a9946b ignores `kept`, stops reporting, and is then replaced.
+    var kept: Set<Draw> = draws.intersection(running).intersection(previous?.kept ?? [])
+    let current: Set<Draw> = draws.filter { $0 <= entry.threshold }.union(kept)
+    if previous == nil || !(0...max(1, wanted / 10)).contains(current.count - wanted) {
+      if current.count > wanted {
+        kept = Set(running.filter(current.contains).prefix(min(wanted, MonitorLimits.listedDraws)))
+      }
+      entry.threshold = draws.subtracting(kept).sorted().prefix(wanted - kept.count).last ?? Draw(0)
+    }
+    entry.kept = Self.list(kept.filter { $0 > entry.threshold })
+  }
+
+  private static func list(_ draws: Set<Draw>) -> [Draw]? { draws.isEmpty ? nil : draws.sorted() }
+}
+
+extension [CanaryCensus.Instance] {
+  fileprivate var draws: [Draw] { compactMap(\.profile?.draw) }
+}

@@ -1,0 +1,33 @@
+import ConfigModel
+import Foundation
+import Testing
+
+/// Rollouts to a `RestlessFleet`, by the real monitor. Invariants:
+///
+/// 1. No harmful value passes, and at least 99 % of the harmless ones do without an operator.
+/// 2. New instances never take the candidate away from all of the longest-running canaries.
+/// 3. A step selects little more than its share.
+@Suite struct FleetModelTests {
+  private static let seeds: UInt64 =
+    ProcessInfo.processInfo.environment["MODEL_SEEDS"].flatMap { UInt64($0) } ?? 18
+
+  @Test func noHarmfulValuePasses() async throws {
+    for seed in 1...Self.seeds {
+      let harm: RestlessFleet.Harm = .allCases[Int(seed) % RestlessFleet.Harm.allCases.count]
+      var fleet = try RestlessFleet(seed: seed, harm: harm)
+      let phase: RolloutRecord.Phase = try await fleet.rollOut().phase
+      try #require(phase == .failed, "seed \(seed): \(harm)")
+    }
+  }
+
+  @Test func harmlessValuesPass() async throws {
+    var failures: [String] = []
+    for seed in 1...Self.seeds {
+      var fleet = try RestlessFleet(seed: seed, harm: nil)
+      let record: RolloutRecord = try await fleet.rollOut()
+      if record.phase != .passed { failures.append("seed \(seed): \(record.reason ?? "no end")") }
+      try #require(failures.count <= Self.seeds / 100, "\(failures)")
+    }
+    print("\(failures.count) of \(Self.seeds) harmless commits did not pass: \(failures)")
+  }
+}

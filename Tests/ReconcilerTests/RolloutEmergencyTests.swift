@@ -1,0 +1,55 @@
+import ConfigModel
+import Testing
+
+@testable import Reconciler
+
+/// Tests that a rollout never blocks a fix, and that nothing gets past it by accident.
+struct RolloutEmergencyTests {
+  @Test func oneSkipOverridesAFailureAndBothStayOnRecord() async throws {
+    let gate = try await GateFixture()
+    let failed: CommitID = gate.commit(["api": 1])
+    try await gate.run()
+    try await gate.fail(failed)
+    #expect(try await gate.decide(.skip, failed).answer == .done)
+    #expect(gate.live == "1 0 0")
+    let events: [RolloutEvent] = try gate.target
+      .items(under: Array((ReservedKeys.source("default") + "events/").utf8))
+      .map { try ReservedKeys.decode(from: $0.value) }
+    #expect(events.count == 2 && events.last?.reason == "urgent")
+  }
+
+  @Test func aSkippedFixNeverPublishesTheValueThatItReplaces() async throws {
+    let gate = try await GateFixture()
+    let bad: CommitID = gate.commit(["api": 1])
+    try await gate.run()
+    #expect(try await gate.decide(.skip, gate.commit(["api": 2])).answer == .done)
+    #expect(gate.live == "2 0 0" && gate.applied(bad) == nil)
+  }
+
+  @Test(arguments: [false, true]) func anAbortSticksToItsValues(isAmended: Bool) async throws {
+    let gate = try await GateFixture()
+    let aborted: CommitID = gate.commit(files: ["production/api.yaml": "v: 1\nbuild: 1"])
+    try await gate.run()
+    try await gate.onCall.reject(aborted, of: "default", by: "ada", reason: "slow")
+    try await gate.run()
+    if isAmended { gate.source.change { $0.head = gate.first } }
+    let later: CommitID = gate.commit(files: ["production/api.yaml": "v: 1\nbuild: 2"])
+    try await gate.run()
+    #expect(gate.refused[later] != nil && gate.candidate.isEmpty)
+  }
+
+  @Test func anUndefinedCheckDoesNotGoLive() async throws {
+    let gate = try await GateFixture()
+    let typo: CommitID = gate.commit(files: [
+      "configsync.yaml": GateFixture.settings + "  checks: [erors]\n"
+    ])
+    try await gate.run()
+    #expect(gate.refused[typo] == [.configInvalid])
+  }
+
+  @Test func aKeyThatMatchesAPatternAsAWholeIsStaged() {
+    let settings = RolloutSettings(folders: ["/production/*/"], steps: [])
+    #expect(settings.stagedFolder(of: Array("/production/a.conf".utf8)) == "/production/a.conf/")
+    #expect(settings.stagedFolder(of: Array("/production".utf8)) == nil)
+  }
+}

@@ -1,0 +1,52 @@
+import ConfigModel
+import Testing
+
+@testable import Reconciler
+
+private typealias Fleet = MonitoredFleet
+
+private let web: String = "/production/web/"
+
+@Suite struct RolloutEvidenceTests {
+  @Test func theRecordNamesTheCanaryThatProvedTheStep() async throws {
+    var fleet = try Fleet(steps: [Fleet.step(20)])
+    try await fleet.run(seconds: 5)
+    #expect(try fleet.record.prefixes[0].canaries?.map(\.instance) == ["i1", "i2"])
+    fleet.exit(1)
+    try await fleet.run(seconds: 5)
+    #expect(try (fleet.record.phase, fleet.record.prefixes[0].provenBy) == (.passed, "i2"))
+  }
+
+  @Test func anotherServicesLabelsPassNoStep() async throws {
+    var fleet = try Fleet(steps: [Fleet.step(100, labels: ["ring": "0"]), Fleet.step(100)])
+    try fleet.start(20, following: [web], labels: ["ring": "0"])
+    try await fleet.run(seconds: 1)
+    #expect(try (fleet.record.phase, fleet.canaries) == (.stalled, []))
+  }
+
+  @Test func instancesThatShareANameAreNotAllSelected() async throws {
+    var fleet = try Fleet(count: 0)
+    for lease: Int64 in 1...4 { try fleet.start(lease) { $0.canary?.draw = Draw(7) } }
+    try await fleet.run(seconds: 1)
+    #expect(try (fleet.record.phase, fleet.canaries) == (.stalled, []))
+    #expect(try fleet.record.reason?.contains("--instance") == true)
+  }
+
+  @Test func aLaterCommitWithoutCanariesLeavesTheBatch() async throws {
+    var fleet = try Fleet(steps: [Fleet.step(1)], changes: [[Fleet.api], [web]], count: 1)
+    try await fleet.run(seconds: 26)
+    #expect(try fleet.record.phase == .passed)
+    #expect(try fleet.record.commits.map(\.commit) == [Fleet.commit(1)])
+  }
+
+  @Test func anApprovedCommitDoesNotWaitForTheNextApproval() async throws {
+    var fleet = try Fleet(
+      steps: [Fleet.step(1, approval: true)], changes: [[Fleet.api], [web]], count: 1)
+    try fleet.start(20, following: [web])
+    try await fleet.run(seconds: 10)
+    try fleet.approve(1, step: 1)
+    try await fleet.run(seconds: 16)
+    #expect(
+      try (fleet.record.phase, fleet.record.commits.count, fleet.canaries) == (.passed, 1, [1]))
+  }
+}
