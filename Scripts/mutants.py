@@ -291,8 +291,9 @@ def main() -> None:
     parser.add_argument("--models", action="store_true", help="check the model tests instead")
     options = parser.parse_args()
     mutants = [mutant for mutant in catalogue() if bool(mutant.test) == options.models]
+    only = set(filter(None, options.only.split(",")))
     if options.models:
-        check_models(mutants)
+        check_models([mutant for mutant in mutants if not only or mutant.name in only])
         return
     plant(mutants)
     start = time.time()
@@ -301,7 +302,6 @@ def main() -> None:
     seed, reason = hunt(simulate, 0, 60)
     if seed is not None:
         sys.exit(f"without any bug seed {seed} fails: {reason}")
-    only = set(filter(None, options.only.split(",")))
     rows = [
         (mutant, *hunt_and_print(simulate, number, mutant, options.seeds))
         for number, mutant in enumerate(mutants, 1)

@@ -4,7 +4,7 @@ import Testing
 
 /// A service in two zones that is deployed, scaled and restarted during a rollout.
 struct RestlessFleet {
-  /// What the candidate does to a process, after a delay within the bake.
+  /// The effect of the candidate on a process, after a delay within the bake.
   enum Harm: CaseIterable {
     case crash
     /// The process stops responding, and a liveness probe restarts it some time later.

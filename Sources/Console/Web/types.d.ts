@@ -183,10 +183,12 @@ type Rollout = {
   bakeSeconds: number;
   skip?: { by: string; reason?: string };
   prefixes: ({
- prefix: string; canaries?: { instance: string; since: number }[]; provenBy?: string; exits?: number; otherExits?: number } & Record<
-    'instances' | 'unsupported' | 'selected' | 'accepted' | 'rejected' | 'lost',
-    number
-  >)[];
+    prefix: string;
+    canaries?: { instance: string; since: number }[];
+    provenBy?: string;
+    exits?: number;
+    otherExits?: number;
+  } & Record<'instances' | 'unsupported' | 'selected' | 'accepted' | 'rejected' | 'lost', number>)[];
   checks: {
     name: string;
     folder: string;

@@ -12,7 +12,7 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
 
   private enum CodingKeys: CodingKey {
     case source, phase, commits, queue, queueLength, step, steps, healthySeconds, bakeSeconds
-    case stalledSeconds, reason, failure, prefixes, checks, startedAt
+    case stalledSeconds, reason, failure, prefixes, checks, startedAt, elapsedSeconds
   }
 
   package init(source: String, record: RolloutRecord) {
@@ -32,6 +32,7 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
     try fields.encode(record.step, forKey: .step)
     try fields.encode(record.settings.steps.count, forKey: .steps)
     try fields.encode(record.healthySeconds, forKey: .healthySeconds)
+    try fields.encodeIfPresent(record.elapsedSeconds, forKey: .elapsedSeconds)
     try fields.encode(record.bakeSeconds, forKey: .bakeSeconds)
     try fields.encode(record.stalledSeconds, forKey: .stalledSeconds)
     try fields.encode(reason, forKey: .reason)
@@ -118,7 +119,7 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
       message: "\(subject) failed" + (record.failure.map { " (\($0.label))" } ?? ""),
       detail: reason.map { oneLine($0) },
       fix: "push a commit that reverts or fixes it; after a false alarm, run 'configsync "
-        + "rollout retry --source \(source) --reason TEXT'. To apply it anyway, use 'rollout promote \(commit) --skip'"
+        + "rollout retry --source \(source) --reason TEXT'. To apply it anyway, use 'rollout promote \(commit) --skip --source \(source) --reason TEXT'"
     )
   }
 

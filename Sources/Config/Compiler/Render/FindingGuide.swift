@@ -250,7 +250,7 @@ public struct FindingGuide: Sendable {
     Revert it with `configsync rollback COMMIT`, or commit a fix.
     rollout.held
     An earlier commit failed its rollout or was rejected, and this commit still has all of \
-    that commit's staged changes.
+    that commit's staged changes. After an abort, any one of them counts.
     Revert or fix the earlier commit. After a false alarm, run `configsync rollout retry`.
     history.unknown
     Policies, owners or `prune` need the previous commit, but it is missing or unreadable, or \

@@ -19,6 +19,8 @@ struct CanaryCensus {
     var isSelected: Bool = false
     /// True if the current step selects the instance, and no earlier one does.
     var isAdded: Bool = false
+    /// True if the monitor has seen this process accept the live keys.
+    var wasHealthy: Bool = false
 
     var hasAccepted: Bool { isSelected && report?.verdict == .accepted }
 
@@ -59,14 +61,17 @@ struct CanaryCensus {
   private(set) var knowsLabels: Bool = false
   let rollout: RolloutRecord
   private let source: String
+  private let onceHealthy: Set<Int64>
 
   /// - Parameters:
   ///   - items: the consumer records and markers of the source's prefix, all of one revision.
   ///   - seniority: the time since which each canary has run the candidate, by its lease.
+  ///   - onceHealthy: the `healthySoFar` of the previous census.
   init(
     of rollout: RolloutRecord, source: String, candidate: CandidateIndex, items: [StoredItem],
-    seniority: [Int64: Duration] = [:]
+    seniority: [Int64: Duration] = [:], onceHealthy: Set<Int64> = []
   ) {
+    self.onceHealthy = onceHealthy
     self.rollout = rollout
     self.source = source
     var consumers: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = [:]
@@ -106,6 +111,11 @@ struct CanaryCensus {
   }
 
   var step: RolloutSettings.Step { rollout.settings.steps[rollout.step - 1] }
+
+  /// The leases of the running instances that have accepted the live keys at some time.
+  var healthySoFar: Set<Int64> {
+    Set(groups.flatMap(\.instances).filter(\.wasHealthy).map(\.lease))
+  }
 
   /// Returns the selection of each group.
   ///
@@ -178,7 +188,9 @@ struct CanaryCensus {
       group.instances.append(
         Instance(
           lease: lease, record: record, folders: Set(seen.compactMap(\.folder)),
-          profile: record.canary, report: isCurrent ? record.candidate : nil))
+          profile: record.canary, report: isCurrent ? record.candidate : nil,
+          wasHealthy: onceHealthy.contains(lease)
+            || record.accepted != nil && record.rejected == nil))
     }
     return group
   }

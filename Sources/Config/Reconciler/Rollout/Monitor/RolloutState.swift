@@ -51,6 +51,7 @@ struct RolloutState: Sendable {
   private var bakedAt: Duration?
   private var rollCall: RollCall = RollCall()
   private var exits = ExitTally()
+  private var onceHealthy: Set<Int64> = []
   private var evidence = BakeEvidence()
   /// Time for which only later commits of the batch have kept the step from passing.
   private var heldUp = Stopwatch()
@@ -78,7 +79,8 @@ struct RolloutState: Sendable {
     guard seen.lease != nil, !seen.rollout.isSuspended, seen.rollout.head == stored.base,
       seen.candidate.changes == changes
     else { return Step(transaction: seen.rollout.withdrawing()) }
-    let census: CanaryCensus = seen.census(of: stored, by: evidence)
+    let census: CanaryCensus = seen.census(of: stored, by: evidence, onceHealthy: onceHealthy)
+    onceHealthy = census.healthySoFar
     checks.expect(census.checkRequests)
     rollCall.observe(stored: seen.candidate.rollCall)
     var next: RolloutRecord = stored
@@ -269,7 +271,7 @@ struct RolloutState: Sendable {
     next.elapsedSeconds = 0
     next.stalledSeconds = 0
     next.bakeSeconds = 0
-    let census: CanaryCensus = seen.census(of: next, by: evidence)
+    let census: CanaryCensus = seen.census(of: next, by: evidence, onceHealthy: onceHealthy)
     next.prefixes = census.groups.compactMap(\.counts)
     if census.addsCanary {
       next.bakeSeconds = max(next.settings.steps[step - 1].bakeSeconds, census.leaseSeconds)
@@ -351,10 +353,12 @@ struct RolloutState: Sendable {
 }
 
 extension RolloutState.Observation {
-  fileprivate func census(of record: RolloutRecord, by evidence: BakeEvidence) -> CanaryCensus {
+  fileprivate func census(
+    of record: RolloutRecord, by evidence: BakeEvidence, onceHealthy: Set<Int64>
+  ) -> CanaryCensus {
     CanaryCensus(
       of: record, source: rollout.source, candidate: candidate, items: consumers,
-      seniority: evidence.starts)
+      seniority: evidence.starts, onceHealthy: onceHealthy)
   }
 
   /// The reasons why the observation is incomplete. `withoutConsumers: pass` does not excuse them.
