@@ -22,6 +22,12 @@ extension RollbackCommand {
         "nothing was written, because \(printableLine(mismatch)). To restore all keys instead, use "
           + "--to \(rollback.earlier.short). To skip this check, add --force")
     }
+    guard to == nil || !source.rejected.contains(rollback.earlier) else {
+      throw CommandFailure(
+        .no,
+        "nothing was written, because commit \(rollback.earlier.short) was rejected and never live. Pick one from 'configsync log', or add --force"
+      )
+    }
     // A failed rollout holds later commits, so its commit can't come along.
     guard to == nil, !rollback.changesNothing, let status = source.status,
       let live: CommitID = status.head?.commit,

@@ -65,11 +65,16 @@ extension RollbackCommand {
         new: change.new.map { isSecret ? PastValue.redacted : $0.value })
     }
     ChangeTable(rows: rows).printText(.plain)
+    if rows.contains(where: { $0.new == PastValue.redacted }) {
+      print("warning: the restored secrets lack any rotation after revision \(restore.revision)")
+    }
     // The restore has succeeded, even if its advice can't be read.
     let fix: String =
       (try? await client.records().status(of: source))?.emergencyFix ?? "see 'configsync status'"
     print("source \(source) is suspended until its branch agrees: \(printableLine(fix))")
-    print("live: revision \(revision) has the values of \(name)")
+    print(
+      "live: revision \(revision) restores these keys as of revision \(restore.revision), when \(name) was live"
+    )
   }
 
   private static func explanation(of failure: StoreFailure, source: String) -> CommandFailure {

@@ -163,9 +163,12 @@ struct RollbackCommand: AsyncParsableCommand {
     else {
       let place: String =
         remote.map { "the remote's branch '\(printableLine($0.branch))'" } ?? "this branch"
+      let fetch: String =
+        try repository.shallowCommits().isEmpty
+        ? "pull" : "this clone is shallow, so run 'git fetch --unshallow'"
       throw CommandFailure(
         .unknown,
-        "\(printableLine(name)) is commit \(target.short), which \(place) does not contain; pull, or "
+        "\(printableLine(name)) is commit \(target.short), which \(place) does not contain; \(fetch), or "
           + "find the live commit with 'configsync log'")
     }
     let cache = CompileCache()

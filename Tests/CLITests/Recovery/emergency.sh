@@ -18,6 +18,7 @@ eventually has /api/port 0
 configsync put /api/foreign kept
 
 says 0 'live: revision' emergency
+grep -q 'lack any rotation' "$work/commands.log"
 has /api/password first-secret
 has /api/foreign kept
 has .type:/api/port string
@@ -34,10 +35,14 @@ says 1 'add --force' configsync resume --reason 'too early'
 restored=$(revision_of /api/port)
 echo 'size: 1' >cache.yaml
 commit
-configsync rollback HEAD^ >/dev/null
+advised=$(configsync status | grep -o 'rollback [0-9]*' | head -n 1) || true
+configsync rollback "${advised#* }" >/dev/null
 eventually has /cache/size 1
 same "$(revision_of /api/port)" "$restored"
 eventually configsync status
+
+# A second responder must not undo the rollback by accident.
+says 1 'itself a rollback' emergency
 
 # A false alarm.
 says 0 '- /cache/size' emergency --to "$good"

@@ -42,8 +42,13 @@ extension SourceStatus {
     }
     let path: String = headRecord?.directory.map { " --path \($0)" } ?? ""
     let resume: String = "configsync resume --source \(name) --reason TEXT"
+    // --to would also undo the commits that other teams have pushed since.
+    let first: Int64 = emergency.revision + 1
+    let others: String =
+      first < emergency.headRevision
+      ? ", and likewise the source's earlier revisions back to \(first)" : ""
     return
-      "revert the change in Git, for example with 'configsync rollback --to \(emergency.commit.short)\(path) --push'; "
+      "revert the change in Git, for example with 'configsync rollback \(emergency.headRevision)\(path) --push'\(others); "
       + (emergency.release == .afterResume
         ? "then run '\(resume)'" : "the source then resumes automatically")
       + ". To apply the branch as it is, run '\(resume) --force'"

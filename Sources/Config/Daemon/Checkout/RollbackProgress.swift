@@ -34,7 +34,10 @@ package struct RollbackProgress {
     switch fate {
     case .live(let revision), .superseded(let revision):
       return "live: applied as revision \(revision)"
-    case .staged, .queued:
+    case .queued:
+      return
+        "not live yet: the rollback waits behind another commit's rollout. To apply it now, \(skip)"
+    case .staged:
       return
         "not live yet: the rollback has to bake, because its values were not live recently, or were "
         + "rolled back themselves. To apply it now, \(skip)"

@@ -53,6 +53,8 @@ public struct ReconcileOptions: Hashable, Sendable {
   var expectedAccess: UInt64?
   /// Goes on during a suspension or freeze, so that a plan shows the waiting changes.
   var plansAhead = false
+  /// True in a plan without a store, which has no records of the commits before the live one.
+  var lacksHistory: Bool = false
   /// True for a turn of a loop. An error that stops a source which the store does not have yet is
   /// recorded, since nobody may read the loop's own messages. If the branch lacks the commit that the
   /// store holds, no error is recorded: the source may only be behind, and the loop fetches it again.

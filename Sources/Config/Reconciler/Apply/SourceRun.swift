@@ -105,7 +105,9 @@ final class SourceRun {
     CommitJudge(
       source: source, cache: cache, requiresSignatures: options.requiresSignatures,
       takesUnchecked: options.takesUnchecked, acceptsLostHead: options.acceptsLostHead,
-      live: LiveHistory(recordedBy: reader), isFirstSync: actual.head == nil)
+      live: options.lacksHistory
+        ? LiveHistory(assumingAncestorsOf: actual.head) : LiveHistory(recordedBy: reader),
+      isFirstSync: actual.head == nil)
   }
 
   /// Applies the valid commits in order, until changes are frozen or a rollout must pass.

@@ -109,6 +109,7 @@ extension SourceReconciler {
     // Without a store the source's branch is unknown, and without trusted keys no signature can be
     // checked: both checks are skipped.
     options.name = actual.source
+    options.lacksHistory = true
     options.takesUnchecked = true
     var plan = try await plan(options, on: store)
     plan.headRevision = 0

@@ -34,7 +34,7 @@ package struct EmergencyRestore: Sendable {
   package private(set) var changes: [Change] = []
   private var marks: [Change] = []
   /// The last revision at which `restored` was live.
-  private let revision: Int64
+  package let revision: Int64
   private let wasRestored: Bool
   private let actual: ActualState
   private let target: any ConfigTarget
@@ -65,11 +65,13 @@ package struct EmergencyRestore: Sendable {
     var keys: Set<[UInt8]> = []
     for entry in history.undone {
       let recorded: ChangedKeys = entry.changedKeys
-      keys.formUnion(recorded.listed.map(\.key))
+      // A revision may also have picked up a rotated secret or corrected drift, which must stay.
+      let incidental = Set((entry.applied?.provenance?.unchanged ?? []).map { Array($0.utf8) })
+      keys.formUnion(Set(recorded.listed.map(\.key)).subtracting(incidental))
       guard !recorded.isComplete else { continue }
       keys.formUnion(
         try await Self.changes(from: items(at: entry.revision - 1), to: items(at: entry.revision))
-          .map(\.key))
+          .map(\.key).filter { !incidental.contains($0) })
     }
     changes = try await Self.changes(from: items(at: 0), to: items(at: revision))
       .filter { keys.contains($0.key) && !ReservedKeys.contains($0.key) }
@@ -156,6 +158,13 @@ package struct EmergencyRestore: Sendable {
           description:
             "the source's latest change is revision \(entry.revision), not \(named). To undo "
             + "revision \(named) and all later ones, use --to \(named - 1)")
+      }
+      if goal == .previous, entry.applied?.facts.isRollback == true, undone.first?.correction == nil
+      {
+        throw Refusal(
+          description:
+            "the source's latest change is itself a rollback. To undo it anyway, name its revision: \(entry.revision)"
+        )
       }
       end = entry.revision - 1
       // Repeating the command must not undo a restore that went further back.

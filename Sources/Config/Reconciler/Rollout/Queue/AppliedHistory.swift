@@ -110,7 +110,7 @@ struct AppliedHistory {
 
 extension CommitFacts {
   /// True for the messages of `git revert` and `configsync rollback`, and for merges that quote their subjects.
-  fileprivate var isRollback: Bool {
+  var isRollback: Bool {
     let message: String = subject + "\n" + (body ?? "")
     return ["Revert \"", "Roll back to \"", "This reverts commit "].contains {
       message.contains($0)
