@@ -19,7 +19,9 @@ import Testing
   private static let seeds: Int =
     ProcessInfo.processInfo.environment["MODEL_SEEDS"].flatMap { Int($0) } ?? 4
 
-  @Test(arguments: 1...seeds) func theInvariantsHold(seed: Int) async throws {
+  /// In seed 23, a force push brings back a value that came with a merge.
+  @Test(arguments: Set(1...seeds).union([23]).sorted())
+  func theInvariantsHold(seed: Int) async throws {
     let team = try Team(seed: seed)
     try await team.reconcile()
     for number in 1...10 {

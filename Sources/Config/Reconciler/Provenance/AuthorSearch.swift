@@ -73,7 +73,10 @@ struct AuthorSearch {
       if parents.contains(where: { !$0.differing.isDisjoint(with: next.keys) }) {
         next.chooser = position.facts
       }
-      if let chooser: CommitFacts = next.chooser, await isSuperseded(parent.facts.commit) {
+      // After a force push, the search also passes merges that were live long ago.
+      if let chooser: CommitFacts = next.chooser, await isSuperseded(parent.facts.commit),
+        await !isSuperseded(chooser.commit)
+      {
         // The branch never changed these keys: its merge brought back their old values.
         found.credit(next.keys, to: chooser, through: next.merge)
       } else {
