@@ -42,12 +42,12 @@ package struct RolloutReader: SettingsFileReader {
       default: unknown(member, among: RolloutReader.keys)
       }
     }
-    guard !diagnostics.hasErrors else { return nil }
     settings.folders = folders.map(\.pattern)
     for member in value["overrides"].map({ members($0, "overrides") }) ?? [] {
       guard let own: RolloutSettings.Override = override(member, in: settings) else { continue }
       settings.overrides = (settings.overrides ?? []) + [own]
     }
+    guard !diagnostics.hasErrors else { return nil }
     checkCoverage(
       by: steps + (settings.overrides ?? []).flatMap { $0.steps ?? [] }.map { ($0, value.span) })
     settings.steps = steps.map(\.step)
@@ -154,7 +154,11 @@ package struct RolloutReader: SettingsFileReader {
   {
     guard
       let prefix: String = folder(ConfigValue(.string(entry.key), at: entry.keySpan), "overrides")
-    else { return nil }
+    else {
+      // The fields may have errors of their own.
+      _ = override(entry.value, at: "/")
+      return nil
+    }
     let others: [String] = (settings.overrides ?? []).map(\.prefix)
     if prefix.contains("*") || settings.stagedFolder(of: Array(prefix.utf8)) ?? prefix != prefix
       || !settings.folders.contains(where: { Self.overlaps(pattern: $0, prefix: prefix) })
@@ -167,8 +171,14 @@ package struct RolloutReader: SettingsFileReader {
     {
       invalid(entry.keySpan, "overrides must not overlap, and are limited to \(Self.itemLimit)")
     }
+    return override(entry.value, at: prefix)
+  }
+
+  private mutating func override(_ value: ConfigValue, at prefix: String)
+    -> RolloutSettings.Override
+  {
     var own = RolloutSettings.Override(prefix: prefix)
-    for member in members(entry.value, "an override") {
+    for member in members(value, "an override") {
       switch member.key {
       case "checks": own.checks = checkNames(member)
       case "steps":

@@ -60,9 +60,8 @@ extension DaemonFileReader {
     }
     if isHTTP,
       let extra = entry.value["prometheus"] ?? entry.value["query"]
-        ?? entry.value["http"]?["parameters"]
     {
-      invalid(extra.span, "an 'http' check has no 'prometheus', 'query' or 'parameters'")
+      invalid(extra.span, "an 'http' check has no 'prometheus' or 'query'")
     }
     guard let endpoint else { return nil }
     var check = RolloutCheck(
@@ -99,14 +98,21 @@ extension DaemonFileReader {
 
   private mutating func signer(in server: ConfigValue) -> AWSSigner? {
     guard let value: ConfigValue = server["sigv4"] else { return nil }
-    let fields = Dictionary(pairs("sigv4", in: server)) { first, _ in first }
+    let known: [String] = ["profile", "region", "service"]
+    var fields: [String: String] = [:]
+    for member in members(value, "sigv4") {
+      if known.contains(member.key) {
+        fields[member.key] = text(member.value, member.key)
+      } else {
+        unknown(member, among: known)
+      }
+    }
     guard let region: String = fields["region"], region.wholeMatch(of: /[a-z0-9-]+/) != nil,
-      Set(fields.keys).isSubset(of: ["region", "service", "profile"]),
       server["tokenFile"] ?? server["user"] == nil
     else {
       invalid(
         value.span,
-        "sigv4 requires 'region', may have 'service' and 'profile', and excludes other credentials")
+        "sigv4 requires 'region', and excludes other credentials")
       return nil
     }
     return AWSSigner(
@@ -124,7 +130,8 @@ extension DaemonFileReader {
   }
 
   private mutating func endpoint(_ value: ConfigValue, named name: String) -> CheckEndpoint? {
-    let maps: [String] = ["headerFiles", "headers", "parameters", "sigv4"]
+    let maps: [String] =
+      ["headerFiles", "headers", "sigv4"] + (name == "http" ? [] : ["parameters"])
     var fields: [String: String] = [:]
     for member in members(value, name) where !maps.contains(member.key) {
       if ["token", "password"].contains(member.key) {
@@ -145,6 +152,7 @@ extension DaemonFileReader {
     if (value["certFile"] == nil) != (value["keyFile"] == nil) {
       invalid(value.span, "'certFile' and 'keyFile' must be set together")
     }
+    let signer: AWSSigner? = signer(in: value)
     guard var server = CheckEndpoint(url: fields["url"] ?? "") else {
       invalid(
         (value["url"] ?? value).span,
@@ -161,7 +169,7 @@ extension DaemonFileReader {
     server.headers =
       pairs("headers", in: value) + (fields["tenant"].map { [("X-Scope-OrgID", $0)] } ?? [])
     server.headerFiles = pairs("headerFiles", in: value)
-    server.signer = signer(in: value)
+    server.signer = signer
     return server
   }
 }
