@@ -39,11 +39,16 @@ struct WebFile: Sendable {
     deflated = Array(packed[..<Int(size)])
   }
 
-  /// Empties the lines that only annotate types for the checker. The other lines keep their numbers.
+  /// Empties JSDoc blocks, and lines that only annotate types for the checker. The other lines keep their numbers.
   static func withoutAnnotations(script: [UInt8]) -> [UInt8] {
+    var isInBlock: Bool = false
     let lines: [String] = String(decoding: script, as: UTF8.self)
       .split(separator: "\n", omittingEmptySubsequences: false).map { line in
         let text: Substring = line.drop { $0 == " " }
+        if isInBlock || text == "/**" {
+          isInBlock = !text.hasSuffix("*/")
+          return ""
+        }
         let isAnnotation: Bool =
           text.hasPrefix("/** @") && text.hasSuffix("*/") && !text.dropLast().contains("*/")
         return isAnnotation ? "" : String(line)
