@@ -5,6 +5,18 @@ import GitSource
 import Records
 
 extension RollbackCommand {
+  /// - Throws: `CommandFailure` if the commit to revert is relative to a HEAD that lacks the latest commits.
+  func checkHead(of repository: GitRepository, isNotBehind tip: CommitID) throws {
+    guard commit?.prefix(while: { !"^~".contains($0) }) == "HEAD",
+      case let head = try repository.resolve(), head != tip,
+      try repository.isAncestor(head, of: tip)
+    else { return }
+    throw CommandFailure(
+      .no,
+      "nothing was written, because HEAD (\(head.short)) is behind the remote (\(tip.short)). Pull, or name a revision from 'configsync log'"
+    )
+  }
+
   /// - Throws: `CommandFailure` if the rollback would do something other than what was asked.
   func checkOutcome(
     of rollback: Rollback, for source: RollbackSource, in repository: GitRepository,

@@ -64,7 +64,14 @@ extension RollbackCommand {
         old: change.old.map { isSecret ? PastValue.redacted : $0.value },
         new: change.new.map { isSecret ? PastValue.redacted : $0.value })
     }
-    ChangeTable(rows: rows).printText(.plain)
+    let changed = Set(restore.changes.map(\.key))
+    let retyped: [[UInt8]] = restore.marks.map {
+      Array($0.key.dropFirst(TypeMark.prefix.utf8.count))
+    }.filter { !changed.contains($0) }
+    if !rows.isEmpty || retyped.isEmpty { ChangeTable(rows: rows).printText(.plain) }
+    for key in retyped {
+      print("restored the type of " + printableLine(String(decoding: key, as: UTF8.self)))
+    }
     if rows.contains(where: { $0.new == PastValue.redacted }) {
       print("warning: the restored secrets lack any rotation after revision \(restore.revision)")
     }

@@ -171,6 +171,7 @@ struct RollbackCommand: AsyncParsableCommand {
         "\(printableLine(name)) is commit \(target.short), which \(place) does not contain; \(fetch), or "
           + "find the live commit with 'configsync log'")
     }
+    if clone == nil, !force { try checkHead(of: repository, isNotBehind: tip) }
     let cache = CompileCache()
     let rollback = try await Rollback(
       to == nil

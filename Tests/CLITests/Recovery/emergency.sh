@@ -5,12 +5,12 @@ source "${0%/*}/../scenario.sh"
 emergency() { (cd "$work/tmp" && configsync rollback --emergency --reason 'incident 7' "$@"); }
 
 serve
-printf 'port: "80"\nold: 1\n' >api.yaml
+printf 'port: "80"\nid: 5\nold: 1\n' >api.yaml
 seal api.yaml password first-secret
 publish
 good=$(revision_of /api/port)
 says 1 'no earlier commit' emergency
-printf 'port: 0\nnew: 1\n' >api.yaml
+printf 'port: 0\nid: "5"\nnew: 1\n' >api.yaml
 seal api.yaml password second-secret
 commit
 background run "$program" run --repo . --secret-key "$key" --interval 1s
@@ -18,6 +18,7 @@ eventually has /api/port 0
 configsync put /api/foreign kept
 
 says 0 'live: revision' emergency
+grep -q 'restored the type of /api/id' "$work/commands.log"
 grep -q 'lack any rotation' "$work/commands.log"
 has /api/password first-secret
 has /api/foreign kept

@@ -75,6 +75,11 @@ says 0 "'configsync sync --source acme'" configsync rollback HEAD~ --push --with
 eventually has /api/limit 10
 has /api/region east
 
+# In a clone that is behind, HEAD is not the commit that the user means.
+git clone -q -b main "$work/origin.git" "$work/stale"
+git -C "$work/stale" reset -q --hard HEAD^
+says 1 'is behind the remote' configsync rollback HEAD --push --repo "$work/stale"
+
 says 2 "no source 'acne'" configsync rollback HEAD --push --source acne
 
 # While the branch does not compile, it is unknown which files the keys depend on.

@@ -39,8 +39,8 @@ package struct RollbackProgress {
         "not live yet: the rollback waits behind another commit's rollout. To apply it now, \(skip)"
     case .staged:
       return
-        "not live yet: the rollback has to bake, because its values were not live recently, or were "
-        + "rolled back themselves. To apply it now, \(skip)"
+        "not live yet: the rollback has to bake, because it carries other waiting changes, or its values "
+        + "were not live recently or were rolled back themselves. To apply it now, \(skip)"
     case .refused, .rolloutFailed:
       return "not live: 'configsync show \(name)' says why it is refused or held"
     default: return "\(summary). If it has to bake, \(skip)"

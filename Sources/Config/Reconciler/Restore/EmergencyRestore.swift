@@ -32,7 +32,8 @@ package struct EmergencyRestore: Sendable {
   package let restored: CommitFacts
   /// Sorted by key; empty if the values are live already.
   package private(set) var changes: [Change] = []
-  private var marks: [Change] = []
+  /// The changes of type marks.
+  package private(set) var marks: [Change] = []
   /// The last revision at which `restored` was live.
   package let revision: Int64
   private let wasRestored: Bool
