@@ -186,7 +186,7 @@ def setting_cases(program: Program, sources: Path, problems: list[str]) -> Itera
         command, *more = split(start)
         words = [command, *more] if flag == "config" else program.line(command, more)
         for file in files:
-            setting = re.findall(r"(\w+): \[?@", file)[0]
+            setting = re.findall(r"(\w+): (?:\[|\{X-Key: )?@", file)[0]
             covered.add(setting)
             content = os.path.expandvars(f"apiVersion: configsync/v1\n{file}\n")
             secrets = KNOWN if command == "render" else SECRETS

@@ -165,6 +165,7 @@ SAMPLE: str = "|".join(
         r"^(exec cache-key-file|secret master keygen out|render config|server auth-token .*priv)",
         r"^server (ETCD_KEY_FILE|encryption-config file|oidc-jwks-file|data-dir)",
         r"^(unquoted|YAML a,)",
+        r"headerFiles",
     ]
 )
 
@@ -229,6 +230,7 @@ SETTINGS: dict[tuple[str, str], list[str]] = {
         CHECKED + "tokenFile: @}}}}]",
         CHECKED + "user: u, passwordFile: @}}}}]",
         CHECKED + "caFile: @}}}}]",
+        CHECKED + "headerFiles: {X-Key: @}}}}}]",
         *(FROM_VAULT + field + "}}}]" for field in VAULT_FIELDS),
     ],
     ("server", "encryption-config"): [
