@@ -14,6 +14,7 @@ usage: Scripts/mutants.py [--seeds N] [--only NAME,...] [--models]
 import argparse
 import os
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -24,6 +25,8 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 TREE = os.path.join(ROOT, ".build-mutants", "tree")
 SCRATCH = os.path.join(ROOT, ".build-mutants", "build")
 REPORT = os.path.join(ROOT, ".build-mutants", "found.md")
+# The tests with all bugs. It is a copy, so that the next build of the checkout leaves it alone.
+MODELS = Path(ROOT, ".build", "debug", "mutants.xctest")
 # Paths that the simulator is built from.
 BUILT = ("Package.swift", "Sources/", "Tests/Simulator/", "Tests/simulate/")
 # Limit for the search for one bug. A seed takes a fraction of a second, so a longer run hangs.
@@ -246,6 +249,7 @@ def build_tests(mutants: list[Mutant]) -> None:
             Path(ROOT, path).write_bytes(content)
         command = ["Scripts/with-precompiled.sh", "swift", "build", "--build-tests"]
         subprocess.run(command, cwd=ROOT, check=True)
+        shutil.copy(MODELS.with_stem("configsyncPackageTests"), MODELS)
     finally:
         for path in texts:
             if path in originals:
@@ -256,8 +260,8 @@ def build_tests(mutants: list[Mutant]) -> None:
 
 def first_issue(test: str, number: int) -> str | None:
     """Runs a model test with one bug, or with none if `number` is 0, until it records an issue."""
-    binary = os.path.join(ROOT, ".build", "debug", "configsyncPackageTests.xctest")
-    command = [binary, "--testing-library", "swift-testing", "--no-parallel", "--filter", test]
+    flags = ["--testing-library", "swift-testing", "--no-parallel", "--filter", test]
+    command = [str(MODELS), *flags]
     switches = {"CONFIGSYNC_MUTANT": str(number), "MODEL_SEEDS": str(MODEL_SEEDS[test])}
     with subprocess.Popen(
         command, stderr=subprocess.PIPE, text=True, env={**os.environ, **switches}
