@@ -14,6 +14,7 @@ servers:
 security:
   - {}
   - token: []
+  - password: []
   - certificate: []
 
 paths:
@@ -26,6 +27,7 @@ paths:
         description: |
           The key prefix without its first slash, percent-encoded. It **contains slashes**, which OpenAPI can't express:
           send them as they are, or as `%2F` like a generated client. The final slash is optional.
+          With `raw`, this is one key, and must not end with a slash.
         schema: {type: string}
         example: production/api/
     get:
@@ -33,7 +35,13 @@ paths:
       summary: Get all keys of a prefix at one revision, or wait for a change.
       parameters: &poll
         - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/raw"
+        - $ref: "#/components/parameters/minRevision"
+        - $ref: "#/components/parameters/maxStale"
+        - $ref: "#/components/parameters/Accept-Encoding"
         - $ref: "#/components/parameters/If-None-Match"
+        - $ref: "#/components/parameters/Configsync-Seen"
+        - $ref: "#/components/parameters/Configsync-Revision"
         - $ref: "#/components/parameters/Configsync-Instance"
         - $ref: "#/components/parameters/Configsync-Labels"
         - $ref: "#/components/parameters/Configsync-Using"
@@ -58,12 +66,20 @@ paths:
     delete:
       operationId: deleteInstance
       summary: Deregister an instance that is shutting down. No key is deleted.
-      description: Otherwise the instance is listed until the relay's `--record-ttl` expires, and a canary counts as crashed.
+      description: |
+        Otherwise the instance is listed until the relay's `--record-ttl` expires, and a canary counts as crashed. Send
+        the same headers as in a poll, so that a last rejection is reported.
       parameters:
         - name: Configsync-Instance
           in: header
           required: true
           schema: {$ref: "#/components/schemas/Instance"}
+        - $ref: "#/components/parameters/Configsync-Exit"
+        - $ref: "#/components/parameters/If-None-Match"
+        - $ref: "#/components/parameters/Configsync-Seen"
+        - $ref: "#/components/parameters/Configsync-Labels"
+        - $ref: "#/components/parameters/Configsync-Using"
+        - $ref: "#/components/parameters/Configsync-Reason"
       responses:
         "204":
           description: The instance is deregistered, or was unknown.
@@ -83,6 +99,10 @@ components:
       type: http
       scheme: bearer
       description: A token from the cluster's `/v3/auth/authenticate`, or an OIDC token. The word `Bearer` is optional.
+    password:
+      type: http
+      scheme: basic
+      description: A user of the cluster. The relay logs in, and does so again when the token is no longer valid.
     certificate:
       type: mutualTLS
       description: A client certificate that names a user, signed by a CA in the relay's `--trusted-ca-file`.
@@ -106,17 +126,61 @@ components:
       in: query
       description: |
         How long to wait while the version equals `If-None-Match`. A duration above 5 minutes is capped. Set the client's
-        timeout higher. Any other query parameter gets 400.
+        timeout higher. A wait of 30 seconds or more ends 2 seconds early, to stay below a proxy's timeout. An unknown
+        query parameter gets 400.
       schema: {type: string, default: 0s}
       example: 60s
+    raw:
+      name: raw
+      in: query
+      description: Get the bytes of one key instead of a prefix as JSON. Write `raw` or `raw=true`.
+      schema: {type: string, enum: ["", "true"]}
+    minRevision:
+      name: minRevision
+      in: query
+      description: |
+        The oldest acceptable revision. If the relay doesn't reach it within `wait`, the response is 503. That also
+        applies after a restore has lowered the cluster's revision.
+      schema: {type: integer, format: int64, minimum: 0}
+    maxStale:
+      name: maxStale
+      in: query
+      description: The longest acceptable time since the replica was known to be current. Beyond it, a stale relay gives 503.
+      schema: {type: string}
+      example: 5m
+    Accept-Encoding:
+      name: Accept-Encoding
+      in: header
+      description: With `gzip`, a body of 1,024 bytes or more is compressed.
+      schema: {type: string}
     If-None-Match:
       name: If-None-Match
       in: header
       description: |
-        The last ETag received, even if the service rejected that version. One ETag, not a list. A `W/` prefix and a
-        suffix such as `-gzip`, which proxies add, are ignored. If the header is absent or empty, a known instance counts
-        as restarted, and a canary as crashed.
+        The last ETag received, even if the service rejected that version. In a list, any ETag can match, and the first
+        is the one acknowledged. A `W/` prefix and a suffix such as `-gzip`, which proxies add, are ignored.
+        `Configsync-Seen` takes precedence, and `Configsync-Using` is the fallback. If all three are absent or empty, a
+        known instance counts as restarted, and a canary as crashed.
       schema: {type: string}
+    Configsync-Seen:
+      name: Configsync-Seen
+      in: header
+      description: The same value as `If-None-Match`, which a caching proxy may drop or replace.
+      schema: {type: string}
+    Configsync-Revision:
+      name: Configsync-Revision
+      in: header
+      description: |
+        The `Configsync-Revision` of the last 200 response, or a higher one from a later 304. A stale relay sends another
+        version only if it has reached this revision. Without the header, it sends none to a client that has an ETag.
+        It can always withdraw a candidate that it has served.
+      schema: {type: integer, format: int64}
+    Configsync-Exit:
+      name: Configsync-Exit
+      in: header
+      description: With `failure`, a canary counts as crashed. Any other value, or none, means a clean exit.
+      schema: {type: string}
+      example: failure
     Configsync-Instance:
       name: Configsync-Instance
       in: header
@@ -143,31 +207,46 @@ components:
       in: header
       description: |
         Why the service rejected the version, as percent-encoded UTF-8. Ignored unless there is a rejection. The relay
-        redacts secrets that it quotes verbatim, except very short ones.
+        redacts secrets that it quotes verbatim, except very short ones. If the prefix has secrets, it omits a reason that
+        has part of one, also in base64 or hex, or has escapes, more than 16 digits, or a word of more than 24 characters.
       schema: {type: string}
       example: pool.size%20must%20be%20positive
 
   headers:
     ETag:
-      description: A hash of the content, equal on all relays. It covers a secret's revision instead of its value.
+      description: |
+        A hash of the content, equal on all relays. It covers a secret's revision instead of its value. A candidate's ETag
+        has a suffix that identifies the canary's process. A 304 may add or remove the suffix.
       required: true
-      schema: {type: string, pattern: '^"[0-9a-f]{32}"$'}
+      schema: {type: string, pattern: '^"[0-9a-f]{32}(-p[0-9]+)?"$'}
     Configsync-Revision:
       description: A store revision at which the prefix had this content. It may differ between relays for the same ETag.
       required: true
       schema: {type: integer, format: int64}
     Configsync-Stale:
-      description: Seconds since the replica was last known to be current. Present only while the cluster is unreachable.
+      description: Seconds since the replica was last known to be current. Present only while the relay is out of sync.
       schema: {type: integer, minimum: 0}
+    Configsync-Candidate:
+      description: The commit of a rollout's candidate, which may be withdrawn. Absent if the version is live.
+      schema: {type: string}
+    Configsync-Types:
+      description: Present if the JSON types are guessed, because the relay's user may not read the type marks.
+      schema: {type: string, const: guessed}
+    Content-Encoding:
+      description: Present if the body is compressed.
+      schema: {type: string, const: gzip}
     Cache-Control:
       schema: {type: string, const: no-store}
 
   responses:
     Config:
       description: A version other than `If-None-Match`. A canary gets the candidate, and the live version after rejecting it.
-      headers: &version
+      headers:
         ETag: {$ref: "#/components/headers/ETag"}
         Configsync-Revision: {$ref: "#/components/headers/Configsync-Revision"}
+        Configsync-Candidate: {$ref: "#/components/headers/Configsync-Candidate"}
+        Configsync-Types: {$ref: "#/components/headers/Configsync-Types"}
+        Content-Encoding: {$ref: "#/components/headers/Content-Encoding"}
         Configsync-Stale: {$ref: "#/components/headers/Configsync-Stale"}
         Cache-Control: {$ref: "#/components/headers/Cache-Control"}
       content:
@@ -176,9 +255,19 @@ components:
             type: object
             description: The keys as `render --format json` writes them, with their types from Git, and secrets in plaintext.
           example: {pool: {size: 10}, version: "1.10"}
+        application/octet-stream:
+          schema:
+            description: With `raw`, the key's bytes.
     NotModified:
-      description: The version still equals `If-None-Match` at the end of `wait`, or when the relay shuts down.
-      headers: *version
+      description: |
+        The version still equals `If-None-Match` at the end of `wait`. The wait ends early if the relay shuts down or
+        goes stale. A canary's wait ends after a third of `--record-ttl`, or when the rollout checks that it is alive.
+      headers:
+        ETag: {$ref: "#/components/headers/ETag"}
+        Configsync-Revision: {$ref: "#/components/headers/Configsync-Revision"}
+        Configsync-Candidate: {$ref: "#/components/headers/Configsync-Candidate"}
+        Configsync-Stale: {$ref: "#/components/headers/Configsync-Stale"}
+        Cache-Control: {$ref: "#/components/headers/Cache-Control"}
     BadRequest:
       description: The path, the query, `Configsync-Instance` or `Configsync-Labels` is invalid, or a DELETE names no instance.
       headers: *common
@@ -206,7 +295,7 @@ components:
     NotFound:
       description: >-
         The prefix is outside the relay's `--prefix`, or has no keys. With `If-None-Match`, a request for a prefix
-        without keys first waits for some.
+        without keys first waits for some. With `raw`, the same applies to a missing key.
       headers: *common
       content: *error
     MethodNotAllowed:
@@ -222,13 +311,15 @@ components:
       headers: *common
       content: *error
     Unprocessable:
-      description: The keys can't be represented as JSON, for example because a value is not UTF-8.
+      description: The keys can't be represented as JSON, for example because a value is not UTF-8. Read it with `raw`.
       headers: *common
       content: *error
     Unavailable:
       description: |
         The relay has no replica yet, does not hold a secret of the prefix, can't authenticate the caller during an outage,
         is shutting down, or has reached a limit. At a limit, the message names the flag that raises it.
+        The relay also gives 503 if it can't meet `minRevision` or `maxStale`, or if it is stale and its version may be
+        older than the client's.
       headers:
         Retry-After:
           description: Seconds to wait before a retry.

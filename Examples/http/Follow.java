@@ -79,10 +79,12 @@ public class Follow {
     if ((status != 200 && status != 304) || etag == null) {
       throw new IOException("%d %.200s".formatted(status, status >= 400 ? body.strip() : "without ETag"));
     }
-    var revision = Objects.requireNonNullElse(connection.getHeaderField("Configsync-Revision"), "0");
+    var revision = Long.toString(connection.getHeaderFieldLong("Configsync-Revision", 0));
     var next = new HashMap<>(report); // The shutdown hook must not find half an acknowledgement.
     next.putAll(Map.of("If-None-Match", etag, "Configsync-Seen", etag));
-    if (status == 200) next.put("Configsync-Revision", revision);
+    // A 304 may announce a promotion. Only a 200 may lower the revision, after a restore.
+    long held = Long.parseLong(next.getOrDefault("Configsync-Revision", "0"));
+    if (status == 200 || Long.parseLong(revision) > held) next.put("Configsync-Revision", revision);
     if (status == 200 && !etag.equals(seen)) { // A cache may repeat a response.
       try {
         use(body, "accepted");
@@ -123,7 +125,9 @@ public class Follow {
   static void restore() {
     try {
       var parts = Files.readString(path("SAVED_COPY")).split("\n", 2);
-      if (parts.length < 2 || !parts[0].matches("\\d+")) throw new IOException("the first line is not a revision");
+      if (parts.length < 2 || !parts[0].matches("\\d{1,18}")) {
+        throw new IOException("the first line is not a revision");
+      }
       use(parts[1], "restored");
       report.put("Configsync-Revision", parts[0]);
     } catch (IOException | JsonParseException error) {

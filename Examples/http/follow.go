@@ -121,7 +121,9 @@ func (f *follower) poll(ctx context.Context) (isCurrent bool, err error) {
 	}
 	f.report.Set("If-None-Match", etag)
 	f.report.Set("Configsync-Seen", etag)
-	if status == http.StatusOK {
+	// A 304 may announce a promotion. Only a 200 may lower the revision, after a restore.
+	held, _ := strconv.ParseInt(f.report.Get("Configsync-Revision"), 10, 64) // 0 at the start
+	if next, _ := strconv.ParseInt(revision, 10, 64); status == http.StatusOK || next > held {
 		f.report.Set("Configsync-Revision", revision)
 	}
 	if status == http.StatusNotModified || etag == seen { // A cache may repeat a response.

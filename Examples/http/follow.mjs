@@ -51,7 +51,9 @@ async function poll() {
   }
   const seen = report["Configsync-Seen"];
   report["If-None-Match"] = report["Configsync-Seen"] = etag;
-  if (status === 200) report["Configsync-Revision"] = revision;
+  // A 304 may announce a promotion. Only a 200 may lower the revision, after a restore.
+  const held = BigInt(report["Configsync-Revision"] ?? 0);
+  if (status === 200 || BigInt(revision) > held) report["Configsync-Revision"] = revision;
   // A cache may repeat a response, and a 304 may respell the ETag.
   if (status === 200 && etag !== seen) {
     try {

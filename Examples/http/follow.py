@@ -83,7 +83,8 @@ class Follower:
             raise HTTPException(f"{reply.status} {detail.strip()}")
         seen = self.headers.get("Configsync-Seen")
         headers = self.headers | {"If-None-Match": etag, "Configsync-Seen": etag}
-        if reply.status == 200:
+        # A 304 may announce a promotion. Only a 200 may lower the revision, after a restore.
+        if reply.status == 200 or int(revision) > int(headers.get("Configsync-Revision", "0")):
             headers["Configsync-Revision"] = revision
         if reply.status == 200 and etag != seen:  # A cache may repeat a response.
             try:
