@@ -38,6 +38,18 @@ struct RolloutEmergencyTests {
     #expect(gate.refused[later] != nil && gate.candidate.isEmpty)
   }
 
+  @Test func aTeamsOwnStepsDelayNoEarlierCommit() async throws {
+    let own: String = "  overrides: {/production/web/: {steps: [{percent: 1, bake: 1h}]}}\n"
+    let gate = try await GateFixture(["configsync.yaml": GateFixture.settings + own])
+    let commits: [CommitID] = [gate.commit(["api": 1]), gate.commit(["web": 1])]
+    for (commit, bake) in zip(commits, [60, 3_600]) {
+      #expect(try await gate.run().rollout?.settings.steps.map(\.bakeSeconds) == [bake])
+      #expect(gate.batch == [commit])
+      try await gate.pass()
+    }
+    #expect(gate.live == "1 1 0")
+  }
+
   @Test func anUndefinedCheckDoesNotGoLive() async throws {
     let gate = try await GateFixture()
     let typo: CommitID = gate.commit(files: [

@@ -39,6 +39,22 @@ private let web: String = "/production/web/"
     #expect(try fleet.record.commits.map(\.commit) == [Fleet.commit(1)])
   }
 
+  @Test func aLaterCommitThatFailsCostsAnEarlierOneNoTime() async throws {
+    var fleet = try Fleet(steps: [Fleet.step(1)], changes: [[Fleet.api], [web]], count: 1)
+    try fleet.start(20, following: [web])
+    try await fleet.run(seconds: 5)
+    fleet.verdicts[20] = .rejected
+    try await fleet.settle()
+    let failed: RolloutRecord? = try fleet.read(ReservedKeys.failedRollout(of: "acme"))
+    #expect(failed?.failure == .init(commit: Fleet.commit(2), signal: .rejected))
+    let rejections: String = ReservedKeys.rejections(of: "acme")
+    #expect(try fleet.keys(under: rejections) == [rejections + Fleet.commit(2).text])
+    #expect(try fleet.canaries == [1] && fleet.hasWokenLoop)
+    try await fleet.run(seconds: 5)
+    #expect(
+      try (fleet.record.phase, fleet.record.commits.map(\.commit)) == (.passed, [Fleet.commit(1)]))
+  }
+
   @Test func anApprovedCommitDoesNotWaitForTheNextApproval() async throws {
     var fleet = try Fleet(
       steps: [Fleet.step(1, approval: true)], changes: [[Fleet.api], [web]], count: 1)

@@ -10,15 +10,15 @@ private let web: String = "/production/web/"
 
 @Suite struct RolloutSignalTests {
   @Test func aRejectionWithdrawsAndRejectsItsCommitAtOnce() async throws {
-    var fleet: Fleet = try Fleet(changes: [[Fleet.api], [web]])
+    var fleet: Fleet = try Fleet(changes: [[web], [Fleet.api]])
     try fleet.start(20, following: [web])
     fleet.verdicts[20] = .rejected
     try await fleet.settle()
-    #expect(try fleet.record.failure == .init(commit: Fleet.commit(2), signal: .rejected))
+    #expect(try fleet.record.failure == .init(commit: Fleet.commit(1), signal: .rejected))
     #expect(try fleet.record.reason?.hasSuffix("too many replicas") == true)
     #expect(try fleet.keys(under: CandidateKeys.prefix) == [])
     let rejections: String = ReservedKeys.rejections(of: "acme")
-    #expect(try fleet.keys(under: rejections) == [rejections + Fleet.commit(2).text])
+    #expect(try fleet.keys(under: rejections) == [rejections + Fleet.commit(1).text])
     #expect(fleet.hasWokenLoop)
   }
 

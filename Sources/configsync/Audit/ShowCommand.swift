@@ -70,7 +70,9 @@ struct ShowCommand: AsyncParsableCommand {
         print("revision \(shown.change.cells.joined(separator: "  "))")
         if !shown.change.summary.isEmpty { print("    \(shown.change.summary)") }
         for line in shown.change.bodyLines + shown.change.includedLines() { print(line) }
-        if let rollout = shown.change.rollout { print("    \(printableLine(rollout.summary))") }
+        if let rollout = shown.change.rollout, shown.decisions.last?.summary != rollout.summary {
+          print("    \(printableLine(rollout.summary))")
+        }
       }
       for event in shown.decisions { print(printableLine("    \(event.time)  \(event.summary)")) }
       for finding in shown.findings ?? [] {

@@ -35,19 +35,28 @@ package struct StoredRollout: Hashable, Sendable {
   /// The commit must be one of the batch that is not live. While a passed batch is applied, those are the
   /// commits after `head`.
   ///
-  /// - Parameter time: the current time in the format of RFC 3339.
+  /// - Parameters:
+  ///   - time: the current time in the format of RFC 3339.
+  ///   - rest: the rollout of the batch's earlier commits, if it continues with the same candidate.
   package func failing(
-    _ failure: RolloutRecord.Failure, reason: String, time: String
+    _ failure: RolloutRecord.Failure, reason: String, time: String,
+    continuingWith rest: RolloutRecord? = nil
   ) throws -> StoreTransaction {
     let rejection: RejectionRecord = RejectionRecord(
       by: failure.by ?? RejectionRecord.monitor, reason: reason, time: time)
-    var transaction: StoreTransaction = try replacing(with: record.failed(failure, reason: reason))
+    let failed: RolloutRecord = record.failed(failure, reason: reason)
+    var transaction: StoreTransaction = try replacing(with: rest ?? failed)
     transaction.puts.append(
       (
         Array((ReservedKeys.rejections(of: source) + failure.commit.text).utf8),
         try ReservedKeys.encode(rejection)
       ))
-    transaction.deletedRanges = record.candidateSpans
+    if rest == nil {
+      transaction.deletedRanges = record.candidateSpans
+    } else {
+      transaction.puts.append(
+        (Array(ReservedKeys.failedRollout(of: source).utf8), try ReservedKeys.encode(failed)))
+    }
     return transaction
   }
 
@@ -90,6 +99,19 @@ extension RolloutRecord {
   /// The ranges that hold the candidate and its selections.
   package var candidateSpans: [KeySpan] {
     CandidateKeys.spans(of: ConfigPath(key: prefix).folder)
+  }
+
+  /// Returns the rollout of the commits before one; nil if there are none, or if they have not started.
+  func continuing(before commit: CommitID) -> RolloutRecord? {
+    guard lease != nil, let index = commits.firstIndex(where: { $0.commit == commit }), index > 0
+    else { return nil }
+    var rest: RolloutRecord = self
+    rest.deferred = commits[index...] + (deferred ?? [])
+    rest.commits.removeSubrange(index...)
+    rest.phase = .baking
+    rest.reason = nil
+    rest.stalledSeconds = 0
+    return rest
   }
 
   /// Returns the record after a failure.

@@ -79,7 +79,7 @@ final class GateRecords {
   /// - Throws: `ReconcileError.fenced` or `.target`.
   @discardableResult
   func write(_ edits: StoreTransaction) async throws -> Int64 {
-    let base: StoreTransaction = StoreTransaction(fences: run.actual.fences, puts: [], deletes: [])
+    let base = StoreTransaction(fences: run.actual.fences, puts: [], deletes: [])
     let outcome: CommitOutcome
     do {
       outcome = try await run.target.commit(base.merging(edits))
@@ -95,7 +95,7 @@ final class GateRecords {
 
   /// Returns the edits that delete a record, and the candidate if it is that of the current rollout.
   func removal(of stored: Stored<RolloutRecord>) -> StoreTransaction {
-    var edits: StoreTransaction = StoreTransaction(
+    var edits = StoreTransaction(
       fences: [stored.fence], puts: [], deletes: [stored.key])
     // A rollout that was skipped before its start has no candidate, and needs no permission for one.
     if stored.key == current.key, stored.content?.candidateKeys != 0 {
@@ -172,7 +172,7 @@ final class GateRecords {
   /// Rejects the first of some waiting commits. The others are found again in the next queue.
   func supersede(_ commits: [CommitID], by revert: CommitID) async throws {
     let rejected: ArraySlice<CommitID> = commits.prefix(QueueLimits.batch)
-    let rejection: RejectionRecord = RejectionRecord(
+    let rejection = RejectionRecord(
       by: "configsync",
       reason: RejectionRecord.supersession + "\(revert.short), which reverts or replaces it",
       time: run.now)
@@ -267,7 +267,7 @@ final class GateRecords {
     guard !run.options.plansAhead else { return }
     for commit in entries.map(\.commit) where !run.gateMemory.unrefused.contains(commit) {
       if let item = try await run.target.item(refusalKey(of: commit)) {
-        let fence: StoreTransaction.Fence = StoreTransaction.Fence(
+        let fence = StoreTransaction.Fence(
           key: item.key, modRevision: item.modRevision)
         try await write(
           StoreTransaction(

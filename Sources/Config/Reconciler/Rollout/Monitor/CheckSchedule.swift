@@ -168,6 +168,7 @@ struct CheckSchedule: Sendable {
   }
 
   private static func excess(of reading: CheckReading) -> String {
+    let verdict: String = reading.max == nil ? "was unhealthy" : "exceeded its maximum"
     var values: String = ""
     if let value: Double = reading.value, let max: Double = reading.max {
       values = " (\(value) > \(max))"
@@ -176,7 +177,7 @@ struct CheckSchedule: Sendable {
     if reading.excesses() > reading.strikes, reading.strikes < MonitorLimits.strikes {
       times = " in \(reading.excesses()) of the last \(reading.recent?.count ?? 0) readings"
     }
-    return "check '\(reading.name)' for \(reading.folder) exceeded its maximum\(times)\(values)"
+    return "check '\(reading.name)' for \(reading.folder) \(verdict)\(times)\(values)"
   }
 }
 

@@ -64,7 +64,8 @@ package struct RolloutMonitor: Sendable {
     let decision: PendingApproval? = try await unansweredDecision()
     let rollout: StoredRollout? = try await StoredRollout.read(of: source, from: target)
     let approval: PendingApproval? = decision?.decision.action.isForMonitor == true ? decision : nil
-    let hasEnded: Bool = follow(rollout?.record)
+    let hasShrunk: Bool = rollout?.record.commits.count ?? .max < record?.commits.count ?? 0
+    let hasEnded: Bool = follow(rollout?.record) || hasShrunk
     poll.wakesLoop = hasEnded || record?.phase == .passed || decision != nil && approval == nil
     var transaction: StoreTransaction?
     if let rollout, rollout.record.isMonitored {

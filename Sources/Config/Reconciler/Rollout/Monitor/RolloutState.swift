@@ -248,14 +248,21 @@ struct RolloutState: Sendable {
     return true
   }
 
-  private func fail(
+  /// Rejects a commit. The earlier ones of its batch keep their step, their bake and their approvals.
+  private mutating func fail(
     _ record: RolloutRecord, because fault: RolloutFault, _ seen: Observation
   ) throws -> Step {
     var rollout: StoredRollout = seen.rollout
     rollout.record = record
-    return Step(
-      transaction: try rollout.failing(
-        fault.failure, reason: oneLine(fault.reason), time: seen.time))
+    let rest: RolloutRecord? = record.continuing(before: fault.failure.commit)
+    var transaction: StoreTransaction = try rollout.failing(
+      fault.failure, reason: oneLine(fault.reason), time: seen.time, continuingWith: rest)
+    if let rest {
+      stalled = Stopwatch()
+      let census: CanaryCensus = seen.census(of: rest, by: evidence, onceHealthy: onceHealthy)
+      transaction.leasedPuts = try outdatedSelections(rest, census, seen)
+    }
+    return Step(transaction: transaction)
   }
 
   /// Starts a step, or the bake of a step that had no canary of its own so far.
