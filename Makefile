@@ -166,6 +166,9 @@ forges: setup build ## Run all pull request scenarios against Gitea.
 rollouts: setup $(if $(PROGRAM),,build) ## Run all staged rollout scenarios. PROGRAM=BINARY saves the build.
 	@Scripts/rollouts.sh $(abspath $(PROGRAM))
 
+chaos: setup build ## Run the whole product under kills, pauses, partitions and wiped disks. See FLAGS=--help.
+	@Tests/Chaos/chaos.py .build/debug/configsync $(FLAGS)
+
 rollout-fleet: setup ## Roll out 220 commits to 200 instances while processes are killed.
 	$(RELEASE) --product configsync
 	@Tests/Benchmarks/rollouts.py

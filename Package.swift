@@ -217,10 +217,12 @@ targets += module(
     "KeyServices", "OutboundHTTP", "Reconciler", "Sealing", "Records", "StoreModel", lifecycle,
     logging, nioHTTP1,
   ])
+targets += module("RelayCore", in: .top, ["ConfigModel", "Store"])
 targets += module(
   "Relay", in: .top,
   [
-    "BinaryCoding", "ConfigModel", "ConfigSyncClient", "EtcdAPI", "EtcdProtos", "GRPCServer",
+    "RelayCore", "BinaryCoding", "ConfigModel", "ConfigSyncClient", "EtcdAPI", "EtcdProtos",
+    "GRPCServer",
     "Gateway", "HostSystem", "Identity", "MetricsText", "Sidecar", "Store", "StoreModel",
     "TextCoding", crypto, lifecycle, logging, nioHTTP1, protobuf,
   ])
@@ -264,7 +266,7 @@ targets += module(
 targets += module(
   "Simulator", in: .tests,
   [
-    "BinaryCoding", "Cluster", "ConfigModel", "Raft", "RaftLog", "Reconciler", "Store",
+    "BinaryCoding", "Cluster", "ConfigModel", "Raft", "RaftLog", "Reconciler", "RelayCore", "Store",
     "Records", "StoreModel", logging,
   ])
 

@@ -32,7 +32,7 @@ BUILT = ("Package.swift", "Sources/", "Tests/Simulator/", "Tests/simulate/")
 # Limit for the search for one bug. A seed takes a fraction of a second, so a longer run hangs.
 SECONDS_PER_MUTANT = 900
 # Seeds within which a model test must find a bug.
-MODEL_SEEDS = {"FleetModelTests": 100, "TeamModelTests": 12}
+MODEL_SEEDS = {"FleetModelTests": 100, "RelaySimulationTests": 40, "TeamModelTests": 12}
 SWITCH = b"""import Glibc
 
 let activeMutant: Int = getenv("CONFIGSYNC_MUTANT").flatMap { Int(String(cString: $0)) } ?? 0
@@ -119,7 +119,7 @@ def planted(sources: dict[str, str], mutants: list[Mutant]) -> dict[str, bytes]:
         if mutant.also:
             place_beside(sources, mutant, number, mutants)
     texts = {path: text.encode() for path, text in sources.items()}
-    for target in {"/".join(path.split("/")[:3]) for path in sources}:
+    for target in {"/".join(path.split("/")[:-1][:3]) for path in sources}:
         texts[f"{target}/ActiveMutant.swift"] = SWITCH
     return texts
 

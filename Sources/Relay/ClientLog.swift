@@ -1,7 +1,9 @@
 import ConfigModel
 import Identity
 import Logging
+import Store
 import Synchronization
+import TextCoding
 
 /// Logs the problems of a relay's clients at a limited rate, and counts those that it refuses at a limit.
 final class ClientLog: Sendable {
@@ -14,6 +16,8 @@ final class ClientLog: Sendable {
   private let logger: Logger
   private let limiter: LogLimiter = LogLimiter()
   private let counts: Mutex<[Limit: Int]> = Mutex([:])
+
+  private let secretReads = Mutex<Set<[String]>>([])
 
   init(logger: Logger) { self.logger = logger }
 
@@ -34,6 +38,28 @@ final class ClientLog: Sendable {
       key: user + records, metadata: ["user": "\(user)", "prefix": "\(oneLine(records))"],
       to: logger)
   }
+
+  func noteGuessedTypes(of folder: String) {
+    limiter.log(
+      "types are guessed, because the relay's user may not read the type marks", key: folder,
+      metadata: ["fix": "grant it read on \(oneLine(TypeMark.prefix + folder))"], to: logger)
+  }
+
+  /// Logs that a user got the secrets in a range, once until `forgetSecretReads`.
+  func noteSecretRead(of range: KeyRange, by user: String) {
+    let keys: String = KeyRangeText.describe(key: range.wire.start, end: range.wire.end)
+    let isNew: Bool = secretReads.withLock {
+      $0.count >= RelayLimits.secretReads || $0.insert([user, keys]).inserted
+    }
+    guard isNew else { return }
+    logger.info(
+      "served secrets",
+      metadata: [
+        "user": "\(user.isEmpty ? "(unidentified)" : oneLine(user))", "keys": "\(oneLine(keys))",
+      ])
+  }
+
+  func forgetSecretReads() { secretReads.withLock { $0 = [] } }
 
   /// Returns the message for the client.
   @discardableResult

@@ -16,8 +16,8 @@ enum RelayLimits {
   static let tick: Duration = .milliseconds(100)
   /// Ranges for which the relay remembers that they had no change before its history. Beyond that, it forgets all.
   static let gaps: Int = 10_000
-  /// Keys in one read of the cluster.
-  static let pageKeys: Int64 = 5_000
+  /// Heartbeats before the next attempt to load keys that were too large or foreign. It doubles up to the last.
+  static let reloadBeats: ClosedRange<Int> = 1...16
   /// The oldest etcd whose progress notifications never overtake events.
   static let oldestEtcd: [Int] = [3, 5, 13]
 
@@ -33,12 +33,8 @@ enum RelayLimits {
   /// Time after which a replica is saved even if only its revision has changed.
   static let revisionSavePause: Duration = .seconds(300)
 
-  /// Time for which the cluster's verdict on a token holds. Twice that before an outage, it holds during the outage.
-  static let tokenLifetime: Duration = .seconds(60)
-  /// Time after which the permissions of a caller that has made no request are forgotten.
-  static let permitLifetime: Duration = .seconds(86_400)
-  /// Tokens, callers and probes that are cached, each. Further ones are checked at every request.
-  static let cachedCallers: Int = 100_000
+  /// Reads of secrets that are logged only once a minute. Further ones are logged each time.
+  static let secretReads: Int = 10_000
   /// Callers that are being checked at the cluster. Further ones are refused.
   static let pendingChecks: Int = 20_000
   /// Callers that are checked at a time after the permissions have changed.
@@ -66,6 +62,13 @@ enum RelayLimits {
 
   /// The longest `wait` of an HTTP request. A longer one is cut.
   static let longestWait: Duration = .seconds(300)
+  /// A `wait` of at least this length ends a little early, since proxies have timeouts of the same round numbers.
+  static let proxyTimeout: Duration = .seconds(30)
+  static let proxyMargin: Duration = .seconds(2)
+  /// Time after which a client that has stopped reading is dropped.
+  static let stallSeconds: Int64 = 60
+  /// The smallest body that is compressed.
+  static let compressedBytes: Int = 1024
   /// Prefixes whose JSON is cached. Beyond that, the cache is emptied.
   static let cachedPrefixes: Int = 10_000
   /// The size of an instance's name, and of all its labels. A request with more is refused.

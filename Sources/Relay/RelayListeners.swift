@@ -95,6 +95,7 @@ final class RelayListeners: Sendable {
     guard !urls.isEmpty else { return [] }
     var limits: GRPCLimits = GRPCLimits()
     limits.connections = limit
+    limits.stallSeconds = RelayLimits.stallSeconds
     let refusesBrowsers: Bool = settings.trustsLocalCallers && !isPublic
     let guarded: HTTPHandler = { request, writer in
       guard refusesBrowsers, RelayListeners.mayComeFromPage(request) else {

@@ -1,6 +1,8 @@
 import ConfigModel
+import Foundation
 import GRPCServer
 import Gateway
+import Identity
 import MetricsText
 import NIOHTTP1
 import Store
@@ -38,10 +40,25 @@ struct RelayPages: Sendable {
         "{\"health\":\"\(reason == nil)\",\"reason\":\(Quoting.double(reason ?? ""))}")
     case "/version": try await respond(.ok, HTTPGateway.versionText, type: "application/json")
     case "/metrics":
-      let text: String = (metrics + MetricFamily.process).map(\.text).joined()
+      let text: String = (metrics + tlsMetrics + MetricFamily.process).map(\.text).joined()
       try await respond(.ok, text, type: "text/plain; version=0.0.4; charset=utf-8")
     default: try await respond(.notFound, "404 page not found\n")
     }
+  }
+
+  private var tlsMetrics: [MetricFamily] {
+    guard !relay.certificates.isEmpty else { return [] }
+    let expiries: [MetricFamily.Sample] = relay.certificates.compactMap { name, identity in
+      identity.expiry.map {
+        .init(labels: [("for", name)], value: "\(Int64($0.timeIntervalSince1970))")
+      }
+    }
+    return [
+      MetricFamily(
+        "configsync_tls_certificate_end_seconds", .gauge,
+        "Unix time at which this relay's certificate expires.", expiries),
+      .refusedTLSFiles(relay.certificates.map { ($0.name, $0.identity.isOutdated) }),
+    ]
   }
 
   private var metrics: [MetricFamily] {

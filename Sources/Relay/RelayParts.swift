@@ -1,8 +1,9 @@
 import EtcdAPI
+import Foundation
 import GRPCServer
+import Identity
 import Store
 import SwiftProtobuf
-import TextCoding
 
 /// The parts that all services of a relay share. As a struct, it would be copied into the frames of each stream's tasks.
 final class RelayParts: Sendable {
@@ -13,11 +14,15 @@ final class RelayParts: Sendable {
   let forwarder: Forwarder
   let gaps: HistoryGaps
   let clientLog: ClientLog
+  /// The TLS files of the listeners and of the connection to the upstream.
+  let certificates: [(name: String, identity: TLSIdentity)]
 
   init(
     settings: RelaySettings, scope: RelayScope, keeper: ReplicaKeeper, authority: Authority,
-    forwarder: Forwarder, gaps: HistoryGaps, clientLog: ClientLog
+    forwarder: Forwarder, gaps: HistoryGaps, clientLog: ClientLog,
+    certificates: [(name: String, identity: TLSIdentity)]
   ) {
+    self.certificates = certificates
     self.settings = settings
     self.scope = scope
     self.keeper = keeper
@@ -30,20 +35,12 @@ final class RelayParts: Sendable {
   /// The reason why the relay can serve no read; nil if it can.
   var obstacle: String? {
     guard keeper.served != nil else { return "the relay has no replica: \(keeper.problem)" }
+    if let expiry: Date = certificates.first(where: { $0.name == "clients" })?.identity.expiry,
+      expiry < Date()
+    {
+      return "the certificate of the relay's listeners has expired"
+    }
     return authority.obstacle.map { "the relay can't check its callers: \($0)" }
-  }
-
-  /// Checks a read or a watch that must be forwarded. If it spans more than a prefix, that is mostly a mistake.
-  func checkForwarding(of range: KeyRange, by call: GRPCCall) throws(GRPCStatus) {
-    guard scope.overlaps(range) else { return }
-    let keys: String = KeyRangeText.describe(key: range.wire.start, end: range.wire.end)
-    clientLog.noteWideRead(of: keys)
-    // The relay would report that its client runs the candidate.
-    guard settings.isCanary, SecretsView(of: call) == .opened else { return }
-    throw GRPCStatus(
-      .failedPrecondition,
-      "configsync: \(keys) reaches beyond the canary relay's --prefix, so it would bypass the candidate"
-    )
   }
 
   /// Returns a unary method. An error that `body` throws becomes the status of the call.

@@ -35,6 +35,14 @@ struct RelayScope: Sendable {
     required.contains { $0.contains(range.start) || range.contains($0.start) }
   }
 
+  /// Returns the parts of some ranges that the relay follows.
+  func part(of ranges: [KeyRange]) -> [KeyRange] {
+    let others: Rights = .some(Grants(readable: ranges, visible: [], writable: []))
+    return
+      (ranges.filter(wants) + (required + optional).filter { (try? others.checkRead($0)) != nil })
+      .merged
+  }
+
   /// Returns true if the relay follows a range unless its user lacks the permission.
   func wants(_ range: KeyRange) -> Bool {
     let wanted: Grants = Grants(readable: required + optional, visible: [], writable: [])
@@ -43,6 +51,11 @@ struct RelayScope: Sendable {
 }
 
 extension KeyRange {
+  /// - Parameter subject: a prefix with a final slash, or a single key.
+  init(subject: String) {
+    self = subject.utf8.last == UInt8(ascii: "/") ? .prefix(Key(subject)) : .single(Key(subject))
+  }
+
   init(folder: String) { self = folder.isEmpty ? .from(Key([0])) : .prefix(Key(folder)) }
 }
 

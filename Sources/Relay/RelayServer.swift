@@ -34,7 +34,7 @@ package struct RelayServer: Sendable {
         endpoints: settings.endpoints, tls: settings.upstreamTLS, timeout: settings.requestTimeout
       ) { anonymous in
         let relay: RunningRelay = try RunningRelay(
-          settings, own: own, anonymous: anonymous, logger: logger)
+          settings, own: own, anonymous: anonymous, listenerTLS: listeners.identity, logger: logger)
         var failure: (any Error)?
         do { try await serve(relay, on: listeners, started: started) } catch { failure = error }
         // A task of its own does not inherit the cancellation.
@@ -52,7 +52,12 @@ package struct RelayServer: Sendable {
     try await withThrowingTaskGroup(of: Void.self) { group in
       defer { group.cancelAll() }
       group.addTask { await relay.run { attempted.yield($0) } }
-      group.addTask { await listeners.identity?.keepReloading(logger: logger) }
+      group.addTask {
+        var warning = ExpiryWarning()
+        await listeners.identity?.keepReloading(logger: logger) {
+          warning.check(expiry: listeners.identity?.expiry, logger: logger)
+        }
+      }
       group.addTask {
         try await Task.sleep(for: RelayLimits.firstAttempt)
         attempted.yield(nil)

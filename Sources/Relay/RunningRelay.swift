@@ -1,7 +1,9 @@
 import ConfigModel
 import ConfigSyncClient
 import GRPCServer
+import Identity
 import Logging
+import RelayCore
 import Store
 
 /// A relay without its listeners: its parts, and the tasks that keep them current.
@@ -19,20 +21,25 @@ final class RunningRelay: Sendable {
   /// - Parameters:
   ///   - own: a client with the relay's login.
   ///   - anonymous: a client without a login, for the tokens of callers.
-  init(_ settings: RelaySettings, own: ConfigClient, anonymous: ConfigClient, logger: Logger) throws
-  {
+  init(
+    _ settings: RelaySettings, own: ConfigClient, anonymous: ConfigClient,
+    listenerTLS: TLSIdentity? = nil, logger: Logger
+  ) throws {
     let scope: RelayScope = RelayScope(prefixes: settings.prefixes)
     let upstream: Upstream = Upstream(client: own, scope: scope, settings: settings)
     let keeper: ReplicaKeeper = ReplicaKeeper(timeout: settings.upstreamTimeout)
     let authority: Authority = Authority(
       upstream: upstream, keeper: keeper, probes: AccessProbes(client: anonymous, keeper: keeper),
-      logger: logger)
+      listenerTLS: listenerTLS, logger: logger)
     let forwarder: Forwarder = Forwarder(
       client: settings.trustsLocalCallers ? own : anonymous, keeper: keeper,
       trustsCallers: settings.trustsLocalCallers)
     parts = RelayParts(
       settings: settings, scope: scope, keeper: keeper, authority: authority, forwarder: forwarder,
-      gaps: HistoryGaps(upstream: upstream, keeper: keeper), clientLog: ClientLog(logger: logger))
+      gaps: HistoryGaps(upstream: upstream, keeper: keeper), clientLog: ClientLog(logger: logger),
+      certificates: [("clients", listenerTLS), ("cluster", own.tlsIdentity)].compactMap {
+        name, identity in identity.map { (name, $0) }
+      })
     saver = try settings.dataDirectory.map {
       try ReplicaSaver(
         directory: $0, keyFile: settings.cacheKeyFile, keeper: keeper, authority: authority,
@@ -41,12 +48,16 @@ final class RunningRelay: Sendable {
     reports = ReportBoard(relay: parts)
     uplink = SummaryUplink(board: reports, upstream: upstream, keeper: keeper, logger: logger)
     polls = PollBoard(relay: parts, reports: reports)
-    resource = ConfigResource(relay: parts, contents: PrefixContents(relay: parts), polls: polls)
+    resource = ConfigResource(
+      relay: parts, contents: PrefixContents(relay: parts), polls: polls,
+      logins: BasicLogins(client: anonymous, authority: authority))
     watches = RelayWatches(relay: parts)
     canary = CanaryReporter(relay: parts, board: reports)
     follower = Follower(upstream: upstream, keeper: keeper, authority: authority, logger: logger) {
       [saver, reports, resource, canary] change in
       defer { canary.report() }
+      if case .restore = change { resource.polls.noteRestore() }
+      if case .revocation = change { saver?.erase() }
       var folders: Set<ExactText>?
       var hasCandidates: Bool = true
       if case .revisions(let batches) = change {
@@ -87,9 +98,10 @@ final class RunningRelay: Sendable {
         await every(self.parts.settings.progressInterval) { self.watches.tellProgress() }
       }
       group.addTask {
-        await every(RelayLimits.tokenLifetime) {
+        await every(PermitLimits.tokenLifetime) {
           self.parts.authority.forgetIdleCallers()
           self.parts.gaps.forget()
+          self.parts.clientLog.forgetSecretReads()
         }
       }
       await every(.seconds(1)) {
@@ -126,7 +138,10 @@ final class RunningRelay: Sendable {
         // The file then has the time of the last contact.
         saver?.noteChange()
       }
-      if isOnline, !wasOnline { polls.wakeRequests(for: nil) }
+      if isOnline != wasOnline {
+        polls.wakeRequests(for: nil)
+        reports.noteCandidateChange()
+      }
       wasOnline = isOnline
     }
   }

@@ -184,6 +184,15 @@ tests:
       - {expr: *firing, eval_time: 45s, exp_samples: []}
       - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="SourcePaused"}', value: 1}]}
       - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a relay vanishes and returns
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="relay_missing"}', values: '0x3 1x7 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m30s, exp_samples: []}
+      - {expr: *firing, eval_time: 2m30s, exp_samples: [{labels: '{alertname="RelayUnhealthy"}', value: 1}]}
+      - {expr: *firing, eval_time: 3m, exp_samples: []}
   - name: a consumer rejects its keys
     interval: 15s
     input_series:

@@ -4,6 +4,7 @@ import Store
 import Testing
 
 @testable import Relay
+@testable import RelayCore
 
 struct PollingInstanceTests {
   private let store: ReplicaFixture = ReplicaFixture([

@@ -99,8 +99,10 @@ import Testing
       "Identity", "Logging", "MetricsText", "PeerTransport", "Raft", "RaftLog", "ServiceLifecycle",
       "Store",
     ],
+    "RelayCore": ["ConfigModel", "Store"],
     "Relay": [
-      "BinaryCoding", "ConfigModel", "ConfigSyncClient", "Crypto", "EtcdAPI", "EtcdProtos",
+      "RelayCore", "BinaryCoding", "ConfigModel", "ConfigSyncClient", "Crypto", "EtcdAPI",
+      "EtcdProtos",
       "Foundation", "GRPCServer", "Gateway", "HostSystem", "Identity", "Logging", "MetricsText",
       "NIOHTTP1", "ServiceLifecycle", "Sidecar", "Store", "StoreModel", "SwiftProtobuf",
       "TextCoding",
@@ -132,7 +134,7 @@ import Testing
     ],
     "Simulator": [
       "BinaryCoding", "Cluster", "ConfigModel", "Foundation", "Logging", "Raft", "RaftLog",
-      "Reconciler", "Records", "Store", "StoreModel",
+      "Reconciler", "Records", "RelayCore", "Store", "StoreModel",
     ],
     "simulate": ["ArgumentParser", "Foundation", "Simulator"],
     "TestSupport": ["Foundation", "HostProcess", "Testing"],

@@ -77,6 +77,9 @@ package struct MemberStore: ConsoleStore {
     guard let view = try? StoreView(of: member.store, for: caller, encryptsSecrets: encrypts) else {
       throw ConsoleError.signIn
     }
+    guard !member.needsFirstSync else {
+      throw ConsoleError(.unavailable, "This member has not caught up with the cluster yet.")
+    }
     guard !member.status.isFenced else {
       throw ConsoleError(
         .unavailable,

@@ -130,6 +130,7 @@ type Relay = {
   labels: Record<string, string>;
   consumers: number;
   lagSeconds: number;
+  presence?: 'running' | 'missing';
 };
 type Member = {
   name: string;

@@ -77,6 +77,7 @@ package final class ClusterMember: Sendable, TransportDelegate {
   /// Reads of the whole database that are under way.
   let wholeReads: Slots
   let admission: AdmissionKeeper
+  let isBehindSinceCreation = Atomic<Bool>(false)
   /// Term of the log at the start if the log was blank; nil otherwise.
   let blankTerm: Term?
   let failStop: @Sendable (any Error) -> Void

@@ -26,6 +26,7 @@ extension ConfigurationService {
     // The first master key widens the permissions to read without secrets.
     response.version =
       "\(base.member.clusterID).\(auth.version.revision).\(auth.version.enabledAt ?? 0).\(base.encryptsSecrets)"
+    if request.caller == nil { response.revoked = base.options.revocations() }
     guard auth.isEnabled, let asked = request.caller else { return response }
     do {
       try describe(try await caller(asked, in: auth), by: auth, in: &response)

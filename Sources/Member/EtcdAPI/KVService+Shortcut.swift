@@ -17,7 +17,8 @@ extension KVService {
 
   @Sendable private func attemptRange(_ call: GRPCCall, _ request: [UInt8]) -> UnaryShortcut.Outcome
   {
-    guard base.shares == nil, !base.member.isFenced, (try? base.checkLeader(call)) != nil,
+    guard base.shares == nil, !base.member.needsFirstSync, !base.member.isFenced,
+      (try? base.checkLeader(call)) != nil,
       let range: RangeCall = RangeCall(wire: request)
     else { return .declined }
     if !range.isSerializable {

@@ -21,6 +21,8 @@ package struct ServiceOptions: Sendable {
 
   /// Takes the CN of a client's certificate for its user, as etcd does; else its one URI.
   package var usesCommonNames = false
+  /// Returns the fingerprints of the revoked client certificates, for relays.
+  package var revocations: @Sendable () -> [UInt64] = { [] }
   /// The log of administrative and refused requests; nil for none.
   package var audit: AuditLog?
   package var userLimits = UserLimits()
@@ -127,6 +129,14 @@ final class ServiceBase: Sendable {
     if member.isFenced { throw .fenced }
   }
 
+  /// Holds a request until a new data directory has the cluster's state.
+  private func awaitFirstSync() async throws(GRPCStatus) {
+    guard (try? await member.readBarrier()) == nil else { return }
+    var status: GRPCStatus = .noLeader
+    status.detail = "this member has a new data directory, and has not caught up yet"
+    throw status
+  }
+
   /// Returns a unary method that calls a typed function.
   ///
   /// - Parameters:
@@ -178,6 +188,7 @@ final class ServiceBase: Sendable {
         do {
           if !tellsOfItself { try checkSound() }
           try checkLeader(call)
+          if !tellsOfItself, member.needsFirstSync { try await awaitFirstSync() }
           if shares != nil { try await take(bytes.count, call, session) }
           let input = try read(bytes)
           let isAudited = try isAdministrative && ServiceBase.changes(bytes, as: Request.self)
@@ -254,6 +265,7 @@ final class ServiceBase: Sendable {
       do {
         try checkSound()
         try checkLeader(call)
+        if member.needsFirstSync { try await awaitFirstSync() }
         try await take(0, call, session)
         try await whileLed(call) { try await body(requests, writer, session) }
         // If the member was fenced meanwhile, `body` has ended for that reason, which the client

@@ -1,4 +1,5 @@
 import Cluster
+import NIOCore
 import Raft
 import Synchronization
 
@@ -6,6 +7,7 @@ import Synchronization
 final class MemberRegister: Sendable {
   private struct State {
     var links: [MemberID: PeerLink] = [:]
+    var inbound: [MemberID: any Channel] = [:]
     var removed: Set<MemberID> = []
     /// Members that connected to this one, until `update` confirms the address at which they are
     /// linked.
@@ -25,6 +27,16 @@ final class MemberRegister: Sendable {
   func link(to member: MemberID) -> PeerLink? { state.withLock { $0.links[member] } }
 
   func isRemoved(_ member: MemberID) -> Bool { state.withLock { $0.removed.contains(member) } }
+
+  /// Notes a member's connection to this one, and returns its previous one, which a partition may have left open.
+  func replaceInbound(from member: MemberID, with channel: any Channel) -> (any Channel)? {
+    defer {
+      channel.closeFuture.whenComplete { _ in
+        self.state.withLock { if $0.inbound[member] === channel { $0.inbound[member] = nil } }
+      }
+    }
+    return state.withLock { $0.inbound.updateValue(channel, forKey: member) }
+  }
 
   /// Connects to `members` and closes the links to all others.
   ///

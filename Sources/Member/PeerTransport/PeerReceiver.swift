@@ -46,6 +46,12 @@ final class PeerReceiver: ChannelInboundHandler {
     var file: FileHandle
   }
 
+  /// The event that the same member has opened a newer connection for its messages.
+  private struct Superseded: Sendable {}
+
+  /// Time after which a connection that has begun no snapshot is known to be for messages.
+  private static let purposeDelay: TimeAmount = .seconds(2)
+
   private let cluster: UInt64
   private let own: MemberID
   private let register: MemberRegister
@@ -58,6 +64,7 @@ final class PeerReceiver: ChannelInboundHandler {
   /// The other member's certificate; nil in clear text.
   private var peer: PeerCertificate?
   private var state = State.expectsHello
+  private var adoption: Scheduled<Void>?
   private var patience: Scheduled<Void>?
 
   /// - Parameter bytes: counter that stands before the frame decoder in the pipeline.
@@ -86,6 +93,7 @@ final class PeerReceiver: ChannelInboundHandler {
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
     if let secured = event as? SecuredConnection { peer = secured.peer }
+    if event is Superseded, case .open = state { return context.close(promise: nil) }
     context.fireUserInboundEventTriggered(event)
   }
 
@@ -152,7 +160,8 @@ final class PeerReceiver: ChannelInboundHandler {
   }
 
   private func greet(_ hello: PeerFrame.Hello, context: ChannelHandlerContext) {
-    if hello.cluster == cluster, hello.to == own, register.isRemoved(hello.from) {
+    // A member that lost its disk knows only the IDs of the founders, which may all be gone.
+    if hello.cluster == cluster, register.isRemoved(hello.from) {
       return refuseRemoved(hello.from, context: context)
     }
     // A client's certificate from the same CA has been turned away during the handshake.
@@ -177,6 +186,13 @@ final class PeerReceiver: ChannelInboundHandler {
     // An unknown member is accepted, since it may have been added while this member was away.
     register.introduce(Peer(id: hello.from, name: "", urls: hello.urls))
     state = .open(from: hello.from)
+    let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
+    adoption = context.eventLoop.scheduleTask(in: PeerReceiver.purposeDelay) {
+      [channel = context.channel] in
+      guard case .open(let from) = bound.value.state else { return }
+      bound.value.register.replaceInbound(from: from, with: channel)?.pipeline
+        .fireUserInboundEventTriggered(Superseded())
+    }
   }
 
   /// Responds to a claim. Its sender must pass the same checks as one that sends Raft messages.
@@ -223,6 +239,7 @@ final class PeerReceiver: ChannelInboundHandler {
 
   func channelInactive(context: ChannelHandlerContext) {
     patience?.cancel()
+    adoption.take()?.cancel()
     if case .receivesSnapshot(let snapshot) = state {
       // The file is incomplete and will be removed, so an error does not matter.
       try? snapshot.file.close()

@@ -8,6 +8,7 @@ import Identity
 package import Logging
 import PeerTransport
 import ServiceLifecycle
+import Store
 
 /// A cluster member with its listeners.
 package struct ConfigSyncServer: Sendable {
@@ -74,6 +75,7 @@ package struct ConfigSyncServer: Sendable {
     let keeper = try KeyringKeeper(of: member, options, logger: logger)
     serviceOptions.keeper = keeper
     serviceOptions.expiringCertificates = { identities.expiring }
+    serviceOptions.revocations = { identities.clients?.sharedRevocations ?? [] }
     serviceOptions.audit = try openAuditLog()
     defer { serviceOptions.audit?.flush() }
     let issuers = try await TrustedIssuers(
@@ -155,8 +157,18 @@ package struct ConfigSyncServer: Sendable {
   ) throws -> ClusterMember {
     var environment = ClusterEnvironment.eventLoops()
     environment.releaseMemory = AllocatorSettings.releaseFree
-    return try ClusterMember(
-      configuration, environment: environment, logger: logger, failStop: failStop, removed: removed)
+    let explained: @Sendable (any Error) -> any Error = {
+      CorruptDatabase($0, of: configuration.name, in: configuration.dataDirectory) ?? $0
+    }
+    do {
+      let member = try ClusterMember(
+        configuration, environment: environment, logger: logger,
+        failStop: { [failStop] in failStop(explained($0)) }, removed: removed)
+      try FirstSyncMarker(member: member).restore()
+      return member
+    } catch {
+      throw explained(error)
+    }
   }
 
   private func openAuditLog() throws -> AuditLog? {
@@ -187,6 +199,7 @@ package struct ConfigSyncServer: Sendable {
       while !Task.isCancelled {
         do {
           try await member.readBarrier()
+          FirstSyncMarker(member: member).clear()
           return ready()
         } catch ClusterError.stopped {
           return

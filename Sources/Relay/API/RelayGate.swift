@@ -1,6 +1,7 @@
 import ConfigSyncClient
 import EtcdAPI
 import EtcdProtos
+import Foundation
 import GRPCServer
 import Store
 import SwiftProtobuf
@@ -96,6 +97,7 @@ struct RelayGate: WatchGate {
     case nil where state != nil: break
     case .withheld, nil: revealed.value = try await fetch(item.key, at: revision)
     }
+    await session.relay.noteSecretRead(of: .single(item.key), by: session.credential)
     return revealed
   }
 
@@ -104,9 +106,20 @@ struct RelayGate: WatchGate {
     request.revision = revision.rawValue
     var call: GRPCCall = session.call
     call.path = "/etcdserverpb.KV/Range"
-    let response: Etcdserverpb_RangeResponse = try decode(
-      try await session.relay.forwarder.forward(
-        call, request: request.serializedBytes(), kind: .read))
+    let response: Etcdserverpb_RangeResponse
+    do {
+      response = try decode(
+        await session.relay.forwarder.forward(call, request: request.serializedBytes(), kind: .read)
+      )
+    } catch let status as GRPCStatus where status.code == .unauthenticated {
+      // A watch outlives its token, and the caller's permission for this key has just been checked.
+      let own: Etcdserverpb_RangeResponse? = try? await session.relay.authority.upstream.call(
+        call.path, request)
+      guard let own, own.kvs.first?.value.elementsEqual(ReplicaItem.hidden) == false else {
+        throw GRPCStatus.serverStopped
+      }
+      response = own
+    }
     guard let item: Mvccpb_KeyValue = response.kvs.first else {
       throw GRPCStatus(
         .failedPrecondition, "configsync: " + session.relay.settings.explainWithheldSecret(key))

@@ -3,6 +3,7 @@ import EtcdAPI
 import EtcdProtos
 import Foundation
 import GRPCServer
+import RelayCore
 import Store
 import SwiftProtobuf
 import TextCoding
@@ -28,9 +29,7 @@ struct RelayKV: Sendable {
     let request: Etcdserverpb_RangeRequest = try decode(bytes)
     let query: RangeQuery = try RangeQuery(request)
     guard try relay.keeper.current().replica.covers(query.range) else {
-      try relay.checkForwarding(of: query.range, by: call)
-      try await denyWhileOffline(query, of: call)
-      return try await relay.forwarder.forward(call, request: bytes, kind: .read)
+      return try await forward(call, bytes, relay.coverage(ofUnanswered: [query.range]))
     }
     let served: ReplicaKeeper.Served = try await served(for: request, of: call)
     let sight: Permit.Sight = try await relay.authority.check(
@@ -42,12 +41,18 @@ struct RelayKV: Sendable {
     }
     guard replica.covers(query.range),
       let state: ReplicaState = query.revision.map(replica.state(at:)) ?? newest
-    else { return try await forwardOldRead(call, bytes) }
+    else { return try await forward(call, bytes, .expired) }
     let header: ResponseHeader = relay.keeper.header(revision: newest.revision, of: replica)
     do {
-      return try await answer(query, from: state, under: header, as: SecretsView(of: call), sight)
+      let response: [UInt8] = try await answer(
+        query, from: state, under: header, as: SecretsView(of: call), sight)
+      if query.content == .full, SecretsView(of: call) != .hidden, state.hasSecrets(in: query.range)
+      {
+        await noteSecrets(in: query.range, of: state, to: sight, call)
+      }
+      return response
     } catch let withheld as Withheld {
-      return try await forward(call, bytes, lacking: withheld)
+      return try await forward(call, bytes, .covered, lacking: withheld.key)
     }
   }
 
@@ -104,37 +109,30 @@ struct RelayKV: Sendable {
     } catch {
       let acceptsStale: Bool =
         relay.settings.servesStale || call.metadata["configsync-stale"] == "true"
-      guard acceptsStale, !relay.keeper.isOnline else { throw error }
+      guard !relay.keeper.isOnline else { throw error }
+      try relay.checkRoute(
+        of: call, for: acceptsStale ? .acceptsStale : .needsCurrent, coverage: .covered)
       try relay.keeper.checkLeader(call)
       return try relay.keeper.current()
     }
   }
 
-  /// Consumers try to read type marks and candidates, and start without them if they are denied.
-  private func denyWhileOffline(_ query: RangeQuery, of call: GRPCCall) async throws {
-    guard !relay.keeper.isOnline, relay.scope.wants(query.range) else { return }
-    _ = try await relay.authority.check(.range(query), of: Credential(of: call))
-    throw GRPCStatus(AuthError.permissionDenied)
-      .with(detail: "the relay's user has no permission to read these keys")
-  }
-
-  private func forwardOldRead(_ call: GRPCCall, _ bytes: [UInt8]) async throws -> [UInt8] {
-    do {
-      return try await relay.forwarder.forward(call, request: bytes, kind: .read)
-    } catch {
-      guard error.detail == Forwarder.needsToken.detail else { throw error }
-      throw StoreError.compacted(oldest: Revision(0))
-    }
-  }
-
-  private func forward(_ call: GRPCCall, _ bytes: [UInt8], lacking secret: Withheld) async throws
-    -> [UInt8]
-  {
-    guard relay.keeper.isOnline else {
-      throw GRPCStatus(
-        .failedPrecondition, "configsync: " + relay.settings.explainWithheldSecret(secret.key))
-    }
+  private func forward(
+    _ call: GRPCCall, _ bytes: [UInt8], _ coverage: ReadRoute.Coverage, lacking secret: Key? = nil
+  ) async throws -> [UInt8] {
+    try relay.checkRoute(of: call, coverage: coverage, lacking: secret)
     return try await relay.forwarder.forward(call, request: bytes, kind: .read)
+  }
+
+  private func noteSecrets(
+    in range: KeyRange, of state: ReplicaState, to sight: Permit.Sight, _ call: GRPCCall
+  ) async {
+    if case .masked = sight,
+      state.items(in: range).allSatisfy({ $0.secret == nil || sight.masks($0.item.key) })
+    {
+      return
+    }
+    await relay.noteSecretRead(of: range, by: Credential(of: call))
   }
 
   // MARK: - Transactions
@@ -146,9 +144,10 @@ struct RelayKV: Sendable {
     }
     do {
       if let response: [UInt8] = try await evaluate(transaction, of: call) { return response }
-      return try await relay.forwarder.forward(call, request: bytes, kind: .read)
+      let ranges: [KeyRange] = Store.Operation.transaction(transaction).readRanges
+      return try await forward(call, bytes, relay.coverage(ofUnanswered: ranges))
     } catch let withheld as Withheld {
-      return try await forward(call, bytes, lacking: withheld)
+      return try await forward(call, bytes, .covered, lacking: withheld.key)
     }
   }
 
@@ -170,6 +169,9 @@ struct RelayKV: Sendable {
     else { return nil }
     if view != .hidden, ranges.contains(where: state.hasSecrets) {
       try result.mapItems { try reveal($0, in: state, to: sight) }
+      for range in ranges.filter(state.hasSecrets) {
+        await noteSecrets(in: range, of: state, to: sight, call)
+      }
     }
     return try result.encoded(
       revision: state.revision.rawValue,

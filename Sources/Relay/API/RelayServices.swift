@@ -89,7 +89,12 @@ struct RelayServices: Sendable {
     response.dbSizeInUse = response.dbSize
     response.raftTerm = response.header.raftTerm
     response.leader = response.raftTerm == 0 ? 0 : relay.keeper.id
-    if response.leader == 0 { response.errors = [GRPCStatus.noLeader.message] }
+    if response.leader == 0 {
+      response.errors = [
+        GRPCStatus.noLeader.message,
+        Upstream.ageLabel + "\(relay.keeper.staleness.components.seconds)",
+      ]
+    }
     return try response.serializedBytes()
   }
 

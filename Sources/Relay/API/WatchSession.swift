@@ -1,6 +1,7 @@
 import EtcdAPI
 import EtcdProtos
 import GRPCServer
+import RelayCore
 import Store
 import SwiftProtobuf
 import Synchronization
@@ -103,8 +104,8 @@ final class WatchSession: Sendable {
         _ = try await relay.authority.check(.range(RangeQuery(wanted.range)), of: credential)
         _ = try await relay.keeper.caughtUp()
       } else {
-        try relay.checkForwarding(of: wanted.range, by: call)
-        try await checkMayForward()
+        try await relay.authority.permit(for: credential).checkCaller()
+        try relay.checkRoute(of: call, coverage: relay.coverage(ofUnanswered: [wanted.range]))
       }
     } catch {
       // Clients give up a refused watch, but they reconnect a stream.
@@ -127,12 +128,6 @@ final class WatchSession: Sendable {
       group.addTask { self.end(with: await watches.run(self.call, through: self.relay.forwarder)) }
     }
     try await watches.create(request, id: id)
-  }
-
-  private func checkMayForward() async throws(GRPCStatus) {
-    let permit: Permit = try await relay.authority.permit(for: credential)
-    try permit.checkCaller()
-    if case .certificate = credential, permit.response.authEnabled { throw Forwarder.needsToken }
   }
 
   /// Returns the wanted id, or for 0 the next free one; nil if the wanted id is taken.

@@ -2,6 +2,7 @@ import ConfigSyncClient
 import EtcdProtos
 import Foundation
 import GRPCServer
+import RelayCore
 import Store
 import StoreModel
 import SwiftProtobuf
@@ -47,25 +48,35 @@ final class AccessProbes: Sendable {
     }
   }
 
+  /// Returns true if etcd says that a token is invalid. In an outage, the cached probes decide.
+  func refuses(token: String, at key: Key) async -> Bool {
+    do {
+      if keeper.isOnline { try await send(Probe(token: token, range: .single(key), kind: .read)) }
+      return false
+    } catch {
+      return (error as? RawStatus)?.cause == .invalidToken
+    }
+  }
+
   func forgetOld() {
     let contact: ContinuousClock.Instant = keeper.contact
-    passed.withLock { $0 = $0.filter { $0.value + RelayLimits.tokenLifetime * 2 > contact } }
+    passed.withLock { $0 = $0.filter { $0.value + PermitLimits.tokenGrace > contact } }
   }
 
   private func check(_ probe: Probe) async throws(GRPCStatus) {
     let last: ContinuousClock.Instant? = passed.withLock { $0[probe] }
-    if let last, last.duration(to: .now) < RelayLimits.tokenLifetime { return }
+    if let last, last.duration(to: .now) < PermitLimits.tokenLifetime { return }
     do {
       guard keeper.isOnline else { throw keeper.unreachable }
       try await send(probe)
       passed.withLock {
-        if last != nil || $0.count < RelayLimits.cachedCallers { $0[probe] = .now }
+        if last != nil || $0.count < PermitLimits.callers { $0[probe] = .now }
       }
     } catch let status as RawStatus {
       passed.withLock { $0[probe] = nil }
       throw GRPCStatus(status)
     } catch {
-      guard let last, last + RelayLimits.tokenLifetime * 2 > keeper.contact else {
+      guard let last, last + PermitLimits.tokenGrace > keeper.contact else {
         throw keeper.unreachable
       }
     }

@@ -2,8 +2,11 @@ import ConfigSyncClient
 import EtcdAPI
 import EtcdProtos
 import GRPCServer
+import Identity
 import Logging
+import RelayCore
 import Store
+import StoreModel
 import SwiftProtobuf
 import Synchronization
 
@@ -17,17 +20,13 @@ final class Authority: Sendable {
 
   private struct State {
     var kind: Upstream.Kind = .current
-    /// The response without a caller; nil until the cluster has given one.
-    var version: Permit?
+    var cache = PermitCache<Credential, Permit>()
     var versionAskedAt: ContinuousClock.Instant?
     var problem: String?
-    /// The permits of certificates and of proven callers. Only those of the current generation count.
-    var permits:
-      [Credential: (permit: Permit, generation: UInt64, usedAt: ContinuousClock.Instant)] = [:]
-    var tokens: [String: (caller: Configsync_V1_ProvenCaller, checkedAt: ContinuousClock.Instant)] =
-      [:]
     var pending: [PendingCheck: Task<Permit, any Error>] = [:]
     var savedVersion: UInt64 = 0
+
+    var version: Permit? { cache.version }
   }
 
   private struct PendingCheck: Hashable {
@@ -35,14 +34,20 @@ final class Authority: Sendable {
     var generation: UInt64
   }
 
-  private let upstream: Upstream
+  let upstream: Upstream
   private let keeper: ReplicaKeeper
   private let probes: AccessProbes
+  private let listenerTLS: TLSIdentity?
   private let logger: Logger
   private let state: Mutex<State> = Mutex(State())
+  /// A copy of the cache's generation, which each delivery reads without the lock.
   private let changes: Atomic<UInt64> = Atomic(0)
 
-  init(upstream: Upstream, keeper: ReplicaKeeper, probes: AccessProbes, logger: Logger) {
+  init(
+    upstream: Upstream, keeper: ReplicaKeeper, probes: AccessProbes, listenerTLS: TLSIdentity?,
+    logger: Logger
+  ) {
+    self.listenerTLS = listenerTLS
     self.upstream = upstream
     self.keeper = keeper
     self.probes = probes
@@ -58,7 +63,26 @@ final class Authority: Sendable {
     trustsAll ? nil : state.withLock { $0.version == nil ? $0.problem ?? "it is starting" : nil }
   }
 
+  var checksCallers: Bool {
+    !trustsAll && state.withLock { $0.version?.response.authEnabled == true }
+  }
+
+  /// True if the upstream responds. It may do so while the replica is stale, as beyond `--max-bytes`.
+  private var canAsk: Bool {
+    keeper.isOnline
+      || state.withLock { $0.versionAskedAt }.map { $0.duration(to: .now) < keeper.timeout } == true
+  }
+
+  private var uptime: Duration { ContinuousClock.now.uptime }
+
   // MARK: - Checks
+
+  /// Returns true if the cluster no longer accepts a token.
+  func refuses(token: String) async -> Bool {
+    guard let permit: Permit = try? await permit(for: .token(token)) else { return false }
+    guard permit.needsProbes else { return (try? permit.checkCaller()) == nil }
+    return await probes.refuses(token: token, at: upstream.scope.anchor)
+  }
 
   /// Returns a caller's permit, which may be a refusal.
   func permit(for credential: Credential) async throws(GRPCStatus) -> Permit {
@@ -72,12 +96,9 @@ final class Authority: Sendable {
     case .token where version.needsProbes: return version
     case .token(let token): return try await permit(forToken: token, in: generation)
     case .certificate where !version.needsProbes, .proven where !version.needsProbes:
-      let cached: Permit? = state.withLock { state in
-        guard state.permits[credential]?.generation == generation else { return nil }
-        state.permits[credential]?.usedAt = .now
-        return state.permits[credential]?.permit
+      if let cached = state.withLock({ $0.cache.permit(for: credential, at: uptime) }) {
+        return cached
       }
-      if let cached { return cached }
       return try await ask(about: credential, in: generation)
     case .none, .certificate, .proven:
       var refusal: Configsync_V1_RightsResponse = version.response
@@ -119,41 +140,33 @@ final class Authority: Sendable {
   private func permit(forToken token: String, in generation: UInt64) async throws(GRPCStatus)
     -> Permit
   {
-    guard let known = state.withLock({ $0.tokens[token] }) else {
-      return try await ask(about: .token(token), in: generation)
-    }
-    if known.checkedAt.duration(to: .now) > RelayLimits.tokenLifetime {
+    let contact: Duration = keeper.contact.uptime
+    switch state.withLock({ $0.cache.state(ofToken: token, at: uptime, contact: contact) }) {
+    case .valid(let caller): return try await permit(for: caller)
+    case .aging(let caller):
+      if canAsk { _ = start(PendingCheck(credential: .token(token), generation: generation)) }
+      return try await permit(for: caller)
+    case .unchecked(let fallback):
       do {
         return try await ask(about: .token(token), in: generation)
       } catch {
-        guard known.checkedAt + RelayLimits.tokenLifetime * 2 > keeper.contact else { throw error }
+        guard let fallback else { throw error }
+        return try await permit(for: fallback)
       }
     }
-    return try await permit(for: .proven(known.caller))
   }
 
   /// Asks the cluster once for all requests of a caller.
   private func ask(about credential: Credential, in generation: UInt64) async throws(GRPCStatus)
     -> Permit
   {
-    guard keeper.isOnline else {
+    guard canAsk else {
       throw GRPCStatus.noLeader.with(
         detail: "the relay can't reach the cluster, and does not know this caller's permissions")
     }
-    let check: PendingCheck = PendingCheck(credential: credential, generation: generation)
-    let task: Task<Permit, any Error>? = state.withLock { state in
-      if let task = state.pending[check] { return task }
-      guard state.pending.count < RelayLimits.pendingChecks else { return nil }
-      // The task is unstructured, since it must outlive the request that happens to start it.
-      state.pending[check] = Task { [self] in
-        defer { self.state.withLock { $0.pending[check] = nil } }
-        let permit: Permit = Permit(try await upstream.rights(credential.request))
-        remember(permit, for: check)
-        return permit
-      }
-      return state.pending[check]
+    guard let task = start(PendingCheck(credential: credential, generation: generation)) else {
+      throw .tooManyRequests
     }
-    guard let task else { throw .tooManyRequests }
     do {
       return try await task.value
     } catch {
@@ -161,22 +174,51 @@ final class Authority: Sendable {
     }
   }
 
+  /// Returns the task that makes a check; nil if too many are pending.
+  private func start(_ check: PendingCheck) -> Task<Permit, any Error>? {
+    state.withLock { state in
+      if let task = state.pending[check] { return task }
+      guard state.pending.count < RelayLimits.pendingChecks else { return nil }
+      // The task is unstructured, since it must outlive the request that happens to start it.
+      state.pending[check] = Task { [self] in
+        defer { self.state.withLock { $0.pending[check] = nil } }
+        let permit: Permit = Permit(try await upstream.rights(check.credential.request))
+        // Only the version may say that authentication is disabled.
+        guard permit.response.authEnabled else { throw RelayError("the permissions are changing") }
+        remember(permit, for: check)
+        return permit
+      }
+      return state.pending[check]
+    }
+  }
+
   private func remember(_ permit: Permit, for check: PendingCheck) {
     state.withLock { state in
-      var credential: Credential = check.credential
-      if case .token(let token) = credential {
-        state.tokens[token] = nil
-        guard permit.response.hasCaller, state.tokens.count < RelayLimits.cachedCallers else {
-          return
-        }
-        state.tokens[token] = (permit.response.caller, .now)
-        credential = .proven(permit.response.caller)
+      var caller: Credential? = check.credential
+      if case .token(let token) = check.credential {
+        caller = permit.response.hasCaller ? .proven(permit.response.caller) : nil
+        state.cache.note(token: token, of: caller, at: uptime)
       }
-      guard check.generation == generation,
-        state.permits[credential] != nil || state.permits.count < RelayLimits.cachedCallers
-      else { return }
-      state.permits[credential] = (permit, generation, state.permits[credential]?.usedAt ?? .now)
-      if case .certificate = credential { state.savedVersion += 1 }
+      guard let caller else { return }
+      state.cache.note(permit, for: caller, askedIn: check.generation, at: uptime)
+      if case .certificate = caller { state.savedVersion += 1 }
+    }
+  }
+
+  private func publishGeneration(of state: inout State) {
+    let last: UInt64 = changes.exchange(state.cache.generation, ordering: .releasing)
+    guard last != state.cache.generation else { return }
+    state.savedVersion += 1
+    guard let listenerTLS, let version: Permit = state.version else { return }
+    listenerTLS.inherit(revocations: version.response.revoked)
+    let isPartial: Bool =
+      state.kind != .current || version.response.revoked.count >= TLSIdentity.sharedRevocationLimit
+    if isPartial, listenerTLS.settings.requiresCertificate,
+      listenerTLS.settings.revocationFile.isEmpty
+    {
+      logger.warning(
+        "the upstream does not list all revoked certificates",
+        metadata: ["fix": "set --client-crl-file"])
     }
   }
 
@@ -191,15 +233,16 @@ final class Authority: Sendable {
   }
 
   /// Asks for the version of the permissions, and logs a failure.
-  func poll() async {
+  func poll(mayOpen: Bool = false) async {
     do {
-      try await refreshVersion()
+      try await refreshVersion(mayOpen: mayOpen)
     } catch let status as RawStatus {
-      // A relay that may not ask would never hear of a revocation.
+      let denials: [FailureCause] = [
+        .permissionDenied, .unauthenticated, .invalidToken, .unsupported,
+      ]
       let isNew: Bool = state.withLock { state in
-        if state.version != nil { changes.add(1, ordering: .releasing) }
-        state.savedVersion += state.version == nil ? 0 : 1
-        state.version = nil
+        state.cache.note(denials.contains(status.cause) ? .denied : .unavailable)
+        publishGeneration(of: &state)
         return exchange(&state.problem, with: "\(status)") != "\(status)"
       }
       if isNew {
@@ -211,30 +254,41 @@ final class Authority: Sendable {
   }
 
   /// Asks for the version of the permissions, and returns true if it has changed.
+  ///
+  /// - Parameter mayOpen: true if the upstream is known to have the replica's history. A new cluster has
+  ///   authentication disabled, and would open the last good copy to everyone.
   @discardableResult
-  func refreshVersion() async throws -> Bool {
+  func refreshVersion(mayOpen: Bool = false) async throws -> Bool {
     guard !trustsAll else { return false }
     let now: ContinuousClock.Instant = .now
-    let last: State = state.withLock {
-      State(kind: $0.kind, version: $0.version, versionAskedAt: $0.versionAskedAt)
+    let last = state.withLock {
+      (kind: $0.kind, version: $0.version, versionAskedAt: $0.versionAskedAt)
     }
     var response: Configsync_V1_RightsResponse = Configsync_V1_RightsResponse()
     if last.kind == .current {
       response = try await upstream.rights(Configsync_V1_RightsRequest())
+      // Another cluster's users have no claim to the last good copy.
+      if let cluster: UInt64 = keeper.served?.replica.cluster, !response.version.isEmpty,
+        !response.version.hasPrefix("\(cluster).")
+      {
+        return false
+      }
     } else {
       // etcd logs each refused probe. While callers are probed, it doesn't matter if that has become needless.
-      let isRecent: Bool = last.versionAskedAt.map { now - $0 < RelayLimits.tokenLifetime } ?? false
+      let isRecent: Bool =
+        last.versionAskedAt.map { now - $0 < PermitLimits.tokenLifetime } ?? false
       if isRecent, last.version?.needsProbes == true { return false }
       response.authEnabled = try await probes.isAuthEnabled(at: upstream.scope.anchor)
     }
     return state.withLock { state in
       guard state.versionAskedAt.map({ $0 < now }) ?? true else { return false }
+      let opens: Bool = !response.authEnabled && state.version?.response.authEnabled == true
+      guard !opens || mayOpen else { return false }
       state.versionAskedAt = now
       state.problem = nil
       guard state.version?.response != response else { return false }
-      state.version = Permit(response)
-      state.savedVersion += 1
-      changes.add(1, ordering: .releasing)
+      state.cache.replaceVersion(with: Permit(response))
+      publishGeneration(of: &state)
       return true
     }
   }
@@ -250,12 +304,9 @@ final class Authority: Sendable {
 
   /// Renews all permits after a change, so that their callers are still known in an outage.
   func renewPermits() async {
-    let credentials: [Credential] = state.withLock { Array($0.permits.keys) }
+    let credentials: [Credential] = state.withLock { $0.cache.outdated }
     let generation: UInt64 = generation
     await credentials.forEach(atATime: RelayLimits.parallelChecks) { credential in
-      guard self.state.withLock({ $0.permits[credential]?.generation != generation }) else {
-        return
-      }
       // A caller whose permit is not renewed is checked at its next request.
       _ = try? await self.ask(about: credential, in: generation)
     }
@@ -265,14 +316,7 @@ final class Authority: Sendable {
   func forgetIdleCallers() {
     let contact: ContinuousClock.Instant = keeper.contact
     probes.forgetOld()
-    state.withLock { state in
-      state.tokens = state.tokens.filter {
-        $0.value.checkedAt + RelayLimits.tokenLifetime * 2 > contact
-      }
-      state.permits = state.permits.filter {
-        $0.value.usedAt + RelayLimits.permitLifetime > contact
-      }
-    }
+    state.withLock { $0.cache.forgetIdleCallers(contact: contact.uptime) }
   }
 
   // MARK: - The disk
@@ -284,9 +328,9 @@ final class Authority: Sendable {
   var saved: [Saved] {
     state.withLock { state in
       guard let version: Permit = state.version else { return [] }
-      let permits: [Saved] = state.permits.compactMap { credential, entry in
-        guard case .certificate = credential, entry.generation == generation else { return nil }
-        return Saved(request: credential.request, response: entry.permit.response)
+      let permits: [Saved] = state.cache.current.compactMap { credential, permit in
+        guard case .certificate = credential else { return nil }
+        return Saved(request: credential.request, response: permit.response)
       }
       return [Saved(request: Credential.none.request, response: version.response)]
         + permits.sorted {
@@ -297,9 +341,11 @@ final class Authority: Sendable {
 
   func restore(_ saved: [Saved]) {
     state.withLock { state in
-      state.version = saved.first.map { Permit($0.response) }
+      state.cache.replaceVersion(with: saved.first.map { Permit($0.response) })
+      publishGeneration(of: &state)
       for entry in saved.dropFirst() {
-        state.permits[Credential(entry.request)] = (Permit(entry.response), generation, .now)
+        state.cache.note(
+          Permit(entry.response), for: Credential(entry.request), askedIn: generation, at: uptime)
       }
     }
   }

@@ -16,6 +16,10 @@ final class CanaryView: Sendable {
     /// The position of each prefix.
     var positions: [ConsumerRecord.Position]
     var hasObserved: Bool = false
+    /// The keys that an earlier view may have shown with the candidate. The next revision has an event for each.
+    var doubtful: Set<Key>
+    /// True if reads are forwarded for a secret, so that clients would not get a candidate.
+    var lacksSecrets: Bool
   }
 
   let replica: Replica
@@ -39,8 +43,16 @@ final class CanaryView: Sendable {
         name: settings.name, labels: settings.labels,
         leaseSeconds: Int(settings.recordLifetime.components.seconds)))
     canary.noteLive(.accepted)
+    let selected: Bool = folders.contains {
+      newest.selection(for: $0)?.selects(canary.profile) == true
+    }
+    let staged: [ReplicaItem] =
+      selected ? newest.items(in: KeyRange(folder: CandidateKeys.prefix)) : []
     state = Mutex(
-      State(canary: canary, positions: folders.map { CanaryView.position(of: $0, in: newest) }))
+      State(
+        canary: canary, positions: folders.map { CanaryView.position(of: $0, in: newest) },
+        doubtful: Set(staged.compactMap(\.item.key.liveKey)),
+        lacksSecrets: !newest.withheldKeys.isEmpty))
   }
 
   /// The time for which the candidate may be served without the cluster; nil on the live keys.
@@ -53,7 +65,7 @@ final class CanaryView: Sendable {
         var record: ConsumerRecord = ConsumerRecord(instance: name, prefix: folder)
         record.firstPrefix = folder == folders[0] ? nil : folders[0]
         record.accepted = position
-        record.canary = followsCandidates ? state.canary.profile : nil
+        record.canary = followsCandidates && !state.lacksSecrets ? state.canary.profile : nil
         if state.canary.trial?.prefixes.contains(folder) == true {
           record.candidate = state.canary.report
         }
@@ -79,7 +91,13 @@ final class CanaryView: Sendable {
     let keys: [Key] = batch.changes.map(\.item.key).filter {
       !$0.bytes.starts(with: ReservedKeys.prefix.utf8)
     }
-    let mayHaveSwitched: Bool = !state.hasObserved || keys.contains(where: \.isCandidate)
+    let doubtful: Set<Key> = exchange(&state.doubtful, with: [])
+    let lacked: Bool = state.lacksSecrets
+    if lacked || batch.changes.contains(where: { $0.secret == .withheld }) {
+      state.lacksSecrets = !live.withheldKeys.isEmpty
+    }
+    let mayHaveSwitched: Bool =
+      !state.hasObserved || lacked != state.lacksSecrets || keys.contains(where: \.isCandidate)
     if mayHaveSwitched { observe(live, &state) }
     let shown: ReplicaState = replica.newest
     var changes: [ReplicaItem] = batch.changes.filter { change in
@@ -89,12 +107,13 @@ final class CanaryView: Sendable {
     }
     var restored: [ReplicaItem] = []
     let switched: Set<Key> = mayHaveSwitched ? Set(former.keys).union(state.overlay.keys) : []
-    for key in switched.subtracting(changes.map(\.item.key)).sorted() {
+    for key in switched.union(doubtful).subtracting(changes.map(\.item.key)).sorted() {
       let wanted: ReplicaItem? = (state.overlay[key] ?? live.item(key)).flatMap {
         $0.isDeletion ? nil : $0
       }
       if let change = CanaryView.change(
-        of: key, from: shown.item(key), to: wanted, at: batch.revision)
+        of: key, from: shown.item(key), to: wanted, at: batch.revision,
+        isForced: doubtful.contains(key))
       {
         changes.append(change)
       }
@@ -114,7 +133,9 @@ final class CanaryView: Sendable {
   private func observe(_ live: ReplicaState, _ state: inout State) {
     state.hasObserved = true
     guard followsCandidates else { return }
-    let candidates: [[Key: ReplicaItem]?] = folders.map { CanaryView.candidate(of: $0, in: live) }
+    let candidates: [[Key: ReplicaItem]?] = folders.map {
+      state.lacksSecrets ? nil : CanaryView.candidate(of: $0, in: live)
+    }
     state.canary.observe(
       zip(folders, candidates).map { folder, changes in
         CanaryState.Prefix(
@@ -152,12 +173,16 @@ final class CanaryView: Sendable {
 
   /// Returns the event that turns one version of a key into another; nil if they have the same value.
   private static func change(
-    of key: Key, from shown: ReplicaItem?, to wanted: ReplicaItem?, at revision: Revision
+    of key: Key, from shown: ReplicaItem?, to wanted: ReplicaItem?, at revision: Revision,
+    isForced: Bool
   )
     -> ReplicaItem?
   {
-    guard let wanted else { return shown.map { _ in ReplicaItem(deleting: key, at: revision) } }
-    guard shown?.item.value != wanted.item.value || shown?.secret != wanted.secret else {
+    guard let wanted else {
+      return shown != nil || isForced ? ReplicaItem(deleting: key, at: revision) : nil
+    }
+    guard isForced || shown?.item.value != wanted.item.value || shown?.secret != wanted.secret
+    else {
       return nil
     }
     let item: KeyValue = KeyValue(

@@ -1,21 +1,22 @@
 import ConfigSyncClient
 import HostSystem
 import Logging
+import RelayCore
 import Store
 import StoreModel
 import Synchronization
 
 /// Keeps a relay's replica in sync: it opens one upstream stream after another, and is the only writer of the replica.
+/// `FollowerState` makes its decisions.
 final class Follower: Sendable {
   enum Change: Sendable {
     case revisions([ReplicaBatch])
     /// There is another replica, or none, or keys have changed without a revision.
     case everything
-  }
-
-  /// The replica's history can't be continued.
-  struct HistoryLost: Error, CustomStringConvertible {
-    var description: String
+    /// The cluster has another history, so earlier revisions mean nothing.
+    case restore
+    /// The relay's user has lost its permission, so no copy may stay on the disk.
+    case revocation
   }
 
   let upstream: Upstream
@@ -25,6 +26,8 @@ final class Follower: Sendable {
   private let changed: @Sendable (Change) -> Void
   /// Serializes all changes of the replica and its view.
   private let writing: Mutex<Void> = Mutex(())
+  private let state: Mutex<FollowerState>
+  private let hasWarnedOfEtcd = Atomic<Bool>(false)
   private let loads: Atomic<Int> = Atomic(0)
 
   init(
@@ -36,6 +39,8 @@ final class Follower: Sendable {
     self.authority = authority
     self.logger = logger
     self.changed = changed
+    state = Mutex(
+      FollowerState(prefixes: upstream.scope.required, maxBytes: upstream.settings.maxBytes))
   }
 
   /// The number of replicas that were read from the cluster.
@@ -47,28 +52,35 @@ final class Follower: Sendable {
   ///   failure that needs an operator.
   func run(attempted: @escaping @Sendable ((any Error)?) -> Void) async {
     var backoff: Backoff = RelayLimits.reconnect
-    var mayResume: Bool = true
+    var beats: Int = RelayLimits.reloadBeats.lowerBound
     var lastProblem: String?
     while !Task.isCancelled {
       let began: ContinuousClock.Instant = .now
-      let wasLost: Bool = !mayResume
-      let loadsBefore: Int = loadCount
       do {
-        try await follow(resuming: mayResume ? keeper.served?.replica : nil) { attempted(nil) }
+        try await follow { attempted(nil) }
       } catch {
         guard !Task.isCancelled else { break }
-        let isLost: Bool = error is HistoryLost || (error as? RawStatus)?.cause == .compacted
-        mayResume = !isLost && (mayResume || loadCount > loadsBefore)
+        let failure: Upstream.Failure = classify(error)
+        let reaction: FollowerState.Reaction = state.withLock { $0.react(to: failure.kind) }
         if keeper.contact > began {
           backoff.reset()
+          beats = RelayLimits.reloadBeats.lowerBound
           lastProblem = nil
         }
-        if lastProblem != "\(error)" { log(error) }
-        lastProblem = "\(error)"
-        keeper.note(problem: "\(error)")
-        if forbidsReplica(error) { replace(with: nil) }
-        if isLost, !wasLost { continue }
-        attempted(needsOperator(error) ? error : nil)
+        if exchange(&lastProblem, with: "\(failure)") != "\(failure)" {
+          logger.log(
+            level: reaction.needsOperator ? .error : .warning, "the replica is out of sync",
+            metadata: ["reason": "\(failure)"])
+        }
+        keeper.note(problem: "\(failure)")
+        if reaction.copy != .serve { replace(with: nil) }
+        if reaction.copy == .erase { changed(.revocation) }
+        if reaction.retry == .now { continue }
+        attempted(reaction.needsOperator ? failure : nil)
+        if reaction.retry == .rarely {
+          await pause(beats: beats)
+          beats = min(2 * beats, RelayLimits.reloadBeats.upperBound)
+        }
       }
       // The loop notices a cancellation.
       try? await backoff.wait()
@@ -100,27 +112,44 @@ final class Follower: Sendable {
 
   // MARK: - Calls of a stream
 
-  func load(_ items: [ReplicaItem], of ranges: [KeyRange], at position: ReplicaFeed.Position) {
+  /// Continues or replaces the replica, given all keys at the start of a stream.
+  func verify(against items: [ReplicaItem], in ranges: [KeyRange], at start: ReplicaFeed.Position)
+    throws
+  {
+    let replica: Replica? = keeper.served?.replica
+    let result = try state.withLock {
+      try $0.verify(replica, against: items, in: ranges, at: start)
+    }
+    guard result != .resume else { return supply(secretsOf: items) }
+    load(items, of: ranges, at: start)
+    if result == .restore { changed(.restore) }
+  }
+
+  private func load(
+    _ items: [ReplicaItem], of ranges: [KeyRange], at position: ReplicaFeed.Position,
+    age: Duration? = nil
+  ) {
     loads.add(1, ordering: .relaxed)
     replace(
       with: Replica(
         of: ranges, cluster: position.cluster, revision: position.revision, items: items,
-        historyBytes: upstream.settings.historyBytes))
+        historyBytes: upstream.settings.historyBytes), age: age)
     logger.info(
       "loaded the replica",
       metadata: ["revision": "\(position.revision)", "keys": "\(items.count)"])
   }
 
   func apply(_ batches: [ReplicaBatch], through revision: Revision) throws {
-    let byteCount: Int = writing.withLock { _ in
-      guard let served: ReplicaKeeper.Served = keeper.served else { return 0 }
+    let newest: ReplicaState? = writing.withLock { _ in
+      guard let served: ReplicaKeeper.Served = keeper.served else { return nil }
       served.replica.apply(batches, through: revision)
       served.canary?.follow(batches, through: revision, of: served.replica)
-      keeper.noteApplied(revision)
-      return served.replica.newest.byteCount
+      return served.replica.newest
     }
+    // The cached responses must be gone before a reader is told that the replica is current.
     changed(.revisions(batches))
-    try upstream.checkSize(byteCount)
+    keeper.noteApplied(revision)
+    if let newest, !batches.isEmpty { try state.withLock { try $0.checkSize(of: newest) } }
   }
 
   /// Gives the replica the secrets that it lacks, if it still has their versions.
@@ -139,27 +168,62 @@ final class Follower: Sendable {
 
   // MARK: - One attempt
 
-  private func follow(resuming replica: Replica?, inSync: @escaping @Sendable () -> Void)
-    async throws
-  {
+  private func follow(inSync: @escaping @Sendable () -> Void) async throws {
     let kind: Upstream.Kind = try await upstream.identify()
+    if kind == .plain { warnOfPlaintext() }
+    let replica: Replica? = keeper.served?.replica
     await authority.connect(to: kind)
-    let ranges: [KeyRange] = try await upstream.readableRanges()
+    let ranges: [KeyRange] = try await upstream.readableRanges(holding: replica)
     let head: Upstream.Head = try await upstream.head()
-    guard head.term != 0 else {
-      if keeper.served == nil {
-        load(try await upstream.items(in: ranges, at: head.position), of: ranges, at: head.position)
+    switch state.withLock({
+      $0.plan(for: replica, in: ranges, head: head.position, isStale: head.term == 0)
+    }) {
+    case .follow(let start):
+      return try await UpstreamStream(of: self, kind: kind, ranges: ranges, after: start).run(
+        inSync: inSync)
+    case .copy:
+      let age: Duration = try await upstream.age(of: head) ?? keeper.timeout
+      load(
+        try await upstream.items(in: ranges, at: head.position), of: ranges, at: head.position,
+        age: age)
+    case .keep:
+      if let replica, replica.cluster == head.position.cluster {
+        try await supplement(replica, from: head)
       }
-      throw RelayError("the upstream relay can't reach the cluster")
     }
-    let own: Replica? = replica?.ranges == ranges ? replica : nil
-    let start: Revision = ReplicaFeed.start(
-      of: own.map { ReplicaFeed.Position(cluster: $0.cluster, revision: $0.revision) },
-      following: head.position)
-    try await UpstreamStream(
-      of: self, kind: kind, ranges: ranges,
-      after: ReplicaFeed.Position(cluster: head.position.cluster, revision: start), resuming: own
-    ).run(inSync: inSync)
+    upstream.client.noteStaleResponse()
+    throw RelayError("the upstream relay can't reach the cluster")
+  }
+
+  /// Takes the secrets and the age that a stale upstream has for the same keys.
+  private func supplement(_ replica: Replica, from head: Upstream.Head) async throws {
+    if let age: Duration = try await upstream.age(of: head) { keeper.note(age: age) }
+    guard upstream.settings.holdsSecrets else { return }
+    var found: [ReplicaItem] = []
+    for key in replica.newest.withheldKeys {
+      // The upstream may lack its secrets too.
+      guard let item = try? await upstream.items(in: [.single(key)], at: head.position) else {
+        break
+      }
+      found += item
+    }
+    supply(secretsOf: found)
+  }
+
+  /// Waits, but keeps following the permissions.
+  private func pause(beats: Int) async {
+    for _ in 0..<beats where (try? await Task.sleep(for: RelayLimits.heartbeat)) != nil {
+      await authority.poll()
+    }
+  }
+
+  private func warnOfPlaintext() {
+    guard upstream.settings.dataDirectory != nil, upstream.settings.cacheKeyFile == nil,
+      !hasWarnedOfEtcd.exchange(true, ordering: .relaxed)
+    else { return }
+    logger.warning(
+      "etcd does not mark secrets, so any that it has are saved in plaintext",
+      metadata: ["fix": "set --cache-key-file"])
   }
 
   private func served(_ replica: Replica) -> ReplicaKeeper.Served {
@@ -170,20 +234,30 @@ final class Follower: Sendable {
         ? CanaryView(of: replica, folders: upstream.scope.folders, settings: settings) : nil)
   }
 
-  /// A relay must not serve keys that it may no longer read, or that it can never bring up to date.
-  private func forbidsReplica(_ error: any Error) -> Bool {
-    error is Upstream.Unusable || (error as? RawStatus)?.cause == .permissionDenied
-  }
-
-  private func needsOperator(_ error: any Error) -> Bool {
-    forbidsReplica(error) || (error as? RawStatus)?.cause == .unauthenticated
-      || (error as? ClientError).map { $0.kind == .refused || $0.cause == .tlsFailed } == true
-  }
-
-  private func log(_ error: any Error) {
-    logger.log(
-      level: needsOperator(error) ? .error : .warning, "the replica is out of sync",
-      metadata: ["reason": "\(error)"])
+  private func classify(_ error: any Error) -> Upstream.Failure {
+    var kind: FollowerState.Failure = .unreachable
+    switch error {
+    case let known as Upstream.Failure: return known
+    case FollowerState.Failure.tooLarge:
+      return Upstream.Failure(
+        kind: .tooLarge,
+        description:
+          "the prefixes have more than \(upstream.settings.maxBytes) bytes: raise --max-bytes, or follow fewer prefixes"
+      )
+    case FollowerState.Failure.foreignCluster:
+      return Upstream.Failure(
+        kind: .foreignCluster,
+        description:
+          "the upstream is another cluster, or has lost its keys: check --endpoints. To follow it anyway, restart the relay with an empty --data-dir"
+      )
+    case let status as RawStatus where status.cause == .compacted: kind = .historyLost
+    case let status as RawStatus where [.permissionDenied, .unauthenticated].contains(status.cause):
+      kind = .misconfigured
+    case let error as ClientError where error.kind == .refused || error.cause == .tlsFailed:
+      kind = .misconfigured
+    default: break
+    }
+    return Upstream.Failure(kind: kind, description: "\(error)")
   }
 }
 

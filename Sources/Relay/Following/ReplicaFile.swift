@@ -30,9 +30,10 @@ struct ReplicaFile: Sendable {
 
   let file: CheckedFile
 
-  init(in directory: String, keyFile: String?) {
+  init(in directory: String, keyFile: String?, suffix: String = "") {
     file = CheckedFile(
-      path: directory + "/" + ReplicaFile.name, keyFile: keyFile, format: "configsync-relay 1")
+      path: directory + "/" + ReplicaFile.name + suffix, keyFile: keyFile,
+      format: "configsync-relay 1")
   }
 
   var exists: Bool { FileManager.default.fileExists(atPath: file.path) }
@@ -82,6 +83,12 @@ struct ReplicaFile: Sendable {
     } catch {
       throw file.problem("is corrupt")
     }
+  }
+
+  func move(to other: ReplicaFile) throws {
+    guard exists else { return }
+    try other.remove()
+    try FileManager.default.moveItem(atPath: file.path, toPath: other.file.path)
   }
 
   func remove() throws {

@@ -1,5 +1,6 @@
 import EtcdAPI
 import GRPCServer
+import RelayCore
 import Store
 import Synchronization
 
@@ -21,8 +22,12 @@ final class ReplicaKeeper: Sendable {
     }
   }
 
-  /// A linearizable read; nil for the heartbeat.
-  private typealias Reader = CheckedContinuation<Result<Served, GRPCStatus>, Never>?
+  /// A linearizable read.
+  private struct Reader: Sendable {
+    let arrival: ContinuousClock.Instant = .now
+    /// Nil for the heartbeat.
+    var continuation: CheckedContinuation<Result<Served, GRPCStatus>, Never>?
+  }
 
   private struct State {
     let timeout: Duration
@@ -34,6 +39,8 @@ final class ReplicaKeeper: Sendable {
     var problem: String = "it is starting"
     /// The last time at which the replica was known to be current.
     var contact: ContinuousClock.Instant = .now
+    /// The replica has all that the cluster had at this time.
+    var confirmedAsOf: ContinuousClock.Instant?
     var hasHadContact: Bool = false
     var term: UInt64 = 0
     var rounds: ReadRounds<Reader> = ReadRounds()
@@ -58,6 +65,14 @@ final class ReplicaKeeper: Sendable {
   var staleness: Duration { contact.duration(to: .now) }
   /// The last failure of the upstream.
   var problem: String { state.withLock { $0.problem } }
+
+  var applied: Revision { state.withLock { $0.applied } }
+
+  func contact(since arrival: ContinuousClock.Instant) -> Delivery.Contact {
+    state.withLock {
+      $0.confirmedAsOf.map { $0 >= arrival } == true ? .confirmed : $0.isOnline ? .online : .offline
+    }
+  }
 
   /// The status of a request that needs the cluster. It is that of a member without a leader, so clients fail over.
   var unreachable: GRPCStatus {
@@ -96,7 +111,7 @@ final class ReplicaKeeper: Sendable {
       let (isOnline, hasRoom): (Bool, Bool) = state.withLock { state in
         let hasRoom: Bool = state.rounds.count < RelayLimits.waitingReads
         guard state.isOnline, hasRoom else { return (state.isOnline, hasRoom) }
-        state.rounds.add(reader)
+        state.rounds.add(Reader(continuation: reader))
         state.wake?.yield()
         return (true, true)
       }
@@ -124,19 +139,24 @@ final class ReplicaKeeper: Sendable {
 
   /// Starts to serve another history, or none, and ends the watches of the former one.
   ///
-  /// - Parameter age: the time since the replica was current, if it comes from the disk.
+  /// - Parameter age: the time since the replica was current, if it comes from the disk or from a stale relay.
   func replace(with served: Served?, age: Duration? = nil) {
     let former: Served? = state.withLock { state in
       state.applied = served?.replica.revision ?? Revision(0)
       state.floor = Revision(0)
       if let age { state.contact = .now - age }
-      if served == nil { state.hasHadContact = false }
+      if served == nil || age != nil { state.hasHadContact = false }
       return exchange(&state.served, with: served)
     }
     guard let former else { return }
     let oldest: Revision = (served ?? former).replica.revision.next
     if former.replica !== served?.replica { former.replica.hub.retire(oldest: oldest) }
     former.canary?.replica.hub.retire(oldest: oldest)
+  }
+
+  /// Notes that the upstream is a stale relay with the same keys, which it has confirmed more recently.
+  func note(age: Duration) {
+    state.withLock { if !$0.hasHadContact { $0.contact = max($0.contact, .now - age) } }
   }
 
   func note(problem: String) { state.withLock { $0.problem = problem } }
@@ -153,7 +173,7 @@ final class ReplicaKeeper: Sendable {
 
   func addHeartbeat() {
     state.withLock { state in
-      state.rounds.add(nil)
+      state.rounds.add(Reader())
       state.wake?.yield()
     }
   }
@@ -177,7 +197,7 @@ final class ReplicaKeeper: Sendable {
   func failReaders() {
     let readers: [Reader] = state.withLock { $0.rounds.removeAll() }
     let status: GRPCStatus = unreachable
-    for reader in readers { reader?.resume(returning: .failure(status)) }
+    for reader in readers { reader.continuation?.resume(returning: .failure(status)) }
   }
 
   private func releaseReaders(after change: (inout State) -> Void) {
@@ -187,11 +207,12 @@ final class ReplicaKeeper: Sendable {
       let readers: [Reader] = state.rounds.release(at: state.applied)
       guard !readers.isEmpty else { return ([], nil) }
       state.contact = .now
+      state.confirmedAsOf = readers.lazy.map(\.arrival).max()
       state.hasHadContact = true
       return (readers, state.served)
     }
     guard let served else { return }
-    for reader in readers { reader?.resume(returning: .success(served)) }
+    for reader in readers { reader.continuation?.resume(returning: .success(served)) }
   }
 }
 

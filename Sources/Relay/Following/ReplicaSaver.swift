@@ -15,6 +15,11 @@ final class ReplicaSaver: Sendable {
   }
 
   private let file: ReplicaFile
+  /// The file that was set aside because the flags didn't fit it. It is used again once they do.
+  private let previous: ReplicaFile
+  /// True if the next save would overwrite keys that the replica lacks.
+  private let mustSetAside = Atomic<Bool>(false)
+  private let isRevoked = Atomic<Bool>(false)
   private let keeper: ReplicaKeeper
   private let authority: Authority
   private let logger: Logger
@@ -25,6 +30,7 @@ final class ReplicaSaver: Sendable {
     directory: String, keyFile: String?, keeper: ReplicaKeeper, authority: Authority, logger: Logger
   ) throws {
     file = ReplicaFile(in: directory, keyFile: keyFile)
+    previous = ReplicaFile(in: directory, keyFile: keyFile, suffix: ".previous")
     self.keeper = keeper
     self.authority = authority
     self.logger = logger
@@ -44,22 +50,31 @@ final class ReplicaSaver: Sendable {
 
   func noteChange() { state.withLock { $0.hasChanged = true } }
 
-  /// Gives the follower the saved replica, unless the file is missing, corrupt or for other prefixes.
+  /// Deletes the files with the next save.
+  func erase() {
+    isRevoked.store(true, ordering: .relaxed)
+    noteChange()
+  }
+
+  /// Gives the follower the saved keys of its prefixes, even if they are only a part.
   func restore(into follower: Follower) {
-    guard file.exists else { return }
+    guard file.exists || previous.exists else { return }
     let upstream: Upstream = follower.upstream
     do {
-      let saved: ReplicaFile.Content = try file.read()
-      let items: [ReplicaItem] = saved.items.map { found in
+      let saved: ReplicaFile.Content = try bestFile(for: upstream.scope)
+      let ranges: [KeyRange] = upstream.scope.part(of: saved.ranges)
+      guard ranges.contains(where: upstream.scope.overlaps) else {
+        throw file.file.problem("has the keys of other prefixes")
+      }
+      let items: [ReplicaItem] = saved.items.filter { found in
+        ranges.contains { $0.contains(found.item.key) }
+      }.map { found in
         found.secret == nil || upstream.settings.holdsSecrets
           ? found : ReplicaItem(found.item, secret: .withheld)
       }
-      let replica: Replica = Replica(
-        of: saved.ranges, cluster: saved.position.cluster, revision: saved.position.revision,
+      let replica = Replica(
+        of: ranges, cluster: saved.position.cluster, revision: saved.position.revision,
         items: items, historyBytes: upstream.settings.historyBytes)
-      guard upstream.scope.required.allSatisfy(replica.covers),
-        saved.ranges.allSatisfy(upstream.scope.wants)
-      else { throw file.file.problem("has the keys of other prefixes") }
       authority.restore(saved.permissions)
       follower.replace(with: replica, age: .seconds(max(0, -saved.contact.timeIntervalSinceNow)))
       state.withLock { $0 = State(permissions: authority.savedVersion) }
@@ -70,6 +85,23 @@ final class ReplicaSaver: Sendable {
       state.withLock { $0.problem = "\(error)" }
       logger.error("the saved replica can't be used", metadata: ["reason": "\(error)"])
     }
+  }
+
+  /// Reads the file, or the previous one if the file has no keys of the prefixes or can't be read.
+  private func bestFile(for scope: RelayScope) throws -> ReplicaFile.Content {
+    let latest = Result { try file.read() }
+    let items: [ReplicaItem]? = try? latest.get().items
+    let wanted: [KeyRange] = scope.required + scope.optional
+    let isWhole: Bool =
+      items?.allSatisfy { found in wanted.contains { $0.contains(found.item.key) } } == true
+    let own: [KeyRange] = scope.part(of: (try? latest.get().ranges) ?? [])
+    guard !own.contains(where: scope.overlaps), let former = try? previous.read(),
+      scope.part(of: former.ranges).contains(where: scope.overlaps)
+    else {
+      mustSetAside.store(!isWhole, ordering: .relaxed)
+      return try latest.get()
+    }
+    return former
   }
 
   /// Saves changes until the task is cancelled.
@@ -104,8 +136,14 @@ final class ReplicaSaver: Sendable {
     let contact: Date = Date(timeIntervalSinceNow: -Double(keeper.staleness.components.seconds))
     let permissions: [Authority.Saved] = authority.saved
     do {
-      try await onFileThread { [file] in
-        guard let replica else { return try file.remove() }
+      try await onFileThread { [self] in
+        if isRevoked.load(ordering: .relaxed) {
+          for saved in [file, previous] { try saved.remove() }
+          isRevoked.store(false, ordering: .relaxed)
+        }
+        guard let replica else { return }
+        if mustSetAside.load(ordering: .relaxed) { try file.move(to: previous) }
+        mustSetAside.store(false, ordering: .relaxed)
         let newest: ReplicaState = replica.newest
         try file.write(
           ReplicaFile.Content(

@@ -1,6 +1,7 @@
 import ConfigSyncClient
 import EtcdProtos
 import Foundation
+import RelayCore
 import Store
 import StoreModel
 import SwiftProtobuf
@@ -20,12 +21,17 @@ struct Upstream: Sendable {
     var position: ReplicaFeed.Position
     /// 0 if the upstream is a relay that can't reach the cluster.
     var term: UInt64
+    var server: UInt64
   }
 
-  /// A failure that another attempt won't cure.
-  struct Unusable: Error, CustomStringConvertible {
+  /// A failure whose kind is known.
+  struct Failure: Error, CustomStringConvertible {
+    var kind: FollowerState.Failure
     var description: String
   }
+
+  /// The start of the error in a stale relay's status that gives its age.
+  static let ageLabel: String = "configsync: seconds since contact: "
 
   /// The bytes of a `WatchRequest` with an empty `progress_request`.
   static let progressRequest: [UInt8] = [0x1a, 0]
@@ -35,7 +41,7 @@ struct Upstream: Sendable {
   let settings: RelaySettings
 
   func call<Response: Message>(
-    _ path: String, _ request: some Message, kind: RawCall.Kind = .read,
+    _ path: String, _ request: some Message, kind: RawCall.Kind = .download,
     metadata: [String: String] = [:]
   ) async throws -> Response {
     try Response(
@@ -47,7 +53,7 @@ struct Upstream: Sendable {
     try await call("/configsync.v1.Configuration/Rights", request)
   }
 
-  /// - Throws: `Unusable` for an etcd whose progress notifications can overtake events.
+  /// - Throws: `Failure` for an etcd whose progress notifications can overtake events.
   func identify() async throws -> Kind {
     if try await implements("/configsync.v1.Configuration/Rights") { return .current }
     if try await implements("/configsync.v1.Configuration/Authors") { return .plain }
@@ -63,7 +69,8 @@ struct Upstream: Sendable {
     }
     guard version.lexicographicallyPrecedes(RelayLimits.oldestEtcd) else { return .plain }
     let oldest: String = RelayLimits.oldestEtcd.map(String.init).joined(separator: ".")
-    throw Unusable(
+    throw Failure(
+      kind: .misconfigured,
       description: "the endpoint is etcd \(status.version), which can report progress before it "
         + "has sent all events: a relay needs etcd \(oldest) or later")
   }
@@ -73,13 +80,26 @@ struct Upstream: Sendable {
     return Head(
       position: ReplicaFeed.Position(
         cluster: header.clusterID, revision: Revision(header.revision)),
-      term: header.raftTerm)
+      term: header.raftTerm, server: header.memberID)
+  }
+
+  /// Returns the time since a stale relay was current; nil if it is of a release that does not say.
+  func age(of head: Head) async throws -> Duration? {
+    let status: Etcdserverpb_StatusResponse = try await call(
+      "/etcdserverpb.Maintenance/Status", Etcdserverpb_StatusRequest())
+    guard status.header.memberID == head.server else {
+      throw RelayError("the upstream relay has changed")
+    }
+    return status.errors.compactMap { Int32($0.trimmingPrefix(Upstream.ageLabel)) }.first.map {
+      .seconds($0)
+    }
   }
 
   /// Returns the ranges of the scope that the user may read, merged.
   ///
-  /// - Throws: `RawStatus` if the user may not read a prefix.
-  func readableRanges() async throws -> [KeyRange] {
+  /// - Throws: `Failure` if the user may not read a prefix.
+  func readableRanges(holding replica: Replica?) async throws -> [KeyRange] {
+    var denials: [Failure] = []
     var readable: [KeyRange] = []
     for range in scope.required + scope.optional {
       do {
@@ -89,27 +109,36 @@ struct Upstream: Sendable {
         guard scope.required.contains(range) else { continue }
         let keys: String = KeyRangeText.describe(key: range.wire.start, end: range.wire.end)
         status.detail = status.detail ?? "the relay's user has no permission to read \(keys)"
-        throw status
+        denials.append(
+          Failure(
+            kind: replica?.covers(range) == true ? .denied : .misconfigured,
+            description: "\(status)"))
       }
+    }
+    if let denial: Failure = denials.first(where: { $0.kind == .denied }) ?? denials.first {
+      throw denial
     }
     return readable.merged
   }
 
   /// Returns all keys of the ranges at a position, ascending.
   ///
-  /// - Throws: `Unusable` if they exceed `--max-bytes`.
+  /// - Throws: `FollowerState.Failure` if they exceed `--max-bytes`.
   func items(in ranges: [KeyRange], at position: ReplicaFeed.Position) async throws -> [ReplicaItem]
   {
     var items: [ReplicaItem] = []
     var bytes: Int = 0
     for range in ranges {
       var request: Etcdserverpb_RangeRequest = Etcdserverpb_RangeRequest(range)
-      request.limit = RelayLimits.pageKeys
+      request.limit = Int64(LinkProgress.firstPageKeys)
       while true {
         let page: (items: [ReplicaItem], hasMore: Bool) = try await read(request, at: position)
         items += page.items
-        bytes += page.items.reduce(0) { $0 + $1.byteCount }
-        try checkSize(bytes)
+        bytes += FollowerState.liveBytes(of: page.items)
+        guard bytes <= settings.maxBytes else { throw FollowerState.Failure.tooLarge }
+        request.limit = Int64(
+          LinkProgress.pageKeys(
+            afterPageOf: page.items.count, bytes: page.items.reduce(0) { $0 + $1.byteCount }))
         guard page.hasMore, let last: ReplicaItem = page.items.last else { break }
         request.key = Data(last.item.key.bytes + [0])
       }
@@ -140,13 +169,6 @@ struct Upstream: Sendable {
       next = (bounds.lowerBound + bounds.upperBound) / 2
     }
     return Revision(bounds.lowerBound)
-  }
-
-  func checkSize(_ bytes: Int) throws(Unusable) {
-    guard bytes > settings.maxBytes else { return }
-    throw Unusable(
-      description: "the prefixes have more than \(settings.maxBytes) bytes: raise --max-bytes, or "
-        + "follow fewer prefixes")
   }
 
   private func read(_ request: Etcdserverpb_RangeRequest, at position: ReplicaFeed.Position)

@@ -3,6 +3,7 @@ import EtcdAPI
 import EtcdProtos
 import Foundation
 import Logging
+import RelayCore
 import Store
 import SwiftProtobuf
 import Synchronization
@@ -15,6 +16,7 @@ final class UpstreamStream: Sendable {
     var hasAsked: Bool = false
     /// True while the stream's task works, and so takes no message.
     var isBusy: Bool = false
+    var isVerified: Bool = false
     var lastWork: ContinuousClock.Instant = .now
   }
 
@@ -22,7 +24,6 @@ final class UpstreamStream: Sendable {
   private let kind: Upstream.Kind
   private let ranges: [KeyRange]
   private let start: ReplicaFeed.Position
-  private let resumed: Replica?
   private let state: Mutex<State>
   /// The stream has a request for each range, and at most a few for progress.
   private let requests = AsyncStream.makeStream(of: [UInt8].self, bufferingPolicy: .unbounded)
@@ -33,17 +34,14 @@ final class UpstreamStream: Sendable {
   private var upstream: Upstream { follower.upstream }
   private var keeper: ReplicaKeeper { follower.keeper }
 
-  /// - Parameter resumed: the replica to continue if it has the cluster's keys at `start`.
   init(
     of follower: Follower, kind: Upstream.Kind, ranges: [KeyRange],
-    after start: ReplicaFeed.Position,
-    resuming resumed: Replica?
+    after start: ReplicaFeed.Position
   ) {
     self.follower = follower
     self.kind = kind
     self.ranges = ranges
     self.start = start
-    self.resumed = resumed
     state = Mutex(State(feed: ReplicaFeed(after: start.revision, watches: ranges.count)))
   }
 
@@ -85,7 +83,8 @@ final class UpstreamStream: Sendable {
 
   private func receive(_ response: Etcdserverpb_WatchResponse) async throws {
     guard response.compactRevision == 0 else {
-      throw Follower.HistoryLost(description: "the upstream no longer has the missed revisions")
+      throw Upstream.Failure(
+        kind: .historyLost, description: "the upstream no longer has the missed revisions")
     }
     guard !response.canceled else {
       throw RelayError("the upstream cancelled the watch: \(response.cancelReason)")
@@ -110,13 +109,9 @@ final class UpstreamStream: Sendable {
   /// watches, so that a restore of the cluster after the comparison breaks the stream.
   private func verify() async throws {
     let items: [ReplicaItem] = try await upstream.items(in: ranges, at: start)
-    if let resumed, resumed.cluster == start.cluster, resumed.revision == start.revision,
-      resumed.newest.matches(items)
-    {
-      follower.supply(secretsOf: items)
-    } else {
-      follower.load(items, of: ranges, at: start)
-    }
+    try follower.verify(against: items, in: ranges, at: start)
+    state.withLock { $0.isVerified = true }
+    await follower.authority.poll(mayOpen: true)
     verified.continuation.finish()
     askForProgress()
   }
@@ -132,10 +127,12 @@ final class UpstreamStream: Sendable {
       return (try? state.feed.hold(changes)).map { state.feed.heldBytes }
     }
     guard let heldBytes else {
-      throw Follower.HistoryLost(description: "the upstream sent an event after its progress")
+      throw Upstream.Failure(
+        kind: .historyLost, description: "the upstream sent an event after its progress")
     }
     guard heldBytes <= upstream.settings.maxBytes else {
-      throw Follower.HistoryLost(description: "the missed revisions exceed --max-bytes")
+      throw Upstream.Failure(
+        kind: .historyLost, description: "the missed revisions exceed --max-bytes")
     }
     // A member or a relay follows its events with a notification.
     if kind == .plain { askForProgress() } else { retries.continuation.yield() }
@@ -238,6 +235,7 @@ final class UpstreamStream: Sendable {
     let began: ContinuousClock.Instant = .now
     var nextBeat: ContinuousClock.Instant = began + RelayLimits.heartbeat
     var isInSync: Bool = false
+    var link = LinkProgress(timeout: keeper.timeout)
     while true {
       try await Task.sleep(for: isInSync ? RelayLimits.heartbeat / 4 : RelayLimits.progressRetry)
       if !isInSync, keeper.contact > began {
@@ -251,7 +249,11 @@ final class UpstreamStream: Sendable {
         keeper.addHeartbeat()
       }
       let lastWork: ContinuousClock.Instant = state.withLock { $0.isBusy ? .now : $0.lastWork }
-      guard max(lastWork, keeper.contact).duration(to: .now) < keeper.timeout else {
+      guard
+        link.isAlive(
+          lastMessage: max(lastWork, keeper.contact).uptime,
+          receivedBytes: upstream.client.receivedBytes, at: ContinuousClock.now.uptime)
+      else {
         throw RelayError("the upstream does not respond")
       }
     }
@@ -266,11 +268,11 @@ final class UpstreamStream: Sendable {
     var nextCheck: ContinuousClock.Instant = .now + RelayLimits.accessRetry
     while true {
       try await Task.sleep(for: RelayLimits.heartbeat)
-      await follower.authority.poll()
+      await follower.authority.poll(mayOpen: state.withLock { $0.isVerified })
       guard generation != follower.authority.generation || .now >= nextCheck else { continue }
       generation = follower.authority.generation
       nextCheck = .now + RelayLimits.accessRetry
-      guard try await upstream.readableRanges() == ranges else {
+      guard try await upstream.readableRanges(holding: keeper.served?.replica) == ranges else {
         throw RelayError("the relay's permissions have changed")
       }
       try await followCompaction()

@@ -3,12 +3,15 @@ import ConfigSyncClient
 import Foundation
 import GRPCServer
 import NIOHTTP1
+import RelayCore
 import TextCoding
 
 /// An HTTP error of `/config/v1`.
-struct ConfigProblem: Error, Sendable, Equatable {
+struct ConfigProblem: Error, Sendable, Equatable, CustomStringConvertible {
   var status: HTTPResponseStatus
   var message: String
+
+  var description: String { message }
 
   init(_ status: HTTPResponseStatus, _ message: String) {
     self.status = status
@@ -32,10 +35,44 @@ struct ConfigProblem: Error, Sendable, Equatable {
 struct ConfigRequest: Sendable {
   static let root: String = "/config/v1/"
 
-  /// The prefix, with a final slash.
-  let folder: String
-  let wait: Duration
+  /// The parameters in the URL.
+  struct Query: Sendable {
+    var wait: Duration = .zero
+    /// True if the path is one key, whose bytes are the body.
+    var isRaw: Bool = false
+    var minRevision: Int64 = 0
+    var maxStale: Duration?
+
+    init(_ text: String) throws(ConfigProblem) {
+      for item in text.split(separator: "&") {
+        let name: Substring = item.prefix { $0 != "=" }
+        let value = String(item.dropFirst(name.count + 1))
+        switch (name, Duration(text: value), Int64(value)) {
+        case ("wait", let time?, _) where time >= .zero: wait = min(time, RelayLimits.longestWait)
+        case ("maxStale", let time?, _) where time >= .zero: maxStale = time
+        case ("minRevision", _, let revision?) where revision >= 0: minRevision = revision
+        case ("raw", _, _) where value.isEmpty || value == "true": isRaw = true
+        // A misspelled name would turn a long poll into a busy loop.
+        default:
+          throw ConfigProblem(
+            .badRequest, "the parameters are like wait=60s, maxStale=5m, minRevision=42 and raw")
+        }
+      }
+      if wait >= RelayLimits.proxyTimeout { wait -= RelayLimits.proxyMargin }
+    }
+  }
+
+  /// The prefix with a final slash, or the key of a raw request.
+  let subject: String
+  let query: Query
   let credential: Credential
+  /// The encoded user and password of Basic authentication.
+  let login: String?
+  let acceptsGzip: Bool
+  /// The ID that a candidate's ETag has given to the client's process.
+  let process: Int64?
+  let held: Delivery.Held
+  let farewell: ReportTable.Farewell
   /// Nil if the client takes no part in `status`, `wait` and rollouts.
   let instance: String?
   let labels: [String: String]
@@ -50,21 +87,40 @@ struct ConfigRequest: Sendable {
       let path: String = String(request.path.dropFirst(ConfigRequest.root.count - 1))
         .removingPercentEncoding
     else { throw ConfigProblem(.badRequest, "the path is not percent-encoded UTF-8") }
-    folder = ConfigKeys.folder(path)
-    wait = try ConfigRequest.wait(in: request.query)
+    query = try Query(request.query)
+    guard !query.isRaw || path != ConfigKeys.folder(path) else {
+      throw ConfigProblem(.badRequest, "raw needs the path of a key, without a final slash")
+    }
+    subject = query.isRaw ? path : ConfigKeys.folder(path)
+    acceptsGzip = headers[canonicalForm: "accept-encoding"].contains { coding in
+      coding.hasPrefix("gzip") && coding.split(separator: "=").last.flatMap { Double($0) } != 0
+    }
+    farewell = headers.first(name: "configsync-exit")?.lowercased() == "failure" ? .crash : .exit
     let token: String? = headers.first(name: "authorization").map { value in
       value.lowercased().hasPrefix("bearer ") ? String(value.dropFirst("bearer ".count)) : value
     }
-    credential = Credential(token: token, peer: request.peer)
+    login = token.flatMap {
+      $0.lowercased().hasPrefix("basic ") ? String($0.dropFirst("basic ".count)) : nil
+    }
+    credential = Credential(token: login == nil ? token : nil, peer: request.peer)
     instance = headers.first(name: "configsync-instance").map { oneLine($0) }
     guard instance.map({ (1...RelayLimits.nameBytes).contains($0.utf8.count) }) != false else {
       throw ConfigProblem(
         .badRequest, "Configsync-Instance must have 1 to \(RelayLimits.nameBytes) bytes")
     }
     labels = try ConfigRequest.labels(in: headers["configsync-labels"].joined(separator: ","))
-    knownVersions = headers[canonicalForm: "if-none-match"].compactMap {
-      ConfigRequest.version(in: String($0))
-    }
+    // A caching proxy drops If-None-Match.
+    let tags: [Substring] =
+      ["configsync-seen", "if-none-match", "configsync-using"].lazy
+      .map { headers[canonicalForm: $0].filter { !$0.isEmpty } }.first { !$0.isEmpty } ?? []
+    knownVersions = tags.compactMap { ConfigRequest.version(in: String($0)) }
+    process =
+      tags.first?.split { $0 == "-" || $0 == "\"" }.lazy.filter { $0.hasPrefix("p") }.compactMap {
+        Int64($0.dropFirst())
+      }.first
+    held =
+      headers.first(name: "configsync-revision").flatMap { Int64($0) }.map { .revision($0) }
+      ?? (tags.isEmpty ? .nothing : .unknownAge)
     let seen: String? = knownVersions.first
     let reason: String? = headers.first(name: "configsync-reason")
     verdict = PollingInstance.Verdict(
@@ -72,22 +128,8 @@ struct ConfigRequest: Sendable {
       reason: reason.map { $0.removingPercentEncoding ?? $0 })
   }
 
-  private static func wait(in query: String) throws(ConfigProblem) -> Duration {
-    var wait: Duration = .zero
-    for item in query.split(separator: "&") {
-      let parts: [Substring] = item.split(
-        separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-      // A misspelt name would turn a long poll into a busy loop.
-      guard parts.count == 2, parts[0] == "wait", let time = Duration(text: String(parts[1])),
-        time >= .zero
-      else {
-        throw ConfigProblem(
-          .badRequest, "the only parameter is wait, with a duration such as wait=60s")
-      }
-      wait = min(time, RelayLimits.longestWait)
-    }
-    return wait
-  }
+  /// The prefix of the instance's record and selection.
+  var folder: String { ConfigKeys.folder(subject) }
 
   private static func labels(in header: String) throws(ConfigProblem) -> [String: String] {
     guard header.utf8.count <= RelayLimits.labelBytes else {

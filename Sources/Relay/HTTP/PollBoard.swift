@@ -1,6 +1,7 @@
 import ConfigModel
 import ConfigSyncClient
 import NIOHTTP1
+import RelayCore
 import Synchronization
 
 /// The instances that poll a relay over HTTP, and the requests that wait.
@@ -20,37 +21,22 @@ final class PollBoard: Sendable {
     var version: UInt64?
   }
 
-  private struct Name: Hashable {
-    var user: String
-    var folder: ExactText
-    var instance: String
-  }
-
-  private struct Tracked {
-    var instance: PollingInstance
-    let reporter: ReportTable.Reporter
-    var number: UInt64 = 0
-    var heardAt: ContinuousClock.Instant = .now
-    /// The request that speaks for the instance. An earlier one may still be open after a broken connection.
-    var request: UInt64
-    var markers: (sent: [TrialMarker], version: UInt64)?
-  }
-
   private struct State {
     var waiters: [ExactText: [UInt64: Waiter]] = [:]
     var waiterCount: Int = 0
     var lastID: UInt64 = 0
-    var instances: [Name: Tracked] = [:]
-    var isClosed: Bool = false
+    var table: PollTable
   }
 
   private let relay: RelayParts
   private let reports: ReportBoard
-  private let state: Mutex<State> = Mutex(State())
+  private let state: Mutex<State>
 
   init(relay: RelayParts, reports: ReportBoard) {
     self.relay = relay
     self.reports = reports
+    state = Mutex(
+      State(table: PollTable(lifetime: relay.settings.recordLifetime, capacity: reports.capacity)))
   }
 
   var waiterCount: Int { state.withLock { $0.waiterCount } }
@@ -66,7 +52,7 @@ final class PollBoard: Sendable {
       state.lastID += 1
       state.waiterCount += 1
       state.waiters[ExactText(folder), default: [:]][state.lastID] = Waiter(wake: wake)
-      if state.isClosed { wake.finish() }
+      if state.table.isClosed { wake.finish() }
       return Ticket(id: state.lastID, folder: ExactText(folder), wakes: wakes)
     }
   }
@@ -85,89 +71,69 @@ final class PollBoard: Sendable {
     state.withLock { $0.waiters[ticket.folder]?[ticket.id]?.time = time }
   }
 
-  /// Updates the record of a request's instance, and returns the version that it must have.
-  func choose(
-    from content: PrefixContent, for request: ConfigRequest, instance: String, user: String,
-    ticket: Ticket
-  )
-    -> Result<PrefixContent.Version, ConfigProblem>
+  /// Describes a request for the table.
+  ///
+  /// - Parameter ticket: nil for a request that does not wait.
+  func poll(_ request: ConfigRequest, by instance: String, user: String, ticket: Ticket?)
+    -> PollTable.Request
   {
-    let name: Name = Name(user: user, folder: ticket.folder, instance: instance)
-    return state.withLock { state in
-      guard !state.isClosed else {
-        return .failure(ConfigProblem(.serviceUnavailable, "the relay is shutting down"))
+    // As in the library, the processes in HOST:PID share a name and have adjacent draws.
+    let colon: String.Index? = instance.lastIndex(of: ":")
+    let process: UInt32? = colon.flatMap { UInt32(instance[$0...].dropFirst()) }
+    let profile = CanaryProfile(
+      name: process == nil ? instance : String(instance[..<(colon ?? instance.endIndex)]),
+      labels: relay.settings.labels.merging(request.labels) { $1 },
+      leaseSeconds: Int(relay.settings.recordLifetime.components.seconds))
+    let number: UInt64 =
+      ticket?.id
+      ?? state.withLock { state in
+        state.lastID += 1
+        return state.lastID
       }
-      guard state.instances[name]?.request ?? 0 <= ticket.id else {
-        return .failure(
-          ConfigProblem(
-            .conflict, "a later request has the same Configsync-Instance: it must be unique"))
+    return PollTable.Request(
+      from: PollTable.Name(user: user, subject: request.subject, instance: instance),
+      number: number,
+      profile: profile.distinguished(byProcess: Int(process ?? 0)), verdict: request.verdict,
+      process: request.process, unusedProcess: .random(in: 1 ... .max))
+  }
+
+  /// Updates the record of a request's instance, and returns the version that it must have.
+  func choose(from content: PrefixContent, for poll: PollTable.Request, ticket: Ticket)
+    throws(ConfigProblem)
+    -> (version: Result<PrefixContent.Version, ConfigProblem>, terms: PollTable.Terms)
+  {
+    let confirmed: UInt64 = reports.confirmed
+    do {
+      return try state.withLock { state in
+        let choice = try reports.change {
+          try state.table.choose(
+            from: content, for: poll, reports: &$0, confirmed: confirmed, at: now)
+        }
+        state.waiters[ticket.folder]?[ticket.id]?.version = choice.terms.awaitedReports
+        return choice
       }
-      var tracked: Tracked = continued(
-        state.instances.removeValue(forKey: name), by: request, name: name, id: ticket.id)
-      if let markers = tracked.markers, markers.version <= reports.confirmed {
-        tracked.instance.confirmMarkers()
-      }
-      let version = tracked.instance.choose(from: content, after: request.verdict)
-      let report: ConsumerReport = tracked.instance.report
-      tracked.number += 1
-      guard
-        let taken: UInt64 = reports.take(
-          report, number: tracked.number, from: tracked.reporter,
-          lifetime: relay.settings.recordLifetime)
-      else {
-        return .failure(
-          ConfigProblem(.serviceUnavailable, relay.clientLog.refuse(at: .connections)))
-      }
-      if report.markers != tracked.markers?.sent {
-        tracked.markers = report.markers.isEmpty ? nil : (report.markers, taken)
-      }
-      let awaited: UInt64? =
-        tracked.instance.canary.overlay.isEmpty ? tracked.markers?.version : nil
-      state.waiters[ticket.folder]?[ticket.id]?.version = awaited
-      state.instances[name] = tracked
-      return version
+    } catch PollTable.Refusal.superseded {
+      throw ConfigProblem(
+        .conflict, "a later request has the same Configsync-Instance: it must be unique")
+    } catch PollTable.Refusal.full {
+      throw ConfigProblem(.serviceUnavailable, relay.clientLog.refuse(at: .connections))
+    } catch {
+      throw ConfigProblem(.serviceUnavailable, "the relay is shutting down")
     }
   }
 
   /// Forgets an instance that has said goodbye.
-  func remove(instance: String, of folder: String, user: String) {
-    let name: Name = Name(user: user, folder: ExactText(folder), instance: instance)
+  func remove(
+    after poll: PollTable.Request, from content: PrefixContent?, as farewell: ReportTable.Farewell
+  ) {
     state.withLock { state in
-      guard let reporter: ReportTable.Reporter = state.instances[name]?.reporter else { return }
-      reports.remove(reporter, after: .exit)
-      // The entry stays, so that a request that is still open can't bring the instance back.
-      state.instances[name]?.request = state.lastID + 1
-      state.instances[name]?.number = .max
+      reports.change {
+        state.table.leave(after: poll, from: content, as: farewell, reports: &$0, at: now)
+      }
     }
   }
 
-  /// Returns the instance that a request continues, or a new one.
-  private func continued(_ known: Tracked?, by request: ConfigRequest, name: Name, id: UInt64)
-    -> Tracked
-  {
-    let labels: [String: String] = relay.settings.labels.merging(request.labels) { $1 }
-    if var known: Tracked = known, known.number != .max {
-      let hasRestarted: Bool = known.request != id && request.verdict.seen == nil
-      let isGone: Bool = known.heardAt.duration(to: .now) > relay.settings.recordLifetime
-      if !hasRestarted, !isGone, known.instance.canary.profile.labels == labels {
-        known.request = id
-        known.heardAt = .now
-        return known
-      }
-      // A restart with the candidate is a crash. The marker stays, and the instance starts again on the live keys.
-      reports.remove(known.reporter, after: known.instance.canary.given == nil ? .exit : .crash)
-    }
-    // As in the library, the processes in HOST:PID share a name and have adjacent draws.
-    let process: Int? = name.instance.firstMatch(of: /:([0-9]+)$/).flatMap { Int($0.1) }
-    let profile: CanaryProfile = CanaryProfile(
-      name: name.instance.replacing(/:[0-9]+$/, with: ""), labels: labels,
-      leaseSeconds: Int(relay.settings.recordLifetime.components.seconds)
-    ).distinguished(byProcess: process ?? 0)
-    return Tracked(
-      instance: PollingInstance(name: name.instance, prefix: request.folder, profile: profile),
-      reporter: ReportTable.Reporter(user: name.user, id: Int64.random(in: 1 ... .max)), request: id
-    )
-  }
+  private var now: Duration { ContinuousClock.now.uptime }
 
   // MARK: - Events
 
@@ -191,17 +157,18 @@ final class PollBoard: Sendable {
     for waiter in due { waiter.wake.yield() }
   }
 
-  /// Forgets the instances that have fallen silent. Their reports expire on the `ReportBoard`.
-  func forgetSilentInstances() {
-    let oldest: ContinuousClock.Instant = .now - relay.settings.recordLifetime
-    state.withLock { $0.instances = $0.instances.filter { $0.value.heardAt > oldest } }
+  func forgetSilentInstances() { state.withLock { $0.table.forgetSilentInstances(at: now) } }
+
+  func noteRestore() {
+    state.withLock { $0.table.noteRestore() }
+    reports.change { $0.noteRestore() }
   }
 
-  /// Ends all requests. The instances count as having exited, since another relay can't recognize them.
+  /// Ends all requests.
   func close() {
     state.withLock { state in
-      state.isClosed = true
-      for tracked in state.instances.values { reports.remove(tracked.reporter, after: .exit) }
+      let open = Set(state.waiters.values.flatMap(\.keys))
+      reports.change { state.table.close(openRequests: open, reports: &$0, at: now) }
       for waiter in state.waiters.values.flatMap(\.values) { waiter.wake.finish() }
     }
   }

@@ -3,17 +3,40 @@ import ConfigModel
 import ConfigSyncClient
 import Crypto
 import Foundation
+import GRPCServer
 import NIOHTTP1
+import RelayCore
 import Sidecar
 import Store
+import Synchronization
 
-/// The JSON of a prefix at one revision, live and with a rollout's candidate. All requests share it.
-struct PrefixContent: Sendable {
-  struct Version: Sendable {
+/// The JSON of a prefix or the bytes of a key at one revision, live and with a rollout's candidate. All requests share it.
+struct PrefixContent: PollContent, Sendable {
+  final class Version: Identifiable, Sendable {
     /// The hash in the ETag, which is the same on all relays.
     let tag: String
     let body: [UInt8]
     let keys: ConfigKeys
+    let hasSecrets: Bool
+    private let cache = Mutex<[UInt8]?>(nil)
+
+    init(tag: String, body: [UInt8], keys: ConfigKeys) {
+      self.tag = tag
+      self.body = body
+      self.keys = keys
+      hasSecrets = keys.hasSecrets
+    }
+
+    var id: String { tag }
+
+    /// Nil if the body is too small to gain from compression.
+    var gzipped: [UInt8]? {
+      guard body.count >= RelayLimits.compressedBytes else { return nil }
+      return cache.withLock { cache in
+        cache = cache ?? gzip(body)
+        return cache
+      }
+    }
   }
 
   let position: ConsumerRecord.Position
@@ -24,10 +47,13 @@ struct PrefixContent: Sendable {
   /// Nil unless there is a selection.
   private(set) var candidate: Result<Version, ConfigProblem>?
 
-  init(of folder: String, in replica: Replica, settings: RelaySettings) {
+  /// - Parameter subject: a prefix with a final slash, or a single key.
+  init(of subject: String, in replica: Replica, settings: RelaySettings) {
+    let folder = String(
+      decoding: subject.utf8.reversed().drop { $0 != UInt8(ascii: "/") }.reversed(), as: UTF8.self)
     let state: ReplicaState = replica.newest
     func items(below mirror: String) -> [ReplicaItem]? {
-      let range: KeyRange = KeyRange(folder: mirror + folder)
+      let range: KeyRange = KeyRange(subject: mirror + subject)
       return replica.covers(range) ? state.items(in: range) : nil
     }
     let values: [ReplicaItem] = items(below: "") ?? []
@@ -46,16 +72,17 @@ struct PrefixContent: Sendable {
       live = .failure(
         ConfigProblem(.serviceUnavailable, settings.explainWithheldSecret(withheld.item.key)))
     } else {
-      live = PrefixContent.version(of: opened, hashing: hashed)
+      live = PrefixContent.version(of: opened, hashing: hashed, for: subject)
     }
     guard case .success = live, let changes: [ReplicaItem] = items(below: CandidateKeys.prefix)
     else { return }
     staged = CanaryState.Prefix(
-      name: folder, selection: state.selection(for: folder), changes: .absent)
+      name: ConfigKeys.folder(subject), selection: state.selection(for: ConfigKeys.folder(subject)),
+      changes: .absent)
     guard staged?.selection != nil else { return }
     staged?.changes = opened.apply(candidate: changes.map(\.opened))
     _ = hashed.apply(candidate: changes.map { $0.hashed(of: replica.cluster, keepingTag: true) })
-    candidate = PrefixContent.version(of: opened, hashing: hashed)
+    candidate = PrefixContent.version(of: opened, hashing: hashed, for: subject)
   }
 
   /// The content for an instance that must not get a candidate any more.
@@ -79,14 +106,20 @@ struct PrefixContent: Sendable {
     let versions: [ConfigKeys] = [live, candidate].compactMap { try? $0?.get().keys }
     var all: ConfigKeys = ConfigKeys(prefix: "")
     all.others = versions
-    return all.redacting(reason)
+    return ReasonScreen(secrets: all.secretTexts).screened(all.redacting(reason))
   }
 
-  private static func version(of keys: ConfigKeys, hashing hashed: ConfigKeys)
+  private static func version(of keys: ConfigKeys, hashing hashed: ConfigKeys, for subject: String)
     -> Result<Version, ConfigProblem>
   {
+    let isKey: Bool = subject != keys.prefix
     guard keys.count > 0 else {
-      return .failure(ConfigProblem(.notFound, "there are no keys below \(oneLine(keys.prefix))"))
+      return .failure(
+        ConfigProblem(
+          .notFound,
+          isKey
+            ? "there is no key \(oneLine(subject))"
+            : "there are no keys below \(oneLine(subject)); for a single key, add ?raw"))
     }
     var writer: ByteWriter = ByteWriter()
     for (name, entry) in hashed.sorted {
@@ -100,7 +133,10 @@ struct PrefixContent: Sendable {
       .joined()
     do {
       return .success(
-        Version(tag: tag, body: Array(try FileFormat.json.text(of: keys).utf8), keys: keys))
+        Version(
+          tag: tag,
+          body: isKey ? keys.sorted[0].entry.bytes : Array(try FileFormat.json.text(of: keys).utf8),
+          keys: keys))
     } catch {
       return .failure(ConfigProblem(.unprocessableEntity, keys.redacting("\(error)")))
     }

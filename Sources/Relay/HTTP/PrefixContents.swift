@@ -25,12 +25,18 @@ final class PrefixContents: Sendable {
     }
     // The replica is read after the slot exists, so a later change removes the slot.
     let content: PrefixContent? = slot.content.withLock { content in
-      if content == nil, let replica: Replica = relay.keeper.served?.replica {
+      if content == nil, let replica: Replica = relay.keeper.served?.replica,
+        replica.covers(KeyRange(subject: folder))
+      {
         content = PrefixContent(of: folder, in: replica, settings: relay.settings)
       }
       return content
     }
-    guard let content else { throw ConfigProblem(.serviceUnavailable, relay.obstacle ?? "retry") }
+    guard let content else {
+      throw ConfigProblem(
+        .serviceUnavailable,
+        relay.obstacle ?? "the replica lacks these keys: \(relay.keeper.problem)")
+    }
     guard let seconds: Int = content.staged?.selection?.ttlSeconds else { return content }
     return relay.keeper.trustsSelection(lasting: seconds) ? content : content.withoutCandidate
   }
@@ -46,7 +52,7 @@ final class PrefixContents: Sendable {
     }
   }
 
-  /// Returns the prefixes whose content depends on a changed key.
+  /// Returns the prefixes and keys whose content depends on a changed key.
   static func folders(changedBy batches: [ReplicaBatch]) -> Set<ExactText> {
     var parents: Set<ArraySlice<UInt8>> = []
     for change in batches.lazy.flatMap(\.changes) {
@@ -55,6 +61,8 @@ final class PrefixContents: Sendable {
       for mirror in [TypeMark.prefix, CandidateKeys.prefix] where key.starts(with: mirror.utf8) {
         key = key.dropFirst(mirror.utf8.count)
       }
+      // A single key depends on itself, and on the selection that has its name.
+      parents.insert(key.last == UInt8(ascii: "/") ? key.dropLast() : key)
       while let slash: Int = key.lastIndex(of: UInt8(ascii: "/")),
         parents.insert(key[...slash]).inserted
       {

@@ -1,4 +1,6 @@
 import ConfigModel
+import Foundation
+import Identity
 import Store
 import Synchronization
 
@@ -25,12 +27,12 @@ final class ReportBoard: Sendable {
   }
 
   private let relay: RelayParts
-  private let start: ContinuousClock.Instant = .now
   private let state: Mutex<State> = Mutex(State())
   private let wakes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
   init(relay: RelayParts) { self.relay = relay }
 
+  var capacity: Int { relay.settings.maxConnections * RelayLimits.reportersPerConnection }
   var latest: Summary? { state.withLock { $0.latest } }
   var confirmed: UInt64 { state.withLock { $0.confirmed } }
   var ownRecords: [ConsumerRecord] { state.withLock { $0.table }.ownRecords }
@@ -48,10 +50,10 @@ final class ReportBoard: Sendable {
     _ report: ConsumerReport, number: UInt64, from reporter: ReportTable.Reporter,
     lifetime: Duration
   ) -> UInt64? {
-    let limit: Int = relay.settings.maxConnections * RelayLimits.reportersPerConnection
-    return change { table in
-      guard table.count < limit || table.contains(reporter) else { return nil }
-      table.take(report, number: number, from: reporter, lifetime: lifetime, at: .now - start)
+    change { table in
+      guard table.count < capacity || table.contains(reporter) else { return nil }
+      table.take(
+        report, number: number, from: reporter, lifetime: lifetime, at: ContinuousClock.now.uptime)
       return table.version
     }
   }
@@ -83,7 +85,7 @@ final class ReportBoard: Sendable {
 
   // MARK: - Summaries
 
-  /// Notes that a selection may have appeared or gone.
+  /// Notes that a selection may have appeared or gone, or that the contact has changed.
   func noteCandidateChange() {
     state.withLock { $0.isOutdated = true }
     wakes.continuation.yield()
@@ -107,7 +109,7 @@ final class ReportBoard: Sendable {
   func expire() {
     let replica: Replica? = relay.keeper.isOnline ? relay.keeper.served?.replica : nil
     change { table in
-      table.expire(at: .now - start)
+      table.expire(at: ContinuousClock.now.uptime)
       table.forgetLostCanaries { marker in
         guard let replica, replica.coversSelection(for: marker.prefix) else { return true }
         return replica.newest.selection(for: marker.prefix)?.attempt == marker.attempt
@@ -147,9 +149,11 @@ final class ReportBoard: Sendable {
     }
   }
 
-  /// Makes `latest` show the table as it is.
-  func summarizeNow() {
-    let summary: Summary = summarize(state.withLock { $0.table })
+  /// Makes `latest` show the table as it is, and that this relay has stopped.
+  func summarizeFinally() {
+    var summary: Summary = summarize(state.withLock { $0.table })
+    summary.report.relays[0].presence? = .stopped
+    summary.version += 1
     state.withLock { $0.latest = summary }
   }
 
@@ -158,6 +162,9 @@ final class ReportBoard: Sendable {
       name: relay.settings.name, prefixes: relay.scope.folders, labels: relay.settings.labels)
     own.lagSeconds =
       relay.keeper.isOnline ? 0 : max(1, Int(relay.keeper.staleness.components.seconds))
+    own.presence = relay.settings.trustsLocalCallers ? nil : .running
+    own.certificateExpiry = relay.certificates.compactMap(\.identity.expiry).min()?.formatted(
+      .iso8601)
     let newest: ReplicaState? = relay.keeper.served?.replica.newest
     let isTerse: Bool = state.withLock { $0.terseUntil > .now }
     let report: ConsumerReport = table.summary(by: own) { prefix in
@@ -166,10 +173,10 @@ final class ReportBoard: Sendable {
     return Summary(report: report, version: table.version)
   }
 
-  private func change<Value: Sendable>(_ body: (inout ReportTable) -> Value) -> Value {
-    let (value, hasChanged): (Value, Bool) = state.withLock { state in
+  func change<Value: Sendable>(_ body: (inout ReportTable) throws -> Value) rethrows -> Value {
+    let (value, hasChanged): (Value, Bool) = try state.withLock { state in
       let before: UInt64 = state.table.version
-      return (body(&state.table), state.table.version != before)
+      return (try body(&state.table), state.table.version != before)
     }
     if hasChanged { wakes.continuation.yield() }
     return value

@@ -57,12 +57,12 @@ final class SummaryUplink: Sendable {
   /// Sends the last summary. Consumers that have not said goodbye stay in it until it expires, by when they have
   /// moved to another relay.
   func finish() async {
-    board.summarizeNow()
+    board.summarizeFinally()
     guard let last: ReportBoard.Summary = board.latest else { return }
     if last.report.records.isEmpty, last.report.markers.isEmpty {
       await parent.end(with: .exit)
       // If this fails, the records expire.
-      try? await writer.removeAll()
+      try? await writer.removeAll(after: last.report)
     } else {
       try? await send { $0 < last.version }
     }

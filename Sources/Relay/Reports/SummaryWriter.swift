@@ -5,7 +5,7 @@ import Foundation
 import Store
 import SwiftProtobuf
 
-/// Writes a top-level relay's summaries to the store. Records have a lease, and markers outlive it.
+/// Writes a top-level relay's summaries to the store. Records have a lease, and markers and registrations outlive it.
 ///
 /// One task at a time may call it.
 actor SummaryWriter {
@@ -29,6 +29,9 @@ actor SummaryWriter {
   /// The keys that the store may have, by prefix. An entry is nil if its write is in doubt.
   private var written: [ExactText: [ExactText: Entry?]] = [:]
 
+  /// The registrations that were written or, if nil, deleted under this lease, by key.
+  private var registered: [String: RelayRecord?] = [:]
+
   init(upstream: Upstream, keeper: ReplicaKeeper) {
     self.upstream = upstream
     self.keeper = keeper
@@ -40,7 +43,10 @@ actor SummaryWriter {
   func write(_ report: ConsumerReport) async throws {
     let id: Int64 = try await currentLease()
     do {
+      // In this order, no relay seems to be missing for a moment.
+      try await register(report.relays, that: .stopped)
       try await replace(with: try entries(of: report, lease: id))
+      try await register(report.relays, that: .running)
     } catch {
       // A write that is still in flight fails once its lease is gone.
       if !(error is RawStatus), retired == nil { retired = lease.take()?.id }
@@ -50,9 +56,39 @@ actor SummaryWriter {
     if let old: Int64 = retired.take() { try? await upstream.client.revokeLease(old) }
   }
 
-  func removeAll() async throws {
+  func removeAll(after report: ConsumerReport) async throws {
+    if !written.isEmpty { try await register(report.relays, that: .stopped) }
     try await replace(with: [:])
     if let id: Int64 = lease.take()?.id { try await upstream.client.revokeLease(id) }
+  }
+
+  /// Writes the registrations of the running relays, or deletes those of the stopped ones.
+  private func register(_ relays: [RelayRecord], that presence: RelayRecord.Presence) async throws {
+    var wanted: [String: RelayRecord?] = [:]
+    for relay in relays where relay.presence == .stopped {
+      wanted[relay.registrationKey] = .some(nil)
+    }
+    for relay in relays where relay.presence == .running {
+      wanted[relay.registrationKey] = relay.registration
+    }
+    registered = registered.filter { wanted[$0.key] != nil }
+    var due = wanted.filter {
+      registered[$0.key] != .some($0.value) && ($0.value == nil) == (presence == .stopped)
+    }.sorted { $0.key < $1.key }[...]
+    while case let part = due.prefix(RelayLimits.operations), !part.isEmpty {
+      var request = Etcdserverpb_TxnRequest()
+      request.success = try part.flatMap { key, record in
+        operations(
+          from: [:],
+          to: [
+            ExactText(key): try record.map { Entry(value: try ReservedKeys.encode($0), lease: 0) }
+          ])
+      }
+      let _: Etcdserverpb_TxnResponse = try await upstream.call(
+        "/etcdserverpb.KV/Txn", request, kind: .write)
+      for (key, record) in part { registered[key] = .some(record) }
+      due.removeFirst(part.count)
+    }
   }
 
   private func currentLease() async throws -> Int64 {
@@ -71,6 +107,7 @@ actor SummaryWriter {
       }
     }
     let id: Int64 = try await upstream.client.grantLease(seconds: lifetime.components.seconds).id
+    registered = [:]
     lease = Lease(id: id, renewedAt: .now, replica: replica)
     return id
   }
@@ -91,7 +128,8 @@ actor SummaryWriter {
       try add(marker, under: marker.prefix, suffix: TrialMarker.suffix, lease: 0)
     }
     try add(
-      report.relays, under: upstream.scope.folders[0], suffix: RelayRecord.suffix, lease: lease)
+      report.relays.filter { $0.presence != .stopped }, under: upstream.scope.folders[0],
+      suffix: RelayRecord.suffix, lease: lease)
     return entries
   }
 

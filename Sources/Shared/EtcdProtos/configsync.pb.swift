@@ -169,6 +169,9 @@ public nonisolated struct Configsync_V1_RightsResponse: Sendable {
 
   public var writable: [Configsync_V1_RightsResponse.Range] = []
 
+  /// Fingerprints of the certificates in the member's client CRL. Only a request without a caller gets them.
+  public var revoked: [UInt64] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public nonisolated enum Refusal: SwiftProtobuf.Enum, Swift.CaseIterable {
@@ -916,7 +919,7 @@ nonisolated extension Configsync_V1_ProvenCaller: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Configsync_V1_RightsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".RightsResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}auth_enabled\0\u{1}version\0\u{1}refusal\0\u{1}detail\0\u{1}caller\0\u{3}is_root\0\u{3}is_relay\0\u{1}readable\0\u{1}visible\0\u{1}writable\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}auth_enabled\0\u{1}version\0\u{1}refusal\0\u{1}detail\0\u{1}caller\0\u{3}is_root\0\u{3}is_relay\0\u{1}readable\0\u{1}visible\0\u{1}writable\0\u{1}revoked\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -934,6 +937,7 @@ nonisolated extension Configsync_V1_RightsResponse: SwiftProtobuf.Message, Swift
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.readable) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.visible) }()
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.writable) }()
+      case 11: try { try decoder.decodeRepeatedFixed64Field(value: &self.revoked) }()
       default: break
       }
     }
@@ -974,6 +978,9 @@ nonisolated extension Configsync_V1_RightsResponse: SwiftProtobuf.Message, Swift
     if !self.writable.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.writable, fieldNumber: 10)
     }
+    if !self.revoked.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.revoked, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -988,6 +995,7 @@ nonisolated extension Configsync_V1_RightsResponse: SwiftProtobuf.Message, Swift
     if lhs.readable != rhs.readable {return false}
     if lhs.visible != rhs.visible {return false}
     if lhs.writable != rhs.writable {return false}
+    if lhs.revoked != rhs.revoked {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

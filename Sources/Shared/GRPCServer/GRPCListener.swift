@@ -62,6 +62,10 @@ package final class GRPCListener: Sendable {
               guard let identity else { throw TLSFailure.noCertificate }
               try identity.secure(accepted: channel)
             }
+            try limits.stallSeconds.map {
+              try channel.pipeline.syncOperations.addHandler(
+                StallTimeout(seconds: $0), position: .first)
+            }
             try channel.pipeline.syncOperations.addHandler(
               ProtocolChoice(
                 services: services, http: http, webSocket: webSocket, limits: limits,

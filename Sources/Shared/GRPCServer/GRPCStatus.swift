@@ -103,6 +103,8 @@ package struct GRPCLimits: Hashable, Sendable {
   package var drainSeconds: Int64 = 5
   /// Time after which an HTTP/1.1 connection without a further request is closed.
   package var idleSeconds: Int64 = 120
+  /// Time after which a connection is closed whose client reads nothing; nil for no limit.
+  package var stallSeconds: Int64?
 
   package init() {}
 }

@@ -49,6 +49,10 @@ package struct HTTPResponseWriter: Sendable {
     case body([UInt8])
     case end
   }
+
+  /// The part of a shared body that is copied for a client at a time, so that slow readers hold little memory.
+  private static let pieceBytes: Int = 256 << 10
+
   let send: @Sendable (Part) async throws -> Void
 
   /// Sends a complete response.
@@ -61,7 +65,9 @@ package struct HTTPResponseWriter: Sendable {
     headers.replaceOrAdd(name: "content-length", value: String(body.count))
     try await send(.head(status, headers))
     guard !body.isEmpty else { return try await send(.end) }
-    try await send(.body(body))
+    for start in stride(from: 0, to: body.count, by: HTTPResponseWriter.pieceBytes) {
+      try await send(.body(Array(body[start...].prefix(HTTPResponseWriter.pieceBytes))))
+    }
     // The client has the whole answer now, and may leave at once. An error would undo a lock that it holds.
     try? await send(.end)
   }

@@ -1,12 +1,15 @@
+import Crypto
+import Foundation
 import SwiftASN1
 
 /// The certificates that CAs have revoked (RFC 5280, section 5), by issuer and serial number.
 ///
 /// The file is as trusted as the server's key beside it, so signatures and dates are not checked.
 struct RevocationList: Sendable {
-  private var serials: [X509Name: Set<[UInt8]>] = [:]
+  /// A hash of each issuer and serial number, which is small enough to send to relays.
+  private(set) var fingerprints: Set<UInt64> = []
 
-  init() {}
+  init(fingerprints: Set<UInt64> = []) { self.fingerprints = fingerprints }
 
   /// Reads one or more CRLs in PEM or DER.
   ///
@@ -32,10 +35,16 @@ struct RevocationList: Sendable {
     }
   }
 
-  var isEmpty: Bool { serials.isEmpty }
+  var isEmpty: Bool { fingerprints.isEmpty }
 
   func contains(_ certificate: ParsedCertificate) -> Bool {
-    serials[certificate.issuer]?.contains(certificate.serial) == true
+    !isEmpty
+      && fingerprints.contains(Self.fingerprint(of: certificate.serial, from: certificate.issuer))
+  }
+
+  private static func fingerprint(of serial: [UInt8], from issuer: X509Name) -> UInt64 {
+    SHA256.hash(data: Array(SHA256.hash(data: issuer.canonicalBytes)) + serial).prefix(8).reduce(0)
+    { $0 << 8 | UInt64($1) }
   }
 
   private mutating func add(_ list: ASN1Node) throws {
@@ -51,6 +60,6 @@ struct RevocationList: Sendable {
     let numbers: [[UInt8]] = try entries.map { entry in
       Array(try entry.children(atLeast: 1)[0].bytes(.integer).drop { $0 == 0 })
     }
-    if !numbers.isEmpty { serials[issuer, default: []].formUnion(numbers) }
+    fingerprints.formUnion(numbers.map { Self.fingerprint(of: $0, from: issuer) })
   }
 }

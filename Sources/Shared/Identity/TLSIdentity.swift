@@ -35,14 +35,33 @@ public final class TLSIdentity: Sendable {
     // Handshakes continue with the previous material while the files are read.
     var fresh: TLSMaterial = material.withLock { $0 }
     let (hasChanged, found): (Bool, TLSSettingsError?) = fresh.reload()
-    if hasChanged { material.withLock { [fresh] in $0 = fresh } }
-    open.closeInvalid(with: fresh, at: now, log: log)
+    if hasChanged {
+      material.withLock { [fresh] material in
+        let inherited: [UInt64] = exchange(&material, with: fresh).inheritedRevocations
+        material.inherit(revocations: inherited)
+      }
+    }
+    open.closeInvalid(with: material.withLock { $0 }, at: now, log: log)
     let previous: TLSSettingsError? = problem.withLock { last in
       defer { last = found }
       return last
     }
     if let found, found != previous { return .refused(found) }
     return hasChanged ? .reloaded : .unchanged
+  }
+
+  /// The most revocations that a member passes on to relays.
+  package static let sharedRevocationLimit: Int = 10_000
+
+  /// The fingerprints of the certificates in the CRL file, for `inherit(revocations:)`.
+  package var sharedRevocations: [UInt64] {
+    Array(material.withLock { $0.ownRevocations }.prefix(TLSIdentity.sharedRevocationLimit))
+  }
+
+  /// Refuses the certificates that another process has revoked, and closes their connections.
+  package func inherit(revocations: [UInt64]) {
+    material.withLock { $0.inherit(revocations: revocations) }
+    open.closeInvalid(with: material.withLock { $0 }, at: Date(), log: log)
   }
 
   /// True if a file on the disk can't be used, or only in part.

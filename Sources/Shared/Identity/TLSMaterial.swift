@@ -12,6 +12,9 @@ struct TLSMaterial: Sendable {
   private var authorities: CertificatePool?
   private var corruptAuthorities: Int = 0
   private var revoked: RevocationList = RevocationList()
+  /// The revocations in the CRL file, sorted.
+  private(set) var ownRevocations: [UInt64] = []
+  private(set) var inheritedRevocations: [UInt64] = []
   private(set) var own: OwnCertificate?
   private(set) var engine: TLSEngine
   /// A number that changes whenever the CAs or the CRLs do.
@@ -47,6 +50,15 @@ struct TLSMaterial: Sendable {
     }
     if hasChanged { endSessions() }
     return (hasChanged, problems.isEmpty ? nil : TLSSettingsError(problems.joined(separator: "; ")))
+  }
+
+  /// Replaces the revocations that come from another process.
+  mutating func inherit(revocations: [UInt64]) {
+    guard revocations != inheritedRevocations else { return }
+    inheritedRevocations = revocations
+    revoked = RevocationList(fingerprints: Set(ownRevocations + revocations))
+    trustVersion += 1
+    endSessions()
   }
 
   /// Makes the next handshake of every client a full one.
@@ -101,7 +113,8 @@ struct TLSMaterial: Sendable {
     case .authorities: try loadAuthorities(files[0])
     case .revocations:
       do {
-        revoked = try RevocationList(files[0])
+        ownRevocations = try RevocationList(files[0]).fingerprints.sorted()
+        revoked = RevocationList(fingerprints: Set(ownRevocations + inheritedRevocations))
       } catch {
         throw TLSSettingsError("\(SecretPath.display(paths[0])): \(error)")
       }

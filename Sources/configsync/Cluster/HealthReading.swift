@@ -16,7 +16,8 @@ extension ConfigClient {
       let sources: [SourceStatus] = try await records(cluster.consistency).statuses()
       reading = .read(
         sources: cluster.hasLeader ? try await markingUnattendedRollouts(in: sources) : sources,
-        consumers: try await readableConsumers(cluster.consistency))
+        consumers: try await readableConsumers(cluster.consistency),
+        relays: try await relays(cluster.consistency) ?? [])
     } catch let error as ClientError where !cluster.isHealthy {
       reading = .failed(reason: error.description)
     }
@@ -35,12 +36,15 @@ extension ConfigClient {
     return times
   }
 
-  /// Returns the running relays; nil if there are none.
+  /// Returns the running and the missing relays; nil if the user may not read their records.
   func relays(_ consistency: ClientConsistency) async throws -> [RelayRecord]? {
     let folder: ClientRange = .prefix(Array(ReservedKeys.consumers().utf8))
-    let items: [ClientItem] = try await range(folder, consistency).items
-    let relays: [RelayRecord] = RelayRecord.all(in: items.map { ($0.key, $0.value) })
-    return relays.isEmpty ? nil : relays
+    do {
+      return RelayRecord.all(
+        in: try await range(folder, consistency).items.map { ($0.key, $0.value) })
+    } catch let error as ClientError where error.cause == .permissionDenied {
+      return nil
+    }
   }
 
   private func readableConsumers(_ consistency: ClientConsistency) async throws -> [ConsumerRecord]?

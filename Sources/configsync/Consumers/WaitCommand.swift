@@ -2,6 +2,8 @@ import ArgumentParser
 import Compiler
 import ConfigModel
 import ConfigSyncClient
+import Daemon
+import Reconciler
 import Records
 import Sidecar
 import StoreModel
@@ -115,7 +117,9 @@ struct WaitCommand: AsyncParsableCommand {
         ? "expected \(counted(wanted, "consumer")) of \(consumers ?? ""), found \(rollout.readyInstances)"
         : "still waiting for \(counted(ConsumerRecord.countInstances(of: rollout.behind), "consumer"))"
       progress.obstacle.withLock { $0 = obstacle }
-      return rollout.isDecided(minimumInstances: wanted)
+      guard rollout.isDecided(minimumInstances: wanted) else { return false }
+      guard rollout.rejecting.isEmpty, let consumers else { return true }
+      return try await relaysDeliver(to: consumers, client, progress)
     } catch let error as ClientError where error.kind != .refused {
       try Task.checkCancellation()
       progress.obstacle.withLock { $0 = error.description }
@@ -126,6 +130,25 @@ struct WaitCommand: AsyncParsableCommand {
         printableLine(error.detail.map { $0 + ": " } ?? "")
           + "this user must be able to read \(ReservedKeys.prefix) and the consumers' keys")
     }
+  }
+
+  /// Returns false if a relay may hide consumers of a prefix, or keep commits from them.
+  private func relaysDeliver(to prefix: String, _ client: ConfigClient, _ progress: Progress)
+    async throws -> Bool
+  {
+    guard let relays: [RelayRecord] = try await client.relays(.linearizable) else {
+      printError(
+        "configsync: relays were not checked: this user may not read \(ReservedKeys.consumers())")
+      return true
+    }
+    let problems: [HealthProblem] = relays.filter { $0.mayServe(ConfigKeys.folder(prefix)) }
+      .compactMap { $0.problem(now: ReconcilerClock.system.now()) }
+    if let obstacle: HealthProblem = problems.first(where: { $0.cause != .relayCertificate }) {
+      progress.obstacle.withLock { $0 = "\(obstacle.message): \(obstacle.fix)" }
+      return false
+    }
+    for problem in problems { printError("configsync: " + printableLine(problem.message)) }
+    return true
   }
 
   /// Returns the revision; nil if the store does not have it yet.

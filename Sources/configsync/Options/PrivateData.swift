@@ -7,7 +7,8 @@ enum PrivateData {
   /// The entries of a member's data directory.
   static let memberEntries: [String] = [
     "LOCK", "audit.jsonl*", "auto-tls", "before-format-*", "console", "directories",
-    "directories.new", "forced", "forced.new", "former-cluster", "identity", "identity.new",
+    "directories.new", "first-sync", "forced", "forced.new", "former-cluster", "identity",
+    "identity.new",
     "identity.pending*", "log", "mirrors", "refused", "refused.new", "retention", "retention.new",
     "state",
   ]

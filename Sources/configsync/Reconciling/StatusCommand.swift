@@ -44,7 +44,7 @@ struct StatusCommand: AsyncParsableCommand {
       var status: ClusterStatus = ClusterStatus(
         report, lastPolls: try await client.lastPolls(in: report),
         events: try await client.records(health.consistency).events(atMost: limit))
-      if report.consumers != nil { status.relays = try await client.relays(health.consistency) }
+      if !report.relays.isEmpty { status.relays = report.relays }
       return status
     }
     try form.show(status) {

@@ -82,7 +82,8 @@ struct StatusPrinter {
           [
             relay.name, relay.parent ?? "cluster", relay.prefixes.joined(separator: ","),
             String(relay.consumers),
-            relay.lagSeconds == 0 ? "in sync" : "up to \(relay.lagSeconds)s",
+            relay.presence == .missing
+              ? "missing" : relay.lagSeconds == 0 ? "in sync" : "up to \(relay.lagSeconds)s",
           ].map(printableLine)
         })
   }

@@ -37,7 +37,7 @@ struct RelayCommand: AsyncParsableCommand {
 
   @Option(
     help:
-      "A file with a 32-byte random key that encrypts the saved replica. Without it, secrets are not saved."
+      "A file with a 32-byte random key that encrypts the saved replica. Without it, encrypted values are not saved."
   )
   var cacheKeyFile: String?
 
@@ -65,7 +65,7 @@ struct RelayCommand: AsyncParsableCommand {
       "Answer linearizable reads while the cluster is unreachable. Unsafe for locks and elections.")
   var serveStale: Bool = false
 
-  @Flag(help: "Never hold secrets, and forward the reads that include one.")
+  @Flag(help: "Never hold secrets, and forward etcd reads that include one. Over HTTP, those fail.")
   var noSecrets: Bool = false
 
   @Flag(
@@ -80,7 +80,7 @@ struct RelayCommand: AsyncParsableCommand {
   )
   var noRecord: Bool = false
 
-  @Option(help: "The maximum size of the replica, in bytes.")
+  @Option(help: "The maximum size of the live keys, in bytes. Beyond it, the replica goes stale.")
   var maxBytes: Int = environment("MAX_BYTES", 256 << 20)
 
   @Option(help: "The memory for recent revisions, from which watches resume, in bytes.")
@@ -133,7 +133,7 @@ struct RelayCommand: AsyncParsableCommand {
     let logger: Logger = logging.makeLogger("relay")
     let settings: RelaySettings = try settings()
     let ignoreData: @Sendable () -> Void = PrivateData.ignoring(
-      directory: dataDir, entries: ["replica"])
+      directory: dataDir, entries: ["replica", "replica.previous"])
     try await runService(logger) {
       try await RelayServer(settings, logger: logger).run { _ in
         if settings.dataDirectory != nil { ignoreData() }

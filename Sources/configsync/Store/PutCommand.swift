@@ -58,7 +58,10 @@ struct DelCommand: AsyncParsableCommand {
 
   func run() async throws {
     let bytes = Array(key.utf8)
-    try refuseReserved(prefix ? .prefix(bytes) : .key(bytes))
+    // Deleting a relay's registration retires it.
+    if !RelayRecord.isRegistration(key: bytes) {
+      try refuseReserved(prefix ? .prefix(bytes) : .key(bytes))
+    }
     let count = try await cluster.withClient { [prefix] client in
       try await client.delete(prefix ? .prefix(bytes) : .key(bytes))
     }

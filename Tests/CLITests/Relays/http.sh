@@ -73,6 +73,11 @@ same "$(header allow)" 'GET, HEAD, DELETE'
 responds 422 logo "$first/config/v1/production/images/"
 jq -e '.error | strings' "$work/reply.body" >/dev/null
 
+# A key is served as its bytes, and a client can refuse old data.
+curl -fsS "$first/config/v1/production/images/logo.bin?raw" | cmp - production/images/logo.bin
+responds 200 '"1.10"' "$first$api?minRevision=1&maxStale=0s"
+responds 503 minRevision "$first$api?minRevision=1000000"
+
 # A web page can't read a response. With --trust-local, its request is refused, too.
 responds 200 '' -H 'Origin: https://example.com' "$first$api"
 responds 405 '' -X OPTIONS -H 'Origin: https://example.com' -H 'Access-Control-Request-Method: GET' "$first$api"
@@ -115,6 +120,8 @@ background second "$program" relay --prefix /production/ --name second --user ro
   --listen-client-urls "http://127.0.0.1:${ports[4]}" --listen-http "$second"
 token=$(curl -fsS "$CONFIGSYNC_ENDPOINTS/v3/auth/authenticate" -d '{"name": "api", "password": "pw"}' | jq -r .token)
 eventually responds 200 '"1.11"' -H "Authorization: Bearer $token" "$second$api"
+responds 200 '"1.11"' --user api:pw "$second$api"
+responds 401 '' --user api:wrong "$second$api"
 responds 401 token "$second$api"
 same "$(header www-authenticate)" Bearer
 responds 403 '' -H "Authorization: Bearer $token" "$second/config/v1/production/database/"
@@ -130,6 +137,11 @@ eventually responds 200 '"1.12"' "$first$api"
 stop server
 eventually is_stale "$first$api"
 body_is '{"pool":{"size":10},"version":"1.12"}'
+responds 503 maxStale "$first$api?maxStale=1s"
+# It replaces only a version that it can prove to be older.
+responds 503 older -H 'If-None-Match: "other"' "$first$api"
+responds 503 older -H 'If-None-Match: "other"' -H 'Configsync-Revision: 1000000' "$first$api"
+responds 200 '"1.12"' -H 'If-None-Match: "other"' -H 'Configsync-Revision: 1' "$first$api"
 stop first
 stop second
 

@@ -17,10 +17,12 @@ start_relay zone 2 --prefix /app/ --max-bytes 1000 --max-client-connections 3
 says 2 "can't listen" configsync relay --prefix /app/ --listen-client-urls "${relays[zone]}"
 says 2 'needs the endpoint of a relay' configsync status --consumers
 
-# A replica that can't be kept current is not served.
+# A replica that can't be kept current is served as stale.
 configsync put /app/large "$(printf %01000d 0)" >/dev/null
-eventually says 22 'raise --max-bytes' page zone /readyz
-says 0 'no leader' curl -s "${relays[zone]}/v3/kv/range" -d '{"key":"L2FwcC9zaXpl","serializable":true}'
+eventually says 22 'raise --max-bytes' page zone /health
+page zone /readyz >/dev/null
+via zone has /app/size 1 --serializable
+says 0 'no leader' curl -s "${relays[zone]}/v3/kv/range" -d '{"key":"L2FwcC9zaXpl"}'
 configsync del /app/large >/dev/null
 eventually via zone has /app/size 1
 

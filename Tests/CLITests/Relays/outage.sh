@@ -82,7 +82,11 @@ unready() { # MESSAGE FLAG...
   metric_is zone cache_failing 1
   says 0 'no leader' curl -s "${relays[zone]}/v3/kv/range" -d '{"key":"L2FwcC9hcGkvc2l6ZQ==","serializable":true}'
 }
-unready 'has the keys of other prefixes' --prefix /app/api/
+unready 'has the keys of other prefixes' --prefix /ap/
+stop zone
+# The typo has cost nothing, and a narrower prefix can use the file.
+start_relay zone 2 --data-dir "$work/zone" --cache-key-file "$work/cache.key" --prefix /app/api/
+via zone has /app/api/size thirty --serializable
 stop zone
 truncate -s -1 "$work/zone/replica"
 unready 'is corrupt' --prefix /app/

@@ -8,7 +8,8 @@
 certs=$work/certs
 configsync cert ca acme --dir "$certs" >/dev/null
 configsync cert issue host --member --hosts 127.0.0.1 --dir "$certs" >/dev/null
-for name in admin relay api late stranger; do configsync cert issue $name --dir "$certs" >/dev/null; done
+for name in admin relay api late stranger leaked; do configsync cert issue $name --dir "$certs" >/dev/null; done
+configsync cert crl --dir "$certs" >/dev/null
 listener=(--cert-file "$certs/host.pem" --key-file "$certs/host.key" --trusted-ca-file "$certs/ca.pem")
 user=spiffe://acme/user
 as() { CONFIGSYNC_CERT=$certs/$1.pem CONFIGSYNC_KEY=$certs/$1.key "${@:2}"; } # NAME COMMAND...
@@ -17,7 +18,7 @@ export CONFIGSYNC_ENDPOINTS=https://127.0.0.1:${ports[0]} CONFIGSYNC_CACERT=$cer
 export CONFIGSYNC_CERT=$certs/admin.pem CONFIGSYNC_KEY=$certs/admin.key
 SCHEME=https CURL_FLAGS="--cacert $certs/ca.pem --cert $certs/stranger.pem --key $certs/stranger.key"
 
-serve_plain --encryption-config "$work/encryption.yaml" --bcrypt-cost 4 "${listener[@]}"
+serve_plain --encryption-config "$work/encryption.yaml" --bcrypt-cost 4 "${listener[@]}" --client-crl-file "$certs/ca.crl"
 mkdir app
 echo 'size: 1' >app/api.yaml
 echo 'size: 1' >app/web.yaml
@@ -77,6 +78,13 @@ ends olga 1
 eventually says 0 hush-next cat "$work/api.json"
 same "$(cat "$work"/{tom,olga,zone,region}.log | grep -c hush- || true)" 0
 
+# The member's CRL holds at the end of the chain, which has none of its own.
+connects_as() { CURL_FLAGS="--cacert $certs/ca.pem --cert $certs/$1.pem --key $certs/$1.key" page zone /livez; }
+is_revoked() { connects_as api && ! connects_as leaked; }
+connects_as leaked >/dev/null
+configsync cert revoke leaked --dir "$certs" >/dev/null
+eventually is_revoked
+
 # In an outage, even after a restart, a known certificate keeps its permissions. Others are refused.
 ends service 0 TERM
 eventually via zone as api configsync get /app/api/size
@@ -84,6 +92,7 @@ ends zone 0 TERM
 stop server
 stop region
 zone
+says 0 '' is_revoked
 via zone as api configsync get /app/api/size --serializable >/dev/null
 says 1 'no permission' via zone as api configsync get /app/web/size --serializable
 says 0 'no leader' curl -s --cacert "$certs/ca.pem" --cert "$certs/late.pem" --key "$certs/late.key" \

@@ -16,10 +16,16 @@ protocol UpstreamWatch: AnyObject {
   func close()
 }
 
+/// The position of an upstream, and whether the cluster has confirmed it.
+struct UpstreamHead {
+  var position: ReplicaFeed.Position
+  var isStale: Bool = false
+}
+
 /// The cluster or the relay that a simulated relay follows.
 protocol RelayUpstream: AnyObject {
   /// Starts a linearizable read. The reply is nil if it fails.
-  func askHead(reply: @escaping (ReplicaFeed.Position?) -> Void)
+  func askHead(reply: @escaping (UpstreamHead?) -> Void)
   /// Returns the replicated keys at a revision; nil if that fails.
   func items(at position: ReplicaFeed.Position) -> [ReplicaItem]?
   func watch(after start: Revision) -> (any UpstreamWatch)?
@@ -53,17 +59,21 @@ final class ModelCluster: RelayUpstream {
   private(set) var timelines: [Timeline] = [Timeline(cluster: 1)]
   fileprivate private(set) var compacted: Revision = Revision(0)
   private var values: Int = 0
+  var isDown: Bool = false
 
   var current: Timeline { timelines[timelines.count - 1] }
 
-  func write(_ random: inout SeededRandom) {
+  /// - Parameter isRebuild: true to put every key, as a reconciler does in a new cluster.
+  func write(_ random: inout SeededRandom, isRebuild: Bool = false) {
+    let all: [Key] = ["a", "b", "c"].flatMap { name in (1...3).map { Key("/\(name)/\($0)") } }
+    let keys: [Key] =
+      isRebuild ? all : (0..<random.spread(1, 5)).compactMap { _ in random.pick(from: all) }
     let revision: Revision = current.revision.next
     var state: [Key: ReplicaItem] = current.states[current.states.count - 1]
     var changes: [ReplicaItem] = []
-    for _ in 0..<random.spread(1, 5) {
-      let key: Key = Key("/\(random.pick(from: ["a", "b", "c"]) ?? "")/\(random.number(in: 1...3))")
+    for key in keys {
       guard !changes.contains(where: { $0.item.key == key }) else { continue }
-      guard state[key] == nil || random.happens(permille: 750) else {
+      guard isRebuild || state[key] == nil || random.happens(permille: 750) else {
         state[key] = nil
         changes.append(ReplicaItem(deleting: key, at: revision))
         continue
@@ -111,8 +121,16 @@ final class ModelCluster: RelayUpstream {
     timelines.append(restored)
   }
 
-  func askHead(reply: @escaping (ReplicaFeed.Position?) -> Void) {
-    reply(ReplicaFeed.Position(cluster: current.cluster, revision: current.revision))
+  /// Puts an empty cluster with another id at the same address.
+  func replace() {
+    timelines.append(Timeline(cluster: current.cluster + 1))
+    compacted = Revision(0)
+  }
+
+  func askHead(reply: @escaping (UpstreamHead?) -> Void) {
+    reply(
+      isDown
+        ? nil : UpstreamHead(position: .init(cluster: current.cluster, revision: current.revision)))
   }
 
   func items(at position: ReplicaFeed.Position) -> [ReplicaItem]? {
@@ -144,7 +162,7 @@ private final class ModelWatch: UpstreamWatch {
   }
 
   func produce(_ random: inout SeededRandom) -> [UpstreamMessage]? {
-    guard timeline == cluster.timelines.count else { return nil }
+    guard timeline == cluster.timelines.count, !cluster.isDown else { return nil }
     applied = min(
       cluster.current.revision, Revision(applied.rawValue + Int64(random.number(in: 0...4))))
     if cursors.count < ModelCluster.ranges.count, cursors.isEmpty || random.happens(permille: 500) {

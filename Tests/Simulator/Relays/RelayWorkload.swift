@@ -13,6 +13,7 @@ final class RelayWorkload {
   private let cluster: ModelCluster = ModelCluster()
   private var relays: [SimulatedRelay] = []
   private var clients: [RelayClient] = []
+  private var pollers: [PollingClient] = []
   private let hasRestores: Bool
   private var violation: RelayViolation?
   private(set) var coverage: [String: Int] = [:]
@@ -30,6 +31,7 @@ final class RelayWorkload {
         })
     }
     clients = (ModelCluster.ranges + [.single("/a/1")]).map { RelayClient(of: $0, in: cluster) }
+    pollers = [false, true].map { PollingClient(of: cluster, sendsRevision: $0) }
   }
 
   /// A number that differs if the run does.
@@ -46,6 +48,12 @@ final class RelayWorkload {
       try step()
     }
     try settle()
+    try loseCluster()
+    for fate in CanaryWorkload.Fate.allCases {
+      var canary = CanaryWorkload(seed: seed, fate: fate)
+      try canary.run()
+    }
+    coverage["versions withheld from HTTP clients"] = pollers.reduce(0) { $0 + $1.refusals }
     coverage["events through relays"] = clients.reduce(0) { $0 + $1.events }
     var summaries: SummaryWorkload = SummaryWorkload(seed: seed)
     try summaries.run()
@@ -55,23 +63,59 @@ final class RelayWorkload {
   private func step() throws {
     if random.happens(permille: 200) {
       try random.pick(from: clients)?.step(among: relays, &random)
-    } else {
-      try random.pick(from: relays)?.step(&random)
+    } else if let relay: SimulatedRelay = random.pick(from: relays) {
+      let before: Replica? = relay.replica
+      try relay.step(&random)
+      if let before, before !== relay.replica { try check(relay.replica, replacing: before) }
+      if random.happens(permille: 100) { random.pick(from: pollers)?.poll(relay) }
     }
-    if let violation { throw violation }
+    if let violation = violation ?? pollers[0].violation ?? pollers[1].violation { throw violation }
+  }
+
+  private func check(_ replica: Replica?, replacing last: Replica) throws {
+    guard let replica else { throw RelayViolation(7, "a relay throws its replica away") }
+    if replica.revision < last.revision, cluster.timelines.count == 1 {
+      throw RelayViolation(
+        6, "a relay at revision \(last.revision) goes back to \(replica.revision)")
+    }
+    if replica.cluster != last.cluster, replica.newest.byteCount == 0, last.newest.byteCount > 0 {
+      throw RelayViolation(7, "an empty cluster replaces a relay's keys")
+    }
+  }
+
+  /// Restarts relays from old files during an outage. Each must get the keys of its parent, if those are newer.
+  private func loseCluster() throws {
+    cluster.isDown = true
+    for relay in relays {
+      if random.happens(permille: 500) { relay.crash() } else { relay.timeOut() }
+    }
+    for _ in 0..<RelayWorkload.calmSteps {
+      let isBehind: Bool = relays.contains { relay in
+        guard let parent: Replica = (relay.upstream as? SimulatedRelay)?.replica else {
+          return false
+        }
+        return relay.replica.map { $0.cluster == parent.cluster && $0.revision < parent.revision }
+          ?? true
+      }
+      guard isBehind else { return }
+      try step()
+    }
+    throw RelayViolation(6, "a relay keeps older keys than its parent has")
   }
 
   private func disturb() {
     guard let relay: SimulatedRelay = random.pick(from: relays) else { return }
-    switch random.number(in: 1...12) {
+    switch random.number(in: 1...14) {
     case 1, 2: relay.disconnect()
     case 3: relay.timeOut()
-    case 4: relay.crash()
+    case 4: relay.crash(maxBytes: random.happens(permille: 250) ? 400 : .max)
     case 5, 6, 7: relay.save()
     case 8, 9: cluster.compact(&random)
     case 10 where hasRestores:
       cluster.restore(&random)
       coverage["restores below relays", default: 0] += 1
+    case 11 where hasRestores && random.happens(permille: 250): cluster.replace()
+    case 12: relay.leaveHalfOpen()
     default: random.pick(from: clients)?.disconnect()
     }
   }
@@ -106,14 +150,21 @@ final class RelayWorkload {
   }
 
   private func settle() throws {
+    for relay in relays where relay.maxBytes != .max { relay.crash() }
     for number in 0..<RelayWorkload.calmSteps {
+      // A relay follows another history only once that has some of its keys.
+      if number == RelayWorkload.faultySteps, hasRestores {
+        cluster.write(&random, isRebuild: true)
+      }
       if number.isMultiple(of: 200) {
         let areRelaysCurrent: Bool = relays.allSatisfy { relay in
           relay.replica.map {
             $0.revision == cluster.current.revision && isTrue($0.newest, in: cluster.current)
           } == true
         }
-        if areRelaysCurrent, clients.allSatisfy(\.isCurrent) { return }
+        if areRelaysCurrent, clients.allSatisfy(\.isCurrent), pollers.allSatisfy(\.isCurrent) {
+          return
+        }
         // These are the heartbeats.
         for relay in relays { relay.readLinearizably { _ in } }
       }

@@ -170,6 +170,13 @@ groups:
         annotations:
           summary: Relay {{ $labels.instance }} has no replica or can't check its callers, so it is not serving reads.
           description: Request its /readyz or check its log for the reason.
+      - alert: RelayUnhealthy
+        expr: max by (cluster, namespace, cause) (configsync_health_problems{cause=~"relay_missing|relay_stale"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A relay has stopped reporting or is out of sync, so its consumers may miss commits.
+          description: Run 'configsync status' to see the relay, and how to retire it if it is permanently gone.
       - alert: RelayStale
         expr: configsync_relay_seconds_since_contact > 30 and configsync_relay_ready == 1
         for: 15s

@@ -1,4 +1,7 @@
+import EtcdProtos
+import GRPCCore
 import StoreModel
+import SwiftProtobuf
 
 /// The replacement of a member that has lost its data by a new one at the same peer URLs.
 ///
@@ -61,15 +64,35 @@ package struct MemberRenewal: Sendable {
 
   /// Repeating a step is safe: the cluster refuses to remove an id twice, or to add URLs twice.
   private func removeOldID() async throws {
+    var wasListed: Bool = false
     try await retrying {
-      guard try await client.members().contains(where: { $0.id == lost.id }) else { return }
+      guard try await confirmedMembers().contains(where: { $0.id == lost.id }) else { return }
+      wasListed = true
       _ = try await client.removeMember(lost.id)
+    }
+    guard !wasListed else { return }
+    throw ClientError(
+      .refused,
+      "member \(String(lost.id, radix: 16)) is no longer in the cluster, so nothing was changed: check 'configsync member list'"
+    )
+  }
+
+  /// Returns the members as a quorum confirms them. A single member may be behind.
+  private func confirmedMembers() async throws -> [ClientMember] {
+    let request: Etcdserverpb_MemberListRequest = .with { $0.linearizable = true }
+    do {
+      return try await client.repeatable { [client] connection in
+        try await Etcdserverpb_Cluster.Client(wrapping: connection.client)
+          .memberList(request, metadata: .requiringLeader, options: client.options)
+      }.members.map(ClientMember.init)
+    } catch let error as ClientError where error.cause == .timedOut {
+      throw ClientError(.unreachable, "no quorum has confirmed the member list", cause: .noLeader)
     }
   }
 
   private func addNewID() async throws -> (added: ClientMember, members: [ClientMember]) {
     try await retrying {
-      let members: [ClientMember] = try await client.members()
+      let members: [ClientMember] = try await confirmedMembers()
       if let added = members.first(where: { $0.id != lost.id && $0.peerURLs == lost.peerURLs }) {
         return (added: added, members: members)
       }

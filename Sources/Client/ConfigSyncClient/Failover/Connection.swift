@@ -31,6 +31,7 @@ final class Connection: Sendable {
   private struct Use {
     var refusals: Int = 0
     var lastRefusal: ContinuousClock.Instant = .now
+    var leaderless: ClosedRange<ContinuousClock.Instant>?
     var isRetained: Bool = false
     var isClosing: Bool = false
   }
@@ -127,6 +128,19 @@ final class Connection: Sendable {
     } catch  where login.discardToken(after: ClientError(error, on: self)) {
       try await login.ensure(on: self)
       try await call()
+    }
+  }
+
+  /// Notes that the server has no leader, and returns true if that has lasted for too long.
+  func noteLeaderless() -> Bool {
+    use.withLock { use in
+      let now: ContinuousClock.Instant = .now
+      let start =
+        use.leaderless.flatMap {
+          now - $0.upperBound < FailoverLimits.leaderlessTime ? $0.lowerBound : nil
+        } ?? now
+      use.leaderless = start...now
+      return now - start >= FailoverLimits.leaderlessTime
     }
   }
 

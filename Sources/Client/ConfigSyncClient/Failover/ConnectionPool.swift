@@ -118,6 +118,13 @@ final class ConnectionPool: Sendable {
       state.firstEndpoint = (connection.target.endpoint + 1) % endpoints.count
     }
     if [.connectionFailed, .tlsFailed, .noResponse].contains(cause) { connection.drain() }
+    if cause == .noLeader { noteLeaderless(connection) }
+  }
+
+  func noteLeaderless(_ connection: Connection) {
+    guard connection.noteLeaderless() else { return }
+    // Without probes, nothing else would move the open streams.
+    if hasAlternatives { connection.drain() } else { connection.socket.close() }
   }
 
   /// Closes all connections without waiting for their peers.

@@ -101,6 +101,7 @@ struct EndpointSearch: Sendable {
     case .probed(let connection, let failure):
       probing.removeAll { $0 === connection }
       if let failure { note(failure) }
+      if failure?.cause == .noLeader { pool.noteLeaderless(connection) }
       if failure?.cause == .noLeader, leaderless == nil { leaderless = connection }
       return widen()
     case .waited:

@@ -21,6 +21,10 @@ enum FailoverLimits {
   static let writeReconnectTime: Duration = .milliseconds(100)
   /// Time that a snapshot waits for a leader before it settles for a member without one.
   static let electionTime: Duration = .seconds(3)
+  /// Time without a leader after which a connection is replaced, since a load balancer may have a better server.
+  static let leaderlessTime: Duration = .seconds(15)
+  /// The deadline of a download whose connection keeps receiving data.
+  static let longestDownload: Duration = .seconds(1_800)
   /// Pauses between rounds over all endpoints.
   static let retryBackoff: Backoff = Backoff(
     initial: .milliseconds(100), maximum: .milliseconds(500))

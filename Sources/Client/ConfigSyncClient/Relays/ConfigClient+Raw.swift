@@ -1,11 +1,14 @@
 import GRPCCore
 import GRPCNIOTransportHTTP2
+package import Identity
 package import StoreModel
 
 /// A call whose messages a relay passes on without decoding them.
 package struct RawCall: Sendable {
   package enum Kind: Sendable {
     case read
+    /// A read that times out only if its connection stops receiving data.
+    case download
     case write
     /// A write that may take arbitrarily long, such as a lock.
     case wait
@@ -59,13 +62,44 @@ extension ConfigClient {
   package func call(_ call: RawCall, request: [UInt8]) async throws -> [UInt8] {
     var options: CallOptions = options
     if call.kind == .wait { options.timeout = nil }
-    return try await send(policy: call.kind == .read ? .read : .write) { [options] connection in
+    if call.kind == .download { options.timeout = FailoverLimits.longestDownload }
+    let attempt: Call<[UInt8]> = { [options] connection in
       try await self.keepingStatus(on: connection) {
         try await connection.client.unary(
           request: ClientRequest(message: request, metadata: call.headers), descriptor: call.method,
           serializer: RawBytes(), deserializer: RawBytes(), options: options
         ) { try $0.message }
       }
+    }
+    guard call.kind == .download else {
+      return try await send(policy: call.kind == .read ? .read : .write, attempt)
+    }
+    return try await send(policy: .read) { try await self.whileReceiving(on: $0, attempt) }
+  }
+
+  /// The bytes that the open connections have received, including those of incomplete messages.
+  package var receivedBytes: Int { pool.established.reduce(0) { $0 + $1.socket.receivedBytes } }
+
+  package var tlsIdentity: TLSIdentity? { pool.identity }
+
+  /// Notes that the last response came from a relay that can't reach the cluster.
+  package func noteStaleResponse() { pool.preferred.map(pool.noteLeaderless) }
+
+  private func whileReceiving(on connection: Connection, _ call: @escaping Call<[UInt8]>)
+    async throws -> [UInt8]
+  {
+    try await withThrowingTaskGroup(of: [UInt8].self) { group in
+      defer { group.cancelAll() }
+      group.addTask { try await call(connection) }
+      group.addTask { [timeout] in
+        var before: Int
+        repeat {
+          before = connection.socket.receivedBytes
+          try await Task.sleep(for: timeout)
+        } while connection.socket.receivedBytes - before >= FailoverLimits.busyBytes
+        throw ClientError.noResponse(from: connection.endpoint)
+      }
+      return try await group.next() ?? []
     }
   }
 

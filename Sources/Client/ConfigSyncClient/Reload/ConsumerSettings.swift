@@ -49,6 +49,8 @@ public struct ConsumerSettings: Sendable {
   public var labels: [String: String] = [:]
   /// False if the instance reads its keys only once, and so can't be a canary.
   package var followsChanges: Bool = true
+  /// False if the consumer may already have newer keys than a relay that can't reach the cluster.
+  package var startsFromStaleKeys: Bool = true
   /// Time after which the record of an instance that has crashed disappears.
   public var recordLifetime = Duration.seconds(30)
   public var cache: Cache?

@@ -28,7 +28,10 @@ struct PrefixFollower: Sendable {
   func load() async throws -> ConfigKeys {
     var settings: ConsumerSettings = settings
     settings.followsChanges = false
-    return try await PrefixReader(client: client, settings: settings, staleness: .accepted).load()
+    return try await PrefixReader(
+      client: client, settings: settings,
+      staleness: settings.startsFromStaleKeys ? .accepted : .refused
+    ).load()
       .keys
   }
 

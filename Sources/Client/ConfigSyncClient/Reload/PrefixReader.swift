@@ -124,6 +124,7 @@ struct PrefixReader: Sendable {
       range, at: revision, secrets: secrets, staleness: staleness)
     // A relay with --serve-stale answers without being asked to.
     guard staleness == .accepted || !found.isStale else {
+      client.noteStaleResponse()
       throw ClientError(.unreachable, "the relay can't reach the cluster", cause: .noLeader)
     }
     return found

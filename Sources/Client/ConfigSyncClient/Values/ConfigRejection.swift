@@ -26,18 +26,23 @@ extension ConfigRejection {
       ?? ConfigRejection(
         keys.hasSecrets
           ? "\(type(of: error)) (message omitted because it may contain a secret)" : "\(error)")
-    let values: [ValueTree] = keys.all
-      .flatMap { $0.sorted.map(\.entry) + ($0.own.map { [$0] } ?? []) }
-      .filter(\.isSecret).map(ValueTree.stored)
-    // A secret string may spell JSON, and the service may quote a part of that.
-    let secrets: [String] = values.flatMap { $0.texts + $0.unmarked.texts }
-    for secret in secrets.sorted(by: { $0.utf8.count > $1.utf8.count })
+    for secret in keys.secretTexts.sorted(by: { $0.utf8.count > $1.utf8.count })
     where secret.utf8.count >= ConfigRejection.shortestSecret {
       problem = problem.replacingOccurrences(
         of: secret, with: Plaintext.redacted, options: .literal)
     }
     problem = oneLine(problem, bytes: ConsumerLimits.reasonBytes)
     key = key.map { oneLine($0, bytes: ConsumerLimits.reasonBytes) }
+  }
+}
+
+extension ConfigKeys {
+  /// The secrets as a service may quote them.
+  package var secretTexts: [String] {
+    let values: [ValueTree] = all.flatMap { $0.sorted.map(\.entry) + ($0.own.map { [$0] } ?? []) }
+      .filter(\.isSecret).map(ValueTree.stored)
+    // A secret string may spell JSON, and the service may quote a part of that.
+    return values.flatMap { $0.texts + $0.unmarked.texts }
   }
 }
 

@@ -17,6 +17,9 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     case recordsUnreadable = "records_unreadable"
     case consumerRejected = "consumer_rejected"
     case consumerCertificate = "consumer_certificate_expiring"
+    case relayMissing = "relay_missing"
+    case relayStale = "relay_stale"
+    case relayCertificate = "relay_certificate_expiring"
 
     case reconcilerLost = "reconciler_lost"
     case reconcilerStalled = "reconciler_stalled"
@@ -35,7 +38,8 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     /// every member.
     package static let ofCluster: [Cause] = [
       .notStarted, .unreachable, .noLeader, .alarm, .quotaFull, .dataDiffer, .memberCertificate,
-      .noFaultTolerance, .recordsUnreadable, .consumerRejected, .consumerCertificate,
+      .noFaultTolerance, .recordsUnreadable, .consumerRejected, .consumerCertificate, .relayMissing,
+      .relayStale, .relayCertificate,
     ]
 
     /// The causes whose problems name a source.

@@ -6,7 +6,7 @@ package struct HealthReport: Sendable {
   /// The records that were read from the store.
   package enum Reading: Sendable {
     /// - Parameter consumers: nil if the user may not read their records.
-    case read(sources: [SourceStatus], consumers: [ConsumerRecord]?)
+    case read(sources: [SourceStatus], consumers: [ConsumerRecord]?, relays: [RelayRecord] = [])
     case failed(reason: String)
     /// The caller asked only about the members.
     case skipped
@@ -17,6 +17,7 @@ package struct HealthReport: Sendable {
   package private(set) var hasRecords: Bool = false
   package private(set) var sources: [SourceStatus] = []
   package private(set) var consumers: [ConsumerRecord]?
+  package private(set) var relays: [RelayRecord] = []
   /// The problems of the cluster, then of each source, then of consumers.
   package private(set) var problems: [HealthProblem]
   /// The parts about which this report says nothing, each with the reason.
@@ -37,12 +38,14 @@ package struct HealthReport: Sendable {
         HealthProblem(
           cause: .recordsUnreadable, message: "the state of sources and consumers can't be read",
           detail: reason, fix: "resolve the problems of the cluster first"))
-    case .read(let sources, let consumers):
+    case .read(let sources, let consumers, let relays):
+      self.relays = relays
       hasRecords = true
       self.sources = sources
       self.consumers = consumers
       problems += sources.flatMap { $0.problems(now: now) }
       problems += HealthReport.problems(of: consumers ?? [], now: now)
+      problems += relays.compactMap { $0.problem(now: now) }
       if consumers == nil {
         unchecked.append("consumers (this user may not read \(ReservedKeys.consumers()))")
       }

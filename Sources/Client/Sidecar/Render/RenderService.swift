@@ -1,5 +1,6 @@
 import ConfigModel
 package import ConfigSyncClient
+import Foundation
 import HostSystem
 import Logging
 import Synchronization
@@ -109,7 +110,8 @@ package final class RenderService: Sendable {
   }
 
   private func makeConsumer() -> Consumer {
-    let settings: ConsumerSettings = job.withLock { $0.settings(from: self.settings) }
+    var settings: ConsumerSettings = job.withLock { $0.settings(from: self.settings) }
+    settings.startsFromStaleKeys = !job.withLock { $0.outputs }.contains(where: \.hasContent)
     return Consumer(settings, kind: .files) { keys, _ in try await self.use(keys) }
   }
 
@@ -143,5 +145,16 @@ extension RenderJob {
     settings.includesOwnKeys = true
     settings.retryPause = SidecarLimits.retryPause
     return settings
+  }
+}
+
+extension RenderOutput {
+  /// True if the file or directory exists and is not empty. Lock files don't count.
+  fileprivate var hasContent: Bool {
+    if let names: [String] = try? FileManager.default.contentsOfDirectory(atPath: path) {
+      return names.contains { !$0.hasPrefix(".") }
+    }
+    let size = try? FileManager.default.attributesOfItem(atPath: path)[.size] as? NSNumber
+    return size?.intValue ?? 0 > 0
   }
 }

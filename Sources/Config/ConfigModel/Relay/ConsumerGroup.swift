@@ -53,7 +53,7 @@ package enum SummaryLimits {
   static let exactRevisions: Int = 4
   /// The largest count that is believed.
   static let instances: Int = 100_000_000
-  /// Relays that a summary lists. Further ones, such as sidecars, are left out.
+  /// Relays that a summary lists. Further sidecars are left out.
   static let relays: Int = 500
   /// Lost canaries that a relay remembers for a prefix. Further ones are dropped.
   static let lostCanaries: Int = 10_000

@@ -32,35 +32,10 @@ package struct ConsumerReport: Hashable, Sendable, Codable {
         return worst
       }
     }
-    return markers != other.markers || outline(of: self) != outline(of: other)
-  }
-}
-
-/// A running relay, as `status` and the console list it.
-package struct RelayRecord: Hashable, Sendable, Codable {
-  /// The end of the key that lists a top relay and those below it. The rest is the key of its first prefix's summary.
-  package static let suffix: String = ".relays"
-
-  package var name: String
-  /// The relay to which it reports; nil if it writes to the cluster.
-  package var parent: String?
-  package var prefixes: [String]
-  package var labels: [String: String]
-  /// The number of consumers that report to it directly.
-  package var consumers: Int = 0
-  /// The time for which it may have missed changes; 0 if it is in sync.
-  package var lagSeconds: Int = 0
-
-  package init(name: String, prefixes: [String], labels: [String: String]) {
-    self.name = name
-    self.prefixes = prefixes
-    self.labels = labels
-  }
-
-  /// Returns the relays among the keys of the consumers' folder, by name.
-  package static func all(in items: [(key: [UInt8], value: [UInt8])]) -> [RelayRecord] {
-    items.filter { $0.key.suffix(suffix.utf8.count).elementsEqual(suffix.utf8) }
-      .flatMap { (try? ReservedKeys.decode([RelayRecord].self, from: $0.value)) ?? [] }
-      .sorted { $0.name < $1.name }
+    func states(in report: ConsumerReport) -> [RelayRecord.Presence?] {
+      report.relays.filter { $0.lagSeconds == 0 && $0.presence != nil }.map(\.presence)
+    }
+    return markers != other.markers || states(in: self) != states(in: other)
+      || outline(of: self) != outline(of: other)
   }
 }

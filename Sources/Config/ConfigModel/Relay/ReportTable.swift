@@ -67,11 +67,21 @@ package struct ReportTable: Sendable {
     version += 1
   }
 
+  /// Counts all instances as behind until they report again, since their revisions are of another history.
+  package mutating func noteRestore() {
+    for (reporter, entry) in entries { interrupt(reporter, after: entry.sequence) }
+  }
+
   /// Forgets a reporter. Reports that are still in flight are ignored for its lifetime.
   package mutating func remove(_ reporter: Reporter, after farewell: Farewell) {
     guard let entry: Entry = entries[reporter] else { return }
     if farewell == .crash { noteLost(entry.report, from: reporter) }
     entries[reporter]?.report = ConsumerReport()
+    if farewell == .exit, var relay: RelayRecord = entry.report.relays.first, relay.presence != nil
+    {
+      relay.presence = .stopped
+      entries[reporter]?.report.relays = [relay]
+    }
     entries[reporter]?.sequence = .max
     version += 1
   }
@@ -129,9 +139,13 @@ package struct ReportTable: Sendable {
         naming: naming(prefix.description) ?? (markers[prefix] == nil ? .few : .all))
     }
     let marked: [TrialMarker] = markers.sorted { $0.key < $1.key }.map(\.value)
+    // A registered relay that is left out would count as missing.
+    let registered: [RelayRecord] = relays.dropFirst(SummaryLimits.relays).filter {
+      $0.presence != nil
+    }
     return ConsumerReport(
       records: records, markers: marked.filter { $0.canaries?.isEmpty == false },
-      relays: Array(relays.prefix(SummaryLimits.relays)))
+      relays: relays.prefix(SummaryLimits.relays) + registered)
   }
 
   // MARK: - Records

@@ -32,8 +32,7 @@ package final class HealthMetrics: Sendable {
     guard known.ledger.revision != reader.revision else { return known.reading }
     try await known.ledger.update(by: reader)
     let viewer: Viewer = Viewer(reader, known.ledger, RecordReader(reader), [:])
-    known.reading = .read(
-      sources: viewer.sources.map(\.status), consumers: try await viewer.consumerRecords())
+    known.reading = try await viewer.healthRecords()
     cache.withLock { $0 = known }
     return known.reading
   }

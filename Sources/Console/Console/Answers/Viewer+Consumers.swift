@@ -36,10 +36,25 @@ extension Viewer {
   /// Answers `relays`: those whose record the user may read, the lagging ones first.
   func relays() async throws -> RelayList {
     let items: [StoredItem] = try await consumerItems(at: now)
-    let relays: [RelayRecord] = RelayRecord.all(in: items.map { ($0.key, $0.content.bytes) })
+    let relays: [RelayRecord] = relayRecords(in: items)
       .sorted { $0.lagSeconds > $1.lagSeconds }
     return RelayList(
       relays: try relays.prefix(ConsoleLimits.folders).fitting(), count: relays.count)
+  }
+
+  func healthRecords() async throws -> HealthReport.Reading {
+    let items: [StoredItem] = try await consumerItems(at: now)
+    return .read(
+      sources: sources.map(\.status), consumers: consumerRecords(in: items),
+      relays: relayRecords(in: items))
+  }
+
+  /// A relay only seems to be missing to a user who may not read its parent's list.
+  private func relayRecords(in items: [StoredItem]) -> [RelayRecord] {
+    let seesAll: Bool = readable.covers(KeySpan(prefix: ReservedKeys.consumers().utf8))
+    return RelayRecord.all(in: items.map { ($0.key, $0.content.bytes) }).filter {
+      seesAll || $0.presence != .missing
+    }
   }
 
   /// Returns the readable records of consumers whose keys are readable, too: a reason may quote one.

@@ -135,7 +135,7 @@ extension Viewer {
   func report(_ health: HealthTable) async throws -> HealthReport {
     var report: HealthReport = HealthReport(
       cluster: health.cluster,
-      records: .read(sources: sources.map(\.status), consumers: try await consumerRecords()),
+      records: try await healthRecords(),
       now: Viewer.currentSecond)
     report.removeDetails(unless: readsAll(of:))
     for part in health.unchecked { report.noteUnchecked(part) }

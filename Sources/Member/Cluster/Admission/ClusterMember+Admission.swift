@@ -6,6 +6,13 @@ extension ClusterMember {
   /// True while the data directory is new and other members have not admitted it yet.
   package var isPending: Bool { admission.isPending }
 
+  /// True if the data directory is new and has never had the cluster's state. Its content then says
+  /// nothing about the cluster, not even about its past.
+  package var needsFirstSync: Bool {
+    get { isBehindSinceCreation.load(ordering: .acquiring) }
+    set { isBehindSinceCreation.store(newValue, ordering: .releasing) }
+  }
+
   /// The reason why other members have refused this data directory; nil if they have not.
   package var refusal: StartError? { admission.refusal }
 

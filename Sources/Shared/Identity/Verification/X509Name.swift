@@ -36,6 +36,14 @@ struct X509Name: Hashable, Sendable, CustomStringConvertible {
 
   var isEmpty: Bool { attributes.isEmpty }
 
+  /// Bytes that are the same for equal names, in any process.
+  var canonicalBytes: [UInt8] {
+    normalized.flatMap { part -> [UInt8] in
+      part.sorted { $0.lexicographicallyPrecedes($1) }.flatMap { Array("\($0.count):".utf8) + $0 }
+        + [0]
+    }
+  }
+
   /// The name in the order of RFC 4514, safe to print.
   var description: String {
     LogLimiter.printable(

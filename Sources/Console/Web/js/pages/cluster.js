@@ -78,7 +78,7 @@ function tree(list) {
 }
 
 /** @param {[Relay, number]} entry */
-const relayRow = ([{ name, parent, prefixes, labels, consumers, lagSeconds }, depth]) =>
+const relayRow = ([{ name, parent, prefixes, labels, consumers, lagSeconds, presence }, depth]) =>
   h(
     'tr',
     h(
@@ -101,7 +101,7 @@ const relayRow = ([{ name, parent, prefixes, labels, consumers, lagSeconds }, de
       prefixes.map((prefix) => [h('code', prefix), ' ']),
     ),
     h('td.num', number(consumers)),
-    h('td', lagSeconds ? h('span.state.stale', icon('clock'), `Up to ${span(lagSeconds)} behind`) : 'In sync'),
+    h('td', lagSeconds || presence === 'missing' ? h('span.state.stale', icon('clock'), lagSeconds ? `Up to ${span(lagSeconds)} behind` : 'Missing') : 'In sync'),
   );
 
 /** Returns the section about relays; nothing if there are none. */

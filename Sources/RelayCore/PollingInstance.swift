@@ -1,14 +1,20 @@
 import ConfigModel
 
 /// The decisions about a service that polls over HTTP: which version it must have, and what its record says.
-struct PollingInstance: Sendable {
+package struct PollingInstance: Sendable {
   /// The headers by which a request acknowledges the last response.
-  struct Verdict: Sendable {
+  package struct Verdict: Sendable {
     /// The last version that the service has received; nil at its start.
-    var seen: String?
+    package var seen: String?
     /// The version that it runs; nil if it has accepted none.
-    var using: String?
-    var reason: String?
+    package var using: String?
+    package var reason: String?
+
+    package init(seen: String? = nil, using: String? = nil, reason: String? = nil) {
+      self.seen = seen
+      self.using = using
+      self.reason = reason
+    }
   }
 
   private var record: ConsumerRecord
@@ -16,10 +22,16 @@ struct PollingInstance: Sendable {
   private var mayBeCanary: Bool = false
   /// The last live version that was sent, which the service may acknowledge after the next change.
   private var sentLive: (tag: String, position: ConsumerRecord.Position)?
-  private var sentCandidate: String?
+  private(set) var sentCandidate: String?
+  private var hasSentSecrets: Bool = false
+  /// The roll call at the arrival of the last request. A request that was already waiting proves no life.
+  private var rollCall: Int?
 
+  /// - Parameter prefix: a prefix with a final slash, or a single key.
   init(name: String, prefix: String, profile: CanaryProfile) {
-    record = ConsumerRecord(instance: name, prefix: prefix)
+    let isKey: Bool = prefix.utf8.last != UInt8(ascii: "/")
+    record = ConsumerRecord(instance: name, prefix: isKey ? prefix + "/" : prefix)
+    record.key = isKey ? prefix : nil
     canary = CanaryState(profile: profile)
   }
 
@@ -27,8 +39,21 @@ struct PollingInstance: Sendable {
     var record: ConsumerRecord = record
     record.canary = mayBeCanary ? canary.profile : nil
     record.candidate = canary.report
+    record.candidate?.rollCall = rollCall
     return ConsumerReport(
       records: [record], markers: canary.marker?.markers(of: record.instance) ?? [])
+  }
+
+  /// True if the instance must make a new request to answer a roll call.
+  var owesRollCall: Bool {
+    canary.given != nil && canary.trial != nil && canary.trial?.selection.rollCall != rollCall
+  }
+
+  /// Forgets all revisions, which are of another history after a restore.
+  mutating func noteRestore() {
+    record.accepted?.revision = 0
+    record.rejected?.revision = 0
+    sentLive = nil
   }
 
   /// Notes that the store has the markers of the last report.
@@ -38,38 +63,55 @@ struct PollingInstance: Sendable {
 
   /// Takes a request's verdict, and returns the version that the service must have. The caller sends it unless the
   /// service has seen it.
-  mutating func choose(from content: PrefixContent, after verdict: Verdict)
-    -> Result<PrefixContent.Version, ConfigProblem>
+  mutating func choose<Content: PollContent>(
+    from content: Content, after verdict: Verdict, isNewRequest: Bool = true
+  )
+    -> Result<Content.Version, Content.Problem>
   {
     mayBeCanary = content.staged != nil
     canary.observe(content.staged.map { [$0] } ?? [])
+    if isNewRequest { rollCall = canary.trial?.selection.rollCall }
+    hasSentSecrets = hasSentSecrets || content.hasSecrets
+    resumeTrial(verdict, of: content)
     if canary.overlay.isEmpty || canary.given == nil || verdict.seen != sentCandidate {
       takeLive(verdict, of: content)
     }
-    if let candidate: PrefixContent.Version = takeCandidate(verdict, of: content) {
+    if let candidate: Content.Version = takeCandidate(verdict, of: content) {
       return .success(candidate)
     }
     switch content.live {
-    case .success(let live): sentLive = (live.tag, content.position)
-    case .failure(let problem): reject(at: content.position, because: problem.message)
+    case .success(let live): sentLive = (live.id, content.position)
+    case .failure(let problem): reject(at: content.position, because: problem.description)
     }
     return content.live
   }
 
+  /// Continues a trial that began at another relay, or before this one restarted.
+  private mutating func resumeTrial(_ verdict: Verdict, of content: some PollContent) {
+    guard canary.given == nil, canary.trial != nil, let seen: String = verdict.seen,
+      seen == (try? content.candidate?.get())?.id, seen != (try? content.live.get())?.id
+    else { return }
+    accept(at: content.position)
+    canary.noteLive(.accepted)
+    confirmMarkers()
+    canary.begin()
+    sentCandidate = seen
+  }
+
   /// Returns the candidate if the service must have it.
-  private mutating func takeCandidate(_ verdict: Verdict, of content: PrefixContent)
-    -> PrefixContent.Version?
+  private mutating func takeCandidate<Content: PollContent>(_ verdict: Verdict, of content: Content)
+    -> Content.Version?
   {
     guard !canary.overlay.isEmpty, let candidate = content.candidate else { return nil }
     let isAnswer: Bool = canary.given != nil && verdict.seen == sentCandidate
     canary.begin()
     switch candidate {
-    case .failure(let problem): canary.reject(because: problem.message)
+    case .failure(let problem): canary.reject(because: problem.description)
     case .success where isAnswer && verdict.using != verdict.seen:
       canary.reject(because: reason(in: verdict, for: content))
     case .success(let version):
-      sentCandidate = version.tag
-      if verdict.seen == version.tag, verdict.using == version.tag {
+      sentCandidate = version.id
+      if verdict.seen == version.id, verdict.using == version.id {
         canary.accept()
         accept(at: content.position)
       }
@@ -80,9 +122,9 @@ struct PollingInstance: Sendable {
     return nil
   }
 
-  private mutating func takeLive(_ verdict: Verdict, of content: PrefixContent) {
+  private mutating func takeLive(_ verdict: Verdict, of content: some PollContent) {
     guard let seen: String = verdict.seen else { return }
-    let isCurrent: Bool = seen == (try? content.live.get())?.tag
+    let isCurrent: Bool = seen == (try? content.live.get())?.id
     let position: ConsumerRecord.Position? =
       isCurrent ? content.position : seen == sentLive?.tag ? sentLive?.position : nil
     if verdict.using != nil, record.accepted == nil {
@@ -109,7 +151,14 @@ struct PollingInstance: Sendable {
     record.reason = reason
   }
 
-  private func reason(in verdict: Verdict, for content: PrefixContent) -> String {
-    verdict.reason.map(content.redacting) ?? "the service gave no Configsync-Reason"
+  private func reason(in verdict: Verdict, for content: some PollContent) -> String {
+    guard let reason: String = verdict.reason else {
+      return "the service gave no Configsync-Reason"
+    }
+    let isKnown: Bool = [content.live, content.candidate].contains {
+      (try? $0?.get())?.id == verdict.seen
+    }
+    return isKnown || !hasSentSecrets
+      ? content.redacting(reason) : "the reason is omitted, since it may quote an earlier secret"
   }
 }

@@ -1,0 +1,79 @@
+/// A relay, as `status` and the console list it.
+package struct RelayRecord: Hashable, Sendable, Codable {
+  package enum Presence: String, Hashable, Sendable, Codable {
+    case running
+    /// The relay has stopped in an orderly way, so its registration is to be deleted.
+    case stopped
+    /// The registration has outlived the relay's reports.
+    case missing
+  }
+
+  private static let registrationMark: String = "@relay:"
+  /// The lag from which a relay is stale. One that is starting has less.
+  private static let staleSeconds: Int = 5
+  /// The end of the key that lists a top relay and those below it. The rest is the key of its first prefix's summary.
+  package static let suffix: String = ".relays"
+
+  package var name: String
+  /// The relay to which it reports; nil if it writes to the cluster.
+  package var parent: String?
+  package var prefixes: [String]
+  package var labels: [String: String]
+  /// The number of consumers that report to it directly.
+  package var consumers: Int = 0
+  /// The time for which it may have missed changes; 0 if it is in sync.
+  package var lagSeconds: Int = 0
+  /// Nil for a relay without a registration: a sidecar, which ends with its service, or one of 1a9946b.
+  package var presence: Presence?
+  /// The earlier expiry of its listener's and its client's certificate, in the format of RFC 3339.
+  package var certificateExpiry: String?
+
+  package init(name: String, prefixes: [String], labels: [String: String]) {
+    self.name = name
+    self.prefixes = prefixes
+    self.labels = labels
+  }
+
+  /// The key without a lease that stays until the relay stops in an orderly way, or is retired.
+  package var registrationKey: String {
+    ReservedKeys.consumers(of: prefixes.first ?? "/") + RelayRecord.registrationMark + name
+  }
+
+  /// The value of that key.
+  package var registration: RelayRecord {
+    var record = RelayRecord(name: name, prefixes: prefixes, labels: labels)
+    record.presence = .missing
+    return record
+  }
+
+  package var isStale: Bool { lagSeconds >= RelayRecord.staleSeconds }
+
+  /// Returns true if consumers of a prefix, or of one below it, may be behind this relay.
+  package func mayServe(_ prefix: String) -> Bool {
+    prefixes.contains { $0.utf8.starts(with: prefix.utf8) || prefix.utf8.starts(with: $0.utf8) }
+  }
+
+  package static func isRegistration(key: [UInt8]) -> Bool {
+    key.starts(with: ReservedKeys.consumers().utf8)
+      && key.firstRange(of: ("/" + registrationMark).utf8) != nil
+  }
+
+  /// Returns the running and the missing relays among the keys of the consumers' folder, by name.
+  package static func all(in items: [(key: [UInt8], value: [UInt8])]) -> [RelayRecord] {
+    let listed: [RelayRecord] = items.filter {
+      $0.key.suffix(suffix.utf8.count).elementsEqual(suffix.utf8)
+    }
+    .flatMap { (try? ReservedKeys.decode([RelayRecord].self, from: $0.value)) ?? [] }
+    // The last report of a relay's previous process may not have expired yet.
+    let current = Set(listed.filter { $0.lagSeconds == 0 }.map(\.registrationKey))
+    let running = Set(listed.map(\.registrationKey))
+    let missing: [RelayRecord] = items.filter { isRegistration(key: $0.key) }.compactMap { item in
+      guard let found: RelayRecord = try? ReservedKeys.decode(from: item.value),
+        item.key.elementsEqual(found.registrationKey.utf8), !running.contains(found.registrationKey)
+      else { return nil }
+      return found.registration
+    }
+    return (listed.filter { $0.lagSeconds == 0 || !current.contains($0.registrationKey) } + missing)
+      .sorted { $0.name < $1.name }
+  }
+}

@@ -1,0 +1,152 @@
+import ConfigModel
+package import Store
+
+/// The decisions of a relay about its upstream: where to continue, which keys may replace the replica, and
+/// what to do after a failure. The last good copy is given up only if its permission is gone.
+package struct FollowerState: Sendable {
+  package enum Failure: Error, Hashable, Sendable {
+    case unreachable
+    case historyLost
+    case tooLarge
+    /// The upstream has another history, with none of the replica's keys under a prefix.
+    case foreignCluster
+    /// The relay's user may not read keys that the replica has.
+    case denied
+    /// Any other failure that needs an operator, such as a wrong password or a mistyped prefix.
+    case misconfigured
+  }
+
+  package enum Plan: Hashable, Sendable {
+    /// Watch from a position on, and `verify` the keys at it.
+    case follow(after: ReplicaFeed.Position)
+    /// The upstream is stale too, but ahead: take its keys and their age.
+    case copy
+    /// The upstream is stale and not ahead. It may still have secrets that the replica lacks.
+    case keep
+  }
+
+  package enum Verification: Hashable, Sendable {
+    case resume
+    case load
+    /// Load the keys, and forget the revisions that consumers have reported.
+    case restore
+  }
+
+  package struct Reaction: Hashable, Sendable {
+    package enum Copy: Sendable {
+      case serve
+      /// Stop serving, but keep the file: the relay may only have been started as the wrong user.
+      case withhold
+      case erase
+    }
+
+    package enum Retry: Sendable {
+      case now, soon
+      /// Each attempt downloads all keys.
+      case rarely
+    }
+
+    package var copy: Copy
+    package var retry: Retry
+    package var needsOperator: Bool
+  }
+
+  private let prefixes: [KeyRange]
+  private let maxBytes: Int
+  private var mayResume: Bool = true
+  /// True while the upstream is foreign. A wiped cluster keeps its ID, and may overtake the replica's revision.
+  private var hasDiverged: Bool = false
+  private var hasFollowed: Bool = false
+
+  package init(prefixes: [KeyRange], maxBytes: Int) {
+    self.prefixes = prefixes
+    self.maxBytes = maxBytes
+  }
+
+  /// - Parameter ranges: the ranges that the relay may read now.
+  package func plan(
+    for replica: Replica?, in ranges: [KeyRange], head: ReplicaFeed.Position, isStale: Bool
+  ) -> Plan {
+    guard isStale else {
+      let own: Replica? = mayResume && replica?.ranges == ranges ? replica : nil
+      return .follow(
+        after: .init(
+          cluster: head.cluster, revision: ReplicaFeed.start(of: own?.position, following: head)))
+    }
+    guard let replica else { return .copy }
+    let isAhead: Bool =
+      head.revision > replica.revision
+      || head.revision == replica.revision && !ranges.allSatisfy(replica.covers)
+    return head.cluster == replica.cluster && isAhead ? .copy : .keep
+  }
+
+  /// Compares the replica with all keys of the upstream at the start of a watch.
+  package mutating func verify(
+    _ replica: Replica?, against items: [ReplicaItem], in ranges: [KeyRange],
+    at start: ReplicaFeed.Position
+  ) throws(Failure) -> Verification {
+    try checkSize(FollowerState.liveBytes(of: items))
+    var result: Verification = .load
+    if let replica,
+      hasDiverged || replica.cluster != start.cluster || replica.revision >= start.revision
+    {
+      let isSame: Bool = replica.position == start && replica.newest.matches(items)
+      hasDiverged = !isSame && !isRelated(replica.newest, to: items)
+      guard !hasDiverged else { throw .foreignCluster }
+      if isSame, mayResume, replica.ranges == ranges { result = .resume }
+      if !isSame, replica.position != start || replica.ranges == ranges { result = .restore }
+    }
+    mayResume = true
+    hasFollowed = true
+    return result
+  }
+
+  package mutating func react(to failure: Failure) -> Reaction {
+    switch failure {
+    case .unreachable: return Reaction(copy: .serve, retry: .soon, needsOperator: false)
+    case .historyLost:
+      return Reaction(
+        copy: .serve, retry: exchange(&mayResume, with: false) ? .now : .soon, needsOperator: false)
+    case .tooLarge, .foreignCluster:
+      mayResume = false
+      return Reaction(copy: .serve, retry: .rarely, needsOperator: true)
+    case .misconfigured: return Reaction(copy: .serve, retry: .soon, needsOperator: true)
+    case .denied:
+      return Reaction(copy: hasFollowed ? .erase : .withhold, retry: .soon, needsOperator: true)
+    }
+  }
+
+  // MARK: - The size limit
+
+  /// Candidates don't count, so that a commit can't stop a relay before it is live. Each is one transaction.
+  package static func liveBytes(of items: [ReplicaItem]) -> Int {
+    items.reduce(0) { $0 + ($1.item.key.isCandidate ? 0 : $1.byteCount) }
+  }
+
+  package func checkSize(_ liveBytes: Int) throws(Failure) {
+    if liveBytes > maxBytes { throw .tooLarge }
+  }
+
+  package func checkSize(of state: ReplicaState) throws(Failure) {
+    guard state.byteCount > maxBytes else { return }
+    try checkSize(
+      state.items(in: .prefix(Key(CandidateKeys.prefix))).reduce(state.byteCount) {
+        $0 - $1.byteCount
+      })
+  }
+
+  /// A restored or rebuilt cluster has some of the same keys. A new or a wrong one has none.
+  private func isRelated(_ state: ReplicaState, to items: [ReplicaItem]) -> Bool {
+    let theirs = Set(items.map(\.item.key))
+    return prefixes.allSatisfy { prefix in
+      let own: [Key] = state.items(in: prefix).map(\.item.key).filter {
+        !$0.bytes.starts(with: ReservedKeys.prefix.utf8)
+      }
+      return own.isEmpty || own.contains(where: theirs.contains)
+    }
+  }
+}
+
+extension Replica {
+  package var position: ReplicaFeed.Position { .init(cluster: cluster, revision: revision) }
+}

@@ -1,0 +1,216 @@
+package import ConfigModel
+
+/// The instances that poll a relay over HTTP, and their entries in its `ReportTable`. Times are on any monotonic clock.
+///
+/// A candidate's ETag carries the ID of the process that got it. So a canary keeps its identity at any
+/// relay, and loses it when it restarts.
+package struct PollTable: Sendable {
+  package struct Name: Hashable, Sendable {
+    var user: String
+    var subject: ExactText
+    var instance: String
+
+    /// - Parameter subject: a prefix with a final slash, or a single key.
+    package init(user: String, subject: String, instance: String) {
+      self.user = user
+      self.subject = ExactText(subject)
+      self.instance = instance
+    }
+  }
+
+  package struct Request: Sendable {
+    var name: Name
+    var number: UInt64
+    var profile: CanaryProfile
+    var verdict: PollingInstance.Verdict
+    var process: Int64?
+    var unusedProcess: Int64
+
+    /// - Parameters:
+    ///   - number: grows with each request that arrives.
+    ///   - process: the ID in the client's ETag, if it has one.
+    ///   - unusedProcess: a random ID for an instance that is new.
+    package init(
+      from name: Name, number: UInt64, profile: CanaryProfile, verdict: PollingInstance.Verdict,
+      process: Int64?, unusedProcess: Int64
+    ) {
+      self.name = name
+      self.number = number
+      self.profile = profile
+      self.verdict = verdict
+      self.process = process
+      self.unusedProcess = unusedProcess
+    }
+  }
+
+  /// The facts about a chosen version.
+  package struct Terms: Sendable {
+    /// Nil for a live version.
+    package var candidate: (commit: CommitID, process: Int64)?
+    /// The time after its arrival at which the request must end, so that the instance shows that it is alive.
+    package var longestWait: Duration?
+    /// The version of the reports that the store must have before the instance gets the candidate.
+    package var awaitedReports: UInt64?
+    /// True if the instance runs a candidate that it must give up.
+    package var leavesCandidate: Bool = false
+
+    package init() {}
+  }
+
+  package enum Refusal: Error, Sendable { case closed, superseded, full }
+
+  private struct Tracked: Sendable {
+    var instance: PollingInstance
+    let reporter: ReportTable.Reporter
+    var heardAt: Duration = .zero
+    /// The request that speaks for the instance. An earlier one may still be open after a broken connection.
+    var request: UInt64 = 0
+    var hasLeft: Bool = false
+    var markers: (sent: [TrialMarker], version: UInt64)?
+  }
+
+  /// The longest time for which the record of a canary outlasts its last request, if that was a rejection.
+  private static let lastWords: Duration = .seconds(15)
+
+  private let lifetime: Duration
+  private let capacity: Int
+  private var instances: [Name: Tracked] = [:]
+  private var sequence: UInt64 = 0
+  package private(set) var isClosed: Bool = false
+
+  /// - Parameter capacity: the number of reporters beyond which new instances are refused.
+  package init(lifetime: Duration, capacity: Int) {
+    self.lifetime = lifetime
+    self.capacity = capacity
+  }
+
+  /// Updates the record of a request's instance, and returns the version that it must have. Call it again
+  /// whenever a waiting request wakes.
+  ///
+  /// - Parameter confirmed: the version of the reports up to which the store has all markers.
+  package mutating func choose<Content: PollContent>(
+    from content: Content, for request: Request, reports: inout ReportTable, confirmed: UInt64,
+    at now: Duration
+  ) throws(Refusal) -> (version: Result<Content.Version, Content.Problem>, terms: Terms) {
+    guard !isClosed else { throw .closed }
+    guard instances[request.name]?.request ?? 0 <= request.number else { throw .superseded }
+    var tracked: Tracked = continued(by: request, reports: &reports, at: now)
+    guard reports.count < capacity || reports.contains(tracked.reporter) else { throw .full }
+    if let markers = tracked.markers, markers.version <= confirmed {
+      tracked.instance.confirmMarkers()
+    }
+    let isNew: Bool = exchange(&tracked.request, with: request.number) != request.number
+    let version = tracked.instance.choose(
+      from: content, after: request.verdict, isNewRequest: isNew)
+    let report: ConsumerReport = tracked.instance.report
+    file(report, from: tracked.reporter, in: &reports, lasting: lifetime, at: now)
+    if report.markers != tracked.markers?.sent {
+      tracked.markers = report.markers.isEmpty ? nil : (report.markers, reports.version)
+    }
+    tracked.heardAt = now
+    instances[request.name] = tracked
+    return (version, terms(for: tracked, request))
+  }
+
+  /// Takes the last request of an instance, with its verdict on the last response.
+  package mutating func leave(
+    after request: Request, from content: (some PollContent)?, as farewell: ReportTable.Farewell,
+    reports: inout ReportTable, at now: Duration
+  ) {
+    if let content, request.verdict.seen != nil, instances[request.name]?.hasLeft != true {
+      // A refusal leaves the last record as it is.
+      _ = try? choose(from: content, for: request, reports: &reports, confirmed: 0, at: now)
+    }
+    guard let tracked: Tracked = instances[request.name], !tracked.hasLeft else { return }
+    if tracked.instance.canary.report?.verdict == .rejected {
+      file(
+        tracked.instance.report, from: tracked.reporter, in: &reports,
+        lasting: min(lifetime, Self.lastWords), at: now)
+    } else {
+      let hasRejected: Bool =
+        request.verdict.using != request.verdict.seen
+        && request.verdict.seen == tracked.instance.sentCandidate
+      reports.remove(
+        tracked.reporter,
+        after: tracked.instance.canary.given == nil ? .exit : hasRejected ? .crash : farewell)
+    }
+    // The entry stays, so that a request that is still open can't bring the instance back.
+    instances[request.name]?.request = request.number
+    instances[request.name]?.hasLeft = true
+  }
+
+  /// Forgets the instances that have fallen silent. Their reports expire by themselves.
+  package mutating func forgetSilentInstances(at now: Duration) {
+    instances = instances.filter { now - $0.value.heardAt < lifetime }
+  }
+
+  package mutating func noteRestore() {
+    for index in instances.indices { instances.values[index].instance.noteRestore() }
+  }
+
+  /// Prepares the last summary. Canaries stay in it, since they may continue elsewhere. One that is still
+  /// connected loses its marker: it may be about to exit too, and could not say so any more.
+  package mutating func close(
+    openRequests: Set<UInt64>, reports: inout ReportTable, at now: Duration
+  ) {
+    isClosed = true
+    for tracked in instances.values where !tracked.hasLeft {
+      if tracked.instance.canary.given == nil {
+        reports.remove(tracked.reporter, after: .exit)
+      } else if openRequests.contains(tracked.request) {
+        file(
+          ConsumerReport(records: tracked.instance.report.records), from: tracked.reporter,
+          in: &reports, lasting: lifetime, at: now)
+      }
+    }
+  }
+
+  /// Returns the instance that a request continues, or a new one.
+  private mutating func continued(by request: Request, reports: inout ReportTable, at now: Duration)
+    -> Tracked
+  {
+    let process: Int64 = request.process ?? request.unusedProcess
+    if let known: Tracked = instances.removeValue(forKey: request.name), !known.hasLeft {
+      let hasRestarted: Bool = known.request != request.number && request.verdict.seen == nil
+      let hasMoved: Bool = request.process != nil && process != known.reporter.id
+      if !hasRestarted, !hasMoved, now - known.heardAt <= lifetime,
+        known.instance.canary.profile == request.profile
+      {
+        return known
+      }
+      // A restart with the candidate is a crash. The marker stays, and the instance starts again on the live keys.
+      let isCrash: Bool = known.instance.canary.given != nil && !hasMoved
+      if process != known.reporter.id {
+        reports.remove(known.reporter, after: isCrash ? .crash : .exit)
+      }
+    }
+    return Tracked(
+      instance: PollingInstance(
+        name: request.name.instance, prefix: request.name.subject.description,
+        profile: request.profile),
+      reporter: ReportTable.Reporter(user: request.name.user, id: process))
+  }
+
+  private func terms(for tracked: Tracked, _ request: Request) -> Terms {
+    let canary: CanaryState = tracked.instance.canary
+    var terms = Terms()
+    if let given: CanaryState.Trial = canary.given, !canary.overlay.isEmpty {
+      terms.candidate = (given.selection.commit, tracked.reporter.id)
+      terms.longestWait = tracked.instance.owesRollCall ? .zero : lifetime / 3
+    } else {
+      terms.awaitedReports = canary.given == nil ? tracked.markers?.version : nil
+      terms.leavesCandidate =
+        canary.given != nil && request.process != nil
+        && request.verdict.seen == tracked.instance.sentCandidate
+    }
+    return terms
+  }
+
+  private mutating func file(
+    _ report: ConsumerReport, from reporter: ReportTable.Reporter, in reports: inout ReportTable,
+    lasting lifetime: Duration, at now: Duration
+  ) {
+    sequence += 1
+    reports.take(report, number: sequence, from: reporter, lifetime: lifetime, at: now)
+  }
+}
