@@ -38,6 +38,26 @@ struct RolloutEmergencyTests {
     #expect(gate.refused[later] != nil && gate.candidate.isEmpty)
   }
 
+  @Test(arguments: [
+    ("leaf", "v: 1", "v: '1'", "v: 2"), ("leaf", "v: [1]", "v: [1, 2]", "v: [2]"),
+    ("document", "v: 1", "v: 1\nt: 1", "v: 2\nt: 1"), ("raw", "v: 1", "# Note\r\nv: 1\r\n", "v: 2"),
+  ])
+  func anAbortSticksInAnotherForm(
+    encoding: String, aborted: String, disguised: String, fixed: String
+  ) async throws {
+    let gate = try await GateFixture([
+      "configsync.yaml": GateFixture.settings + "encode: \(encoding)"
+    ])
+    let commit: CommitID = gate.commit(files: ["production/api.yaml": aborted])
+    try await gate.run()
+    try await gate.onCall.reject(commit, of: "default", by: "ada", reason: "slow")
+    let later: [CommitID] = [disguised, fixed].map {
+      gate.commit(files: ["production/api.yaml": $0])
+    }
+    try await gate.run()
+    #expect(gate.refused[later[0]] == [.rolloutHeld] && gate.batch == [later[1]])
+  }
+
   @Test func aTeamsOwnStepsDelayNoEarlierCommit() async throws {
     let own: String = "  overrides: {/production/web/: {steps: [{percent: 1, bake: 1h}]}}\n"
     let gate = try await GateFixture(["configsync.yaml": GateFixture.settings + own])

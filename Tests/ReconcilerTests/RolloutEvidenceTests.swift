@@ -24,6 +24,19 @@ private let web: String = "/production/web/"
     #expect(try (fleet.record.phase, fleet.canaries) == (.stalled, []))
   }
 
+  @Test(arguments: [
+    (["/a/", "/a/", "/b/", "/b/"], [1, 3]), (["/overrides/", ""], [1, 2]),
+    (["/1/", "/2/", "/3/"], [1]),
+  ])
+  func eachServiceOfASharedPrefixGetsACanary(others: [String], canaries: [Int64]) async throws {
+    var fleet = try Fleet(steps: [Fleet.step(1)], count: 0)
+    for (lease, other) in zip(Int64(1)..., others) {
+      try fleet.start(lease, following: [Fleet.api, other].filter { !$0.isEmpty })
+    }
+    try await fleet.run(seconds: 10)
+    #expect(try (fleet.record.phase, fleet.canaries) == (.passed, canaries))
+  }
+
   @Test func instancesThatShareANameAreNotAllSelected() async throws {
     var fleet = try Fleet(count: 0)
     for lease: Int64 in 1...4 { try fleet.start(lease) { $0.canary?.draw = Draw(7) } }

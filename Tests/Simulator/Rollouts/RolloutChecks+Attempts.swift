@@ -186,6 +186,15 @@ extension RolloutChecks {
       let steady: [CanaryProfile] = matching.filter { attempt.steady.contains($0.name) }
       allowed.formUnion(steady.sorted { $0.draw < $1.draw }.prefix(count).map(\.name))
     }
+    // Each step may add one canary for each service that shares the prefix.
+    let services = Dictionary(grouping: stage.instances.filter { $0.prefixes.contains(prefix) }) {
+      Set($0.prefixes)
+    }
+    for instances in services.values where services.count > 1 {
+      let names: [String] = instances.map(\.profile).filter(selection.selects).map(\.name)
+      allowed.formUnion(
+        names.filter { attempt.steady.contains($0) && !allowed.contains($0) }.prefix(steps.count))
+    }
     for profile in profiles
     where selection.selects(profile) && attempt.steady.contains(profile.name)
       && !allowed.contains(profile.name)

@@ -6,6 +6,8 @@ package struct CanaryProfile: Hashable, Sendable, Codable {
   package var labels: [String: String]
   /// The lifetime of the record's lease. A crash can stay unnoticed for this long.
   package var leaseSeconds: Int
+  /// Nil for a consumer of 1a9946b, which only a threshold can select.
+  package var readsLists: Bool? = true
 
   package init(name: String, draw: Draw, labels: [String: String], leaseSeconds: Int) {
     self.name = name

@@ -34,11 +34,14 @@ package struct Selection: Hashable, Sendable, Codable {
     package var threshold: Draw
     /// Running canaries above the threshold, which stay selected after the fleet has grown.
     package var kept: [Draw]?
+    /// One canary of each service that shares the prefix, and would have none otherwise.
+    package var representatives: [Draw]?
     /// Instances below the threshold that were already unhealthy.
     package var excluded: [Draw]?
 
     package func selects(_ instance: CanaryProfile) -> Bool {
-      (instance.draw <= threshold || kept?.contains(instance.draw) == true)
+      (instance.draw <= threshold || kept?.contains(instance.draw) == true
+        || representatives?.contains(instance.draw) == true)
         && excluded?.contains(instance.draw) != true && instance.has(labels: labels)
     }
 

@@ -52,12 +52,13 @@ extension RolloutGate {
       let rejected: PublishedState = try await history.state(ofApplied: commit),
       let parent: CommitID = try await run.source.facts(of: commit).parents.first
     else { return nil }
-    let subjects: [MarkSubject] = rejected.changes(
-      since: try await history.state(ofApplied: parent) ?? queue.live)
+    let change = SuspectChange(
+      before: try await history.state(ofApplied: parent) ?? queue.live, after: rejected)
+    let subjects: [MarkSubject] = rejected.changes(since: change.before)
     for entry in queue.entries
     where !entry.isWayBack
       && subjects.contains(where: {
-        entry.staged.contains($0) && entry.state.agrees(with: rejected, on: $0)
+        entry.staged.contains($0) && change.isCarried(by: entry.state, in: $0)
       })
     {
       if try await !run.source.isAncestor(entry.commit, of: commit) { return entry }

@@ -63,7 +63,10 @@ struct BakeEvidence: Sendable {
       }
       // A canary that was restarted while no other instance was must prove itself, too.
       guard
-        exits.restarted(in: group).count(where: { !hasProof($0) }) <= census.allowance(of: group)
+        exits.restarted(in: group).count(where: { !hasProof($0) }) <= census.allowance(of: group),
+        group.instances.services.allSatisfy({
+          !$0.contains(where: \.isSelected) || $0.contains(where: hasProof)
+        })
       else { continue }
       witnesses[group.prefix] = group.witnesses.first(where: hasProof).map { Self.name(of: $0) }
     }

@@ -21,6 +21,8 @@ struct CanaryCensus {
     var isAdded: Bool = false
     /// True if the monitor has seen this process accept the live keys.
     var wasHealthy: Bool = false
+    /// All prefixes that the instance follows, which identify its service.
+    var service: Set<ExactText> = []
 
     var hasAccepted: Bool { isSelected && report?.verdict == .accepted }
 
@@ -85,9 +87,16 @@ struct CanaryCensus {
     let prefixes: Set<[UInt8]> = Set(consumers.keys).union(candidate.selections.keys)
       .union(lost.keys)
     var commits: [Int64: Set<CommitID?>] = [:]
+    var services: [Int64: Set<ExactText>] = [:]
+    for (id, record) in consumers.values.joined() {
+      services[id, default: []].insert(ExactText(record.prefix))
+    }
     for prefix in prefixes.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
       guard var group: Group = group(of: prefix, consumers[prefix] ?? [], candidate) else {
         continue
+      }
+      for index in group.instances.indices {
+        group.instances[index].service = services[group.instances[index].lease] ?? []
       }
       group.lost = lost[prefix, default: []].sorted()
       // A canary in a crash loop has a record for each start. It counts once, as failed.
@@ -225,6 +234,7 @@ struct CanaryCensus {
         // A crashed canary is not replaced, or a bad commit would go from one instance to the next.
         if !group.lost.isEmpty, let previous {
           entry.threshold = min(entry.threshold, previous.threshold)
+          entry.representatives = previous.representatives
         }
         groups[index].entries.append((number, entry))
         groups[index].sharedName = choice.sharedName

@@ -40,9 +40,23 @@ struct CanaryChoice {
       let name: String = Dictionary(grouping: selected, by: \.profile?.draw).values.filter({
         $0.count > 2
       }).map({ $0[0].name }).min()
-    else { return }
+    else { return represent(matching.services, among: draws, after: previous) }
     sharedName = name
     entry = previous ?? Selection.Entry(labels: step.labels, threshold: Draw(0))
+  }
+
+  /// Gives each service a canary. A value that suits one service may crash another, or be hidden by its other prefixes.
+  private mutating func represent(
+    _ services: [[CanaryCensus.Instance]], among draws: Set<Draw>, after previous: Selection.Entry?
+  ) {
+    let chosen: [Draw] = services.compactMap { instances in
+      let eligible: [Draw] = instances.filter { $0.profile?.readsLists == true }.draws.filter(
+        draws.contains)
+      let hasCanary: Bool = instances.compactMap(\.profile).contains(where: entry.selects)
+      return previous?.representatives?.first(where: eligible.contains)
+        ?? (hasCanary ? nil : eligible.min())
+    }
+    entry.representatives = Self.list(Set(chosen.sorted().prefix(MonitorLimits.listedDraws)))
   }
 
   /// Selects a share of the draws, rounded up.
@@ -69,5 +83,16 @@ struct CanaryChoice {
 }
 
 extension [CanaryCensus.Instance] {
+  /// The instances of each service, in no order; none if all follow the same prefixes. A single instance
+  /// is no service of its own, since each host may follow a private prefix, unless others only add to its prefixes.
+  var services: [[CanaryCensus.Instance]] {
+    guard contains(where: { $0.service != first?.service }) else { return [] }
+    let groups: [Set<ExactText>: [CanaryCensus.Instance]] = Dictionary(
+      grouping: self, by: \.service)
+    let common: Set<ExactText> = groups.keys.reduce(self[0].service) { $0.intersection($1) }
+    return groups.filter { $0.key == common || Set($0.value.compactMap(\.profile?.name)).count > 1 }
+      .map(\.value)
+  }
+
   fileprivate var draws: [Draw] { compactMap(\.profile?.draw) }
 }

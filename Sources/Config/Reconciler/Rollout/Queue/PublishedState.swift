@@ -7,6 +7,8 @@ struct PublishedState: Sendable {
   var prefix: ConfigPath
   var publishesTypes: Bool
   var access: AccessPolicy?
+  /// The values of the secrets that an aborted commit has changed, while it holds later ones.
+  var plaintexts: [ConfigPath: Plaintext] = [:]
 
   init(_ keys: KeySpace, _ settings: Settings) {
     self.keys = keys

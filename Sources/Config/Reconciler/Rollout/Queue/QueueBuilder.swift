@@ -162,7 +162,40 @@ final class QueueBuilder {
       }
       var entry: RolloutQueue.Entry = queue.entry(for: facts, proposal)
       entry.isWayBack = try await history.isWayBack(entry, in: queue)
+      if !entry.isWayBack { try await openAbortedSecrets(in: &entry, &queue) }
       queue.add(entry)
+    }
+  }
+
+  /// Decrypts the aborted secrets whose ciphertext an entry changes, since their values may be the same.
+  private func openAbortedSecrets(in entry: inout RolloutQueue.Entry, _ queue: inout RolloutQueue)
+    async throws
+  {
+    for (index, hold) in queue.holds.enumerated() where hold.rejection.isByOperator {
+      var paths: Set<ConfigPath> = []
+      for case .key(let path) in hold.subjects
+      where hold.state.keys[path]?.secret != nil
+        && !entry.state.agrees(with: hold.state, on: .key(path))
+      {
+        paths.insert(path)
+      }
+      guard !paths.isEmpty else { continue }
+      if !paths.isSubset(of: hold.state.plaintexts.keys) {
+        queue.note(plaintexts: try await plaintexts(of: paths, in: hold.commit), ofHold: index)
+      }
+      entry.state.plaintexts.merge(try await plaintexts(of: paths, in: entry.commit)) { $1 }
+    }
+  }
+
+  private func plaintexts(of paths: Set<ConfigPath>, in commit: CommitID) async throws
+    -> [ConfigPath: Plaintext]
+  {
+    let nextLook: Duration? = run.secrets.nextLook
+    defer { run.secrets.nextLook = nextLook }
+    let compilation: Compilation = compileValues(
+      try await run.source.tree(of: commit), cache: run.cache)
+    return await run.secrets.open(compilation, of: run.actual.source).values.filter {
+      paths.contains($0.key)
     }
   }
 

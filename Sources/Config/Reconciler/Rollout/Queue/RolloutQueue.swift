@@ -62,9 +62,11 @@ struct RolloutQueue: Sendable {
   struct Hold: Sendable {
     var commit: CommitID
     var rejection: RejectionRecord
-    var state: PublishedState
+    var change: SuspectChange
     /// The staged keys that the commit changed, sorted; never empty.
     var subjects: [MarkSubject]
+
+    var state: PublishedState { change.after }
 
     /// A signal that failed a rollout would fail the next one too, so any change may be the fix. An
     /// operator saw harm that no signal showed, so every value stays suspect.
@@ -73,7 +75,10 @@ struct RolloutQueue: Sendable {
     }
 
     func remaining(in later: PublishedState) -> [MarkSubject] {
-      subjects.filter { later.agrees(with: state, on: $0) }
+      subjects.filter {
+        rejection.isByOperator
+          ? change.isCarried(by: later, in: $0) : later.agrees(with: state, on: $0)
+      }
     }
   }
 
@@ -137,7 +142,14 @@ struct RolloutQueue: Sendable {
     }
     latest = state
     guard !subjects.isEmpty else { return }
-    holds.append(Hold(commit: facts.commit, rejection: rejection, state: state, subjects: subjects))
+    holds.append(
+      Hold(
+        commit: facts.commit, rejection: rejection,
+        change: SuspectChange(before: before, after: state), subjects: subjects))
+  }
+
+  mutating func note(plaintexts: [ConfigPath: Plaintext], ofHold index: Int) {
+    holds[index].change.after.plaintexts.merge(plaintexts) { $1 }
   }
 
   /// Returns the entry that a valid commit would get after the commits so far.
