@@ -50,8 +50,12 @@ struct ReadRouteTests {
   }
 
   private func routes(matching facts: [String]) -> [String] {
-    Self.table.split(separator: "\n").map { $0.split(separator: " ") }.filter { row in
-      zip(row, facts).allSatisfy { $0 == "*" || $0.split(separator: ",").contains($1[...]) }
-    }.map { String($0[facts.count]) }
+    Self.table.split(whereSeparator: \.isNewline).compactMap { (line: Substring) -> String? in
+      let cells: [String] = line.split(whereSeparator: \.isWhitespace).map(String.init)
+      for (cell, fact) in zip(cells, facts) where cell != "*" {
+        guard ",\(cell),".contains(",\(fact),") else { return nil }
+      }
+      return cells.last
+    }
   }
 }

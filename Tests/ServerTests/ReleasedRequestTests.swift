@@ -1,3 +1,4 @@
+import RelayCore
 import EtcdAPI
 import EtcdProtos
 import GRPCCore
@@ -38,7 +39,7 @@ struct ReleasedRequestTests {
     ]
     let poll = try ConfigRequest(HTTPRequest(head))
     #expect(ConfigRequest.root == "/config/v1/" && poll.folder == "/a/")
-    #expect(poll.wait == .seconds(9))
+    #expect(poll.query.wait == .seconds(9))
     #expect(poll.instance == "i" && poll.labels == ["zone": "a"])
     #expect(poll.verdict.seen == "new" && poll.verdict.using == "old")
     #expect(poll.verdict.reason == "too low")

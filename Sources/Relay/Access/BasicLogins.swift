@@ -51,7 +51,9 @@ final class BasicLogins: Sendable {
         await client.call(
           RawCall("/etcdserverpb.Auth/Authenticate"), request: request.serializedBytes()))
       return response.token
-    } catch let status as RawStatus where status.cause != .overloaded {
+    } catch let status as RawStatus
+      where status.cause != .overloaded && !"\(status)".contains("not enabled")
+    {
       throw ConfigProblem(.unauthorized, "\(status)")
     } catch {
       throw ConfigProblem(.serviceUnavailable, "the relay can't check the password: \(error)")

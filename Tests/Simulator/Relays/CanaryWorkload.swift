@@ -119,7 +119,8 @@ struct CanaryWorkload {
     answeredRollCall = content.rollCall
     return PollTable.Request(
       from: .init(user: "", subject: "/a/", instance: "api-1"), number: number,
-      profile: CanaryProfile(name: "api-1", labels: [:], leaseSeconds: Self.lifetime),
+      profile: CanaryProfile(
+        name: "api-1", draw: Draw(1), labels: [:], leaseSeconds: Self.lifetime),
       verdict: verdict,
       process: verdict.seen == nil ? nil : process, unusedProcess: Int64(number))
   }

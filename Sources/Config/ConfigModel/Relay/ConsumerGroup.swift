@@ -98,12 +98,16 @@ extension ConsumerRecord {
   /// restarted one may have two for a while.
   package static func countInstances(of records: [ConsumerRecord]) -> Int {
     var direct: Set<[String]> = []
+    // An instance that has changed relays is in both summaries for a while.
+    var named: Set<[String]> = []
     var relayed: [String: [String: Int]] = [:]
     for record in records {
       let first: String = record.firstPrefix ?? record.prefix
       if record.relay == nil {
         direct.insert([first, record.instance])
-      } else {
+      } else if record.instances != nil
+        || named.insert([first, record.prefix, record.instance]).inserted
+      {
         relayed[first, default: [:]][record.prefix, default: 0] += record.weight
       }
     }

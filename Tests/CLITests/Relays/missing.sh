@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# A relay that vanishes is a problem until it returns or is retired. An orderly stop is none.
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
+
+# shellcheck source=Tests/CLITests/Relays/relay.sh
+. "$(dirname "$0")/relay.sh"
+
+zone() {
+  start_relay zone 2 --prefix /app/ --record-ttl 5s
+  eventually says 0 '"running"' configsync status -o json
+}
+vanish() {
+  stop zone
+  eventually says 1 relay_missing configsync status -o json
+}
+
+serve
+echo 'size: 1' >app.yaml
+publish
+zone
+vanish
+says 1 zone configsync wait --revision "$(git rev-parse HEAD)" --consumers /app/ --timeout 3
+zone
+ends zone 0 TERM
+eventually says 0 '' configsync status
+zone
+vanish
+says 0 '' configsync del /.configsync/consumers/app/@relay:zone
+says 0 '' configsync status
