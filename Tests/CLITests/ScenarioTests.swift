@@ -30,6 +30,7 @@ struct MainJobScenarioTests {
   @Test func failover() async throws { try await run("Failover/leader") }
   @Test func rollback() async throws { try await run("Recovery/rollback") }
   @Test func audit() async throws { try await run("Audit/compaction") }
+  @Test func adoption() async throws { try await run("Import/adopt") }
   @Test func relay() async throws { try await run("Relays/outage") }
   @Test func promotion() async throws { try await run("Rollouts/01-good-commit") }
   @Test func withdrawal() async throws { try await run("Rollouts/02-rejection") }
@@ -188,7 +189,7 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
   atPath: repository.path + "/.build-etcd/newest/usr/bin/etcd")
 
 @Suite(.serialized) struct RelayScenarioTests {
-  @Test(arguments: ["permissions", "limits", "history"])
+  @Test(arguments: ["permissions", "limits", "history", "missing"])
   func alone(_ name: String) async throws { try await run("Relays/" + name) }
 
   @Test(.enabled(if: hasNewestEtcd), arguments: ["restore", "etcd-permissions"])

@@ -176,7 +176,7 @@ private let web: String = "/production/web/"
   }
 
   @Test func aSourceOfBareKeysLeavesOtherCandidatesAlone() {
-    let spans: [KeySpan] = CandidateKeys.spans(of: .bareRoot)
+    let spans: [KeySpan] = CandidateKeys.spans(of: .bareRoot, except: DelegatedPrefixes())
     let keys: [String] = ["", "-a/b", "/a/b", "0", "a/b"].filter { key in
       spans.contains { $0.contains(CandidateKeys.change(ofKey: Array(key.utf8))) }
     }

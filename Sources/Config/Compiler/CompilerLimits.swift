@@ -31,6 +31,12 @@ public enum CompilerLimits {
   public static let nesting = 400
   /// The maximum number of files in layers. A file counts once for each namespace that uses it.
   public static let layeredFiles = 1_000_000
+  /// The maximum number of documents that `compose` defines.
+  static let composedDocuments: Int = 200_000
+  /// The maximum number of comparisons between a path and a template, while those documents are found.
+  static let compositionSteps: Int = 20_000_000
+  /// The maximum number of prefixes under `delegate`. Each adds an operation to a rollout's transactions.
+  static let delegatedPrefixes: Int = 50
   /// The number of unknown references for which the compiler looks for a similar key. Later ones
   /// are reported without a suggestion.
   public static let suggestions = 20

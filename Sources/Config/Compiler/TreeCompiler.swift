@@ -13,6 +13,11 @@ struct TreeCompiler {
   private var bytes = 0
   private var units: [(name: ConfigPath, unit: CompiledUnit)] = []
   private var layered = LayerFiles()
+  private var composed = ComposedFiles()
+  /// See `Settings.trialRule`.
+  var trialRule: Settings.FileRule?
+  /// The merged and resolved documents that `trialRule` applies to.
+  private(set) var trialDocuments: [Document] = []
   private var jsonnet: [PublishedFile] = []
   /// The state from which the next tree can be compiled incrementally; nil if this tree has errors,
   /// or warnings that an incremental compilation would not repeat.
@@ -32,6 +37,7 @@ struct TreeCompiler {
 
   mutating func compile() -> Compilation {
     var settings = SettingsReader.read(tree, &diagnostics)
+    settings.trialRule = trialRule
     // With errors in configsync.yaml, the prefix of the keys is unknown.
     if !diagnostics.hasErrors { AccessReader.read(tree, into: &settings, &diagnostics) }
     diagnostics += SettingsFile.misnamed(in: tree)
@@ -45,7 +51,17 @@ struct TreeCompiler {
     let compiler = UnitCompiler(
       tree, settings, cache, by: deadline, keySpaceBytes: keySpaceBytes)
     var merger = KeyMerger()
-    if compileFiles(compiler, into: &merger) { compileLayers(compiler, into: &merger) }
+    if compileFiles(compiler, into: &merger) {
+      compileLayers(compiler, into: &merger)
+      compileCompositions(settings, into: &merger)
+    }
+    return finish(&merger, by: compiler)
+  }
+
+  /// Merges the keys of all units, resolves their references and checks them.
+  private mutating func finish(_ merger: inout KeyMerger, by compiler: UnitCompiler) -> Compilation
+  {
+    let settings: Settings = compiler.settings
     // A file with errors may define a key that a reference names, so such keys are not reported as
     // missing. An error at configsync.yaml concerns the whole tree: then any key may be missing,
     // and references are not resolved.
@@ -54,7 +70,7 @@ struct TreeCompiler {
     let gaps = Set(broken).sorted().flatMap(compiler.keys)
     let merged = merger.merge()
     checkCount(merged.items.count, settings)
-    diagnostics += merger.diagnostics
+    diagnostics += merger.diagnostics + settings.delegatedKeys(among: merged.items)
     var schemas = SchemaStage(SchemaShelf(tree, cache), cache)
     var resolver = ReferenceResolver(merged, settings, gaps: gaps)
     let resolved = isComplete ? resolver.resolve() : merged
@@ -83,7 +99,8 @@ struct TreeCompiler {
       state = CompiledState(
         tree, compilation,
         CompiledState.Parts(
-          units: units, layered: layered, jsonnet: jsonnet.map { JsonnetUse($0, compiler.jsonnet) },
+          units: units, layered: layered, composed: composed,
+          jsonnet: jsonnet.map { JsonnetUse($0, compiler.jsonnet) },
           keys: resolved, resolver: resolver,
           schemas: schemas))
     }
@@ -152,6 +169,7 @@ struct TreeCompiler {
       return false
     }
     units.reserveCapacity(files.count)
+    var layers: [ComposedFiles.File] = []
     for (file, outcome) in zip(files, outcomes) {
       switch outcome {
       case .file(let unit, let found):
@@ -162,9 +180,13 @@ struct TreeCompiler {
       case .part(let parsed, let directory):
         diagnostics += parsed.diagnostics.filter { $0.severity == .error }
         layered.update(file, parsed, in: directory)
+      case .composed(let parsed):
+        diagnostics += parsed.diagnostics.filter { $0.severity == .error }
+        layers.append((file, parsed))
       case nil: break
       }
     }
+    composed = ComposedFiles(layers, compiler.settings)
     return true
   }
 
@@ -201,6 +223,19 @@ struct TreeCompiler {
     diagnostics += found.uniqueByPlace()
   }
 
+  private mutating func compileCompositions(_ settings: Settings, into merger: inout KeyMerger) {
+    var found: [Diagnostic] = []
+    for document in composed.plan.documents
+    where merger.count <= settings.maximumKeys && bytes <= keySpaceBytes {
+      let unit: CompiledUnit = composed.compile(document, settings, &found)
+      merger.add(unit.items)
+      units.append((document.unit, unit))
+      bytes += unit.bytes
+      if bytes > keySpaceBytes { reportTooManyBytes() }
+    }
+    diagnostics += (composed.plan.errors + found).uniqueByPlace()
+  }
+
   private mutating func reportTooManyBytes() {
     reportTooMuch(
       "the total size of keys and values exceeds \(keySpaceBytes) bytes",
@@ -223,6 +258,9 @@ struct TreeCompiler {
     for index in units.indices where !units[index].unit.documents.isEmpty {
       units[index].unit.check(&schemas, &resolver, isComplete: isComplete)
     }
+    guard let schema: NamedSchema = trialRule?.schema, isComplete else { return }
+    trialDocuments = units.flatMap(\.unit.documents).filter { $0.document.schemas.contains(schema) }
+      .compactMap { $0.isOpen ? resolver.resolved($0.document) : $0.document }
   }
 }
 

@@ -134,6 +134,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   public var appliedAt: String?
   /// The folder of the source's keys as of this commit, in the form that `prefix(of:)` returns.
   public var prefix: String
+  package var delegated = DelegatedPrefixes()
   /// The signer of the commit; nil if signatures are not required.
   public var signer: String?
   /// The override that let the commit pass a freeze; nil if there was no freeze.
@@ -194,7 +195,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
 
   private enum CodingKeys: String, CodingKey {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
-      secrets, changes, lineage, rollout, directory, provenance
+      secrets, changes, lineage, rollout, directory, provenance, delegated
   }
 
   public init(from decoder: any Decoder) throws {
@@ -202,6 +203,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     let container = try decoder.container(keyedBy: CodingKeys.self)
     appliedAt = try container.decodeIfPresent(String.self, forKey: .appliedAt)
     prefix = try container.decode(String.self, forKey: .prefix)
+    delegated = DelegatedPrefixes(try container.decodeIfPresent([String].self, forKey: .delegated))
     signer = try container.decodeIfPresent(String.self, forKey: .signer)
     freezeOverride = try container.decodeIfPresent(Override.self, forKey: .freezeOverride)
     branch = try container.decodeIfPresent(String.self, forKey: .branch)
@@ -222,6 +224,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     var container = encoder.container(keyedBy: CodingKeys.self)
     try container.encodeIfPresent(appliedAt, forKey: .appliedAt)
     try container.encode(prefix, forKey: .prefix)
+    try container.encodeIfPresent(delegated.stored, forKey: .delegated)
     try container.encode(signer, forKey: .signer)
     try container.encodeIfPresent(freezeOverride, forKey: .freezeOverride)
     try container.encodeIfPresent(branch, forKey: .branch)

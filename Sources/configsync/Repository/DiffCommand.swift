@@ -8,21 +8,29 @@ struct DiffCommand: AsyncParsableCommand {
   enum Format: String, ExpressibleByArgument, CaseIterable { case text, json, markdown }
 
   static let configuration = CommandConfiguration(
-    commandName: "diff", abstract: "Show which keys differ between two commits.",
+    commandName: "diff",
+    abstract: "Show which keys differ between two commits, or two environments.",
     discussion: """
       A..B compares two commits, revisions or times. A...B shows only the changes of B since it \
       branched from A. A or A.. compares a commit with the working tree. With no \
       argument, HEAD is compared with the working tree.
 
+      With two prefixes, it compares their keys in the working tree. Secrets are not decrypted, \
+      so two that were sealed separately count as different.
+
       Exits with 1 if there are differences or either side is invalid.
 
       Examples:
         configsync diff main..HEAD
+        configsync diff /staging/ /production/
         configsync diff -o markdown
       """)
 
-  @Argument(help: "A..B, A...B, A.. or A.")
+  @Argument(help: "A..B, A...B, A.. or A; or the first prefix.")
   var range = "HEAD"
+
+  @Argument(help: "The prefix to compare the first one with.")
+  var otherPrefix: String?
 
   @OptionGroup var repository: RepositoryOptions
   @OptionGroup var cache: CacheOptions
@@ -37,6 +45,7 @@ struct DiffCommand: AsyncParsableCommand {
 
   func run() async throws {
     let (repository, cache) = (try repository.open(), try cache.makeCache())
+    if let otherPrefix { return try await compare(range, with: otherPrefix, in: repository, cache) }
     let (from, to) = try await ends(in: repository)
     // The old side may be from before the directory was created.
     if !repository.directory.isRoot {
@@ -57,18 +66,16 @@ struct DiffCommand: AsyncParsableCommand {
         .no, "\(to.isEmpty ? "the working tree" : to) is invalid; nothing was compared")
     }
     var diff = KeySpaceDiff(from: old.keySpace, to: new.keySpace)
+    diff.changes.removeAll { new.settings.delegated.contains($0.key) }
     let declassified: [Diagnostic] = try redact(
       &diff, isAllowed: isPlaintextAllowed(at: to, in: repository), old: old.diagnostics)
-    var access = AccessRights(new.access).differences(from: AccessRights(old.access))
+    var access = AccessRights(new.settings.access).differences(
+      from: AccessRights(old.settings.access))
     if !prefix.isEmpty {
       diff.changes.removeAll { !$0.key.text.utf8.starts(with: prefix.utf8) }
       access.removeAll { !$0.prefix.bytes.starts(with: prefix.utf8) }
     }
-    switch output {
-    case .text: table(diff, access).printText(color.style())
-    case .json: try printJSON(DiffReport(diff, access))
-    case .markdown: table(diff, access).printMarkdown()
-    }
+    try show(diff, access)
     if !declassified.isEmpty {
       printError(
         HumanRenderer(color.style(of: STDERR_FILENO)) { _ in nil }.render(
@@ -76,6 +83,35 @@ struct DiffCommand: AsyncParsableCommand {
       throw CommandFailure(.no, "")
     }
     if !diff.changes.isEmpty || !access.isEmpty { throw CommandFailure(.no, "") }
+  }
+
+  private func compare(
+    _ first: String, with second: String, in repository: GitRepository, _ cache: CompileCache
+  ) async throws {
+    let compiled = try await compile(nil, of: repository, cache)
+    guard exposedFiles(compiled.diagnostics).isEmpty else {
+      throw CommandFailure(.no, "a SOPS file has plaintext: see 'configsync validate'")
+    }
+    let paths: [ConfigPath] = [first, second].map { ConfigPath(key: $0).folder }
+    for path in paths
+    where !compiled.keySpace.items.contains(where: { $0.key == path || $0.key.isInside(path) }) {
+      throw CommandFailure(
+        .unknown, "there are no keys under '\(path.inside)'; to compare commits, write A..B")
+    }
+    let diff = KeySpaceDiff(from: paths[0], to: paths[1], in: compiled.keySpace)
+    guard prefix.isEmpty else {
+      throw ValidationError("instead of --prefix, make the two prefixes longer")
+    }
+    try show(diff, [])
+    if !diff.changes.isEmpty { throw CommandFailure(.no, "") }
+  }
+
+  private func show(_ diff: KeySpaceDiff, _ access: [AccessDifference]) throws {
+    switch output {
+    case .text: table(diff, access).printText(color.style())
+    case .json: try printJSON(DiffReport(diff, access))
+    case .markdown: table(diff, access).printMarkdown()
+    }
   }
 
   /// Returns both ends of the range. An end that is left out is empty.
@@ -131,7 +167,7 @@ struct DiffCommand: AsyncParsableCommand {
 
   private func compile(
     _ revision: String?, of repository: GitRepository, _ cache: CompileCache
-  ) async throws -> (keySpace: KeySpace, access: AccessPolicy?, diagnostics: [Diagnostic]) {
+  ) async throws -> (keySpace: KeySpace, settings: Settings, diagnostics: [Diagnostic]) {
     // `compileValues` skips policies: a change that a policy forbids must be shown too.
     let tree = try await repository.tree(at: revision)
     let compilation = compileValues(tree, cache: cache)
@@ -141,7 +177,7 @@ struct DiffCommand: AsyncParsableCommand {
       throw CommandFailure(
         .no, "\(revision ?? "the working tree") is invalid; nothing was compared")
     }
-    return (keySpace, compilation.settings.access, compilation.diagnostics)
+    return (keySpace, compilation.settings, compilation.diagnostics)
   }
 
   private func table(_ diff: KeySpaceDiff, _ access: [AccessDifference]) -> ChangeTable {

@@ -8,8 +8,11 @@ struct InitCommand: ParsableCommand {
     discussion: """
       Existing files are not overwritten.
 
-      Example:
+      With --adopt, exits with 1 if no layout is recognized or the files have errors.
+
+      Examples:
         configsync init my-config
+        configsync init --adopt
       """)
 
   @Argument(help: "The repository directory. Created if it does not exist.")
@@ -17,6 +20,12 @@ struct InitCommand: ParsableCommand {
 
   @Flag(help: "Only add the editor settings and update their schemas, in an existing repository.")
   var editor: Bool = false
+
+  @Flag(
+    help:
+      "Only write configsync.yaml, for an existing repository of Helm, Spring Cloud Config, Hiera, git2consul or gonsul."
+  )
+  var adopt: Bool = false
 
   @Option(
     help: ArgumentHelp(
@@ -35,6 +44,7 @@ struct InitCommand: ParsableCommand {
   }
 
   func validate() throws {
+    if adopt, editor { throw ValidationError("use --adopt first, and then --editor") }
     guard path.isRoot || NestedStarter(in: path) != nil else {
       throw ValidationError(
         "--path may only contain letters, digits and . _ - /, and must begin with a letter or digit"
@@ -52,6 +62,8 @@ struct InitCommand: ParsableCommand {
         .unknown, "there is no configsync.yaml in '\(directory)\(path.path.map { "/" + $0 } ?? "")'"
       )
     }
+    if adopt { return try adoptRepository() }
+    if !editor { try checkSurroundings() }
     do {
       try FileManager.default.createDirectory(at: root, withIntermediateDirectories: true)
       if !editor { try GitRepository.create(at: root.path) }

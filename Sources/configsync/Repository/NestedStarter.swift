@@ -4,7 +4,7 @@ import GitSource
 /// those of other directories, so that `init` can run once for each.
 struct NestedStarter {
   private let path: String
-  private let name: String
+  let name: String
 
   /// - Returns: nil for the repository root, and for a path that would need quoting in YAML or a shell.
   init?(in directory: SourceDirectory) {

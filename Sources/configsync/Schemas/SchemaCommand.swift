@@ -4,7 +4,8 @@ import JSONSchema
 
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "schema", abstract: "Print the JSON Schema of a config file, for editors.",
+    commandName: "schema",
+    abstract: "Print the JSON Schema of a config file, or infer one for your own files.",
     discussion: """
       In a repository, save schemas under names that start with a dot, so that they are not \
       published as keys.
@@ -13,7 +14,7 @@ struct SchemaCommand: ParsableCommand {
         configsync schema run.yaml > .run.schema.json
       Then add this line to the top of run.yaml:
         # yaml-language-server: $schema=.run.schema.json
-      """)
+      """, subcommands: [Show.self, SchemaInferCommand.self], defaultSubcommand: Show.self)
 
   enum File: String, ExpressibleByArgument, CaseIterable {
     case configuration = "configsync.yaml"
@@ -50,13 +51,22 @@ struct SchemaCommand: ParsableCommand {
     }
   }
 
-  @Argument(
-    help: """
-      The kind of file. run.yaml and render.yaml are the --config of those commands. \
-      encryption.yaml, issuers.yaml and etcd.yaml are the server's --encryption-config, \
-      --oidc-config and --config-file.
-      """)
-  var file = File.configuration
+  struct Show: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      commandName: "show", abstract: "Print the JSON Schema of a config file, for editors.",
+      discussion: """
+        Example:
+          configsync schema show access.yaml
+        """)
 
-  func run() { print(file.schema, terminator: "") }
+    @Argument(
+      help: """
+        The kind of file. run.yaml and render.yaml are the --config of those commands. \
+        encryption.yaml, issuers.yaml and etcd.yaml are the server's --encryption-config, \
+        --oidc-config and --config-file.
+        """)
+    var file = File.configuration
+
+    func run() { print(file.schema, terminator: "") }
+  }
 }

@@ -18,9 +18,11 @@ vanish() {
 serve
 echo 'size: 1' >app.yaml
 publish
+background direct "$program" render --prefix /app/ --out "$work/app.json"
+rollout /app/
 zone
 vanish
-says 1 zone configsync wait --revision "$(git rev-parse HEAD)" --consumers /app/ --timeout 3
+eventually says 2 zone configsync wait --revision "$(git rev-parse HEAD)" --consumers /app/ --timeout 3
 zone
 ends zone 0 TERM
 eventually says 0 '' configsync status

@@ -52,7 +52,8 @@ package struct RecordReader: Sendable {
       guard let head = try await head(of: source),
         let applied = try await commit(head.commit, of: source)
       else { return [] }
-      return path.isInside(applied.record.path) ? [source] : []
+      return path.isInside(applied.record.path) && !applied.record.delegated.contains(path)
+        ? [source] : []
     }.first
   }
 

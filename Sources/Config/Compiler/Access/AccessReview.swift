@@ -22,12 +22,26 @@ enum AccessReview {
 
   /// Returns a warning if a file has the name and the version of a settings file and does not lie at the
   /// top of the repository, so that it is published.
-  static func misplaced(_ file: SourceTree.File) -> Diagnostic? {
+  static func misplaced(_ file: SourceTree.File, in tree: SourceTree, by rules: PublishingRules)
+    -> Diagnostic?
+  {
     for name in [Settings.fileName, Settings.accessFileName]
     where file.kind == .file && file.path.hasSuffix("/" + name) {
       guard file.byteCount <= CompilerLimits.fileBytes, let bytes = try? file.bytes(),
         SourceText.contains(Array("apiVersion: configsync/".utf8), in: bytes)
       else { return nil }
+      let directory = String(file.path.dropLast(name.count))
+      if tree.file(at: Settings.fileName) != nil,
+        tree.file(at: directory + Settings.fileName) != nil
+      {
+        guard let inner: String = rules.name(of: file), rules.encoding(of: inner) != nil else {
+          return nil
+        }
+        return Diagnostic(
+          .configMisnamed, .warning, at: SourceSpan(file: file.path),
+          "these settings of another source are published as keys",
+          hint: "add {match: \"\(inner.dropLast(name.count))**\", ignore: true} under 'files'")
+      }
       return Diagnostic(
         .configMisnamed, .warning, at: SourceSpan(file: file.path),
         "these settings have no effect here",

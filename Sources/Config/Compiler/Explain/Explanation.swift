@@ -65,12 +65,14 @@ struct Explainer {
   let settings: Settings
   let keySpace: KeySpace
   private let jsonnet: JsonnetStage
+  private let plan: CompositionPlan
 
   init(tree: SourceTree, settings: Settings, keySpace: KeySpace) {
     self.tree = tree
     self.settings = settings
     self.keySpace = keySpace
     jsonnet = JsonnetStage(tree, settings, CompileCache(), by: JsonnetDeadline())
+    plan = CompositionPlan(settings, in: tree)
   }
 
   func explain(_ key: ConfigPath) -> Explanation {
@@ -88,7 +90,43 @@ struct Explainer {
         explain(key, by: all, of: file, parsed, in: &explanation)
       }
     }
+    for document in plan.documents {
+      let path: ConfigPath = document.path(under: settings.prefix)
+      if key == path || key.isInside(path) { explain(key, by: document, in: &explanation) }
+    }
     return explanation
+  }
+
+  private func explain(
+    _ key: ConfigPath, by document: ComposedDocument, in explanation: inout Explanation
+  ) {
+    let compiler = UnitCompiler(tree, settings, CompileCache(), by: JsonnetDeadline())
+    // The compilation has reported these.
+    var known: [Diagnostic] = []
+    for name in document.files.reversed() {
+      guard
+        let file = tree.file(at: settings.path(ofName: name)).flatMap({
+          compiler.published($0, &known)
+        })
+      else { continue }
+      let parsed: ParsedFile = compiler.parse(file)
+      for part in document.parts(of: file, parsed, settings, &known).reversed()
+      where !part.isUnwritten && (key == part.path || key.isInside(part.path)) {
+        guard let value: ConfigValue = part.value else {
+          add("\(file.file.byteCount) bytes", SourceSpan(file: part.file), to: &explanation)
+          continue
+        }
+        explain(
+          key, by: value, of: Candidate(published: file, key: part.path), parsed, in: &explanation)
+        // With Hiera's rules, a map without the key replaces the lower ones.
+        guard file.reading.convention == .hiera, explanation.steps.isEmpty,
+          var whole: Found = Explainer.find(
+            key.segments(below: part.path).prefix(1), in: value, .whole)
+        else { continue }
+        whole.isWhole = false
+        add(whole, to: &explanation)
+      }
+    }
   }
 
   private func explain(
@@ -98,7 +136,8 @@ struct Explainer {
     let rest = key.segments(below: file.key)
     let lists = file.published.reading.lists
     let isProperty: Bool =
-      file.published.reading.nestsNames && !rest.isEmpty && explanation.value != nil
+      (file.published.reading.nestsNames || file.published.reading.convention == .spring)
+      && !rest.isEmpty && explanation.value != nil
     let property: Found? = isProperty ? Explainer.find(property: rest, in: value) : nil
     // Only lists have keys below a property.
     let isByName: Bool = isProperty && (property != nil || lists == .whole)
@@ -210,7 +249,8 @@ struct Explainer {
     return order.flatMap { directory in
       tree.files.compactMap { file -> Candidate? in
         guard let name = rules.name(of: file), directories.directory(of: name) == directory,
-          file.kind == .file, let encoding = rules.encoding(of: name)
+          file.kind == .file, settings.composition(of: name) == nil,
+          let encoding = rules.encoding(of: name)
         else { return nil }
         let published = PublishedFile(
           file: file, name: name, encoding: encoding,

@@ -8,6 +8,7 @@ struct CompiledState: Sendable {
   let settings: Settings
   var units: SortedMap<ConfigPath, CompiledUnit>
   var layered: LayerFiles
+  var composed: ComposedFiles
   /// The Jsonnet files by path.
   var jsonnet: SortedMap<ConfigPath, JsonnetUse>
   /// All keys with the bytes that are published. In `special`, values keep their references as
@@ -146,6 +147,7 @@ extension CompiledState {
   struct Parts {
     var units: [(name: ConfigPath, unit: CompiledUnit)]
     var layered: LayerFiles
+    var composed: ComposedFiles
     var jsonnet: [JsonnetUse]
     var keys: MergedKeys
     var resolver: ReferenceResolver
@@ -157,6 +159,7 @@ extension CompiledState {
     settings = compilation.settings
     units = SortedMap(parts.units.map { (key: $0.name, value: $0.unit) })
     layered = parts.layered
+    composed = parts.composed
     jsonnet = SortedMap(parts.jsonnet.map { (ConfigPath(escaped: $0.file.file.path), $0) })
     keys = parts.keys
     fileCount = compilation.fileCount

@@ -23,6 +23,8 @@ struct IncrementalCompiler {
   private var changed: [ConfigPath: CompiledUnit?] = [:]
   /// Directories of layers and namespaces in which a file has changed.
   private var directories: Set<ConfigPath> = []
+  /// The indices of the composed documents in which a file has changed.
+  private var documents: Set<Int> = []
 
   init(
     _ state: CompiledState, _ tree: SourceTree, _ cache: CompileCache, by deadline: JsonnetDeadline
@@ -41,6 +43,7 @@ struct IncrementalCompiler {
     do {
       try compileFiles()
       try compileLayers()
+      try compileCompositions()
       let keys = try mergeKeys()
       try resolve(changed: keys)
       try checkSchemas()
@@ -104,7 +107,10 @@ struct IncrementalCompiler {
     let old = try difference.old.flatMap { try published($0) }
     let new = try difference.new.flatMap { try published($0) }
     next.fileCount += (new == nil ? 0 : 1) - (old == nil ? 0 : 1)
-    if let old {
+    if let file: PublishedFile = old ?? new, state.settings.composition(of: file.name) != nil {
+      // The names of these files decide which documents exist.
+      try require(old != nil && new != nil)
+    } else if let old {
       if old.isJsonnet { noteJsonnet(nil, at: difference.path) }
       if let directory = compiler.directory(of: old) {
         next.layered.remove(old, from: directory)
@@ -144,6 +150,9 @@ struct IncrementalCompiler {
     case .file(let unit, let found):
       try require(found.isEmpty)
       try set(unit, CompiledUnit.name(ofFile: file.file.path))
+    case .composed(let parsed):
+      try require(!parsed.diagnostics.hasErrors)
+      documents.formUnion(next.composed.update(file, parsed))
     case .part(let parsed, let directory):
       try require(!parsed.diagnostics.hasErrors)
       next.layered.update(file, parsed, in: directory)
@@ -170,6 +179,14 @@ struct IncrementalCompiler {
     }
   }
 
+  private mutating func compileCompositions() throws {
+    for document in documents.sorted().map({ next.composed.plan.documents[$0] }) {
+      var errors: [Diagnostic] = []
+      try set(next.composed.compile(document, state.settings, &errors), document.unit)
+      try require(errors.isEmpty)
+    }
+  }
+
   // MARK: - Keys
 
   /// Puts the keys of the changed units in the place of their old ones.
@@ -182,6 +199,7 @@ struct IncrementalCompiler {
         replacing: former, with: changed.values.flatMap { $0?.items ?? [] }, in: state.keys),
       let keys: MergedKeys = edits.applied(to: state.keys)
     else { throw NotPossible() }
+    try require(state.settings.delegatedKeys(among: keys.items).isEmpty)
     next.keys = keys
     return edits.paths
   }

@@ -13,6 +13,7 @@ enum LayerMerge {
     var document = high
     document.nulls = high.nulls ?? low.nulls
     document.propertyFiles.formUnion(low.propertyFiles)
+    document.slips = low.slips + OverrideSlips.find(in: above, over: below)
     if !high.isJoined, !high.propertyFiles.isEmpty, !low.propertyFiles.isEmpty {
       PropertyNames.lift(from: &below, files: low.propertyFiles, into: &above, &diagnostics)
     }
@@ -163,7 +164,7 @@ extension ConfigValue {
 extension Document {
   /// Adds the schemas of a document that was merged into this one, since the whole must satisfy
   /// them.
-  fileprivate mutating func add(schemasOf other: Document) {
+  mutating func add(schemasOf other: Document) {
     isJoined = true
     for schema in other.schemas where !schemas.contains(where: { $0.target == schema.target }) {
       schemas.append(schema)

@@ -68,9 +68,11 @@ struct UnitCompiler {
   enum Outcome: Sendable {
     case file(CompiledUnit, [Diagnostic])
     case part(ParsedFile, directory: String)
+    case composed(ParsedFile)
   }
 
   func outcome(of file: PublishedFile) -> Outcome {
+    if settings.composition(of: file.name) != nil { return .composed(parse(file)) }
     if let directory = directory(of: file) { return .part(parse(file), directory: directory) }
     let compiled = compile(file)
     var unit = CompiledUnit(compiled)
@@ -144,6 +146,7 @@ struct UnitCompiler {
   /// Returns the folders of keys that may depend on a file, in each namespace that uses it.
   func keys(ofFile path: String) -> [ConfigPath] {
     guard let name = rules.name(ofPath: path) else { return [] }
+    guard settings.composition(of: name) == nil else { return [settings.prefix] }
     let encoding = rules.encoding(of: name) ?? .leaf
     guard let directory = directories.directory(of: name) else {
       return [Flattener.path(of: name, encoding: encoding, under: settings.prefix)]

@@ -99,7 +99,7 @@ final class Attribution {
     if let known = selfContained[path] { return known }
     let tree: SourceTree = commits[0].tree
     var result: Bool = false
-    if settings.layers.isEmpty, !JsonnetStage.isJsonnet(path),
+    if settings.layers.isEmpty, settings.compositions.isEmpty, !JsonnetStage.isJsonnet(path),
       live?.file(at: Settings.fileName)?.objectID == tree.file(at: Settings.fileName)?.objectID,
       let bytes = try? (tree.file(at: path) ?? live?.file(at: path))?.bytes()
     {

@@ -119,3 +119,10 @@ public func readYAML(
   }
   return (diagnostics.hasErrors ? nil : value, diagnostics)
 }
+
+/// Returns the documents of another tool's YAML or JSON file; none if it can't be parsed.
+package func readDocuments(of file: SourceTree.File) -> [ConfigValue] {
+  var ignored: [Diagnostic] = []
+  guard file.kind == .file, let bytes: [UInt8] = FileParser.load(file, &ignored) else { return [] }
+  return FileParser.documents(of: bytes, in: file.path, &ignored)?.values ?? []
+}

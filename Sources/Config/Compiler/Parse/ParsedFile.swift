@@ -180,6 +180,9 @@ struct FileReader {
       members.append(ConfigValue.Member(key: name, keySpan: place, value: value))
     }
     if !members.isEmpty { result.content = .documents(members) }
+    if members.count == 1, published.reading.documents == .layered {
+      result.content = .value(members[0].value)
+    }
   }
 
   /// Returns the name that a document is published under, and its place. If the document has none,
@@ -238,7 +241,7 @@ struct FileReader {
       lines.dialect = .python
       lines.hasTripleQuotes = true
     }
-    let mergeKeys: YAMLComposer.MergeKeys = encrypted == nil ? .applied : .kept
+    let mergeKeys: YAMLComposer.MergeKeys = encrypted == nil ? published.reading.mergeKeys : .kept
     let parsed: (values: [ConfigValue], text: SourceText)? =
       if published.reading.documents != .one {
         FileParser.documents(of: bytes, in: file.path, mergeKeys: mergeKeys, &result.diagnostics)
@@ -260,7 +263,21 @@ struct FileReader {
     {
       result.diagnostics.append(found)
     }
-    guard var finding = encrypted, let parsed else { return parsed }
+    if encrypted == nil, let (values, text) = parsed, let convention = published.reading.convention
+    {
+      return (
+        ConventionReader.read(values, of: text, format, by: convention, &result.diagnostics), text
+      )
+    }
+    guard let encrypted, let parsed else { return parsed }
+    return readSOPS(parsed, format, failure: encrypted)
+  }
+
+  private mutating func readSOPS(
+    _ parsed: (values: [ConfigValue], text: SourceText), _ format: FileParser.Format,
+    failure: Diagnostic
+  ) -> (values: [ConfigValue], text: SourceText)? {
+    var finding: Diagnostic = failure
     do {
       if let values = try SOPSReader.read(
         parsed.values, in: parsed.text, format, as: .values, &result.diagnostics)

@@ -18,7 +18,8 @@ struct YAMLComposer {
   }
 
   /// The treatment of `<<`. SOPS authenticates it as an ordinary key, so its files are merged later.
-  enum MergeKeys { case applied, kept }
+  /// With `repeatable`, duplicates are kept too, for `ConventionReader` to resolve.
+  enum MergeKeys { case applied, kept, repeatable }
 
   private let text: SourceText
   private let mergeKeys: MergeKeys
@@ -239,7 +240,7 @@ struct YAMLComposer {
           hint: "only strings, numbers, booleans and null can be keys")
         continue
       }
-      if let first = places[Array(name.utf8)] {
+      if let first = places[Array(name.utf8)], mergeKeys != .repeatable {
         report(.duplicateKey(name, at: keySpan, first: first))
         continue
       }
@@ -331,6 +332,9 @@ struct YAMLComposer {
       size: 1 + value.utf8.count / CompilerLimits.expandedBytes, text: value)
     node.isPlainUntagged = isPlain && tag == nil
     if isPlain, let found = SyntaxCause.ofPlain(value, at: span(event)) { report(found) }
+    if isPlain, let found = FoldedList.warning(about: value, at: span(event), in: text) {
+      report(found)
+    }
     let type: String
     if let tag {
       guard !isEscaped(tag, event) else {

@@ -104,7 +104,9 @@ public struct CommitHistory {
         // If this tree can't be read, `last` is unknown, which is an error already.
         (try? self.tree(1)).flatMap(readSettings)
       }
-    guard let before, !before.root.isEmpty || before.prefix != .root || !before.layers.isEmpty
+    guard let before,
+      !before.root.isEmpty || before.prefix != .root || !before.layers.isEmpty
+        || !before.compositions.isEmpty
     else { return nil }
     return Diagnostic(
       .configInvalid, at: SourceSpan(file: Settings.fileName),

@@ -41,7 +41,7 @@ enum PruneStage {
   ) -> [Diagnostic] {
     guard let last, !history.isFirst else { return [] }
     let removed = KeySpaceDiff(from: last.keySpace, to: keySpace).changes.filter {
-      $0.kind == .removed
+      $0.kind == .removed && !settings.delegated.contains($0.key)
     }
     guard !removed.isEmpty else { return [] }
     let limit = history.allowsPrune ? nil : limitFinding(removed, keySpace, last, history, settings)

@@ -80,6 +80,28 @@ public struct FindingGuide: Sendable {
     a value, or because the name has an empty part.
     No change is needed. Here the keys are `/app/cors` and `/app/cors.origins`. With `names: \
     flat` in the rule, no name nests.
+    key.misspelled
+    A warning: a name overrides nothing, but a lower layer has one that is spelled almost the same.
+    Correct the name. If both are intended, set both in this file, or give the document a schema.
+    key.twin
+    A warning: a dotted name and a nested one spell the same path, and are published as two keys.
+    Nest the dotted name. For Spring's files, use `merge: spring` under `compose`.
+    key.delegated
+    A file defines a key under a prefix that this source has delegated to another.
+    Move the file to the other source, or ignore it under `files`.
+    null.implicit
+    A warning: a name without a value is a null, which deletes what the lower layers define.
+    Remove the line to inherit the values, or write `null` to delete them.
+    path.misspelled
+    A warning of `validate`: a file or a directory is no layer, but is named almost like one.
+    Rename it, or list it under `layers` or `compose`.
+    text.folded
+    A warning: lines that look like list items are read as one string.
+    Give each item the same indentation and a space after its dash, or quote the string.
+    compose.unsupported
+    A file uses a feature of Spring or Hiera that `compose` doesn't apply, so that tool may \
+    compute other values.
+    Write the values out, or use a reference.
     key.complex
     A YAML key is a map or a sequence.
     Use a string, number, boolean or null as the key.

@@ -27,5 +27,20 @@ public struct KeySpaceDiff: Sendable {
     }
   }
 
+  /// Compares the keys under two prefixes by their relative names. The changes have the keys of the second.
+  package init(from first: ConfigPath, to second: ConfigPath, in keys: KeySpace) {
+    func part(under prefix: ConfigPath) -> KeySpace {
+      KeySpace(
+        keys.items.filter { $0.key == prefix || $0.key.isInside(prefix) }.map { key, item in
+          (
+            key == prefix
+              ? second
+              : second.appending(escaped: key.segments(below: prefix).joined(separator: "/")), item
+          )
+        })
+    }
+    self.init(from: part(under: first), to: part(under: second))
+  }
+
   public func count(of kind: Change.Kind) -> Int { changes.count { $0.kind == kind } }
 }

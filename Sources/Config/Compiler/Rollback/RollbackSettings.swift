@@ -5,7 +5,8 @@ enum RollbackSettings {
   private typealias Section = (name: String, text: [UInt8])
 
   private static let determiningKeys: Set<String> = [
-    "allowCiphertext", "encode", "files", "layers", "limits", "nulls", "prefix", "root", "types",
+    "allowCiphertext", "compose", "encode", "files", "layers", "limits", "nulls", "prefix", "root",
+    "types",
   ]
 
   /// Returns the new configsync.yaml; nil unless both files are maps with one setting per line.

@@ -120,6 +120,12 @@ extension Settings {
   /// name, so the value still opens if another line changes how the name nests.
   private func boundPath(_ path: [String], in file: String) -> [String] {
     let rules: PublishingRules = PublishingRules(settings: self)
+    // The first document's secrets stay valid when a second one is added.
+    if path.first == "0",
+      rules.rule(for: rules.name(ofPath: file) ?? file)?.reading.documents == .layered
+    {
+      return Array(path.dropFirst())
+    }
     guard path.contains(where: { $0.contains(".") }),
       rules.rule(for: rules.name(ofPath: file) ?? file)?.reading.syntax == .properties
     else { return path }

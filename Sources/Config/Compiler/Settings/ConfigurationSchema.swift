@@ -21,7 +21,7 @@ public enum ConfigurationSchema {
           "type": "string", "pattern": "^[^/]", "default": "."
         },
         "prefix": {
-          "description": "The prefix of all keys; sources may not overlap. Empty for keys without a leading slash.",
+          "description": "The prefix of all keys; sources may overlap only by delegation. Empty for keys without a leading slash.",
           "type": "string", "pattern": "^(/|$)", "default": "/"
         },
         "encode": {
@@ -102,6 +102,37 @@ public enum ConfigurationSchema {
           "additionalProperties": {
             "type": "array", "items": {"type": "string", "minLength": 1}, "uniqueItems": true
           }
+        },
+        "compose": {
+          "description": "Documents whose layers are files.",
+          "type": "array",
+          "items": {
+            "type": "object",
+            "required": ["key", "files"],
+            "additionalProperties": false,
+            "properties": {
+              "key": {
+                "description": "The key of each document, relative to the prefix, with placeholders such as {env}.",
+                "type": "string", "minLength": 1
+              },
+              "files": {
+                "description": "The layers, lowest precedence first, relative to root.",
+                "type": "array", "minItems": 1, "items": {"type": "string", "minLength": 1}
+              },
+              "for": {
+                "description": "The values of placeholders. Those of the key default to the ones in file names.",
+                "type": "array", "minItems": 1, "items": {"type": "object"}
+              },
+              "merge": {
+                "description": "The tool whose rules for reading and merging apply.",
+                "enum": ["helm", "spring", "hiera"]
+              }
+            }
+          }
+        },
+        "delegate": {
+          "description": "Prefixes under this source's prefix that it leaves to other sources.",
+          "type": "array", "maxItems": 50, "items": {"type": "string", "minLength": 1}
         },
         "policies": {
           "description": "Glob patterns of Jsonnet policy files, relative to configsync.yaml.",

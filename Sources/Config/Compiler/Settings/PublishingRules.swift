@@ -35,10 +35,22 @@ struct PublishingRules {
   var patternLength: Int {
     settings.files.reduce(0) { $0 + $1.match.length }
       + settings.policies.reduce(0) { $0 + $1.pattern.length }
+      + settings.compositions.flatMap(\.layers).reduce(0) { $0 + $1.text.utf8.count }
   }
 
   func rule(for name: String) -> Settings.FileRule? {
-    settings.files.first { $0.match.matches(name) }
+    var rule: Settings.FileRule? = settings.files.first { $0.match.matches(name) }
+    if let composition: Composition = settings.composition(of: name) {
+      if rule?.ignoresTheRest != false {
+        rule = Glob.everything.map { Settings.FileRule(match: $0, place: composition.span) }
+      }
+      rule?.reading.follow(composition.convention, for: name)
+    }
+    if let trial: Settings.FileRule = settings.trialRule, trial.match.matches(name) {
+      rule = rule ?? trial
+      rule?.schema = trial.schema
+    }
+    return rule
   }
 
   /// Returns how the file is published, or nil if it is not published.
@@ -64,6 +76,27 @@ struct PublishingRules {
   private func isStructured(_ name: String, by rule: Settings.FileRule?) -> Bool {
     rule?.reading.syntax != nil || FileParser.format(of: name) != nil
       || JsonnetStage.isJsonnet(name)
+  }
+}
+
+extension Glob {
+  fileprivate static let everything: Glob? = try? Glob("**")
+}
+
+extension Settings.FileRule {
+  /// True for the rule that ignores all other files. It spares the layers of `compose`.
+  var ignoresTheRest: Bool { isIgnored && match.pattern == "**" }
+}
+
+extension FileReading {
+  fileprivate mutating func follow(_ convention: Composition.Convention?, for name: String) {
+    self.convention = convention
+    guard convention == .spring else { return }
+    if syntax == nil, name.hasSuffix(".properties") {
+      syntax = .properties
+      lines.duplicates = .last
+    }
+    if syntax ?? FileParser.format(of: name) == .yaml { documents = .layered }
   }
 }
 

@@ -64,6 +64,10 @@ public struct Settings: Sendable {
   var files: [FileRule] = []
   /// In the order of configsync.yaml.
   var layers: [NamespaceLayers] = []
+  var compositions: [Composition] = []
+  /// A rule whose schema replaces that of the files that it matches, for `SchemaInference`.
+  var trialRule: FileRule?
+  package internal(set) var delegated = DelegatedPrefixes()
   /// Patterns of policies, relative to configsync.yaml.
   var policies: [(pattern: Glob, span: SourceSpan)] = []
   var owners = OwnerTable()
@@ -104,7 +108,7 @@ struct SettingsReader {
   private static let known: Set<String> = [
     "apiVersion", "name", "root", "prefix", "encode", "files", "layers", "limits",
     "policies", "owners", "prune", "protect", "signatures", "freeze", "rollbacks", "nulls", "types",
-    "allowCiphertext", "rollout", "onCall",
+    "allowCiphertext", "rollout", "onCall", "compose", "delegate",
   ]
 
   var settings = Settings()
@@ -171,6 +175,8 @@ struct SettingsReader {
     case "allowCiphertext": readAllowedCiphertext(value)
     case "files": readFiles(value)
     case "layers": readLayers(value)
+    case "compose": readCompositions(value)
+    case "delegate": readDelegation(value)
     case "limits": readLimits(value)
     case "policies": readPolicies(value)
     case "owners": readOwners(value)

@@ -63,7 +63,7 @@ extension SettingsReader {
   }
 
   /// Returns whether a folder of this name can be published.
-  private static func isName(_ name: Substring) -> Bool {
+  static func isName(_ name: Substring) -> Bool {
     !name.isEmpty && !name.utf8.starts(with: ".".utf8)
       && name.utf8.count <= CompilerLimits.nameBytes
       && !name.unicodeScalars.contains {

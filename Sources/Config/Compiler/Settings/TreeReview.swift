@@ -25,10 +25,16 @@ public struct TreeReview: Sendable {
         counts[TreeReview.kind(of: name), default: 0] += 1
       }
     }
+    let plan = CompositionPlan(settings, in: tree)
+    unused = unused.filter { index in
+      settings.files[index].schema == nil
+        || !plan.documents.contains { settings.files[index].match.matches($0.rulePath) }
+    }
     warnings = unused.sorted().map { TreeReview.warning(of: settings.files[$0], settings.root) }
+    warnings += PathSlips(in: tree, settings, plan).warnings
     warnings += keySpace.map { AccessReview.warnings(settings, $0) } ?? []
     warnings += keySpace.map { TreeReview.unusedStagedPatterns(settings, $0) } ?? []
-    warnings += tree.files.compactMap(AccessReview.misplaced)
+    warnings += tree.files.compactMap { AccessReview.misplaced($0, in: tree, by: rules) }
     unpublished = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }
       .map { (kind: $0.key, count: $0.value) }
   }

@@ -116,6 +116,8 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
   package var base: CommitID
   /// The source's prefix, in the form of `CommitRecord.prefix`.
   package var prefix: String
+  /// See `DelegatedPrefixes`.
+  package var delegated: [String]?
   /// The batch, oldest first.
   package var commits: [Commit]
   /// Later commits that were taken out of the batch because they held it up. Their keys stay in the

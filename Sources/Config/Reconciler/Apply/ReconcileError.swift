@@ -95,7 +95,7 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
         + "not applied"
     case .overlaps(let prefix, let other, let otherPrefix):
       "the source's prefix '\(prefix)' overlaps the prefix '\(otherPrefix)' of source "
-        + "'\(other)': sources may not overlap"
+        + "'\(other)': sources may not overlap, unless the outer one lists the inner prefix under 'delegate'"
     case .unknownCommit(let text): "there is no commit '\(text)' on the branch"
     case .stale(let reason): "the plan is stale: \(reason). Nothing was changed; create a new plan"
     case .alreadyApplied(let commit):

@@ -28,7 +28,8 @@ extension SourceOperator {
       try await reader.readItems(prefix, into: &actual)
       if try await reader.readMarks(under: [prefix], into: &actual.marks) == nil {
         marks = actual.marks.edits(
-          toward: DesiredMarks(noneUnder: prefix), from: nil, isForeign: actual.isForeign)
+          toward: DesiredMarks(noneUnder: prefix, except: actual.delegated), from: nil,
+          isForeign: actual.isForeign)
       }
     }
     let owned = actual.items.values.filter(actual.isOwned)
@@ -68,7 +69,7 @@ extension SourceOperator {
     var transaction: StoreTransaction = StoreTransaction(
       fences: actual.fences + [StoreTransaction.Fence(key: key, modRevision: record.modRevision)],
       puts: [], deletes: [key])
-    transaction.deletedRanges = CandidateKeys.spans(of: prefix)
+    transaction.deletedRanges = CandidateKeys.spans(of: prefix, except: actual.delegated)
     do {
       guard try await target.commit(transaction) != .fenced else {
         throw ReconcileError.fenced(source: actual.source)

@@ -16,6 +16,7 @@ extension SourceRun {
     let earlier: StoredRecord? = try await reader.applications(of: facts.commit)
     let application: Plan.Application = earlier == nil ? .first : .again
     var plan = Reconciler.plan(desired, for: facts.commit, on: actual, application)
+    plan.deletes.removeAll(where: verdict.compilation.settings.delegated.contains)
     plan.add(secrets, on: actual)
     plan.add(marks, from: desired)
     plan.addPlaces(in: desired, self.secrets.access)
@@ -25,6 +26,7 @@ extension SourceRun {
       facts, at: now, signedBy: verdict.signer, over: freeze,
       branch: source.branch ?? actual.branch, prefix: verdict.compilation.settings.prefix,
       access: access)
+    record.delegated = verdict.compilation.settings.delegated
     record.directory = source.directory
     record.rollout = passage?.outcome
     if let earlier { record.add(applications: earlier) }

@@ -91,7 +91,10 @@ final class SourceRun {
       try await reader.readItems(report.prefix, into: &actual)
       // A prefix is checked before its first commit, but two sources may pass that check at the same time.
       // Then one of them finds the other's writes here.
-      if isFirstRead, actual.hasForeignWrites { try await reader.checkOverlap(report.prefix) }
+      if isFirstRead, actual.hasForeignWrites {
+        try await reader.checkOverlap(
+          actual.headRecord?.path ?? report.prefix, except: actual.delegated)
+      }
     }
     try options.checkItems(actual)
     gate.enqueue(commits, after: catchUp)
@@ -187,8 +190,8 @@ final class SourceRun {
       return .invalid(verdict.compilation.diagnostics, given: [])
     }
     let settings = verdict.compilation.settings
-    if let finding = try await overlap(of: settings.prefix) {
-      return .invalid([finding], given: [.overlap(settings.prefix, finding)])
+    if let finding = try await overlap(of: settings) {
+      return .invalid([finding], given: [.overlap(settings, finding)])
     }
     if let finding = await undefinedCheck(in: settings) { return .invalid([finding], given: []) }
     let access = try await planAccess(settings.access)
@@ -241,9 +244,9 @@ final class SourceRun {
   /// - Returns: the finding that refuses the commit if another source publishes there; else nil.
   /// - Throws: `ReconcileError.overlaps` for the first commit of a source, since the whole source is
   ///   misplaced then.
-  func overlap(of prefix: ConfigPath) async throws -> Diagnostic? {
+  func overlap(of settings: Settings) async throws -> Diagnostic? {
     do {
-      try await reader.include(prefix, in: &actual)
+      try await reader.include(settings.prefix, except: settings.delegated, in: &actual)
       return nil
     } catch let error as ReconcileError {
       guard case .overlaps = error, actual.head != nil else { throw error }

@@ -117,9 +117,16 @@ struct StateReader {
   /// Adds the keys under the prefix of a commit that is about to be applied.
   ///
   /// - Throws: `ReconcileError.overlaps` if another source publishes there.
-  func include(_ prefix: ConfigPath, in actual: inout ActualState) async throws {
-    guard !actual.prefixes.contains(prefix) else { return }
-    try await checkOverlap(prefix)
+  func include(
+    _ prefix: ConfigPath, except delegated: DelegatedPrefixes, in actual: inout ActualState
+  ) async throws {
+    guard !actual.prefixes.contains(prefix) || delegated != actual.delegated else { return }
+    try await checkOverlap(prefix, except: delegated)
+    // Another source may have changed the keys of a prefix that is taken back.
+    if delegated != actual.delegated, actual.head != nil {
+      actual.forgetItems()
+      return try await readItems(prefix, into: &actual)
+    }
     try await readItems(under: prefix, into: &actual)
   }
 
@@ -136,11 +143,6 @@ struct StateReader {
     let key: String = ReservedKeys.commits(of: source) + commit.text
     guard case .commit(let record)? = try await content(at: key) else { return nil }
     return record
-  }
-
-  /// Returns the prefix under which an applied commit published its keys.
-  private func prefix(of source: String, at commit: CommitID) async throws -> ConfigPath? {
-    try await record(of: commit, in: source)?.path
   }
 
   private func readItems(under prefix: ConfigPath, into actual: inout ActualState) async throws {
@@ -178,13 +180,14 @@ struct StateReader {
   /// Checks that no other source publishes under the prefix.
   ///
   /// - Throws: `ReconcileError.overlaps` if another source does.
-  func checkOverlap(_ prefix: ConfigPath) async throws {
-    for (name, commit) in try await heads() where name != source {
-      guard let other = try await self.prefix(of: name, at: commit) else { continue }
-      if prefix.overlaps(other) {
-        throw ReconcileError.overlaps(
-          prefix: prefix.inside, other: name, otherPrefix: other.inside)
-      }
+  func checkOverlap(_ prefix: ConfigPath, except delegated: DelegatedPrefixes) async throws {
+    for (name, commit) in try await heads().sorted(by: { $0.key < $1.key }) where name != source {
+      guard let other: CommitRecord = try await record(of: commit, in: name),
+        prefix.overlaps(other.path),
+        !delegated.covers(other.path), !other.delegated.covers(prefix)
+      else { continue }
+      throw ReconcileError.overlaps(
+        prefix: prefix.inside, other: name, otherPrefix: other.path.inside)
     }
   }
 }

@@ -51,7 +51,7 @@ extension SourceRun {
       throw ReconcileError.uncompiled(
         "the live commit \(head.short) no longer compiles")
     }
-    try await reader.include(compilation.settings.prefix, in: &actual)
+    try await reader.include(compilation.settings.prefix, except: actual.delegated, in: &actual)
     try await assumeLocked(hold: desired)
     // Marks come first, so that a deleted key returns with its type.
     try await restoreMarks(of: desired, compilation.settings)

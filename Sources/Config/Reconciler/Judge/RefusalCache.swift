@@ -7,7 +7,7 @@ enum RefusalPremise: Sendable {
   /// The verdict on a signature, which changes with the trusted keys and their validity periods.
   case signature(CommitID, SignatureVerdict)
   /// Another source publishes under the prefix.
-  case overlap(ConfigPath, Diagnostic)
+  case overlap(Settings, Diagnostic)
   /// The roles in these settings conflict with those in the store.
   case access(Settings, Diagnostic)
   /// A hash of the result of opening a secret, which changes with keys and external stores.
@@ -116,7 +116,7 @@ extension RefusalPremise {
   fileprivate var subject: Subject {
     switch self {
     case .signature(let commit, let verdict): .signature(commit, verdict)
-    case .overlap(let prefix, let diagnostic): .overlap(prefix, diagnostic)
+    case .overlap(let settings, let diagnostic): .overlap(settings.prefix, diagnostic)
     case .access(let settings, let diagnostic): .access(settings.access, diagnostic)
     case .secret(let secret, let hash): .secret(secret, hash: hash)
     case .retry: .retry

@@ -62,8 +62,8 @@ extension SourceRun {
       case .signature(let commit, let verdict):
         // After a rewrite the commit may be gone. Validation reports any error that remains.
         guard (try? await source.signature(of: commit)) == verdict else { return false }
-      case .overlap(let prefix, let diagnostic):
-        guard try await overlap(of: prefix) == diagnostic else { return false }
+      case .overlap(let settings, let diagnostic):
+        guard try await overlap(of: settings) == diagnostic else { return false }
       case .access(let settings, let diagnostic):
         guard let plan: AccessPlan = try await planAccess(settings.access),
           try await refusal(of: plan, in: settings) == diagnostic

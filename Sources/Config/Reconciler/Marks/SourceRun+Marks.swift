@@ -132,7 +132,11 @@ extension SourceRun {
         settings.publishesTypes ? .missing(prefix: StoredMarks.range(of: denied)) : .sufficient
       return nil
     }
-    return actual.marks.edits(toward: desired, from: previous, isForeign: actual.isForeign)
+    return actual.marks.edits(toward: desired, from: previous, isForeign: actual.isForeign).filter {
+      edit in
+      edit.subject.belongs(to: desired.prefix)
+        || !actual.delegated.contains(key: edit.subject.liveKey)
+    }
   }
 
   private func completeMarks(_ edits: [MarkEdit], toward desired: DesiredMarks)

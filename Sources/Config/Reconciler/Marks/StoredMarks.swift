@@ -6,9 +6,11 @@ struct DesiredMarks: Sendable {
   /// The keys whose types are published; none with `types: false`.
   var keys: KeySpace
   var prefix: ConfigPath
+  var delegated: DelegatedPrefixes
 
   /// No marks under a prefix.
-  init(noneUnder prefix: ConfigPath) {
+  init(noneUnder prefix: ConfigPath, except delegated: DelegatedPrefixes) {
+    self.delegated = delegated
     keys = .empty
     self.prefix = prefix
   }
@@ -16,6 +18,7 @@ struct DesiredMarks: Sendable {
   init(of keys: KeySpace, _ settings: Settings) {
     self.keys = settings.publishesTypes ? keys : .empty
     prefix = settings.prefix
+    delegated = settings.delegated
   }
 }
 
@@ -91,7 +94,9 @@ struct StoredMarks: Sendable {
     }
     let edits: [(key: [UInt8], edit: MarkEdit)] = subjects.compactMap { subject in
       let stored: [UInt8]? = values[subject]
-      guard stored != wanted[subject]?.stored, !locked.contains(subject) else { return nil }
+      guard stored != wanted[subject]?.stored, !locked.contains(subject),
+        !desired.delegated.contains(key: subject.liveKey)
+      else { return nil }
       if case .key(let path) = subject, desired.keys[path] == nil, isForeign(path) { return nil }
       let old: TypeMark? = stored.flatMap(TypeMark.init(stored:))
       return (subject.markKey, MarkEdit(subject: subject, old: old, new: wanted[subject]))

@@ -9,7 +9,10 @@ public struct ActualState: Sendable {
   public var head: CommitID?
   public var headRevision: Int64 = 0
   /// The record of `head`; nil if there is none.
-  var headRecord: CommitRecord?
+  var headRecord: CommitRecord? {
+    didSet { delegated = headRecord?.delegated ?? DelegatedPrefixes() }
+  }
+  private(set) var delegated = DelegatedPrefixes()
   /// The revision of the latest correction; 0 if there was none.
   var correctionRevision: Int64 = 0
   var ownership: Ownership = Ownership()
@@ -68,5 +71,7 @@ public struct ActualState: Sendable {
   /// deleted.
   ///
   /// - Precondition: the item is one of `items`.
-  public func isOwned(_ item: StoredItem) -> Bool { !ownership.foreign.contains(item.key) }
+  public func isOwned(_ item: StoredItem) -> Bool {
+    !ownership.foreign.contains(item.key) && !delegated.contains(key: item.key)
+  }
 }

@@ -54,10 +54,12 @@ package struct EmergencyRestore: Sendable {
     revision = history.revision
     wasRestored = history.undone.contains { $0.correction?.commit == history.kept.facts.commit }
     let prefixes = Set(([history.kept] + history.undone.compactMap(\.applied)).map(\.path))
+    let delegated: DelegatedPrefixes = actual.delegated
     func items(at revision: Int64, below start: String = "") async throws -> [[UInt8]: StoredItem] {
       var found: [[UInt8]: StoredItem] = [:]
       for prefix in prefixes.sorted() {
-        for item in try await read(Array((start + prefix.inside).utf8), revision) {
+        for item in try await read(Array((start + prefix.inside).utf8), revision)
+        where !delegated.contains(key: item.key.dropFirst(start.utf8.count)) {
           found[item.key] = item
         }
       }

@@ -98,7 +98,7 @@ extension StoredRollout {
 extension RolloutRecord {
   /// The ranges that hold the candidate and its selections.
   package var candidateSpans: [KeySpan] {
-    CandidateKeys.spans(of: ConfigPath(key: prefix).folder)
+    CandidateKeys.spans(of: ConfigPath(key: prefix).folder, except: DelegatedPrefixes(delegated))
   }
 
   /// Returns the rollout of the commits before one; nil if there are none, or if they have not started.
@@ -130,12 +130,14 @@ extension CandidateKeys {
   ///
   /// A source of keys without a leading slash has two, since the candidates of all other sources are
   /// between them.
-  package static func spans(of folder: ConfigPath) -> [KeySpan] {
-    let whole: KeySpan = KeySpan(prefix: (prefix + folder.inside).utf8)
-    guard folder == .bareRoot else { return [whole] }
-    let others: KeySpan = KeySpan(prefix: (prefix + "/").utf8)
-    return [
-      KeySpan(from: whole.start, to: others.start), KeySpan(from: others.end ?? [], to: whole.end),
-    ]
+  package static func spans(of folder: ConfigPath, except delegated: DelegatedPrefixes) -> [KeySpan]
+  {
+    let whole = KeySpan(prefix: (prefix + folder.inside).utf8)
+    let gaps: [KeySpan] = (delegated.all + (folder == .bareRoot ? ["/"] : [])).map {
+      KeySpan(prefix: (prefix + $0).utf8)
+    }.sorted()
+    let starts: [[UInt8]] = [whole.start] + gaps.compactMap(\.end)
+    let ends: [[UInt8]?] = gaps.map(\.start) + [whole.end]
+    return zip(starts, ends).map { KeySpan(from: $0, to: $1) }
   }
 }

@@ -82,7 +82,9 @@ struct Ledger: Sendable {
   func source(named name: String) -> Source? { sources.first { $0.name == name } }
 
   func source(of key: KeyBytes) -> Source? {
-    sources.first { $0.head != nil && key.starts(with: $0.prefix.utf8) }
+    sources.filter { $0.head != nil && key.starts(with: $0.prefix.utf8) }.max {
+      $0.prefix.utf8.count < $1.prefix.utf8.count
+    }
   }
 
   /// Returns the sources with a record that was written since the last update; nil if any may have changed.

@@ -37,6 +37,7 @@ struct CandidateWriter {
       record.bakeSeconds = record.settings.steps.first?.bakeSeconds ?? 0
       record.candidateKeys = edits.puts.count + edits.secrets.count
       record.clearSecrets = clearSecrets(in: edits, under: queue.live.prefix)
+      record.delegated = run.actual.delegated.stored
       record.secretVersions = versions
       record.freezeOverride = run.options.freezeOverride
       edits.fences = [claim, StoreTransaction.Fence(key: records.current.key, modRevision: 0)]
@@ -133,7 +134,7 @@ struct CandidateWriter {
     edits.fences = [records.current.fence]
     edits.puts.append((key, []))
     edits.deletes = [records.current.key]
-    edits.deletedRanges = CandidateKeys.spans(of: prefix)
+    edits.deletedRanges = CandidateKeys.spans(of: prefix, except: run.actual.delegated)
     do {
       return StoreTransaction.Fence(key: key, modRevision: try await records.write(edits))
     } catch ReconcileError.target(let failure) where failure.cause == .permissionDenied {

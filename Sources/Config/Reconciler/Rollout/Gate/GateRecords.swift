@@ -140,9 +140,9 @@ final class GateRecords {
 
   /// Returns the ranges of a rollout's candidate; for a corrupt record, those of the live commit's prefix.
   func candidateRanges(of rollout: RolloutRecord?) -> [KeySpan] {
-    let prefix: ConfigPath? =
-      rollout.map { ConfigPath(folder: $0.prefix) } ?? run.actual.headRecord?.path
-    return prefix.map(CandidateKeys.spans) ?? []
+    rollout?.candidateSpans ?? run.actual.headRecord.map {
+      CandidateKeys.spans(of: $0.path, except: $0.delegated)
+    } ?? []
   }
 
   // MARK: - Withdrawing
@@ -202,6 +202,7 @@ final class GateRecords {
     record.commits =
       record.commits.prefix(entries.count) + entries.dropFirst(record.commits.count).map(\.listed)
     record.list(waiting: queue.entries.dropFirst(entries.count))
+    record.delegated = run.actual.delegated.stored
     record.phase = .passed
     record.reason = nil
     record.skip = request

@@ -40,7 +40,10 @@ struct CanaryChoice {
       let name: String = Dictionary(grouping: selected, by: \.profile?.draw).values.filter({
         $0.count > 2
       }).map({ $0[0].name }).min()
-    else { return represent(matching.services, among: draws, after: previous) }
+    else {
+      represent(matching.services, among: draws, after: previous)
+      return
+    }
     sharedName = name
     entry = previous ?? Selection.Entry(labels: step.labels, threshold: Draw(0))
   }

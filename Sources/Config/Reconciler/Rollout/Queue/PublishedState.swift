@@ -5,6 +5,7 @@ import ConfigModel
 struct PublishedState: Sendable {
   var keys: KeySpace
   var prefix: ConfigPath
+  var delegated: DelegatedPrefixes
   var publishesTypes: Bool
   var access: AccessPolicy?
   /// The values of the secrets that an aborted commit has changed, while it holds later ones.
@@ -13,6 +14,7 @@ struct PublishedState: Sendable {
   init(_ keys: KeySpace, _ settings: Settings) {
     self.keys = keys
     prefix = settings.prefix
+    delegated = settings.delegated
     publishesTypes = settings.publishesTypes
     access = settings.access
   }
@@ -27,6 +29,7 @@ struct PublishedState: Sendable {
         return (path, KeySpace.Item(value: item.value, origin: origin, form: form))
       })
     prefix = actual.headRecord?.path ?? .root
+    delegated = actual.delegated
     publishesTypes = true
     access = actual.access
   }
@@ -53,6 +56,7 @@ struct PublishedState: Sendable {
       subjects.formUnion(old.keys.marks(under: old.prefix).keys)
     }
     return subjects.filter { !agrees(with: old, on: $0) }.map { ($0.liveKey, $0) }
+      .filter { !delegated.contains(key: $0.0) && !old.delegated.contains(key: $0.0) }
       .sorted { $0.0.lexicographicallyPrecedes($1.0) }.map(\.1)
   }
 

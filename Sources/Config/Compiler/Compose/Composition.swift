@@ -1,0 +1,42 @@
+import ConfigModel
+
+/// An entry of `compose`: the files that make up each of some documents.
+struct Composition: Sendable {
+  /// Another tool, whose rules for reading and merging the files apply.
+  enum Convention: String, Hashable, Sendable, CaseIterable { case helm, spring, hiera }
+
+  struct Layer: Sendable {
+    var template: PathTemplate
+    var text: String
+    var span: SourceSpan
+  }
+
+  struct Row: Sendable {
+    var values: PathTemplate.Values = [:]
+    var span: SourceSpan
+  }
+
+  /// The documents' keys, relative to the source's prefix.
+  var key: PathTemplate
+  /// The lowest first.
+  var layers: [Layer]
+  /// The rows of `for`, with their lists expanded; one empty row without it.
+  var rows: [Row]
+  /// Nil if the files merge as directory layers do.
+  var convention: Convention?
+  var span: SourceSpan
+}
+
+extension Settings {
+  /// Returns the first entry of `compose` that has a file as a layer.
+  ///
+  /// - Parameter name: the path relative to `root`.
+  func composition(of name: String) -> Composition? {
+    guard !compositions.isEmpty else { return nil }
+    let path: [ArraySlice<UInt8>] = PathTemplate.split(name)
+    return compositions.first { $0.layers.contains { $0.template.values(matching: path) != nil } }
+  }
+
+  /// Returns the path in the repository of a name that is relative to `root`.
+  func path(ofName name: String) -> String { root.isEmpty ? name : root + "/" + name }
+}

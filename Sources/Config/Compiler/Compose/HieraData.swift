@@ -1,0 +1,45 @@
+import ConfigModel
+
+/// Hiera's default lookup: the highest layer that has a top-level name gives its whole value.
+enum HieraData {
+  private static let options: String = "lookup_options"
+
+  static func merge(_ layers: [ConfigValue], slips: inout [Diagnostic]) -> ConfigValue {
+    var merged: ConfigValue = layers[0]
+    for layer in layers.dropFirst() {
+      slips += OverrideSlips.find(in: layer, over: merged, depth: 1)
+      merged = layer.overlaying(merged) { high, _ in high }
+    }
+    return ConfigValue(.map(merged.members.filter { $0.key != options }), at: merged.span)
+  }
+
+  /// Returns a warning for each feature of Hiera that a file uses, and that is not applied.
+  static func unsupportedFeatures(in file: ConfigValue) -> [Diagnostic] {
+    var found: [Diagnostic] = file.members.filter { $0.key == options }.map { member in
+      Diagnostic(
+        .composeUnsupported, .warning, at: member.keySpan,
+        "Hiera's lookup_options are not applied: each name gets the first value found",
+        hint: "write the whole value in the highest layer that sets it")
+    }
+    let places: [SourceSpan] = interpolations(in: file)
+    if let first: SourceSpan = places.first {
+      found.append(
+        Diagnostic(
+          .composeUnsupported, .warning, at: first,
+          "Hiera's interpolation is not applied: '%{...}' is published as written (\(places.count) in this file)",
+          hint: "write the value, or a reference such as ${./name}"))
+    }
+    return found
+  }
+
+  private static func interpolations(in value: ConfigValue) -> [SourceSpan] {
+    switch value.content {
+    case .string(let text): text.contains("%{") ? [value.span] : []
+    case .sequence(let items): items.flatMap(interpolations)
+    default:
+      value.members.flatMap {
+        ($0.key.contains("%{") ? [$0.keySpan] : []) + interpolations(in: $0.value)
+      }
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package import ConfigModel
+import Jsonnet
+
+/// A first schema for existing documents. It has their names and types, and none of their values.
+package struct SchemaInference {
+  package enum Failure: Error {
+    case malformedPattern(String)
+    case invalid(Compilation)
+    case noMatch
+  }
+
+  private struct Shape {
+    var types: Set<String> = []
+    var properties: [ExactText: Shape] = [:]
+    /// Empty until a list has an item; then one element.
+    var items: [Shape] = []
+
+    mutating func add(_ value: ConfigValue) {
+      switch value.content {
+      case .null: types.insert("null")
+      case .boolean: types.insert("boolean")
+      case .number: types.insert("number")
+      case .string: types.insert("string")
+      case .secret(let secret):
+        types.insert(secret.type == .integer ? "number" : secret.type.rawValue)
+      case .sequence(let elements):
+        types.insert("array")
+        if items.isEmpty, !elements.isEmpty { items = [Shape()] }
+        for element in elements { items[0].add(element) }
+      case .map(let members):
+        types.insert("object")
+        for member in members {
+          properties[ExactText(member.key), default: Shape()].add(member.value)
+        }
+      }
+    }
+  }
+
+  /// A hidden file, so that it is not published.
+  private static let path: String = ".inferred.schema.json"
+
+  package private(set) var text: String = ""
+  package let documentCount: Int
+  /// The paths that have several types.
+  package private(set) var conflicts: [(path: String, types: [String])] = []
+  private let isClosed: Bool
+
+  /// Infers the schema that a rule under `files` with this pattern could have, and verifies it.
+  package init(matching pattern: String, in tree: SourceTree, isClosed: Bool) throws(Failure) {
+    let glob: Glob
+    do { glob = try Glob(pattern) } catch { throw .malformedPattern(error.description) }
+    let values: [ConfigValue] = try Self.documents(matching: glob, in: tree, schema: "{}")
+    guard !values.isEmpty else { throw .noMatch }
+    documentCount = values.count
+    self.isClosed = isClosed
+    var shape = Shape()
+    for value in values { shape.add(value) }
+    text = render(shape, at: "", indent: "") + "\n"
+    _ = try Self.documents(matching: glob, in: tree, schema: text)
+  }
+
+  private static func documents(matching glob: Glob, in tree: SourceTree, schema: String)
+    throws(Failure) -> [ConfigValue]
+  {
+    let file = SourceTree.File(path: path, byteCount: schema.utf8.count) { Array(schema.utf8) }
+    // A shell has already created the file that the output is redirected to.
+    let outputs: [(path: String, file: SourceTree.File?)] = tree.files.filter {
+      $0.byteCount == 0 && $0.path.hasSuffix(".json")
+    }.map { empty in
+      (empty.path, SourceTree.File(path: empty.path, byteCount: 2) { Array("{}".utf8) })
+    }
+    let place = SourceSpan(file: Settings.fileName)
+    var compiler = TreeCompiler(
+      tree: tree.applying(outputs).applying([(path, file)]), cache: CompileCache(),
+      deadline: JsonnetDeadline())
+    compiler.trialRule = Settings.FileRule(
+      match: glob, schema: NamedSchema(path, from: place.file, at: place), place: place)
+    let compilation: Compilation = compiler.compile()
+    guard compilation.keySpace != nil else { throw .invalid(compilation) }
+    return compiler.trialDocuments.compactMap(\.value)
+  }
+
+  private mutating func render(_ shape: Shape, at path: String, indent: String) -> String {
+    let types: String = shape.types.sorted().map(Quoting.double).joined(separator: ", ")
+    let inner: String = indent + "  "
+    if shape.types.count > 1 { conflicts.append((path.isEmpty ? "/" : path, shape.types.sorted())) }
+    var fields: [String] =
+      indent.isEmpty ? [#""$schema": "https://json-schema.org/draft/2020-12/schema""#] : []
+    fields.append("\"type\": " + (shape.types.count > 1 ? "[\(types)]" : types))
+    if let item: Shape = shape.items.first {
+      fields.append("\"items\": " + render(item, at: path + "/*", indent: inner))
+    }
+    if !shape.properties.isEmpty {
+      let properties: [String] = shape.properties.sorted { $0.key < $1.key }.map { name, property in
+        Quoting.double(name.description) + ": "
+          + render(property, at: "\(path)/\(name)", indent: inner + "  ")
+      }
+      if isClosed { fields.append("\"additionalProperties\": false") }
+      fields.append("\"properties\": " + Self.object(properties, indent: inner))
+    }
+    return fields.count == 1 ? "{\(fields[0])}" : Self.object(fields, indent: indent)
+  }
+
+  private static func object(_ fields: [String], indent: String) -> String {
+    "{\n" + fields.map { indent + "  " + $0 }.joined(separator: ",\n") + "\n\(indent)}"
+  }
+}

@@ -1,0 +1,130 @@
+import Compiler
+package import ConfigModel
+import Foundation
+
+/// The settings with which a repository of another tool compiles as it is.
+package struct Adoption: Sendable {
+  /// An entry of `compose`.
+  struct Entry: Sendable {
+    var key: String
+    var files: [String]
+    var merge: String?
+    var rows: [[String: [String]]] = []
+  }
+
+  /// The name of the tool.
+  package let layout: String
+  /// The differences from that tool, and the work that is left.
+  package var notes: [String] = []
+  var root: String = ""
+  var prefix: String = ""
+  var entries: [Entry] = []
+  /// The rules under `files` in YAML, without the last one, which ignores the rest.
+  var rules: [String] = []
+
+  /// Returns nil if the tree has none of the known layouts.
+  package static func recognize(_ tree: SourceTree) -> Adoption? {
+    let survey = Survey(of: tree)
+    let found: [Adoption] = [
+      ConsulLayout.configured(in: survey), HieraLayout.adoption(of: survey),
+      HelmLayout.adoption(of: survey), SpringLayout.adoption(of: survey),
+    ].compactMap(\.self)
+    var adoption: Adoption? = found.first ?? ConsulLayout.guessed(from: survey)
+    adoption?.notes += found.dropFirst().map {
+      "the repository also has files of \($0.layout), which are not mapped"
+    }
+    return adoption
+  }
+
+  /// Returns the text of configsync.yaml.
+  ///
+  /// - Parameter name: the name and the default prefix of a source in a subdirectory.
+  package func settings(name: String?) -> String {
+    func list(_ items: [String]) -> String {
+      "[" + items.map(Quoting.yamlWord).joined(separator: ", ") + "]"
+    }
+    var lines: [String] = ["apiVersion: configsync/v1"]
+    let prefix: String = prefix.isEmpty ? name ?? "" : prefix
+    if let name { lines.append("name: \(Quoting.yamlWord(name))") }
+    if !root.isEmpty { lines.append("root: \(Quoting.yamlWord(root))") }
+    if !prefix.isEmpty { lines.append("prefix: \(Quoting.double("/\(prefix)/"))") }
+    if !entries.isEmpty { lines.append("compose:") }
+    for entry in entries {
+      lines.append("  - key: \(Quoting.yamlWord(entry.key))")
+      if let merge: String = entry.merge { lines.append("    merge: \(merge)") }
+      lines +=
+        list(entry.files).count < 100
+        ? ["    files: \(list(entry.files))"]
+        : ["    files:"] + entry.files.map { "      - \(Quoting.double($0))" }
+      if !entry.rows.isEmpty { lines.append("    for:") }
+      for row in entry.rows {
+        let fields: [String] = row.sorted { $0.key < $1.key }.map {
+          "\($0): \($1.count == 1 ? Quoting.yamlWord($1[0]) : list($1))"
+        }
+        lines.append("      - {\(fields.joined(separator: ", "))}")
+      }
+    }
+    lines += ["files:"] + (rules + [#"{match: "**", ignore: true}"#]).map { "  - \($0)" }
+    return lines.joined(separator: "\n") + "\n"
+  }
+
+  static func rule(for pattern: String, _ setting: String) -> String {
+    "{match: \(Quoting.double(pattern)), \(setting)}"
+  }
+
+  /// Adds a note that names the first of some items, unless there are none.
+  mutating func note(_ text: String, listing items: [String]) {
+    guard !items.isEmpty else { return }
+    notes.append(
+      "\(text): " + items.prefix(3).joined(separator: ", ")
+        + (items.count > 3 ? " and \(items.count - 3) more" : ""))
+  }
+}
+
+/// The files of a tree in which a layout is recognized.
+struct Survey {
+  /// Directories with samples or with other projects' files.
+  private static let skipped: Set<String> = [
+    "tests", "testdata", "fixtures", "spec", "node_modules", "vendor", "templates",
+  ]
+  /// The largest file that is searched for a word.
+  private static let searchedBytes: Int = 1 << 20
+
+  let tree: SourceTree
+  /// Sorted, without hidden files and those in skipped directories.
+  let paths: [String]
+
+  init(of tree: SourceTree) {
+    self.tree = tree
+    paths = tree.files.filter { $0.kind == .file }.map(\.path).filter { path in
+      !ConfigPath.segments(of: path).contains { $0.hasPrefix(".") || Survey.skipped.contains($0) }
+    }
+  }
+
+  func has(_ path: String) -> Bool { tree.file(at: path) != nil }
+
+  func documents(at path: String) -> [ConfigValue] { tree.file(at: path).map(readDocuments) ?? [] }
+
+  /// Returns the text of a file if it has a word; nil otherwise, or if it can't be read.
+  func text(at path: String, mentioning word: String) -> String? {
+    guard let file = tree.file(at: path), file.byteCount <= Survey.searchedBytes,
+      let bytes = try? file.bytes(), Data(bytes).range(of: Data(word.utf8)) != nil
+    else { return nil }
+    return String(decoding: bytes, as: UTF8.self)
+  }
+}
+
+extension String {
+  /// The path up to and including its last slash.
+  var directoryPart: String { String(dropLast(fileName.count)) }
+  var fileName: String { ConfigPath.segments(of: self).last ?? self }
+  var fileExtension: String { String(fileName.dropFirst(ConfigPath.stem(of: fileName).count)) }
+  var isYAMLPath: Bool { hasSuffix(".yaml") || hasSuffix(".yml") }
+
+  /// The relative path without `.`, `..` and empty segments.
+  var normalizedPath: String {
+    split(separator: "/").reduce(into: [Substring]()) { parts, part in
+      if part == ".." { _ = parts.popLast() } else if part != "." { parts.append(part) }
+    }.joined(separator: "/")
+  }
+}

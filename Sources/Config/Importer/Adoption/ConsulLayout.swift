@@ -1,0 +1,130 @@
+import Compiler
+import ConfigModel
+import Foundation
+
+/// The mapping from files to keys of git2consul or gonsul.
+struct ConsulLayout {
+  private var adoption: Adoption
+  /// The extensions of the published files; nil for all.
+  private var published: Set<String>?
+  /// The extensions of the files that give a key for each value.
+  private var expanded: Set<String> = []
+  /// The extensions that keys don't have.
+  private var dropped: Set<String> = []
+
+  /// Reads git2consul's config file, or gonsul's flags in a script or a CI job.
+  static func configured(in survey: Survey) -> Adoption? {
+    for path in survey.tree.files.map(\.path) {
+      if path.hasSuffix(".json"), survey.text(at: path, mentioning: "\"repos\"") != nil,
+        let repositories = survey.documents(at: path).first?["repos"]?.asList,
+        let first = repositories.first, first["branches"] != nil
+      {
+        var layout: ConsulLayout = git2consul(first)
+        if repositories.count > 1 {
+          layout.adoption.notes.append("only the first repository in \(path) is mapped")
+        }
+        return layout.mapping(survey)
+      }
+      if ["", ".sh", ".yml", ".yaml"].contains(path.fileExtension),
+        let script = survey.text(at: path, mentioning: "-consul-url"), script.contains("gonsul")
+      {
+        return gonsul(flagsIn: script).mapping(survey)
+      }
+    }
+    return nil
+  }
+
+  /// Assumes the defaults of a tool that the README mentions, or of gonsul if all files are of its kinds.
+  static func guessed(from survey: Survey) -> Adoption? {
+    let extensions = Set(survey.paths.map(\.fileExtension)).subtracting(["", ".md"])
+    var layout: ConsulLayout = gonsul(flagsIn: "")
+    if survey.text(at: "README.md", mentioning: "git2consul") != nil {
+      layout = git2consul(nil)
+    } else if survey.text(at: "README.md", mentioning: "gonsul") == nil,
+      extensions.isSubset(of: [".json"]) || !extensions.isSubset(of: layout.published ?? [])
+    {
+      return nil
+    }
+    layout.adoption.notes.append(
+      "the tool's settings are not in the repository, so its defaults are assumed: check 'root' and 'prefix'"
+    )
+    return layout.mapping(survey)
+  }
+
+  private static func git2consul(_ repository: ConfigValue?) -> ConsulLayout {
+    func text(_ name: String) -> String? { repository?[name]?.scalarText }
+    var layout = ConsulLayout(adoption: Adoption(layout: "git2consul"))
+    let branches: [String] = repository?["branches"]?.asList.compactMap(\.scalarText) ?? []
+    let parts: [String?] = [
+      text("mountpoint"), text("ignore_repo_name") == "true" ? nil : text("name"),
+      text("include_branch_name") == "false" ? nil : branches.first,
+    ]
+    layout.adoption.prefix = parts.compactMap(\.self).joined(separator: "/").normalizedPath
+    layout.adoption.root = text("source_root")?.normalizedPath ?? ""
+    if text("expand_keys") == "true" {
+      layout.expanded = [".json", ".yaml", ".yml", ".properties"]
+    }
+    if text("ignore_file_extension") == "true" { layout.dropped = layout.expanded }
+    layout.adoption.notes = [
+      "unlike with git2consul, lists are published, hidden files are not, and a whole file keeps its surrounding whitespace"
+    ]
+    layout.adoption.note(
+      "each further branch needs a source of its own", listing: Array(branches.dropFirst()))
+    layout.adoption.note(
+      "common_properties is not applied", listing: [text("common_properties")].compactMap(\.self))
+    return layout
+  }
+
+  private static func gonsul(flagsIn script: String) -> ConsulLayout {
+    let flags: [String: String] = Dictionary(
+      script.matches(of: /-([a-z][a-z-]+)(?:[= ]["']?([^-\s"'\\][^\s"']*))?/).map {
+        (String($0.1), String($0.2 ?? "true"))
+      }
+    ) { first, _ in first }
+    var layout = ConsulLayout(adoption: Adoption(layout: "gonsul"))
+    layout.adoption.root = flags["repo-base-path"]?.normalizedPath ?? ""
+    layout.adoption.prefix = flags["consul-base-path"]?.normalizedPath ?? ""
+    layout.published = Set(
+      (flags["input-ext"] ?? "json,txt,ini").split(separator: ",").map { ".\($0)" })
+    layout.expanded = Set(
+      ["json", "yaml"].filter { flags["expand-" + $0] == "true" }.map { "." + $0 })
+    layout.dropped = flags["keep-ext"] == "true" ? [] : layout.published ?? []
+    layout.adoption.note(
+      "placeholders of secrets are not replaced; seal the values from",
+      listing: [flags["secrets-file"]].compactMap(\.self))
+    layout.adoption.note(
+      "replace the script's variables in the settings",
+      listing: [layout.adoption.root, layout.adoption.prefix].filter { $0.contains("$") })
+    return layout
+  }
+
+  /// A key keeps the extension of a raw file only. Where the tool differs, `compose` names the keys.
+  private func mapping(_ survey: Survey) -> Adoption {
+    var result: Adoption = adoption
+    let root: String = result.root.isEmpty ? "" : result.root + "/"
+    let names: [String] = survey.tree.files(below: root).map {
+      String($0.path.dropFirst(root.count))
+    }.filter { !("/" + $0).contains("/.") }
+    for (end, files) in Dictionary(grouping: names, by: \.fileExtension).sorted(by: {
+      $0.key < $1.key
+    }) where (published ?? expanded).contains(end) {
+      let reading: String =
+        end == ".properties" ? "syntax: properties, names: flat" : "encode: leaf"
+      result.rules.append(
+        Adoption.rule(for: "**/*" + end, expanded.contains(end) ? reading : "encode: raw"))
+      guard expanded.contains(end) != dropped.contains(end) else { continue }
+      for depth in 0...(files.map { $0.count { $0 == "/" } }.max() ?? 0) {
+        let stem: String = (0..<depth).map { "{dir\($0 + 1)}/" }.joined() + "{name}"
+        result.entries.append(
+          Adoption.Entry(key: dropped.contains(end) ? stem : stem + end, files: [stem + end]))
+      }
+    }
+    if published == nil { result.rules.append(Adoption.rule(for: "**/*", "encode: raw")) }
+    if !result.entries.isEmpty {
+      result.notes.append(
+        "files in deeper directories than today's need another entry under 'compose'")
+    }
+    result.notes.append("unlike in Consul, keys start with a slash")
+    return result
+  }
+}

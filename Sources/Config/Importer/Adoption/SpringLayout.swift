@@ -1,0 +1,109 @@
+import Compiler
+import ConfigModel
+import Foundation
+
+/// Recognizes the repository of a Spring Cloud Config server.
+enum SpringLayout {
+  /// In the order of rising precedence.
+  private static let extensions: [String] = [".yaml", ".yml", ".properties"]
+  /// Names that are taken for profiles even if the service has no file without them.
+  private static let usualProfiles: [String] = [
+    "dev", "development", "local", "test", "qa", "uat", "stage", "staging", "prod", "production",
+    "docker",
+  ]
+  private static let otherTools: [String] = [
+    "docker-compose", "compose.", "mkdocs.", "azure-pipelines", "bitbucket-pipelines", "gradle.",
+    "sonar-project.",
+  ]
+
+  static func adoption(of survey: Survey) -> Adoption? {
+    let all: [String] = survey.paths.filter { extensions.contains($0.fileExtension) }
+    let signs: [String] = all.filter { path in
+      ConfigPath.stem(of: path.fileName) == "application"
+        && survey.text(at: path, mentioning: "apiVersion:") == nil
+        || survey.text(at: path, mentioning: "spring").map { ("\n" + $0).contains("\nspring") }
+          == true
+    }
+    guard let first: String = signs.min(by: { $0.count { $0 == "/" } < $1.count { $0 == "/" } })
+    else { return nil }
+    let parent: String = String(first.directoryPart.dropLast()).directoryPart
+    let hasSiblings: Bool =
+      !first.directoryPart.isEmpty
+      && signs.contains {
+        $0.directoryPart != first.directoryPart && $0.hasPrefix(parent)
+          && isInServiceDirectory(String($0.dropFirst(parent.count)))
+      }
+    let root: String = hasSiblings ? parent : first.directoryPart
+    let inside: [String] = all.filter { $0.hasPrefix(root) }.map {
+      String($0.dropFirst(root.count))
+    }
+    let others: [String] = inside.filter { otherTools.contains(where: $0.hasPrefix) }
+    let files: [String] = inside.filter {
+      !others.contains($0) && (!$0.contains("/") || isInServiceDirectory($0))
+    }
+    let profiles: [String] = profiles(
+      of: files, documents: files.filter(\.isYAMLPath).flatMap { survey.documents(at: root + $0) })
+    let directories: [String] = [""] + (files.contains { $0.contains("/") } ? ["{service}/"] : [])
+    let hasServices: Bool = files.contains {
+      !$0.hasPrefix("application.") && !$0.hasPrefix("application-")
+    }
+    var layers: [String] = []
+    for profile in ["", "-{profile}"] {
+      for stem in directories.flatMap({
+        [$0 + "application"] + (hasServices ? [$0 + "{service}"] : [])
+      }) {
+        layers += extensions.filter { end in files.contains { $0.hasSuffix(end) } }.map {
+          stem + profile + $0
+        }
+      }
+    }
+    var adoption = Adoption(layout: "Spring Cloud Config")
+    adoption.root = root.normalizedPath
+    adoption.rules = others.map { Adoption.rule(for: $0, "ignore: true") }
+    adoption.entries = [
+      Adoption.Entry(
+        key: hasServices ? "{profile}/{service}" : "{profile}/application",
+        files: layers.filter { $0.contains("{") || files.contains($0) }, merge: "spring",
+        rows: [["profile": profiles]])
+    ]
+    adoption.notes = [
+      "check the list of profiles: a file that ends in another one is taken for a service"
+    ]
+    adoption.note(
+      "placeholders such as ${server.port} are left for the service to resolve",
+      listing: files.filter { survey.text(at: root + $0, mentioning: "${") != nil })
+    adoption.note(
+      "files that are not mapped", listing: Set(all).subtracting(files.map { root + $0 }).sorted())
+    return adoption
+  }
+
+  private static func isInServiceDirectory(_ name: String) -> Bool {
+    let parts: [String] = ConfigPath.segments(of: name)
+    return parts.count == 2
+      && [parts[0], "application"].contains {
+        parts[1].hasPrefix($0 + ".") || parts[1].hasPrefix($0 + "-")
+      }
+  }
+
+  private static func profiles(of files: [String], documents: [ConfigValue]) -> [String] {
+    let stems = Set(
+      files.map { ConfigPath.stem(of: $0.fileName) }
+        + files.map { String($0.directoryPart.dropLast()) } + ["application"])
+    var found = Set(documents.flatMap(SpringProfiles.names))
+    found.formUnion(
+      usualProfiles.filter { profile in stems.contains { $0.hasSuffix("-" + profile) } })
+    // With `order-service-dev`, `order-service` is a service, and no profile of `order`.
+    let certain: Set<String> = found
+    for stem in stems
+    where !certain.contains(where: { stem.hasSuffix("-" + $0) || stems.contains("\(stem)-\($0)") })
+      || stem.hasPrefix("application-")
+    {
+      if let dash = stem.indices.first(where: {
+        stem[$0] == "-" && stems.contains(String(stem[..<$0]))
+      }) {
+        found.insert(String(stem[dash...].dropFirst()))
+      }
+    }
+    return ["default"] + found.subtracting(["default", ""]).sorted()
+  }
+}

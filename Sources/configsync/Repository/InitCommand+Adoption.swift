@@ -1,0 +1,90 @@
+import ArgumentParser
+import Compiler
+import ConfigModel
+import Foundation
+import GitSource
+import Importer
+
+extension InitCommand {
+  private var settingsPath: String { "\(directory)/\(path.prefix)\(Settings.fileName)" }
+
+  func adoptRepository() throws {
+    guard !FileManager.default.fileExists(atPath: settingsPath) else {
+      throw CommandFailure(
+        .unknown, "\(path.prefix)\(Settings.fileName) already exists: remove it to start again")
+    }
+    guard let adoption = Adoption.recognize(try workingTree()) else {
+      throw CommandFailure(
+        .no,
+        "found no layout of Helm, Spring Cloud Config, Hiera, git2consul or gonsul. "
+          + "'configsync build' shows the keys that the files give as they are; 'compose' in \(Settings.fileName) describes other layouts"
+      )
+    }
+    let text: String = adoption.settings(name: NestedStarter(in: path)?.name)
+    if let settings: Settings = Self.settings(in: Data(text.utf8)) {
+      try checkOuterSources(admit: settings.prefix)
+    }
+    do {
+      try Data(text.utf8).write(
+        to: URL(fileURLWithPath: settingsPath), options: .withoutOverwriting)
+    } catch {
+      throw CommandFailure(.unknown, "can't write '\(settingsPath)': \(error.localizedDescription)")
+    }
+    print("created  \(path.prefix)\(Settings.fileName), for the layout of \(adoption.layout)")
+    for note in adoption.notes { print(printableLine("note: \(note)")) }
+    let compilation: Compilation = compileValues(try workingTree())
+    let flag: String = path.path.map { " --path \($0)" } ?? ""
+    guard let keys: KeySpace = compilation.keySpace, !compilation.diagnostics.hasErrors else {
+      throw CommandFailure(.no, "the files have errors: 'configsync validate\(flag)' lists them")
+    }
+    print("\nKeys: \(keys.count). Next: configsync validate\(flag) && configsync build\(flag)")
+  }
+
+  /// Refuses a source that could never be applied, and points out a repository that can be adopted.
+  func checkSurroundings() throws {
+    guard !FileManager.default.fileExists(atPath: settingsPath) else { return }
+    if let nested = NestedStarter(in: path) {
+      try checkOuterSources(admit: ConfigPath.root.appending(nested.name))
+    }
+    // A new directory has no tree yet.
+    guard let adoption: Adoption = (try? workingTree()).flatMap(Adoption.recognize) else { return }
+    printError(
+      "configsync: note: this repository has the layout of \(adoption.layout). To use its files instead of the examples, remove the files below and run 'configsync init --adopt'"
+    )
+  }
+
+  private func checkOuterSources(admit prefix: ConfigPath) throws {
+    let names: [Substring] = path.prefix.split(separator: "/")
+    for file in names.indices.map({ names[..<$0].map { $0 + "/" }.joined() + Settings.fileName }) {
+      guard
+        let outer = FileManager.default.contents(atPath: "\(directory)/\(file)").flatMap(
+          Self.settings),
+        outer.prefix.overlaps(prefix), !outer.delegated.covers(prefix)
+      else { continue }
+      let fix: String =
+        prefix.isInside(outer.prefix)
+        ? "add 'delegate: [\(prefix.inside)]' to \(file), and repeat this command"
+        : "choose another directory"
+      throw CommandFailure(
+        .unknown,
+        "the new prefix '\(prefix.inside)' overlaps that of source '\(outer.name)': \(fix)")
+    }
+  }
+
+  private func workingTree() throws -> SourceTree {
+    guard FileManager.default.fileExists(atPath: directory + "/.git") else {
+      throw CommandFailure(
+        .unknown,
+        "'\(directory)' is not the top of a Git repository; for a subdirectory, use --path")
+    }
+    do {
+      return try GitRepository(directory, directory: path).workingTree()
+    } catch {
+      throw CommandFailure(.unknown, "\(error)")
+    }
+  }
+
+  private static func settings(in data: Data) -> Settings? {
+    readSettings(SourceTree(contents: [Settings.fileName: Array(data)]))
+  }
+}

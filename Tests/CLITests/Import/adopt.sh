@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# A Helm repository is adopted, gets a schema, and hands a prefix over to a second source.
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
+
+serve
+rm configsync.yaml
+mkdir -p charts/{api,pay}
+for app in api pay; do
+  printf 'retries: 3\nversion: "1.10"\n' >charts/$app/values.yaml
+  echo 'retries: 4' >charts/$app/values-staging.yaml
+  echo 'retries: 5' >charts/$app/values-production.yaml
+done
+says 0 'layout of Helm' configsync init --adopt
+says 0 valid configsync validate --strict
+says 1 '/production/api/retries: 4 → 5' configsync diff /staging/ /production/
+says 2 'no keys' configsync diff /staging/ /prodution/
+says 0 'charts/api/values.yaml' configsync build --explain /production/api/retries
+
+configsync schema infer '*/api.yaml' >api.json 2>/dev/null
+same "$(jq -c .properties api.json)" '{"retries":{"type":"number"},"version":{"type":"string"}}'
+says 1 'no document' configsync schema infer 'none/*.yaml'
+sed -i 's|^files:|&\n  - {match: "*/api.yaml", schema: api.json}|' configsync.yaml
+publish
+echo 'retries: three' >charts/api/values-staging.yaml
+says 1 retries configsync validate
+git checkout -q charts
+GIT_AUTHOR_NAME=Grace change charts/api/values.yaml s/1.10/1.11/
+says 0 Grace configsync blame /production/api/version
+
+# The keys and their types stay in place between the two sources' commits.
+says 2 "delegate: [/pay/]" configsync init --path pay
+mkdir pay
+printf 'apiVersion: configsync/v1\nname: pay\nprefix: /production/pay/\n' >pay/configsync.yaml
+printf 'retries: 6\nversion: "1.10"\n' >pay/_.yaml
+commit
+says 1 delegate apply --path pay --source pay
+git rm -q charts/pay/values-production.yaml
+echo 'delegate: [/production/pay/]' >>configsync.yaml
+publish
+has /production/pay/retries 5
+says 0 '' apply --path pay --source pay
+change charts/api/values.yaml s/1.11/1.12/
+says 0 '' configsync rollback --emergency --source default --reason test
+same "$(configsync render --prefix /production/pay/ --format json --once 2>/dev/null | jq -c .)" '{"retries":6,"version":"1.10"}'
+says 0 '' configsync resume --source default --force --reason test
+sed -i /^delegate/d configsync.yaml
+commit
+says 1 overlap apply
+has /production/pay/retries 6

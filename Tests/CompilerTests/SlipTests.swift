@@ -1,0 +1,61 @@
+import ConfigModel
+import Testing
+
+@testable import Compiler
+
+struct SlipTests {
+  private func warnings(_ settings: String, _ files: [String: String]) -> [Diagnostic] {
+    let tree: SourceTree = treeWithIDs(
+      files.merging(["configsync.yaml": "apiVersion: configsync/v1\n" + settings]) { $1 })
+    let compilation: Compilation = compileValues(tree)
+    return compilation.diagnostics + TreeReview(of: tree, compilation.settings).warnings
+  }
+
+  @Test(arguments: [
+    ("timeuot: 50", DiagnosticCode?.some(.keyMisspelled)), ("db: {Host: b}", .keyMisspelled),
+    ("db:\n  # host: b", .nullImplicit),
+    ("db.host: b", .keyTwin), ("l:\n  -a\n  -b", .textFolded), ("l:\n  - a\n   - b", .textFolded),
+    ("timeout2: 1", nil), ("zone-b: 1", nil), ("{timeout: 1, timeouts: 2}", nil), ("db: null", nil),
+    ("db.port: 1", nil), ("t: a - b\n  c", nil),
+  ])
+  func inAnOverride(text: String, expected: DiagnosticCode?) {
+    let found: [Diagnostic] = warnings(
+      "layers: {prod: [base]}",
+      ["base/a.yaml": "{timeout: 5, zone-a: 1, db: {host: a}}", "prod/a.yaml": text])
+    #expect(found.map(\.code) == [expected].compactMap(\.self))
+    #expect(found.allSatisfy { $0.severity == .warning && $0.related.count == 1 && $0.hint != nil })
+  }
+
+  @Test(arguments: [
+    "prodution/cache.yaml", "production/cahce.yaml", "web/values-stagign.yaml",
+    "web/valeus-staging.yaml", "web/values-staging.yml",
+  ])
+  func inAPath(path: String) {
+    let settings: String =
+      "layers: {production: [base]}\ncompose: [{key: '{env}/{app}', files: ['{app}/values-{env}.yaml']}]"
+    var files: [String: String] = [
+      "base/cache.yaml": "v: 1", "api/values-staging.yaml": "v: 1",
+      "db/values-staging.yaml": "v: 1",
+    ]
+    #expect(warnings(settings, files) == [])
+    files[path] = "v: 2"
+    #expect(
+      warnings(settings, files).map { "\($0.span.file) \($0.code.rawValue)" } == [
+        path + " path.misspelled"
+      ])
+  }
+
+  @Test(arguments: [
+    ("std.parseYaml('a: 1')", true), ("std['parseYaml']('a: 1')", true),
+    ("{a: 'std.parseYaml'} // std.parseYaml", false),
+  ])
+  func jsonnetsYAMLParserIsRefused(program: String, isRefused: Bool) {
+    for files in [
+      ["a.jsonnet": program], ["a.jsonnet": "import 'b.libsonnet'", "b.libsonnet": program],
+    ] {
+      #expect(
+        warnings("", files).map { $0.message.contains("std.parseYaml") }
+          == (isRefused ? [true] : []))
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import Compiler
+import ConfigModel
+import Importer
+import Testing
+
+struct AdoptionTests {
+  private func adopt(_ files: [String: String]) throws -> [String] {
+    var contents: [String: [UInt8]] = files.mapValues { Array($0.utf8) }
+    let adoption: Adoption = try #require(Adoption.recognize(SourceTree(contents: contents)))
+    contents[Settings.fileName] = Array(adoption.settings(name: nil).utf8)
+    let compilation: Compilation = compileValues(SourceTree(contents: contents))
+    let keys: KeySpace = try #require(compilation.keySpace, "\(compilation.diagnostics)")
+    return keys.items.map { "\($0.key)=\(String(decoding: $0.value.value, as: UTF8.self))" }
+  }
+
+  @Test(arguments: [
+    "values-qa.yaml", "values.qa.yml", "qa-values.yaml", "values/qa.yaml", "envs/qa/values.yaml",
+  ])
+  func helm(overrides: String) throws {
+    let files: [String: String] = [
+      "charts/api/values.yaml": "{a: 1, b: 1}", "charts/api/" + overrides: "b: 2",
+      "charts/api/templates/pod.yaml": "{{",
+    ]
+    #expect(try adopt(files) == ["/qa/api/a=1", "/qa/api/b=2"])
+  }
+
+  @Test func anApplicationSet() throws {
+    let manifest: String = """
+      spec:
+        generators: [{list: {elements: [{name: qa, tier: low}]}}]
+        template:
+          metadata: {name: "{{.name}}"}
+          spec: {source: {path: chart, helm: {valueFiles: ["../tiers/{{ .tier }}.yaml"]}}}
+      """
+    #expect(
+      try adopt([
+        "set.yaml": manifest, "chart/values.yaml": "{a: 1, b: 1}", "tiers/low.yaml": "b: 2",
+      ]) == ["/qa/a=1", "/qa/b=2"])
+  }
+
+  @Test func spring() throws {
+    #expect(
+      try adopt(["application.yml": "a: 1", "my-api.yml": "", "my-api-eu.yml": "a: 2"]) == [
+        "/default/my-api/a=1", "/eu/my-api/a=2",
+      ])
+  }
+
+  @Test func hiera() throws {
+    let settings: String = "hierarchy: [{paths: ['nodes/%{trusted.certname}.yaml', common.yaml]}]"
+    #expect(
+      try adopt([
+        "hiera.yaml": settings, "data/common.yaml": "{a: 1, b: 1}",
+        "data/nodes/db.example.yaml": "b: 2",
+      ]) == ["/db.example/a=1", "/db.example/b=2"])
+  }
+
+  @Test func git2consulAndGonsul() throws {
+    var files: [String: String] = ["kv/api/a.json": #"{"v":1}"#, "kv/api/b.txt": "text"]
+    #expect(try adopt(files) == [#"/kv/api/a={"v":1}"#, "/kv/api/b=text"])
+    files["sync.sh"] = "gonsul --consul-url=$URL --expand-json --repo-base-path kv"
+    #expect(try adopt(files) == ["/api/a/v=1", "/api/b=text"])
+    files["config.json"] =
+      #"{"repos": [{"name": "acme", "branches": ["main"], "source_root": "kv", "expand_keys": true}]}"#
+    #expect(try adopt(files) == ["/acme/main/api/a.json/v=1", "/acme/main/api/b.txt=text"])
+  }
+}

@@ -1,0 +1,26 @@
+import ConfigModel
+import Testing
+
+@testable import Reconciler
+
+struct DelegationTests {
+  @Test func aDelegatedPrefixIsNeitherStagedNorDeleted() async throws {
+    let gate = try await GateFixture()
+    gate.files["production/web.yaml"] = nil
+    let handover: CommitID = gate.commit(files: [
+      "configsync.yaml": GateFixture.settings + "delegate: [/production/web/]"
+    ])
+    try await gate.run()
+    #expect(gate.applied(handover) != nil && gate.live == "0 0 0")
+    gate.target.put("/production/web/v", "7")
+    gate.target.put(".candidate:/production/web/v", "+8")
+    gate.restart()
+    gate.commit(["api": 1])
+    try await gate.run()
+    try await gate.pass()
+    #expect(gate.live == "1 7 0" && gate.candidate == ["/production/web/v": "+8"])
+    let intrusion: CommitID = gate.commit(["web": 1])
+    try await gate.run()
+    #expect(gate.refused[intrusion] == [.keyDelegated])
+  }
+}
