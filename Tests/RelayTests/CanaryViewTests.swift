@@ -39,6 +39,21 @@ struct CanaryViewTests {
     #expect(view.report.records[0].candidate?.verdict == .accepted)
   }
 
+  @Test func anAbortedRotationHasAnEventWithTheLiveSecret() throws {
+    _ = try events(of: store.commit(["/app/password": "live"]))
+    try stage()
+    let abort: ReplicaBatch = store.unstage()
+    view.follow([abort], through: abort.revision, of: store.replica)
+    var secrets: [ReplicaItem.Secret?] = []
+    for case .events(_, let history, _) in try stream.poll() ?? [] {
+      for case .put(let item) in history.batches.flatMap(\.events).map(\.change)
+      where item.value == ReplicaItem.hidden {
+        secrets.append(view.replica.secret(of: item, at: abort.revision))
+      }
+    }
+    #expect(secrets == [.known(Array("live".utf8))])
+  }
+
   private var isLive: Bool {
     view.replica.newest.items(in: .prefix("/app/"))
       == store.replica.newest.items(in: .prefix("/app/"))

@@ -89,10 +89,8 @@ struct RelayGate: WatchGate {
   {
     guard item.value == ReplicaItem.hidden, !sight.masks(item.key) else { return item }
     let state: ReplicaState? = session.replica.state(at: revision)
-    let secret: ReplicaItem.Secret? =
-      session.replica.newest.secret(of: item) ?? state?.secret(of: item)
     var revealed: KeyValue = item
-    switch secret {
+    switch session.replica.secret(of: item, at: revision) {
     case .known(let value): revealed.value = value
     case nil where state != nil: break
     case .withheld, nil: revealed.value = try await fetch(item.key, at: revision)
@@ -125,6 +123,13 @@ struct RelayGate: WatchGate {
         .failedPrecondition, "configsync: " + session.relay.settings.explainWithheldSecret(key))
     }
     return Array(item.value)
+  }
+}
+
+extension Replica {
+  /// Returns the secret of an event. After an abort, a canary's event has another revision than the key itself.
+  func secret(of item: KeyValue, at revision: Revision) -> ReplicaItem.Secret? {
+    newest.secret(of: item) ?? state(at: revision)?.item(item.key)?.secret
   }
 }
 

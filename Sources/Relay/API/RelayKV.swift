@@ -28,6 +28,10 @@ struct RelayKV: Sendable {
   private func range(_ call: GRPCCall, _ bytes: [UInt8]) async throws -> [UInt8] {
     let request: Etcdserverpb_RangeRequest = try decode(bytes)
     let query: RangeQuery = try RangeQuery(request)
+    if relay.keeper.served == nil, relay.authority.checksCallers {
+      // A child relay must hear of its own revocation, which it would otherwise take for an outage.
+      _ = try await relay.authority.check(.range(query), of: Credential(of: call))
+    }
     guard try relay.keeper.current().replica.covers(query.range) else {
       return try await forward(call, bytes, relay.coverage(ofUnanswered: [query.range]))
     }

@@ -58,14 +58,8 @@ package final class GRPCListener: Sendable {
               refused()
               throw TooManyConnections()
             }
-            if isSecure {
-              guard let identity else { throw TLSFailure.noCertificate }
-              try identity.secure(accepted: channel)
-            }
-            try limits.stallSeconds.map {
-              try channel.pipeline.syncOperations.addHandler(
-                StallTimeout(seconds: $0), position: .first)
-            }
+            if isSecure { try Self.secure(channel, as: identity) }
+            try StallTimeout.add(to: channel, seconds: limits.stallSeconds)
             try channel.pipeline.syncOperations.addHandler(
               ProtocolChoice(
                 services: services, http: http, webSocket: webSocket, limits: limits,
@@ -96,6 +90,11 @@ package final class GRPCListener: Sendable {
       throw error
     }
     channels = bound
+  }
+
+  private static func secure(_ channel: any Channel, as identity: TLSIdentity?) throws {
+    guard let identity else { throw TLSFailure.noCertificate }
+    try identity.secure(accepted: channel)
   }
 
   /// The number of open connections.

@@ -9,6 +9,12 @@ final class StallTimeout: ChannelInboundHandler {
 
   init(seconds: Int64) { limit = .seconds(seconds) }
 
+  /// - Parameter seconds: nil for no timeout.
+  static func add(to channel: any Channel, seconds: Int64?) throws {
+    guard let seconds else { return }
+    try channel.pipeline.syncOperations.addHandler(StallTimeout(seconds: seconds), position: .first)
+  }
+
   func channelWritabilityChanged(context: ChannelHandlerContext) {
     timer.take()?.cancel()
     if !context.channel.isWritable {

@@ -80,7 +80,8 @@ struct StatusPrinter {
       [["RELAY", "UPSTREAM", "PREFIXES", "CONSUMERS", "LAG"]]
         + relays.map { relay in
           [
-            relay.name, relay.parent ?? "cluster", relay.prefixes.joined(separator: ","),
+            relay.name, relay.presence == .missing ? "-" : relay.parent ?? "cluster",
+            relay.prefixes.joined(separator: ","),
             String(relay.consumers),
             relay.presence == .missing
               ? "missing" : relay.lagSeconds == 0 ? "in sync" : "up to \(relay.lagSeconds)s",

@@ -105,6 +105,9 @@ as relay start_relay zone 3 --prefix /app/ --data-dir "$work/zone" --no-secrets 
 eventually page zone /health
 same "$(via zone with_token root get /app/api/password)" hush-next
 says 1 'client certificate' via zone as api configsync get /app/api/password
+as relay via zone start_relay child 2 --prefix /app/web/ --data-dir "$work/child" "${listener[@]}"
+eventually test -e "$work/child/replica"
 configsync auth user take-role "$user/relay" consumer-/app/ >/dev/null
 eventually says 22 'no replica' page zone /readyz
 eventually test ! -e "$work/zone/replica"
+eventually test ! -e "$work/child/replica"
