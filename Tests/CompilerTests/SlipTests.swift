@@ -53,6 +53,7 @@ struct SlipTests {
     for files in [
       ["a.jsonnet": program], ["a.jsonnet": "import 'b.libsonnet'", "b.libsonnet": program],
     ] {
+      #expect(compileValues(treeWithIDs(files)).keySpace != nil, "it may be the live commit")
       #expect(
         warnings("", files).map { $0.message.contains("std.parseYaml") }
           == (isRefused ? [true] : []))

@@ -38,6 +38,12 @@ struct AdoptionTests {
       ]) == ["/qa/a=1", "/qa/b=2"])
   }
 
+  @Test func helmfileReleasesWithTheSameFiles() throws {
+    let manifest: String =
+      "releases: [{name: a, chart: x/y, values: [v.yaml]}, {name: b, chart: x/y, valuesTemplate: [v.yaml]}]"
+    #expect(try adopt(["helmfile.yaml": manifest, "v.yaml": "v: 1"]) == ["/a/v=1", "/b/v=1"])
+  }
+
   @Test func spring() throws {
     #expect(
       try adopt(["application.yml": "a: 1", "my-api.yml": "", "my-api-eu.yml": "a: 2"]) == [

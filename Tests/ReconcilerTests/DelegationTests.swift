@@ -4,6 +4,20 @@ import Testing
 @testable import Reconciler
 
 struct DelegationTests {
+  @Test(arguments: [
+    ("owners: {/new/: [ada@b]}", "/new/", DiagnosticCode.ownerDenied),
+    ("protect: [/dev/api/v]", "/dev/", .pruneProtected),
+  ])
+  func aDelegationBypassesNoRule(rule: String, prefix: String, code: DiagnosticCode) async throws {
+    let gate = try await GateFixture(["configsync.yaml": GateFixture.settings + rule])
+    gate.files["dev/api.yaml"] = nil
+    let commit: CommitID = gate.commit(files: [
+      "configsync.yaml": GateFixture.settings + rule + "\ndelegate: [\(prefix)]"
+    ])
+    try await gate.run()
+    #expect(gate.refused[commit] == [code])
+  }
+
   @Test func aDelegatedPrefixIsNeitherStagedNorDeleted() async throws {
     let gate = try await GateFixture()
     gate.files["production/web.yaml"] = nil

@@ -269,6 +269,7 @@ extension Diagnostic {
   /// release may have applied it.
   fileprivate var hidesKeys: Bool {
     severity == .error && code != .secretPlaintext && code != .secretCiphertext
+      && message != RefusedFunction.message
   }
 
   /// The files that the finding refers to.

@@ -35,6 +35,7 @@ printf 'apiVersion: configsync/v1\nname: pay\nprefix: /production/pay/\n' >pay/c
 printf 'retries: 6\nversion: "1.10"\n' >pay/_.yaml
 commit
 says 1 delegate apply --path pay --source pay
+before=$(git rev-parse HEAD~)
 git rm -q charts/pay/values-production.yaml
 echo 'delegate: [/production/pay/]' >>configsync.yaml
 publish
@@ -44,6 +45,9 @@ change charts/api/values.yaml s/1.11/1.12/
 says 0 '' configsync rollback --emergency --source default --reason test
 same "$(configsync render --prefix /production/pay/ --format json --once 2>/dev/null | jq -c .)" '{"retries":6,"version":"1.10"}'
 says 0 '' configsync resume --source default --force --reason test
+says 0 '' configsync rollback --to "$before" --source default
+says 0 '' apply
+has /production/api/version 1.11
 sed -i /^delegate/d configsync.yaml
 commit
 says 1 overlap apply

@@ -36,10 +36,6 @@ final class JsonnetSources {
       return nil
     }
     guard let text = SourceText.decode(bytes, file: file.path, &diagnostics) else { return nil }
-    if let refusal: Diagnostic = RefusedFunction.error(in: text) {
-      diagnostics.append(refusal)
-      return nil
-    }
     texts[path] = text
     return text.bytes
   }

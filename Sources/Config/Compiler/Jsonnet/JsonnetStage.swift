@@ -104,7 +104,16 @@ final class JsonnetStage {
     let results = JsonnetEvaluator.evaluate(
       programs.map(\.program), by: deadline, load: sources.load)
     for ((program, key), result) in zip(programs, results) {
-      let value = self.value(of: program, result)
+      var value = self.value(of: program, result)
+      let paths: [ConfigPath] =
+        [ConfigPath(escaped: program.name)] + result.imports.compactMap(sources.path).sorted()
+      if let refusal: Diagnostic = paths.compactMap({
+        sources.texts[$0].flatMap(RefusedFunction.error)
+      }).first {
+        // The function also crashes the evaluator, whose error would name another cause.
+        value.diagnostics =
+          value.value == nil ? [RefusedFunction.failure(refusal)] : value.diagnostics + [refusal]
+      }
       values[ConfigPath(escaped: program.name)] = value
       // A result that depends on the machine is not reused.
       if let key, result.isLasting, !value.diagnostics.isUnread { remember(value, key, result) }

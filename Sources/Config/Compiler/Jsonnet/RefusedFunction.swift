@@ -2,6 +2,8 @@ import ConfigModel
 
 /// Finds uses of `std.parseYaml`. libjsonnet's implementation changes types, such as `"1.0"` to `1`.
 enum RefusedFunction {
+  /// An error with this message refuses a commit, but leaves its keys known: an earlier release may have applied it.
+  static let message: String = "std.parseYaml is not supported, because it silently changes values"
   private static let name: [UInt8] = Array("parseYaml".utf8)
   private static let delimiters: [(start: String, end: String)] = [
     ("//", "\n"), ("#", "\n"), ("/*", "*/"), ("|||", "|||"), ("@\"", "\""), ("@'", "'"),
@@ -22,13 +24,20 @@ enum RefusedFunction {
       {
         return Diagnostic(
           .jsonnetRuntime, at: text.span(token.startIndex, token.endIndex),
-          "std.parseYaml is not supported, because it silently changes values",
+          message,
           hint: "merge YAML files with 'compose' in \(Settings.fileName), or import JSON")
       }
       if !" \t\r\n/#".utf8.contains(first) { previous = first }
       rest = rest.dropFirst(token.count)
     }
     return nil
+  }
+
+  /// Returns the error for a program that also has no value.
+  static func failure(_ refusal: Diagnostic) -> Diagnostic {
+    var failure: Diagnostic = refusal
+    failure.message = "the program failed, and " + message
+    return failure
   }
 
   private static func token(at text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {

@@ -92,6 +92,28 @@ struct OwnerStage {
     checkOwners()
     checkOnCall()
     checkAccess()
+    checkDelegation()
+  }
+
+  /// Delegating a prefix takes its owners and all owners under it, even if it has no keys yet.
+  private mutating func checkDelegation() {
+    for text in settings.delegated.all
+    where last?.settings.delegated.contains(key: text.utf8) == false {
+      let prefix: ConfigPath = ConfigPath(key: text).folder
+      let authors: [Contributor] = attribution.contributors(to: Settings.fileName) {
+        _, earlier, _ in earlier.delegated.covers(prefix)
+      }
+      for entry in ([prefix] + owners.entries.map(\.folder).filter { $0.isInside(prefix) })
+        .compactMap(owners.owners)
+      {
+        report(
+          authors.filter { !$0.isAmong(entry) }, entry, at: SourceSpan(file: Settings.fileName),
+          key: prefix
+        ) {
+          "'\(text)' is delegated by \($0), who does not own '\(entry.prefix)'"
+        }
+      }
+    }
   }
 
   /// The on-call group may roll back any key, so changing it takes an owner of every outermost prefix.
@@ -120,7 +142,7 @@ struct OwnerStage {
       change.new.flatMap { $0.secret == nil ? nil : (change.key, $0, contributors(to: change)) }
     }
     if let last, !uses.isEmpty { checkSecrets(uses, after: last.keySpace) }
-    for change in diff.changes {
+    for change in diff.changes where !settings.delegated.contains(change.key) {
       guard let entry = owners.owners(of: change.key) else { continue }
       guard diagnostics.count < CompilerLimits.ownerFindings else { return }
       // The line of a deleted key may be gone, too, so only its file is named.

@@ -41,10 +41,14 @@ enum PruneStage {
   ) -> [Diagnostic] {
     guard let last, !history.isFirst else { return [] }
     let removed = KeySpaceDiff(from: last.keySpace, to: keySpace).changes.filter {
-      $0.kind == .removed && !settings.delegated.contains($0.key)
+      $0.kind == .removed
     }
     guard !removed.isEmpty else { return [] }
-    let limit = history.allowsPrune ? nil : limitFinding(removed, keySpace, last, history, settings)
+    // Delegated keys stay in the store, but would lose their protection.
+    let deleted: [KeySpaceDiff.Change] = removed.filter { !settings.delegated.contains($0.key) }
+    let limit =
+      history.allowsPrune || deleted.isEmpty
+      ? nil : limitFinding(deleted, keySpace, last, history, settings)
     return [limit].compactMap(\.self) + protectedFindings(removed, last.settings.protected)
   }
 

@@ -43,7 +43,8 @@ package struct RollbackPlan {
     // Invalid settings were never in force, so they have no rules to keep and publish nothing.
     let newSettings: Settings? = readSettings(after)
     let broken: Set<String> = new.invalidFiles
-    for change in changes {
+    let handover = Handover(from: old, to: new, in: current)
+    for change in changes where !handover.includes(change) {
       let isRequired: Bool =
         Self.isRequired(change.old, by: old.settings, rules: rules)
         || Self.isRequired(change.new, by: newSettings ?? old.settings, rules: rules)
@@ -67,6 +68,7 @@ package struct RollbackPlan {
     let edited = Set((required + needed).map { $0.path })
     untouched = changes.map(\.path).filter { !edited.contains($0) }
     verify(before: old.keySpace, after: new.keySpace, current: current, rules: rules)
+    deviations.removeAll(where: handover.delegated.contains)
   }
 
   /// A state that does not compile has no keys to compare, and was never live.

@@ -34,7 +34,7 @@ package struct Selection: Hashable, Sendable, Codable {
     package var threshold: Draw
     /// Running canaries above the threshold, which stay selected after the fleet has grown.
     package var kept: [Draw]?
-    /// One canary of each service that shares the prefix, and would have none otherwise.
+    /// A canary for each service that shares the prefix, and would have none otherwise.
     package var representatives: [Draw]?
     /// Instances below the threshold that were already unhealthy.
     package var excluded: [Draw]?

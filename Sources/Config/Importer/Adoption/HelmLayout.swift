@@ -57,7 +57,16 @@ enum HelmLayout {
       }
     }
     guard !adoption.entries.isEmpty else { return nil }
-    adoption.note("manifests whose lists of values files are not mapped", listing: listed.unmapped)
+    noteGaps(in: &adoption, listed, mapped: mapped, survey)
+    return adoption
+  }
+
+  private static func noteGaps(
+    in adoption: inout Adoption, _ listed: ValuesLists, mapped: Set<String>, _ survey: Survey
+  ) {
+    adoption.note(
+      "releases that are not mapped, since their files are unknown or their name is taken",
+      listing: listed.unmapped)
     adoption.note("inline values and parameters are not merged", listing: listed.withInlineValues)
     adoption.note(
       "the defaults of remote charts are missing, or come from the local chart of the same name",
@@ -74,7 +83,6 @@ enum HelmLayout {
       listing: survey.tree.files.map(\.path).filter {
         $0.isYAMLPath && $0.fileName.contains("values") && !mapped.contains($0)
       })
-    return adoption
   }
 
   /// Returns the template of each override of a chart, by the override's path.

@@ -30,7 +30,10 @@ struct ValuesLists {
     self.survey = survey
     for path in survey.paths where path.isYAMLPath {
       let isHelmfile: Bool = path.fileName.hasPrefix("helmfile")
-      guard isHelmfile || survey.text(at: path, mentioning: "valueFiles:") != nil else { continue }
+      let hasList: Bool = isHelmfile || survey.text(at: path, mentioning: "valueFiles:") != nil
+      guard hasList || survey.text(at: path, mentioning: "kind: Application") != nil else {
+        continue
+      }
       let before: Int = releases.count
       for document in survey.documents(at: path) {
         if isHelmfile {
@@ -39,7 +42,7 @@ struct ValuesLists {
           readApplication(document, at: path)
         }
       }
-      if releases.count == before { unmapped.append(path) }
+      if hasList, releases.count == before { unmapped.append(path) }
     }
     var lists: [String: [String]] = [:]
     for release in releases.sorted(by: { $0.rows.count > $1.rows.count }) {
@@ -49,10 +52,9 @@ struct ValuesLists {
     withInlineValues = Set(withInlineValues).sorted()
   }
 
-  /// Adds the rows whose files exist, unless another manifest has the same list.
+  /// Adds the rows whose files exist, unless their names are taken.
   private mutating func add(_ release: Release, to lists: inout [String: [String]]) {
     var entry = Adoption.Entry(key: release.name, files: release.files, merge: "helm")
-    let known = Set(lists.values)
     if release.rows.isEmpty { unmapped.append(release.manifest) }
     for whole in release.rows {
       let row: Row = whole.filter { name, _ in
@@ -60,9 +62,10 @@ struct ValuesLists {
       }
       let name: String = Self.expand(release.name, with: row)
       let paths: [String] = release.files.map { Self.expand($0, with: row).normalizedPath }
-      guard !known.contains(paths) else { continue }
-      guard lists[name] == nil, !name.contains("{"), paths.allSatisfy(survey.has) else {
-        unmapped.append(release.manifest)
+      guard lists[name] != paths else { continue }
+      guard lists[name] == nil, !name.contains("{"), !paths.isEmpty, paths.allSatisfy(survey.has)
+      else {
+        unmapped.append("\(name) in \(release.manifest)")
         continue
       }
       lists[name] = paths
@@ -84,7 +87,10 @@ struct ValuesLists {
     for source in (application["spec"]?["sources"] ?? application["spec"]?["source"])?.asList ?? []
     {
       guard let helm: ConfigValue = source["helm"], let listed: ConfigValue = helm["valueFiles"]
-      else { continue }
+      else {
+        if source["ref"] == nil { unmapped.append("\(name) in \(path)") }
+        continue
+      }
       if ["values", "valuesObject", "parameters"].contains(where: { helm[$0] != nil }) {
         withInlineValues.append(path)
       }
@@ -105,10 +111,12 @@ struct ValuesLists {
     let rows: [Row] =
       manifest["environments"]?.members.map { ["Environment.Name": $0.key] } ?? [[:]]
     for release in manifest["releases"]?.asList ?? [] {
-      guard let name: String = release["name"]?.scalarText,
-        let chart: String = release["chart"]?.scalarText
-      else { continue }
-      let values: [ConfigValue] = release["values"]?.asList ?? []
+      let name: String = release["name"]?.scalarText ?? "a release"
+      guard let chart: String = release["chart"]?.scalarText, release["inherit"] == nil else {
+        unmapped.append("\(name) in \(path)")
+        continue
+      }
+      let values: [ConfigValue] = ["valuesTemplate", "values"].flatMap { release[$0]?.asList ?? [] }
       let files: [String] = values.compactMap(\.scalarText).filter(\.isYAMLPath).map {
         path.directoryPart + Self.template($0)
       }
@@ -119,12 +127,10 @@ struct ValuesLists {
       let directory: String? =
         survey.has((local + "/Chart.yaml").normalizedPath) ? local : localChart(named: chart)
       let key: String = (files.contains { $0.contains("{") } ? "{Environment.Name}/" : "") + name
-      if !files.isEmpty {
-        releases.append(
-          Release(
-            manifest: path, name: key, files: layers(files, of: directory),
-            rows: key == name ? [[:]] : rows))
-      }
+      releases.append(
+        Release(
+          manifest: path, name: key, files: layers(files, of: directory),
+          rows: key == name ? [[:]] : rows))
     }
   }
 
@@ -142,7 +148,7 @@ struct ValuesLists {
     return survey.paths.first { ("/" + $0).hasSuffix("/\(name)/Chart.yaml") }?.directoryPart
   }
 
-  /// Returns the parameters of a list or matrix generator. Others depend on more than the manifest.
+  /// Returns the parameters of a list, matrix or Git files generator.
   private func rows(of generator: ConfigValue) -> [Row] {
     if let factors: ConfigValue = generator["matrix"]?["generators"] {
       return factors.asList.map(rows).reduce([[:]]) { (left: [Row], right: [Row]) -> [Row] in
@@ -150,10 +156,18 @@ struct ValuesLists {
           ? [] : left.flatMap { row in right.map { row.merging($0) { $1 } } }
       }
     }
-    return (generator["list"]?["elements"]?.asList ?? []).map { element in
-      Row(element.members.compactMap { member in member.value.scalarText.map { (member.key, $0) } })
-      { $1 }
+    let patterns: [String] =
+      generator["git"]?["files"]?.asList.compactMap { $0["path"]?.scalarText } ?? []
+    let files: [String] = survey.paths.filter { path in
+      patterns.contains { fnmatch($0, path, 0) == 0 }
     }
+    return
+      (generator["list"]?["elements"]?.asList ?? files.flatMap(survey.documents).flatMap(\.asList))
+      .map { element in
+        Row(
+          element.members.compactMap { member in member.value.scalarText.map { (member.key, $0) } }
+        ) { $1 }
+      }
   }
 
   private static func template(_ text: String) -> String {
