@@ -50,7 +50,7 @@ extension RolloutControl {
     var obstacle: String = "other operators keep changing the rollout"
     repeat {
       let item: ClientItem? = try await client.range(.key(key)).items.first
-      if let other = try await pending(item), other.by != request.by {
+      if let other = try await pending(item), other.by != request.by || other.action == .abort {
         obstacle =
           "no reconciler has responded to the request by \(other.by) to \(other.action.rawValue) "
           + other.commit.short

@@ -40,7 +40,10 @@ struct RolloutPrinter {
     func row(_ entry: RolloutRecord.Commit, _ state: String) -> [String] {
       [entry.commit.short, state, entry.author, entry.subject]
     }
-    let staged: [[String]] = record.commits.map { entry in
+    // The commits before a failed one continue on their own, and may be live by now.
+    let staged: [[String]] = record.commits.drop {
+      $0.commit != record.failure?.commit ?? $0.commit
+    }.map { entry in
       guard rollout.phase == .failed else { return row(entry, "staged") }
       return row(entry, entry.commit == record.failure?.commit ? "failed" : "withdrawn")
     }

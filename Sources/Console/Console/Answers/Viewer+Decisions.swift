@@ -30,6 +30,7 @@ extension Viewer {
     request.attempt = try query.number("attempt").map(Int64.init)
     request.step = try query.number("step")
     let key: String = ReservedKeys.decision(of: name)
+    try await checkNoAbortIsPending(before: request, at: key, in: latest())
     guard try await reader.put(request, at: key) else {
       throw ConsoleError(
         .forbidden, "Permission denied for user '\(user)': this needs write permission on \(key).")
@@ -49,5 +50,20 @@ extension Viewer {
     }
     throw ConsoleError(
       .unavailable, "No reconciler has responded yet. The request stays pending for this rollout.")
+  }
+
+  /// A source has one decision at a time, so another would replace the abort.
+  private func checkNoAbortIsPending(
+    before request: RolloutDecision, at key: String, in records: RecordReader
+  ) async throws {
+    let stored: [UInt8] = try await records.all(matching: RecordQuery(key: key)).first?.value ?? []
+    guard let pending: RolloutDecision = try? ReservedKeys.decode(from: stored),
+      pending.answer == nil, pending.action == .abort,
+      pending.attempt ?? 0 >= request.attempt ?? 0
+    else { return }
+    throw ConsoleError(
+      .impossible,
+      "\(pending.by) has asked to abort \(pending.commit.short), and no reconciler has responded yet."
+    )
   }
 }

@@ -76,7 +76,11 @@ package struct RolloutMonitor: Sendable {
       poll.pause = step.pause
     } else if let approval {
       var refusal: StoreTransaction = StoreTransaction(fences: [], puts: [], deletes: [])
-      try approval.refused("no rollout is awaiting approval").add(to: &refusal, of: source)
+      let reason: String =
+        approval.decision.action == .abort
+        ? "the rollout has already ended; 'configsync reject' holds a commit that still waits"
+        : "no rollout is awaiting approval"
+      try approval.refused(reason).add(to: &refusal, of: source)
       transaction = refusal
     } else if let rollout, rollout.record.phase == .failed {
       transaction = try await leftovers(of: rollout)
