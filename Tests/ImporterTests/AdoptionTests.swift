@@ -52,7 +52,8 @@ struct AdoptionTests {
   }
 
   @Test func hiera() throws {
-    let settings: String = "hierarchy: [{paths: ['nodes/%{trusted.certname}.yaml', common.yaml]}]"
+    let settings: String =
+      "hierarchy: [{paths: ['keys/%{::fqdn}.yaml', 'nodes/%{trusted.certname}.yaml', common.yaml]}]"
     #expect(
       try adopt([
         "hiera.yaml": settings, "data/common.yaml": "{a: 1, b: 1}",
@@ -63,7 +64,7 @@ struct AdoptionTests {
   @Test func git2consulAndGonsul() throws {
     var files: [String: String] = ["kv/api/a.json": #"{"v":1}"#, "kv/api/b.txt": "text"]
     #expect(try adopt(files) == [#"/kv/api/a={"v":1}"#, "/kv/api/b=text"])
-    files["sync.sh"] = "gonsul --consul-url=$URL --expand-json --repo-base-path kv"
+    files["sync.sh"] = "# gonsul --repo-base-path=old\n./gonsul --expand-json --repo-base-path kv"
     #expect(try adopt(files) == ["/api/a/v=1", "/api/b=text"])
     files["config.json"] =
       #"{"repos": [{"name": "acme", "branches": ["main"], "source_root": "kv", "expand_keys": true}]}"#

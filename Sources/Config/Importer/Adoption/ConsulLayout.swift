@@ -25,13 +25,28 @@ struct ConsulLayout {
         }
         return layout.mapping(survey)
       }
-      if ["", ".sh", ".yml", ".yaml"].contains(path.fileExtension),
-        let script = survey.text(at: path, mentioning: "-consul-url"), script.contains("gonsul")
-      {
-        return gonsul(flagsIn: script).mapping(survey)
-      }
     }
-    return nil
+    let calls: [(path: String, flags: String)] = survey.tree.files.map(\.path).filter {
+      ["", ".sh", ".yml", ".yaml"].contains($0.fileExtension)
+    }.flatMap { path in
+      gonsulCalls(in: survey.text(at: path, mentioning: "gonsul") ?? "").map { (path, $0) }
+    }
+    guard let first = calls.first else { return nil }
+    var layout: ConsulLayout = gonsul(flagsIn: first.flags)
+    layout.adoption.note(
+      "only the first call of gonsul is mapped; each other needs a source of its own",
+      listing: calls.dropFirst().map(\.path))
+    return layout.mapping(survey)
+  }
+
+  /// Returns the flags of each call, which may continue over several lines.
+  private static func gonsulCalls(in script: String) -> [String] {
+    let code: String = script.split(whereSeparator: \.isNewline).map {
+      (" " + $0).components(separatedBy: " #")[0]
+    }.joined(separator: "\n")
+    return code.split(separator: /\s[^\s=]*gonsul(?::\S+)?(?=\s)/).map(String.init).filter {
+      $0.contains("-consul-") || $0.contains("-repo-")
+    }
   }
 
   /// Assumes the defaults of a tool that the README mentions, or of gonsul if all files are of its kinds.

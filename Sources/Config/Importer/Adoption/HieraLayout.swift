@@ -37,9 +37,30 @@ enum HieraLayout {
     }
     layers.removeAll { !$0.contains("{") && !survey.has($0) }
     guard !layers.isEmpty else { return nil }
+    adoption.note(
+      "levels that are outside the repository, or have no plain paths", listing: skipped)
+    adoption.note(
+      "merge_behavior is not applied",
+      listing: [settings[":merge_behavior"]?.scalarText].compactMap(\.self))
+    compose(layers, in: &adoption, survey)
+    return adoption
+  }
+
+  /// - Parameter hierarchy: the templates, the highest first.
+  private static func compose(_ hierarchy: [String], in adoption: inout Adoption, _ survey: Survey)
+  {
+    var layers: [String] = hierarchy
     let facts: [String] = layers.flatMap { $0.matches(of: /\{([\w.]+)\}/).map { String($0.1) } }
     let node: String? = facts.first { nodeFacts.contains(where: $0.hasSuffix) } ?? facts.first
-    let others: [String] = Set(facts).filter { $0 != node }.sorted()
+    let aliases: [String] = Set(facts).filter {
+      $0 != node && nodeFacts.contains(where: $0.hasSuffix)
+        && $0.hasSuffix("hostname") == node?.hasSuffix("hostname")
+    }.sorted()
+    for alias in aliases {
+      layers = layers.map { $0.replacing("{\(alias)}", with: "{\(node ?? alias)}") }
+    }
+    adoption.note("facts that are assumed to equal \(node ?? "")", listing: aliases)
+    let others: [String] = Set(facts).subtracting(aliases).filter { $0 != node }.sorted()
     adoption.entries = [
       Adoption.Entry(
         key: node.map { "{\($0)}" } ?? "common", files: layers.reversed(), merge: "hiera")
@@ -49,8 +70,6 @@ enum HieraLayout {
         Adoption.rule(for: $0.replacing(/\{[\w.]+\}/, with: "*"), "syntax: yaml")
       }
     }
-    adoption.note(
-      "levels that are outside the repository, or have no plain paths", listing: skipped)
     adoption.notes.append(
       "interpolation and lookup_options are not applied; 'configsync validate' lists their uses")
     if let node, !others.isEmpty {
@@ -59,7 +78,6 @@ enum HieraLayout {
         "the repository doesn't have the nodes' facts, so layers that need one are skipped. List the nodes under 'for': [{\(row)}]"
       )
     }
-    return adoption
   }
 
   /// Returns the data directory in the repository. An absolute one names the checkout on the Puppet server.
