@@ -94,6 +94,18 @@ struct PollingInstanceTests {
     #expect(record.candidate?.reason?.contains("no keys") == true)
   }
 
+  @Test(
+    arguments: ["bad hush-live", "bad aHVzaC1saXZl", "bad HUSH_LIVE", "bad hush%2Dlive"],
+    ["password", "unmarked"])
+  func aReasonQuotesNoSecretInAnyEncoding(reason: String, key: String) {
+    var content: PrefixContent = ReplicaFixture(["/app/" + key: "hush-live"]).content
+    content.knowsSecrets = key == "password"
+    #expect(
+      ["bad (sealed)", "the reason is omitted, since it may quote a secret"].contains(
+        content.redacting(reason)))
+    #expect(content.redacting("the pool is too large") == "the pool is too large")
+  }
+
   @Test func theTagHasTypesAndTheRevisionOfASecretButNotItsValue() throws {
     func tag(_ values: [String: String]) throws -> String {
       try ReplicaFixture(values).content.live.get().tag

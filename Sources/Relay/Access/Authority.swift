@@ -67,6 +67,11 @@ final class Authority: Sendable {
     !trustsAll && state.withLock { $0.version?.response.authEnabled == true }
   }
 
+  /// True if the cluster is known to be etcd, even through other relays.
+  var followsEtcd: Bool {
+    state.withLock { $0.kind == .plain || $0.version?.response.version.isEmpty == true }
+  }
+
   /// True if the upstream responds. It may do so while the replica is stale, as beyond `--max-bytes`.
   private var canAsk: Bool {
     keeper.isOnline

@@ -86,21 +86,30 @@ struct LongPoll {
       guard [.notFound, .unprocessableEntity].contains(problem.status),
         !request.knownVersions.isEmpty
       else { throw problem }
-      return .wait(.failure(problem))
+      // A missing key is a version too, and may be older than the client's.
+      return try deliver(at: revision, over: request.held, with: contact) {
+        .wait(.failure(problem))
+      }
     case .success(let version):
       let headers: HTTPHeaders = headers(of: version, at: revision, terms)
       if request.knownVersions.contains(version.tag) {
         return .wait(.success(Response(status: .notModified, headers: headers)))
       }
-      switch Delivery(
-        of: revision,
-        over: terms.leavesCandidate && request.held == .unknownAge ? .candidate : request.held,
-        contact: contact)
-      {
-      case .send: return .respond(response(with: version, headers))
-      case .confirm: return .confirm
-      case .withhold: throw unavailable("its version may be older than the client's")
+      let held: Delivery.Held =
+        terms.leavesCandidate && request.held == .unknownAge ? .candidate : request.held
+      return try deliver(at: revision, over: held, with: contact) {
+        .respond(response(with: version, headers))
       }
+    }
+  }
+
+  private func deliver(
+    at revision: Int64, over held: Delivery.Held, with contact: Delivery.Contact, _ step: () -> Step
+  ) throws(ConfigProblem) -> Step {
+    switch Delivery(of: revision, over: held, contact: contact) {
+    case .send: step()
+    case .confirm: .confirm
+    case .withhold: throw unavailable("its version may be older than the client's")
     }
   }
 

@@ -41,6 +41,8 @@ struct PrefixContent: PollContent, Sendable {
 
   let position: ConsumerRecord.Position
   let hasSecrets: Bool
+  /// False in front of etcd, where any value may be a secret.
+  var knowsSecrets: Bool = true
   let live: Result<Version, ConfigProblem>
   /// The selection and the state of the candidate; nil if the relay does not follow candidates.
   private(set) var staged: CanaryState.Prefix?
@@ -106,7 +108,10 @@ struct PrefixContent: PollContent, Sendable {
     let versions: [ConfigKeys] = [live, candidate].compactMap { try? $0?.get().keys }
     var all: ConfigKeys = ConfigKeys(prefix: "")
     all.others = versions
-    return ReasonScreen(secrets: all.secretTexts).screened(all.redacting(reason))
+    let unmarked: [String] =
+      knowsSecrets
+      ? [] : versions.flatMap(\.sorted).map { String(decoding: $0.entry.bytes, as: UTF8.self) }
+    return ReasonScreen(secrets: all.secretTexts + unmarked).screened(all.redacting(reason))
   }
 
   private static func version(of keys: ConfigKeys, hashing hashed: ConfigKeys, for subject: String)

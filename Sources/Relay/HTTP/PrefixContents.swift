@@ -29,6 +29,7 @@ final class PrefixContents: Sendable {
         replica.covers(KeyRange(subject: folder))
       {
         content = PrefixContent(of: folder, in: replica, settings: relay.settings)
+        content?.knowsSecrets = !relay.authority.followsEtcd
       }
       return content
     }

@@ -141,6 +141,7 @@ responds 503 maxStale "$first$api?maxStale=1s"
 # It replaces only a version that it can prove to be older.
 responds 503 older -H 'If-None-Match: "other"' "$first$api"
 responds 503 older -H 'If-None-Match: "other"' -H 'Configsync-Revision: 1000000' "$first$api"
+responds 503 older -H 'If-None-Match: "other"' "$first/config/v1/production/new/"
 responds 200 '"1.12"' -H 'If-None-Match: "other"' -H 'Configsync-Revision: 1' "$first$api"
 stop first
 stop second
