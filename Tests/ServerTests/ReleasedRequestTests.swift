@@ -1,8 +1,8 @@
-import RelayCore
 import EtcdAPI
 import EtcdProtos
 import GRPCCore
 import NIOHTTP1
+import RelayCore
 import Testing
 
 @testable import ConfigSyncClient
