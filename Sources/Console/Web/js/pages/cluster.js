@@ -101,7 +101,12 @@ const relayRow = ([{ name, parent, prefixes, labels, consumers, lagSeconds, pres
       prefixes.map((prefix) => [h('code', prefix), ' ']),
     ),
     h('td.num', number(consumers)),
-    h('td', lagSeconds || presence === 'missing' ? h('span.state.stale', icon('clock'), lagSeconds ? `Up to ${span(lagSeconds)} behind` : 'Missing') : 'In sync'),
+    h(
+      'td',
+      lagSeconds || presence === 'missing'
+        ? h('span.state.stale', icon('clock'), lagSeconds ? `Up to ${span(lagSeconds)} behind` : 'Missing')
+        : 'In sync',
+    ),
   );
 
 /** Returns the section about relays; nothing if there are none. */
