@@ -22,6 +22,7 @@ same "$(jq -c .properties api.json)" '{"retries":{"type":"number"},"version":{"t
 says 1 'no document' configsync schema infer 'none/*.yaml'
 sed -i 's|^files:|&\n  - {match: "*/api.yaml", schema: api.json}|' configsync.yaml
 publish
+before=$(git rev-parse HEAD)
 echo 'retries: three' >charts/api/values-staging.yaml
 says 1 retries configsync validate
 git checkout -q charts
@@ -35,19 +36,17 @@ printf 'apiVersion: configsync/v1\nname: pay\nprefix: /production/pay/\n' >pay/c
 printf 'retries: 6\nversion: "1.10"\n' >pay/_.yaml
 commit
 says 1 delegate apply --path pay --source pay
-before=$(git rev-parse HEAD~)
 git rm -q charts/pay/values-production.yaml
 echo 'delegate: [/production/pay/]' >>configsync.yaml
 publish
 has /production/pay/retries 5
 says 0 '' apply --path pay --source pay
 change charts/api/values.yaml s/1.11/1.12/
-says 0 '' configsync rollback --emergency --source default --reason test
+says 0 '' configsync rollback --emergency --to "$(revision_of /production/api/retries)" --source default --reason test
 same "$(configsync render --prefix /production/pay/ --format json --once 2>/dev/null | jq -c .)" '{"retries":6,"version":"1.10"}'
-says 0 '' configsync resume --source default --force --reason test
 says 0 '' configsync rollback --to "$before" --source default
 says 0 '' apply
-has /production/api/version 1.11
+has /production/api/version 1.10
 sed -i /^delegate/d configsync.yaml
 commit
 says 1 overlap apply

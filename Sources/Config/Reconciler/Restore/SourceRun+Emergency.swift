@@ -79,6 +79,7 @@ extension SourceRun {
       let withdrawn: KeySpace = await compileHead()?.keySpace
     else { return [] }
     let changes: [KeySpaceDiff.Change] = KeySpaceDiff(from: withdrawn, to: restored).changes
+      .filter { !actual.delegated.contains($0.key) }
     var found: [CommitID] = []
     for commit in commits {
       guard let keys: KeySpace = try await compileState(of: commit)?.keys else { continue }
