@@ -39,7 +39,8 @@ background second "$program" relay --prefix /production/ --name second --trust-l
   --listen-client-urls "http://127.0.0.1:${ports[4]}" --listen-http "$second,unix://$work/http.sock"
 
 # The body is typed, and the ETag is the same on both relays.
-eventually responds 200 '' "$first$api"
+for relay in "$first" "$second"; do eventually curl -fs "$relay/health"; done
+responds 200 '' "$first$api"
 body_is '{"pool":{"size":10},"version":"1.10"}'
 same "$(header content-type) $(header cache-control) $(header configsync-stale)" 'application/json no-store '
 test "$(header configsync-revision)" -ge "$(revision_of /production/api/version)"

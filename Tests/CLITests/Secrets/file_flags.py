@@ -202,7 +202,7 @@ def setting_cases(program: Program, sources: Path, problems: list[str]) -> Itera
     for source in sorted(sources.rglob("*.swift")):
         # The variables of flags have the prefix CONFIGSYNC_.
         text = re.sub(r'environment\(\s*"\w+"', "", source.read_text())
-        for setting in sorted(set(named.findall(text)) - covered):
+        for setting in sorted(set(named.findall(text)) - covered - table.OTHER):
             problems.append(f"{setting} in {source.name}: classify it in file_settings.py")
 
 

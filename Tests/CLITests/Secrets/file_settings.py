@@ -113,15 +113,15 @@ WRITTEN: dict[str, str] = {
     "cert issue <name>": "--dir $CERTS",
 }
 
-# The flags and arguments whose name or help suggests a file, but not one with keys or tokens.
+# The flags, arguments and fields that suggest a file, but not one with keys or tokens.
 OTHER: frozenset[str] = frozenset(
     """
-    <directory> <file> <files> <folder> <key> <names> <path> <plan>
+    <directory> <file> <files> <folder> <key> <names> <path> <pattern> <plan>
     check clone explain format from include log mode owner path prefix repo secret syntax template
     auth-token-ttl client-cert-allowed-hostname client-cert-user git-user initial-cluster-token
     new-password password peer-cert-allowed-cn peer-cert-allowed-hostname secret-refresh
     secret-repository listen-client-urls signal operator-without-secrets
-    oidc-jwks-refresh vault-auth-mount max-client-connections
+    oidc-jwks-refresh vault-auth-mount max-client-connections valueFiles
     """.split()  # noqa: SIM905 (a list would take a line for each name)
 )
 
