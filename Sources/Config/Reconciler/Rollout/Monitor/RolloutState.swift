@@ -315,11 +315,13 @@ struct RolloutState: Sendable {
     } else if next != stored {
       step.pause = min(step.pause, interval)
     }
+    let isHeldUp: Bool =
+      next.phase == .approval && next.unapproved.first?.commit != next.commits.first?.commit
     if !selections.isEmpty {
       step.pause = .zero
     } else if next.phase == .stalled {
       step.pause = min(step.pause, saveInterval)
-    } else if doubt != nil {
+    } else if doubt != nil || isHeldUp {
       step.pause = min(step.pause, MonitorLimits.retryPause)
     } else if bakedAt == nil {
       step.pause = min(step.pause, saveInterval, .seconds(next.bakeSeconds) - healthy.total)
