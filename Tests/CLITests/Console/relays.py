@@ -15,5 +15,9 @@ with opened() as page:
     inspect(page, "relays")
 
     shell("kill -TERM $REGION")
+    expect(rows).to_have_count(1)
+    expect(rows).to_contain_text("Missing")
+
+    shell("etcdctl del /.configsync/consumers/app/@relay:edge")
     expect(page.locator(".relays")).to_have_count(0)
     shows(page, "Members")
