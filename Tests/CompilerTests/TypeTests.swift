@@ -155,7 +155,8 @@ struct TypeTests {
       values(compiled(files, "layers: {p: [base]}\nnulls: keep")) == ["/p/a/both=", "/p/a/own="])
     #expect(
       warnings(compiled(files, "layers: {p: [base]}"))
-        == (2...4).map { "p/a.yaml:\($0) null.dropped warning" })
+        == ["p/a.yaml:1 null.implicit warning"]
+        + (2...4).map { "p/a.yaml:\($0) null.dropped warning" })
   }
 
   @Test func aCacheFollowsTheSettingAndKeepsTheWarnings() {
