@@ -156,8 +156,8 @@ extension InitCommand {
         # A plain commit ID as --base would state that it is live, hence ^0.
         - base=${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}^0
         # Otherwise, predict the merge into the target branch. A fork's remote may not have its latest commits.
-        - if [ -z "${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-}" ] && [ "${CI_PROJECT_ID:-}" = "${CI_MERGE_REQUEST_PROJECT_ID:-}" ]
-          && git fetch -q origin "refs/heads/${CI_MERGE_REQUEST_TARGET_BRANCH_NAME:-}"; then base=FETCH_HEAD; fi
+        - if [ -z "${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-}" ] && [ "${CI_PROJECT_ID:-}" = "${CI_MERGE_REQUEST_PROJECT_ID:-}" ]; then fetch=true; else fetch=false; fi
+        - if $fetch && git fetch -q origin "refs/heads/${CI_MERGE_REQUEST_TARGET_BRANCH_NAME:-}"; then base=FETCH_HEAD; fi
         - if [ "${CI_MERGE_REQUEST_EVENT_TYPE:-}" = merge_train ] && git rev-parse -q --verify HEAD^2; then base=HEAD^1; fi
         - configsync plan --base "$base" -o markdown > plan.md || [ $? -eq 1 ]
         - configsync comment plan.md || echo "See plan.md in the job's artifacts."
