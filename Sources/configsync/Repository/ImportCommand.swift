@@ -201,7 +201,7 @@ struct ImportCommand: AsyncParsableCommand {
       list(
         "these may be secrets: seal them with 'configsync secret seal' before the first commit",
         answer.suspected)
-      print("\nTo catch wrong types in later changes, see 'configsync schema infer --help'.")
+      print("\nTo catch wrong types in later changes, see 'configsync schema --help'.")
       print(
         "Next: review the files, commit them, and run 'configsync plan --repo \(directory) "
           + "--source \(source)'"

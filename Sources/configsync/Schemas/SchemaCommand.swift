@@ -2,7 +2,7 @@ import ArgumentParser
 import Compiler
 import JSONSchema
 
-struct SchemaCommand: ParsableCommand {
+struct SchemaCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "schema",
     abstract: "Print the JSON Schema of a config file, or infer one for your own files.",
@@ -10,11 +10,15 @@ struct SchemaCommand: ParsableCommand {
       In a repository, save schemas under names that start with a dot, so that they are not \
       published as keys.
 
-      Example:
+      'infer' prints a first schema for the merged documents in the working tree, with their names \
+      and types and no values. It exits with 1 if nothing matches or the repository is invalid.
+
+      Examples:
+        configsync schema infer '*/api.yaml' > schemas/api.json
         configsync schema run.yaml > .run.schema.json
       Then add this line to the top of run.yaml:
         # yaml-language-server: $schema=.run.schema.json
-      """, subcommands: [Show.self, SchemaInferCommand.self], defaultSubcommand: Show.self)
+      """)
 
   enum File: String, ExpressibleByArgument, CaseIterable {
     case configuration = "configsync.yaml"
@@ -51,22 +55,46 @@ struct SchemaCommand: ParsableCommand {
     }
   }
 
-  struct Show: ParsableCommand {
-    static let configuration = CommandConfiguration(
-      commandName: "show", abstract: "Print the JSON Schema of a config file, for editors.",
-      discussion: """
-        Example:
-          configsync schema show access.yaml
-        """)
+  /// A kind of file, or the word `infer`.
+  struct Subject: ExpressibleByArgument {
+    static let allValueStrings: [String] = File.allCases.map(\.rawValue) + ["infer"]
+    static var defaultCompletionKind: CompletionKind { .list(allValueStrings) }
 
-    @Argument(
-      help: """
-        The kind of file. run.yaml and render.yaml are the --config of those commands. \
-        encryption.yaml, issuers.yaml and etcd.yaml are the server's --encryption-config, \
-        --oidc-config and --config-file.
-        """)
-    var file = File.configuration
+    /// Nil for `infer`.
+    var kind: File? = .configuration
+    var defaultValueDescription: String { kind?.rawValue ?? "infer" }
 
-    func run() { print(file.schema, terminator: "") }
+    init() {}
+
+    init?(argument: String) {
+      kind = File(argument: argument)
+      guard kind != nil || argument == "infer" else { return nil }
+    }
+  }
+
+  @Argument(
+    help: """
+      The kind of file. run.yaml and render.yaml are the --config of those commands. \
+      encryption.yaml, issuers.yaml and etcd.yaml are the server's --encryption-config, \
+      --oidc-config and --config-file.
+      """)
+  var file = Subject()
+
+  @Argument(help: "With infer: a pattern, as in a rule under 'files'.")
+  var pattern: String?
+
+  @Flag(help: "With infer: refuse names that no document has today.")
+  var closed: Bool = false
+
+  @OptionGroup var repository: RepositoryOptions
+  @OptionGroup var color: ColorOptions
+
+  func run() async throws {
+    switch (file.kind, pattern) {
+    case (let kind?, nil) where !closed: print(kind.schema, terminator: "")
+    case (nil, let pattern?): try await infer(matching: pattern)
+    case (nil, nil): throw ValidationError("'infer' needs a pattern")
+    default: throw ValidationError("only 'infer' takes a pattern and --closed")
+    }
   }
 }

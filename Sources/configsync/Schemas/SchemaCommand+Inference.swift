@@ -4,29 +4,8 @@ import ConfigModel
 import Foundation
 import GitSource
 
-struct SchemaInferCommand: AsyncParsableCommand {
-  static let configuration = CommandConfiguration(
-    commandName: "infer",
-    abstract: "Print a first JSON Schema for the documents in the working tree.",
-    discussion: """
-      The schema has the names and types of the merged documents, and no values.
-
-      Exits with 1 if nothing matches or the repository is invalid.
-
-      Example:
-        configsync schema infer '*/api.yaml' > schemas/api.json
-      """)
-
-  @Argument(help: "A pattern, as in a rule under 'files'.")
-  var pattern: String
-
-  @Flag(help: "Refuse names that no document has today.")
-  var closed: Bool = false
-
-  @OptionGroup var repository: RepositoryOptions
-  @OptionGroup var color: ColorOptions
-
-  func run() async throws {
+extension SchemaCommand {
+  func infer(matching pattern: String) async throws {
     let repository: GitRepository = try repository.open()
     let tree: SourceTree = try await repository.sourceTree(at: nil)
     let inference: SchemaInference
