@@ -28,7 +28,7 @@ reconcile
 eventually awaits_approval
 ends reconciler 0 TERM
 
-says 0 root api session -d '{"name": "root", "password": "pw"}'
+says 0 '' api session --fail -d '{"name": "root", "password": "pw"}'
 says 0 'stays pending' decide abort
 says 0 'has asked to abort' decide approve
 says 2 'to abort' configsync rollout promote "$(git rev-parse HEAD)" --by root --timeout 3s
