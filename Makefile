@@ -29,18 +29,18 @@ help: ## List the targets.
 
 build: ## Build .build/debug/configsync.
 	@Scripts/setup.sh --build
-	Scripts/with-precompiled.sh swift build --product configsync
+	Scripts/with-debug-settings.sh swift build --product configsync
 
 demo: build ## Run a local cluster through a failover and a withdrawn commit.
 	@Scripts/demo.sh
 
 test: $(if $(ONLY),,check) ## Run the linters, unit tests and main scenarios. ONLY=Raft tests one module, without linters.
 	@Scripts/setup.sh --test
-	Scripts/with-precompiled.sh swift build --build-tests
+	Scripts/with-debug-settings.sh swift build --build-tests
 	Scripts/test.py quick
 
 integration: setup ## Install the real neighbors and a browser, and run all other tests. It takes ONLY, too.
-	Scripts/with-precompiled.sh swift build --build-tests
+	Scripts/with-debug-settings.sh swift build --build-tests
 	Scripts/test.py integration
 
 scenario: setup build ## Run one CLI scenario: NAME=Consumers/exec.
@@ -105,7 +105,7 @@ debian: ## Build and test on another Debian release: RELEASE_NAME=trixie. Needs 
 
 api: ## Check the library's public API against the last release.
 	@Scripts/setup.sh --build
-	Scripts/with-precompiled.sh swift build --target ConfigSyncProvider
+	Scripts/with-debug-settings.sh swift build --target ConfigSyncProvider
 	@Scripts/api.py
 
 library: ## Build the Swift library as a dependency, and its documentation.
@@ -147,7 +147,7 @@ soak: setup ## Fetch COMMITS commits. Memory and descriptors must stay flat.
 	@ulimit -n 256 && Tests/Benchmarks/soak.py --commits $(COMMITS)
 
 daemon-history: setup ## Kill and race reconcilers over 500 real commits.
-	LONG_HISTORY=1 Scripts/with-precompiled.sh swift test --filter DaemonProcessTests
+	LONG_HISTORY=1 Scripts/with-debug-settings.sh swift test --filter DaemonProcessTests
 
 record-costs: setup ## Compare the bytes that commands read at 1,000 and at 100,000 commits.
 	$(RELEASE) --product configsync
@@ -155,11 +155,11 @@ record-costs: setup ## Compare the bytes that commands read at 1,000 and at 100,
 
 teamwork: ## Run the models of pull requests, rollbacks and the audit trail with 300 seeds.
 	@Scripts/setup.sh --test
-	MODEL_SEEDS=300 Scripts/with-precompiled.sh swift test --filter 'TeamModelTests|RollbackModelTests|WorkingTreeModelTests'
+	MODEL_SEEDS=300 Scripts/with-debug-settings.sh swift test --filter 'TeamModelTests|RollbackModelTests|WorkingTreeModelTests'
 
 fleet-model: ## Run the model of rollouts to a changing fleet with 2,000 seeds.
 	@Scripts/setup.sh --test
-	MODEL_SEEDS=2000 Scripts/with-precompiled.sh swift test --filter FleetModelTests
+	MODEL_SEEDS=2000 Scripts/with-debug-settings.sh swift test --filter FleetModelTests
 
 forges: setup build ## Run all pull request scenarios against Gitea.
 	@for script in $$(grep -l '^#!' Tests/CLITests/Forges/*.sh); do \

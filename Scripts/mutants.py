@@ -247,7 +247,7 @@ def build_tests(mutants: list[Mutant]) -> None:
     try:
         for path, content in texts.items():
             Path(ROOT, path).write_bytes(content)
-        command = ["Scripts/with-precompiled.sh", "swift", "build", "--build-tests"]
+        command = ["Scripts/with-debug-settings.sh", "swift", "build", "--build-tests"]
         subprocess.run(command, cwd=ROOT, check=True)
         shutil.copy(MODELS.with_stem("configsyncPackageTests"), MODELS)
     finally:

@@ -1,4 +1,4 @@
-// The headers of C++ that most files of BoringSSL include. `with-precompiled.sh` compiles them once for all files.
+// The headers of C++ that most files of BoringSSL include. `with-debug-settings.sh` compiles them once for all files.
 #include <algorithm>
 #include <array>
 #include <atomic>

@@ -96,10 +96,13 @@ if ! Scripts/etcd35.sh etcdctl >/dev/null 2>&1; then
 fi
 
 # etcd's clients for Python. Each has an environment of its own, since they need different versions of protobuf.
+# They are installed in the background, because pip uses one core.
+installers=()
 python_client() { # NAME PACKAGE...
   local name=$1
   shift
-  python_environment ".build-etcd/clients/$name" "$@" || not_installed "the Python environment '$name'"
+  python_environment ".build-etcd/clients/$name" "$@" || not_installed "the Python environment '$name'" &
+  installers+=($!)
 }
 python_client etcd3 etcd3==0.12.0 'protobuf<3.21' tenacity==6.3.1
 python_client etcd3gw etcd3gw==2.7.0
@@ -134,3 +137,5 @@ for pair in vault:vault traefik:traefik kubernetes-helm:helm docker-compose:dock
     not_installed "$name (from conda-forge, with micromamba)"
   fi
 done
+
+for installer in "${installers[@]}"; do wait "$installer"; done
