@@ -5,12 +5,24 @@ import Testing
 @testable import GRPCServer
 
 struct UndeliveredAnswerTests {
-  @Test func aClientThatLeavesBehindTheBodyHasItsAnswer() async throws {
-    let writer = HTTPResponseWriter { part in
-      if case .end = part { throw GRPCStatus(.cancelled, "the client has gone") }
+  @Test(arguments: [1, HTTPResponseWriter.smallBodyBytes + 1])
+  func aClientThatLeavesBehindTheBodyHasItsAnswer(bytes: Int) async throws {
+    let hasLeft = Mutex(false)
+    let writer = HTTPResponseWriter { parts in
+      if hasLeft.withLock(\.self) { throw GRPCStatus(.cancelled, "the client has gone") }
+      for case .body in parts { hasLeft.withLock { $0 = true } }
+    }
+    try await writer.respond(.ok, [:], [UInt8](repeating: 1, count: bytes))
+    await #expect(throws: GRPCStatus.self) { try await writer.respond(.ok, [:], []) }
+  }
+
+  @Test func aSmallResponseReachesTheEventLoopAtOnce() async throws {
+    let partsPerWrite = Mutex<[Int]>([])
+    let writer = HTTPResponseWriter { parts in
+      partsPerWrite.withLock { $0.append(parts.count) }
     }
     try await writer.respond(.ok, [:], [1])
-    await #expect(throws: GRPCStatus.self) { try await writer.respond(.ok, [:], []) }
+    #expect(partsPerWrite.withLock(\.self) == [3])
   }
 
   @Test func whatIsLostIsUndoneOnce() {

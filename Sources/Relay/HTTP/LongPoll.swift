@@ -45,9 +45,14 @@ struct LongPoll {
   mutating func run() async throws(ConfigProblem) -> ConfigResource.Response {
     var outcome: Result<Response, ConfigProblem> = .success(Response(status: .notModified))
     var wasOnline: Bool = false
+    let firstRevision: Revision = relay.keeper.applied
     for await _ in ticket.wakes {
       let contact: Delivery.Contact = relay.keeper.contact(since: arrival)
-      var step: Step = try await look(with: contact)
+      // A new version needs a confirmation anyway. Getting it first saves choosing the version twice.
+      let expectsChange: Bool =
+        wasOnline && .now < arrival + wait && relay.keeper.applied != firstRevision
+      var step: Step =
+        expectsChange && contact == .online ? .confirm : try await look(with: contact)
       if case .confirm = step {
         let isConfirmed: Bool = (try? await relay.keeper.confirmed()) != nil
         step = try await look(with: isConfirmed ? .confirmed : .offline)

@@ -46,8 +46,8 @@ extension GRPCConnection {
     call.plain?.body = []
     let bound = NIOLoopBound(self, eventLoop: loop)
     let id: Int32 = call.id
-    let writer = HTTPResponseWriter { part in
-      try await client.write { bound.value.write(part, stream: id, continuation: $0) }
+    let writer = HTTPResponseWriter { parts in
+      try await client.write { bound.value.write(parts, stream: id, continuation: $0) }
     }
     call.task = Task {
       await http(request, writer)
@@ -90,23 +90,25 @@ extension GRPCConnection {
   }
 
   private func write(
-    _ part: HTTPResponseWriter.Part, stream: Int32,
+    _ parts: [HTTPResponseWriter.Part], stream: Int32,
     continuation: CheckedContinuation<Void, any Error>
   ) {
     guard let call = streams[stream], call.status == nil else {
       return continuation.resume(throwing: GRPCStatus(.cancelled, "the client disconnected"))
     }
-    switch part {
-    case .head(let status, let headers):
-      sendHead(of: call, status: status, headers: headers, hasBody: true)
-    // A response to HEAD has a length but no body (RFC 9110, section 9.3.2).
-    case .body where call.plain?.head?.method == .HEAD: break
-    case .body(let bytes): call.append(bytes)
-    case .end:
-      // The handler may go on after its response, and must not be cancelled.
-      call.task = nil
-      finish(call, .ok)
-      return continuation.resume()
+    for part in parts {
+      switch part {
+      case .head(let status, let headers):
+        sendHead(of: call, status: status, headers: headers, hasBody: true)
+      // A response to HEAD has a length but no body (RFC 9110, section 9.3.2).
+      case .body where call.plain?.head?.method == .HEAD: break
+      case .body(let bytes): call.append(bytes)
+      case .end:
+        // The handler may go on after its response, and must not be cancelled.
+        call.task = nil
+        finish(call, .ok)
+        return continuation.resume()
+      }
     }
     wake(call)
     if call.outputBytes < limits.streamBufferBytes {

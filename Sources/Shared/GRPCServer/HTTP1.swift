@@ -52,8 +52,11 @@ package struct HTTPResponseWriter: Sendable {
 
   /// The part of a shared body that is copied for a client at a time, so that slow readers hold little memory.
   private static let pieceBytes: Int = 256 << 10
+  /// The size up to which a body is sent together with its head and its end.
+  static let smallBodyBytes: Int = 16 << 10
 
-  let send: @Sendable (Part) async throws -> Void
+  /// Writes parts on the event loop. Each call costs two thread switches.
+  let send: @Sendable ([Part]) async throws -> Void
 
   /// Sends a complete response.
   ///
@@ -63,23 +66,26 @@ package struct HTTPResponseWriter: Sendable {
   ) async throws {
     var headers = headers
     headers.replaceOrAdd(name: "content-length", value: String(body.count))
-    try await send(.head(status, headers))
-    guard !body.isEmpty else { return try await send(.end) }
+    let head: Part = .head(status, headers)
+    guard body.count > HTTPResponseWriter.smallBodyBytes else {
+      return try await send(body.isEmpty ? [head, .end] : [head, .body(body), .end])
+    }
+    try await send([head])
     for start in stride(from: 0, to: body.count, by: HTTPResponseWriter.pieceBytes) {
-      try await send(.body(Array(body[start...].prefix(HTTPResponseWriter.pieceBytes))))
+      try await send([.body(Array(body[start...].prefix(HTTPResponseWriter.pieceBytes)))])
     }
     // The client has the whole answer now, and may leave at once. An error would undo a lock that it holds.
-    try? await send(.end)
+    try? await send([.end])
   }
 
   /// Starts a response. `piece` then sends parts of its body, each at once, and `end` completes it.
   package func begin(_ status: HTTPResponseStatus, _ headers: HTTPHeaders) async throws {
-    try await send(.head(status, headers))
+    try await send([.head(status, headers)])
   }
 
   /// Sends a part of the body, and waits while the client is slow to read.
-  package func piece(_ bytes: [UInt8]) async throws { try await send(.body(bytes)) }
-  package func end() async throws { try await send(.end) }
+  package func piece(_ bytes: [UInt8]) async throws { try await send([.body(bytes)]) }
+  package func end() async throws { try await send([.end]) }
 }
 
 /// The function that answers plain HTTP requests on the port of the gRPC services.

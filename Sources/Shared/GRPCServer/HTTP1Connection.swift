@@ -111,8 +111,8 @@ final class HTTP1Connection: ChannelInboundHandler, RemovableChannelHandler {
     let bound = NIOLoopBound(self, eventLoop: loop)
     let request = HTTPRequest(
       head, body: body, from: peer, over: client)
-    let writer = HTTPResponseWriter { part in
-      try await client.write { bound.value.write(part, $0) }
+    let writer = HTTPResponseWriter { parts in
+      try await client.write { bound.value.write(parts, $0) }
     }
     answering = head
     started += 1
@@ -129,11 +129,24 @@ final class HTTP1Connection: ChannelInboundHandler, RemovableChannelHandler {
   }
 
   private func write(
-    _ part: HTTPResponseWriter.Part, _ continuation: CheckedContinuation<Void, any Error>
+    _ parts: [HTTPResponseWriter.Part], _ continuation: CheckedContinuation<Void, any Error>
   ) {
     guard let context, let request = answering else {
       return continuation.resume(throwing: GRPCStatus(.cancelled, "the client disconnected"))
     }
+    for part in parts { write(part: part, answering: request, to: context) }
+    // If the write has closed the connection, nothing would resume a writer that waits.
+    if context.channel.isWritable || self.context == nil {
+      continuation.resume()
+    } else {
+      writers.append(continuation)
+    }
+  }
+
+  private func write(
+    part: HTTPResponseWriter.Part, answering request: HTTPRequestHead,
+    to context: ChannelHandlerContext
+  ) {
     switch part {
     case .head(let status, let headers):
       var head = HTTPResponseHead(version: request.version, status: status, headers: headers)
@@ -155,12 +168,6 @@ final class HTTP1Connection: ChannelInboundHandler, RemovableChannelHandler {
       context.writeAndFlush(wrapOutboundOut(.end(nil))).whenComplete { _ in
         if closes { channel.close(promise: nil) }
       }
-    }
-    // If the write has closed the connection, nothing would resume a writer that waits.
-    if context.channel.isWritable || self.context == nil {
-      continuation.resume()
-    } else {
-      writers.append(continuation)
     }
   }
 
