@@ -105,10 +105,11 @@ extension CanaryCensus.Group {
   /// The running canaries that can prove the step: those that it added or, after the fleet has
   /// shrunk to the earlier steps' canaries, those that it selects too.
   fileprivate var witnesses: [CanaryCensus.Instance] {
-    let added: [CanaryCensus.Instance] = instances.filter(\.isAdded)
-    let selected: [CanaryCensus.Instance] = instances.filter { instance in
-      instance.profile.flatMap { entries.last?.entry.selects($0) } ?? true
+    if instances.contains(where: \.isAdded) {
+      return instances.filter { $0.isAdded && $0.hasAccepted }
     }
-    return (added.isEmpty ? selected : added).filter(\.hasAccepted)
+    return instances.filter { instance in
+      instance.hasAccepted && instance.profile.flatMap { entries.last?.entry.selects($0) } != false
+    }
   }
 }

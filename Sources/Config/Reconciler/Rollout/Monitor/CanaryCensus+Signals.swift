@@ -38,7 +38,7 @@ extension CanaryCensus.Group {
 extension CanaryCensus {
   /// The longest lease of a canary.
   var leaseSeconds: Int {
-    groups.flatMap(\.instances).filter(\.isSelected).map(\.leaseSeconds).max() ?? 0
+    groups.lazy.flatMap(\.instances).filter(\.isSelected).map(\.leaseSeconds).max() ?? 0
   }
 
   /// A fault for each prefix with more failed canaries than `maxFailed` allows.
@@ -95,12 +95,13 @@ extension CanaryCensus {
 
   /// Without an instance that has the step's labels, the next step would give an untested candidate to far more.
   private func missingLabels(in folder: String) -> String? {
-    let all: [Instance] = instances(of: folder)
-    let profiles: [CanaryProfile] = all.filter { step.applies(to: $0.record.prefix) }.compactMap(
-      \.profile)
+    guard !step.labels.isEmpty else { return nil }
+    let profiles: [CanaryProfile] = groups.filter { step.applies(to: $0.prefix) }.flatMap { group in
+      group.instances.compactMap { $0.folders.contains(folder) ? $0.profile : nil }
+    }
     guard rollout.settings.withoutConsumers == .hold, !profiles.isEmpty,
       !profiles.contains(where: { $0.has(labels: step.labels) }),
-      !knowsLabels || !all.contains(where: \.isSelected)
+      !knowsLabels || !instances(of: folder).contains(where: \.isSelected)
     else { return nil }
     let labels: String = quoted(
       step.labels.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ", "))
@@ -134,7 +135,7 @@ extension CanaryCensus {
   var checkRequests: [CheckRequest] {
     guard !rollout.settings.allChecks.isEmpty else { return [] }
     return rollout.commits.flatMap(\.folders).flatMap { folder -> [CheckRequest] in
-      let instances: [Instance] = instances(of: folder)
+      let instances = instances(of: folder)
       guard instances.contains(where: \.isSelected) else { return [] }
       let canaries: Set<String> = Set(instances.filter(\.hasAccepted).compactMap(\.profile?.name))
       let baseline: Set<String> = Set(instances.filter { !$0.isSelected }.map(\.name))
@@ -152,8 +153,8 @@ extension CanaryCensus {
     }
   }
 
-  private func instances(of folder: String) -> [Instance] {
-    groups.flatMap { $0.instances.filter { $0.folders.contains(folder) } }
+  private func instances(of folder: String) -> some Collection<Instance> {
+    groups.map(\.instances).joined().lazy.filter { $0.folders.contains(folder) }
   }
 
   /// Returns the number of further canaries that may fail; negative if too many have.
@@ -165,10 +166,10 @@ extension CanaryCensus {
 
   /// Returns the reason why no step has a canary for a staged folder; nil if one has, or if none is needed.
   private func gap(in folder: String) -> String? {
-    let instances: [Instance] = instances(of: folder)
+    let instances = instances(of: folder)
     guard !instances.contains(where: { reachable.contains($0.lease) }) else { return nil }
     let start: String = "no canary for \(folder): "
-    if instances.contains(where: { $0.record.canary != nil && torn.contains($0.lease) }) {
+    if instances.contains(where: { $0.record.canaryName != nil && torn.contains($0.lease) }) {
       return start + "its consumers also follow the changes of another commit of the batch"
     }
     guard rollout.settings.withoutConsumers == .hold else { return nil }
@@ -191,7 +192,7 @@ extension CanaryCensus {
       reason: "no canary of \(group.prefix) has accepted the candidate", commit: group.commit,
       grace: MonitorLimits.responseGrace)
     guard let first: Instance = silent.first else { return doubt }
-    let cause: String = first.record.rejected == nil ? "" : ", which rejects the live keys"
+    let cause: String = first.record.rejectsLive ? ", which rejects the live keys" : ""
     doubt.reason =
       "\(silent.count) of \(canaries.count) canaries of \(group.prefix) have not accepted the "
       + "candidate, such as \(quoted(first.record.instance))\(cause)"
@@ -206,7 +207,7 @@ extension CanaryCensus {
 
 extension CanaryCensus.Instance {
   /// The name that checks match. An instance without a profile is named `HOST:PID` by default.
-  var name: String { record.canary?.name ?? record.instance.replacing(/:[0-9]+$/, with: "") }
+  var name: String { record.canaryName ?? record.instance.replacing(/:[0-9]+$/, with: "") }
 
   var leaseSeconds: Int {
     min(MonitorLimits.longestLeaseSeconds, max(1, profile?.leaseSeconds ?? 1))

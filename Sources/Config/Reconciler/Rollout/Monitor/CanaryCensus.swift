@@ -6,10 +6,27 @@ import StoreModel
 /// An instance is identified by its lease, which the records of all its prefixes share. Behind a relay, a random
 /// number takes the place of the lease.
 struct CanaryCensus {
+  /// The part of a consumer's record that decisions read. Whole records are too large to copy for a large fleet.
+  struct Excerpt {
+    let instance: String
+    /// Nil if the consumer takes no part in rollouts.
+    let canaryName: String?
+    let rejectsLive: Bool
+    /// True if the consumer has accepted live keys, and has rejected none since.
+    let isHealthy: Bool
+
+    init(of record: ConsumerRecord) {
+      instance = record.instance
+      canaryName = record.canary?.name
+      rejectsLive = record.rejected != nil
+      isHealthy = record.accepted != nil && record.rejected == nil
+    }
+  }
+
   /// A running consumer of a changed prefix.
   struct Instance {
     var lease: Int64
-    var record: ConsumerRecord
+    var record: Excerpt
     /// The staged folders whose changes it sees under this prefix.
     var folders: Set<String>
     /// Nil if the instance can't be a canary.
@@ -27,9 +44,7 @@ struct CanaryCensus {
     var hasAccepted: Bool { isSelected && report?.verdict == .accepted }
 
     /// False for an instance that also rejects the live keys, which says nothing about the candidate.
-    var hasRejected: Bool {
-      report?.verdict == .rejected && record.accepted != nil && record.rejected == nil
-    }
+    var hasRejected: Bool { report?.verdict == .rejected && record.isHealthy }
   }
 
   /// A followed prefix that the batch changes.
@@ -78,18 +93,21 @@ struct CanaryCensus {
     self.source = source
     var consumers: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = [:]
     for item in items {
-      for found in ConsumerRecord.identified(key: item.key, value: item.value, lease: item.lease)
-      where found.record.hasEnded != true {
-        consumers[Array(found.record.prefix.utf8), default: []].append(found)
-      }
+      var found: [(id: Int64, record: ConsumerRecord)] = ConsumerRecord.identified(
+        key: item.key, value: item.value, lease: item.lease)
+      found.removeAll { $0.record.hasEnded == true }
+      // The consumers of one key have the same prefix.
+      guard let prefix: String = found.first?.record.prefix else { continue }
+      consumers[Array(prefix.utf8), default: []] += found
     }
     let lost: [[UInt8]: Set<String>] = lostCanaries(in: items, among: consumers)
     let prefixes: Set<[UInt8]> = Set(consumers.keys).union(candidate.selections.keys)
       .union(lost.keys)
-    var commits: [Int64: Set<CommitID?>] = [:]
+    var commits: [Int64: CommitID] = [:]
     var services: [Int64: Set<ExactText>] = [:]
-    for (id, record) in consumers.values.joined() {
-      services[id, default: []].insert(ExactText(record.prefix))
+    for (prefix, found) in consumers {
+      let own: Set<ExactText> = [ExactText(String(decoding: prefix, as: UTF8.self))]
+      services.merge(found.lazy.map { ($0.id, own) }) { $0.union($1) }
     }
     for prefix in prefixes.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
       guard var group: Group = group(of: prefix, consumers[prefix] ?? [], candidate) else {
@@ -101,18 +119,19 @@ struct CanaryCensus {
       group.lost = lost[prefix, default: []].sorted()
       // A canary in a crash loop has a record for each start. It counts once, as failed.
       group.instances.removeAll { lost[prefix]?.contains($0.record.instance) == true }
-      group.instances.sort {
-        seniority[$0.lease] ?? .seconds(Int32.max) < seniority[$1.lease] ?? .seconds(Int32.max)
+      let starts: [Duration] = group.instances.map { seniority[$0.lease] ?? .seconds(Int32.max) }
+      group.instances = starts.indices.sorted { starts[$0] < starts[$1] }.map {
+        group.instances[$0]
       }
       // The prefix of a deferred commit keeps a selection, which selects no one.
       let isDeferred: Bool = rollout.deferred?.contains { $0.commit == group.commit } == true
       groups.append(
         isDeferred ? Group(prefix: group.prefix, commit: group.commit, isStaged: false) : group)
       for consumer in consumers[prefix] ?? [] where consumer.record.instances == nil {
-        commits[consumer.id, default: []].insert(group.commit)
+        let other: CommitID? = exchange(&commits[consumer.id], with: group.commit)
+        if group.commit == nil || other != nil && other != group.commit { torn.insert(consumer.id) }
       }
     }
-    torn = Set(commits.filter { $0.value.count > 1 || $0.value.contains(nil) }.keys)
     select(after: candidate.selections)
     knowsLabels = consumers.values.joined().contains {
       $0.record.canary?.has(labels: step.labels) == true
@@ -123,7 +142,7 @@ struct CanaryCensus {
 
   /// The leases of the running instances that have accepted the live keys at some time.
   var healthySoFar: Set<Int64> {
-    Set(groups.flatMap(\.instances).filter(\.wasHealthy).map(\.lease))
+    Set(groups.lazy.flatMap(\.instances).filter(\.wasHealthy).map(\.lease))
   }
 
   /// Returns the selection of each group.
@@ -180,26 +199,29 @@ struct CanaryCensus {
       prefix: String(decoding: prefix, as: UTF8.self),
       commit: commits.count == 1 ? commits.first ?? nil : nil,
       isStaged: changed.contains { $0.folder != nil })
-    var areas: [Bool: Set<CandidateIndex.Area>] = [:]
+    var areas: [Bool: (isChanged: Bool, folders: Set<String>)] = [:]
+    group.instances.reserveCapacity(consumers.count)
     for (lease, record) in consumers {
       let hasKey: Bool = record.key != nil
-      let seen: Set<CandidateIndex.Area> =
-        areas[hasKey] ?? candidate.changedAreas(under: prefix, includesOwnKey: hasKey)
-      areas[hasKey] = seen
+      if areas[hasKey] == nil {
+        let seen: Set<CandidateIndex.Area> = candidate.changedAreas(
+          under: prefix, includesOwnKey: hasKey)
+        areas[hasKey] = (!seen.isEmpty, Set(seen.compactMap(\.folder)))
+      }
       guard record.instances == nil else {
         group.terseRelay = record.relay
         continue
       }
-      guard !seen.isEmpty else { continue }
+      guard let seen = areas[hasKey], seen.isChanged else { continue }
+      let excerpt = Excerpt(of: record)
       let isCurrent: Bool =
         record.candidate?.source == source && record.candidate?.attempt == rollout.attempt
         && record.candidate?.commit == group.commit
       group.instances.append(
         Instance(
-          lease: lease, record: record, folders: Set(seen.compactMap(\.folder)),
+          lease: lease, record: excerpt, folders: seen.folders,
           profile: record.canary, report: isCurrent ? record.candidate : nil,
-          wasHealthy: onceHealthy.contains(lease)
-            || record.accepted != nil && record.rejected == nil))
+          wasHealthy: excerpt.isHealthy || onceHealthy.contains(lease)))
     }
     return group
   }
@@ -238,8 +260,9 @@ struct CanaryCensus {
         }
         groups[index].entries.append((number, entry))
         groups[index].sharedName = choice.sharedName
-        let selected: [Int64] = matching.filter { $0.profile.map(entry.selects) == true }.map(
-          \.lease)
+        let selected: [Int64] = matching.compactMap {
+          $0.profile.map(entry.selects) == true ? $0.lease : nil
+        }
         if number == rollout.step {
           current.formUnion(selected)
         } else {

@@ -16,7 +16,7 @@ struct CanaryChoice {
     entry = Selection.Entry(labels: step.labels, threshold: previous?.threshold ?? Draw(0))
     // An instance that fails only after its selection is not replaced: the candidate may be the cause.
     let unhealthy: [CanaryCensus.Instance] = matching.filter { instance in
-      instance.record.rejected != nil
+      instance.record.rejectsLive
         && (!instance.wasHealthy || instance.profile.flatMap { previous?.selects($0) } != true)
     }
     // If all are unhealthy, the candidate may be their fix.
