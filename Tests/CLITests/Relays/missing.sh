@@ -21,6 +21,9 @@ publish
 background direct "$program" render --prefix /app/ --out "$work/app.json"
 rollout /app/
 zone
+list=$(etcdctl get --prefix --keys-only /.configsync/consumers/app/@relays/ | grep '[.]relays$')
+says 1 reserved configsync del "$list"
+says 1 reserved configsync del --prefix /.configsync/consumers/app/@relays/
 vanish
 eventually says 2 zone configsync wait --revision "$(git rev-parse HEAD)" --consumers /app/ --timeout 3
 zone
