@@ -83,6 +83,15 @@ struct ReportTableTests {
     #expect(summary.isUrgent(after: before))
   }
 
+  @Test(arguments: [
+    #"["ffffffffffffffff","a"]"#, #"["0000000000000001","a","00000000000000f0"]"#,
+    #"["0000000000000001","a","0000000000000000","b"]"#,
+  ])
+  func aNamedInstanceKeepsItsReleasedEncoding(json: String) throws {
+    let member: ConsumerGroup.Member = try ReservedKeys.decode(from: Array(json.utf8))
+    #expect(try ReservedKeys.encode(member) == Array(json.utf8))
+  }
+
   @Test func aForgedCountCannotOverflow() {
     let state: String = #"{"instance":"","prefix":"/other/"}"#
     let group: String = #"{"state":\#(state),"count":\#(Int.max),"members":[]}"#

@@ -6,7 +6,7 @@ import Synchronization
 
 /// Collects the reports of a relay's consumers, and paces the summaries that `SummaryUplink` sends.
 final class ReportBoard: Sendable {
-  struct Summary: Sendable {
+  struct Summary: Equatable, Sendable {
     var report: ConsumerReport
     /// The version of the table that the report shows.
     var version: UInt64

@@ -83,7 +83,7 @@ final class SummaryUplink: Sendable {
       }
     }
     guard let summary: ReportBoard.Summary = board.latest else { return }
-    try await writer.write(summary.report)
+    try await writer.write(summary)
     noteSent(summary.version)
   }
 

@@ -21,6 +21,12 @@ actor SummaryWriter {
     var replica: ObjectIdentifier?
   }
 
+  private struct Encoding {
+    var summary: ReportBoard.Summary
+    var lease: Int64
+    var entries: [ExactText: [ExactText: Entry?]]
+  }
+
   private let upstream: Upstream
   private let keeper: ReplicaKeeper
   private var lease: Lease?
@@ -31,6 +37,8 @@ actor SummaryWriter {
 
   /// The registrations that were written or, if nil, deleted under this lease, by key.
   private var registered: [String: RelayRecord?] = [:]
+  /// The last summary. It is passed again for each renewal of the lease, and may name a whole fleet.
+  private var encoded: Encoding?
 
   init(upstream: Upstream, keeper: ReplicaKeeper) {
     self.upstream = upstream
@@ -40,13 +48,13 @@ actor SummaryWriter {
   var hasLease: Bool { lease != nil }
 
   /// Renews the lease if that is due, and writes what has changed.
-  func write(_ report: ConsumerReport) async throws {
+  func write(_ summary: ReportBoard.Summary) async throws {
     let id: Int64 = try await currentLease()
     do {
       // In this order, no relay seems to be missing for a moment.
-      try await register(report.relays, that: .stopped)
-      try await replace(with: try entries(of: report, lease: id))
-      try await register(report.relays, that: .running)
+      try await register(summary.report.relays, that: .stopped)
+      try await replace(with: try encoding(of: summary, lease: id).entries)
+      try await register(summary.report.relays, that: .running)
     } catch {
       // A write that is still in flight fails once its lease is gone.
       if !(error is RawStatus), retired == nil { retired = lease.take()?.id }
@@ -112,6 +120,14 @@ actor SummaryWriter {
     registered = [:]
     lease = Lease(id: id, renewedAt: .now, replica: replica)
     return id
+  }
+
+  private func encoding(of summary: ReportBoard.Summary, lease: Int64) throws -> Encoding {
+    if let encoded, encoded.lease == lease, encoded.summary == summary { return encoded }
+    let fresh = Encoding(
+      summary: summary, lease: lease, entries: try entries(of: summary.report, lease: lease))
+    encoded = fresh
+    return fresh
   }
 
   private func entries(of report: ConsumerReport, lease: Int64) throws

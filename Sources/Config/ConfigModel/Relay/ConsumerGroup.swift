@@ -18,17 +18,18 @@ package struct ConsumerGroup: Hashable, Sendable, Codable {
 
     package init(from decoder: any Decoder) throws {
       var fields: any UnkeyedDecodingContainer = try decoder.unkeyedContainer()
-      id = Int64(bitPattern: try fields.decode(Draw.self).value)
+      id = Int64(bitPattern: try Draw(digits: fields.decode(String.self), from: decoder).value)
       instance = try fields.decode(String.self)
-      draw = fields.isAtEnd ? Draw(0) : try fields.decode(Draw.self)
+      draw = fields.isAtEnd ? Draw(0) : try Draw(digits: fields.decode(String.self), from: decoder)
       name = fields.isAtEnd ? instance : try fields.decode(String.self)
     }
 
     package func encode(to encoder: any Encoder) throws {
       var fields: any UnkeyedEncodingContainer = encoder.unkeyedContainer()
-      try fields.encode(Draw(UInt64(bitPattern: id)))
+      // Strings avoid the dynamic casts that JSON's coders make for each value of another type.
+      try fields.encode(Draw(UInt64(bitPattern: id)).digits)
       try fields.encode(instance)
-      if draw != Draw(0) || name != instance { try fields.encode(draw) }
+      if draw != Draw(0) || name != instance { try fields.encode(draw.digits) }
       if name != instance { try fields.encode(name) }
     }
   }

@@ -69,8 +69,9 @@ extension ConsumerRecord {
       let room: Int = naming == .all ? .max : SummaryLimits.namedInstances
       groups[index].count += part.members.count + part.unnamed
       groups[index].members += part.members.prefix(room - groups[index].members.count)
-      let expiries: [String?] = [groups[index].state.certificateExpiry, state.certificateExpiry]
-      groups[index].state.certificateExpiry = expiries.compactMap(\.self).min()
+      guard let expiry: String = state.certificateExpiry else { continue }
+      let earliest: String = groups[index].state.certificateExpiry ?? expiry
+      groups[index].state.certificateExpiry = min(earliest, expiry)
     }
     return groups
   }

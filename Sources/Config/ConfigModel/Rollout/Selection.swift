@@ -11,16 +11,26 @@ package struct Draw: Hashable, Sendable, Codable, Comparable {
 
   package init(from decoder: any Decoder) throws {
     let container: any SingleValueDecodingContainer = try decoder.singleValueContainer()
-    guard let value: UInt64 = UInt64(try container.decode(String.self), radix: 16) else {
-      throw DecodingError.dataCorruptedError(in: container, debugDescription: "not hexadecimal")
+    try self.init(digits: container.decode(String.self), from: decoder)
+  }
+
+  init(digits: String, from decoder: any Decoder) throws {
+    guard let value: UInt64 = UInt64(digits, radix: 16) else {
+      throw DecodingError.dataCorrupted(
+        DecodingError.Context(codingPath: decoder.codingPath, debugDescription: "not hexadecimal"))
     }
     self.value = value
   }
 
+  /// The value as 16 hexadecimal digits.
+  var digits: String {
+    let significant = String(value, radix: 16)
+    return String(repeating: "0", count: 16 - significant.utf8.count) + significant
+  }
+
   package func encode(to encoder: any Encoder) throws {
-    let digits: String = String(value, radix: 16)
     var container: any SingleValueEncodingContainer = encoder.singleValueContainer()
-    try container.encode(String(repeating: "0", count: 16 - digits.count) + digits)
+    try container.encode(digits)
   }
 
   package static func < (left: Draw, right: Draw) -> Bool { left.value < right.value }
