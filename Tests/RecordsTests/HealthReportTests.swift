@@ -60,6 +60,29 @@ struct HealthReportTests {
     #expect(try await store.reader.events(atMost: 1).map(\.event) == ["retired"])
   }
 
+  @Test func aRestoredSourceIsSuspendedUntilTheNextDecision() async throws {
+    func state(restoredAt revision: Int64?) async throws -> StateRecord? {
+      let found: SourceStatus? = try await store.reader.status(of: "app")
+      let status: SourceStatus = try #require(found)
+      return status.afterRestore(at: revision, now: HealthReportTests.now).state
+    }
+    func decide(isSuspended: Bool) throws -> Int64 {
+      let record = SuspensionRecord(isSuspended: isSuspended, by: "Ada", reason: "why", time: "now")
+      return try store.put(record, at: ReservedKeys.suspension(of: "app"))
+    }
+    try run()
+    #expect(try await state(restoredAt: 100) == nil)
+    let applied: Int64 = try store.apply(1)
+    #expect(try await state(restoredAt: nil) == nil)
+    #expect(try await state(restoredAt: applied - 1) == nil)
+    #expect(try await state(restoredAt: applied)?.kind == .suspended)
+    let resumed: Int64 = try decide(isSuspended: false)
+    #expect(try await state(restoredAt: applied) == nil)
+    #expect(try await state(restoredAt: resumed)?.kind == .suspended)
+    let suspended: Int64 = try decide(isSuspended: true)
+    #expect(try await state(restoredAt: suspended)?.message == "by Ada: why")
+  }
+
   @Test func neitherAStandbyNorALeftoverLeaseIsAnActiveReconciler() async throws {
     try store.apply(1)
     try register()

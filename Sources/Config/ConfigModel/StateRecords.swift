@@ -10,6 +10,17 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
   public var isAfterRestore: Bool?
   package var emergency: EmergencyHold?
 
+  /// Returns the suspension that holds a source after the store was restored from a backup.
+  package static func afterRestore(of source: String, at time: String) -> SuspensionRecord {
+    var record = SuspensionRecord(
+      isSuspended: true, by: "configsync",
+      reason: "the store was restored from a backup, which lacks later rejections and "
+        + "suspensions; check 'configsync plan --source \(source)', then run 'configsync resume'",
+      time: time)
+    record.isAfterRestore = true
+    return record
+  }
+
   public init(isSuspended: Bool, by: String, reason: String, time: String) {
     self.isSuspended = isSuspended
     self.by = by

@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
 # After a restore, services see neither a commit that was reverted nor one that was rejected.
-# shellcheck source=Tests/CLITests/scenario.sh
-source "${0%/*}/../scenario.sh"
+# shellcheck source=Tests/CLITests/Health/health.sh
+source "${0%/*}/../Health/health.sh"
 size() { echo "size: $1" >app.yaml && commit; }
 daemon() { background run "$program" run --repo . --interval 200ms --lease-ttl 0; }
 is_held() { [[ $(configsync status || true) = *'restored from a backup'* ]]; }
+is_recorded() { [[ $(etcdctl get --prefix '') = *'"afterRestore":true'* ]]; }
 restore() { # TOKEN
   stop server
   rm -r "$work/data"
   says 0 'stay suspended' configsync snapshot restore "$work/backup" --data-dir "$work/data" \
     --initial-cluster-token "$1" --initial-advertise-peer-urls "http://127.0.0.1:${ports[1]}"
-  serve_plain --initial-cluster-token "$1"
+  serve_monitored --initial-cluster-token "$1"
 }
 
 git init -q -b main "$work/plain"
@@ -30,12 +31,19 @@ configsync reject HEAD --reason 'too large' >/dev/null
 # The reconciler starts after the restore, so only the store can tell it.
 stop run
 restore first
+# The backup has the record of a working reconciler, whose lease has not expired yet.
+is_held
+says 1 'restored from a backup' configsync check
+says 0 source_suspended exported "$member_metrics"
+says 0 source_suspended ask status
 daemon
-eventually is_held
+eventually is_recorded
+is_held
 has /app/size 1
 configsync reject HEAD --reason 'still too large' >/dev/null
 says 0 'catches up' configsync resume --reason checked
 eventually has /app/size 2
+eventually all_report
 same "$(etcdctl get /app/size -w json | jq '.kvs[0].version')" 2
 says 1 'may have gone live with a later commit' configsync show "$(git rev-parse HEAD~2)"
 

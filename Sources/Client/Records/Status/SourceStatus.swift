@@ -24,6 +24,8 @@ package struct SourceStatus: Sendable {
   /// The hold of an emergency restore, while the live keys are not those of `head`.
   package private(set) var emergency: EmergencyHold?
   private var leaseHolder: String?
+  /// The revision of the latest suspension or resumption; 0 if there is none.
+  private var suspensionRevision: Int64 = 0
   /// Commits that were refused after the head was applied and that were neither rejected by an operator
   /// nor removed from the branch, latest first.
   package private(set) var openRefusals: [RefusedCommit] = []
@@ -43,7 +45,9 @@ package struct SourceStatus: Sendable {
       case .presence(let found): reconcilers.append(found)
       case .registration(let found): registration = found
       case .state(let found): state = found.kind == .running ? nil : found
-      case .suspension(let found): suspension = found
+      case .suspension(let found):
+        suspension = found
+        suspensionRevision = record.revision
       case .rejection(let commit, _): rejected.insert(commit)
       case .access, .commit, .correction, .refusal, .ring: break
       }
@@ -51,8 +55,7 @@ package struct SourceStatus: Sendable {
     emergency = suspension?.hold(atHead: head?.revision)
     // A suspension takes effect immediately, but the state record only changes when a reconciler runs.
     if let suspension, suspension.isSuspended {
-      let message: String = "by \(suspension.by): \(suspension.reason)"
-      state = StateRecord(.suspended, message, since: suspension.time)
+      state = suspension.state
     } else if suspension != nil, state?.kind == .suspended {
       state = nil
     }
@@ -108,6 +111,24 @@ package struct SourceStatus: Sendable {
     return status
   }
 
+  /// Returns the status as suspended if the source has had no commit or decision since a restore.
+  ///
+  /// The next run of a reconciler records that suspension. Until then, all records describe the time of
+  /// the backup, including those of reconcilers that have stopped since.
+  ///
+  /// - Parameters:
+  ///   - revision: the revision at which the restored store began; nil if it was not restored.
+  ///   - now: seconds since 1970.
+  package func afterRestore(at revision: Int64?, now: Int64) -> SourceStatus {
+    guard let revision, let head, revision >= max(head.revision, suspensionRevision),
+      state?.kind != .suspended
+    else { return self }
+    var status: SourceStatus = self
+    let time: String = timestamp(secondsSince1970: now)
+    status.state = SuspensionRecord.afterRestore(of: name, at: time).state
+    return status
+  }
+
   /// The URL or path that the source's reconciler polls, without credentials.
   package var repository: String? { registration?.repository }
 
@@ -148,4 +169,8 @@ package struct SourceStatus: Sendable {
     }
     return reconcilers.compactMap(\.failure?.lastPoll).max()
   }
+}
+
+extension SuspensionRecord {
+  fileprivate var state: StateRecord { StateRecord(.suspended, "by \(by): \(reason)", since: time) }
 }

@@ -17,12 +17,16 @@ extension ConfigClient {
     var unchecked: [String] = reports.unchecked
     let backup: BackupRecord?? = try await unlessDenied { try await backupRecord(consistency) }
     if backup == nil { unchecked.append("backups (this user may not read \(BackupRecord.key))") }
+    var restored: Int64?
+    // The request needs a quorum, whose loss is a problem of its own.
+    if cluster.hasLeader, !sources.isEmpty { restored = try await restoredRevision() }
+    let now: Int64 = ReconcilerClock.system.now()
     var report = HealthReport(
       cluster: cluster,
       records: .read(
-        sources: sources, consumers: reports.consumers, relays: reports.relays,
-        backup: backup ?? nil),
-      now: ReconcilerClock.system.now())
+        sources: sources.map { $0.afterRestore(at: restored, now: now) },
+        consumers: reports.consumers, relays: reports.relays, backup: backup ?? nil),
+      now: now)
     for part in unchecked { report.noteUnchecked(part) }
     return report
   }

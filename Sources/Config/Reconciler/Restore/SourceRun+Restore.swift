@@ -8,12 +8,7 @@ extension SourceRun {
   /// Suspends the source if the store was restored since the source's last commit or resumption.
   func suspendIfRestored() async throws {
     if actual.head != nil, actual.suspension?.isSuspended != true, try await wasRestored() {
-      var record: SuspensionRecord = SuspensionRecord(
-        isSuspended: true, by: "configsync",
-        reason: "the store was restored from a backup, which lacks later rejections and "
-          + "suspensions; check 'configsync plan --source \(actual.source)', then run 'configsync resume'",
-        time: now)
-      record.isAfterRestore = true
+      var record: SuspensionRecord = .afterRestore(of: actual.source, at: now)
       record.emergency = actual.hold
       record.emergency?.release = .afterResume
       actual.suspensionRevision = try await write(record)

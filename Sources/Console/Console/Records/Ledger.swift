@@ -1,4 +1,6 @@
 import ConfigModel
+import Daemon
+import Reconciler
 import Records
 import StoreModel
 
@@ -54,10 +56,11 @@ struct Ledger: Sendable {
     var names: [String]? = changed?.sorted()
     if names == nil { names = try await records.sources() }
     var updated: [Source] = sources.filter { changed?.contains($0.name) == false }
+    let restored: Int64? = try reader.restoredRevision()
     for name in names ?? [] {
       guard let status = try await records.status(of: name) else { continue }
       try await addSecrets(of: status, from: records)
-      updated.append(Source(status))
+      updated.append(Source(status.afterRestore(at: restored, now: ReconcilerClock.system.now())))
     }
     sources = updated.sorted { $0.name < $1.name }
     changedAt = revision

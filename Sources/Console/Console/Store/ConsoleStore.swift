@@ -50,9 +50,14 @@ package protocol StoreReader: RecordStore {
   func put(_ request: some Encodable & Sendable, at name: String) async throws -> Bool
   /// Returns the time since a lease was renewed; nil if it has expired. It needs a leader.
   func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64?
+  /// Returns the revision at which the store began after a restore; nil if it was not restored. Only a
+  /// member's own reader can tell without a quorum, so others return nil.
+  func restoredRevision() throws -> Int64?
 }
 
 extension StoreReader {
+  package func restoredRevision() throws -> Int64? { nil }
+
   package func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64? { nil }
 }
 
