@@ -29,4 +29,6 @@ stop server
 rm -r "$work/data"
 configsync snapshot restore "$work/third" --data-dir "$work/data" --initial-advertise-peer-urls "http://127.0.0.1:${ports[1]}" &>/dev/null
 serve_monitored --initial-cluster-state existing --initial-cluster-token restored
+# The console shows its last poll of the members, which may precede the election.
+eventually answers status 'any(.report.issues[]; .cause == "no_leader")' false
 all_report backup_overdue
