@@ -61,26 +61,26 @@ final class ReplicaSaver: Sendable {
     guard file.exists || previous.exists else { return }
     let upstream: Upstream = follower.upstream
     do {
-      let saved: ReplicaFile.Content = try bestFile(for: upstream.scope)
+      var saved: ReplicaFile.Content = try bestFile(for: upstream.scope)
       let ranges: [KeyRange] = upstream.scope.part(of: saved.ranges)
       guard ranges.contains(where: upstream.scope.overlaps) else {
         throw file.file.problem("has the keys of other prefixes")
       }
-      let items: [ReplicaItem] = saved.items.filter { found in
-        ranges.contains { $0.contains(found.item.key) }
-      }.map { found in
-        found.secret == nil || upstream.settings.holdsSecrets
-          ? found : ReplicaItem(found.item, secret: .withheld)
+      saved.items.removeAll { found in !ranges.contains { $0.contains(found.item.key) } }
+      if !upstream.settings.holdsSecrets {
+        for index in saved.items.indices where saved.items[index].secret != nil {
+          saved.items[index] = ReplicaItem(saved.items[index].item, secret: .withheld)
+        }
       }
       let replica = Replica(
         of: ranges, cluster: saved.position.cluster, revision: saved.position.revision,
-        items: items, historyBytes: upstream.settings.historyBytes)
+        items: saved.items, historyBytes: upstream.settings.historyBytes)
       authority.restore(saved.permissions)
       follower.replace(with: replica, age: .seconds(max(0, -saved.contact.timeIntervalSinceNow)))
       state.withLock { $0 = State(permissions: authority.savedVersion) }
       logger.info(
         "restored the saved replica",
-        metadata: ["revision": "\(replica.revision)", "keys": "\(items.count)"])
+        metadata: ["revision": "\(replica.revision)", "keys": "\(saved.items.count)"])
     } catch {
       state.withLock { $0.problem = "\(error)" }
       logger.error("the saved replica can't be used", metadata: ["reason": "\(error)"])

@@ -46,13 +46,13 @@ package struct CheckedFile: Sendable {
     else {
       throw problem("is writable by other users")
     }
-    let body = Data(bytes.drop { $0 != UInt8(ascii: "\n") }.dropFirst())
+    let body: Data = bytes.drop { $0 != UInt8(ascii: "\n") }.dropFirst()
     if bytes.starts(with: head("plain", body: body)) { return Array(body) }
     guard bytes.starts(with: head("encrypted", body: body)) else {
       throw problem("is corrupt, or not in the format '\(format)'")
     }
     guard let key = try key() else { throw problem("is encrypted, but no key file is configured") }
-    guard let opened = try? AES.GCM.open(.init(combined: body), using: key) else {
+    guard let opened = try? AES.GCM.open(.init(combined: Data(body)), using: key) else {
       throw problem("is encrypted with a different key")
     }
     return Array(opened)
