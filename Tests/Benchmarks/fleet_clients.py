@@ -18,6 +18,8 @@ from wire import field
 
 END_STREAM = ACK = 1
 TIMEOUT_SECONDS = 120
+# The silence after which a connection counts as lost, where losses are tolerated.
+LOSS_SECONDS = 5
 REPORT = b"/configsync.v1.Consumers/Report"
 
 
@@ -110,9 +112,11 @@ def connect(addresses: list[str], count: int, stack: ExitStack) -> list[Connecti
 
 
 class Crowd:
-    """Connections that all expect the same number of messages."""
+    """Connections that all expect the same number of messages. Up to `max_lost` may fall silent."""
 
-    def __init__(self, connections: list[Connection], stack: ExitStack) -> None:
+    def __init__(self, connections: list[Connection], stack: ExitStack, max_lost: int = 0) -> None:
+        self.max_lost: int = max_lost
+        self.lost: set[int] = set()
         self.connections = {one.socket.fileno(): one for one in connections}
         self.poll = stack.enter_context(select.epoll())
         for descriptor in self.connections:
@@ -123,7 +127,7 @@ class Crowd:
 
         They are decoded only once every connection has `smallest` bytes for each of them.
         """
-        missing = dict.fromkeys(self.connections, messages)
+        missing = {one: messages for one in self.connections if one not in self.lost}
         times: list[float] = []
         while missing:
             self.read({one: count * smallest for one, count in missing.items()})
@@ -131,14 +135,18 @@ class Crowd:
                 found = [moment for moment, _ in self.connections[descriptor].answers()]
                 times += found
                 missing[descriptor] -= len(found)
-                if missing[descriptor] <= 0:
+                if missing[descriptor] <= 0 or descriptor in self.lost:
                     del missing[descriptor]
         return sorted(times)
 
     def read(self, wanted: dict[int, int]) -> None:
         """Reads until each connection has new bytes, and the wanted number in all."""
         while wanted:
-            ready = self.poll.poll(TIMEOUT_SECONDS)
+            is_tolerated = len(self.lost) + len(wanted) <= self.max_lost
+            ready = self.poll.poll(LOSS_SECONDS if is_tolerated else TIMEOUT_SECONDS)
+            if not ready and is_tolerated:
+                self.lost.update(wanted)
+                return
             if not ready:
                 sys.exit(f"fleet: {len(wanted)} connections received too little")
             for descriptor, _ in ready:

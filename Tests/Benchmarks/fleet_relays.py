@@ -31,6 +31,8 @@ from streams import DATA, Connection, frame
 from wire import field
 
 VALUE_BYTES = 256
+# Under this load, etcd's proxy sometimes stops serving a watcher. A relay must serve them all.
+MAX_LOST_BY_PROXY = 10
 FOLDER = "/config/s00000/"
 WATCH = b"/etcdserverpb.Watch/Watch"
 RANGE = b"/etcdserverpb.KV/Range"
@@ -67,10 +69,12 @@ def p99(times: list[float], begin: float) -> float:
     return times[len(times) * 99 // 100] - begin
 
 
-def watchers(addresses: list[str], count: int, streams: int, stack: ExitStack) -> Crowd:
+def watchers(
+    addresses: list[str], count: int, streams: int, stack: ExitStack, max_lost: int = 0
+) -> Crowd:
     """Opens connections whose streams all watch one prefix."""
     connections = connect(addresses, count, stack)
-    crowd = Crowd(connections, stack)
+    crowd = Crowd(connections, stack, max_lost=max_lost)
     for one in connections:
         frames = (call(one, WATCH, field(1, prefix(0)), flags=0) for _ in range(streams))
         one.socket.sendall(b"".join(frames))
@@ -84,13 +88,16 @@ class FanOut(NamedTuple):
     seconds: list[float]
     cpu_seconds: float
     bytes_per_connection: float
+    lost: int
 
 
-def fan_out(server: Process, store: str, count: int, rounds: int, stack: ExitStack) -> FanOut:
+def fan_out(
+    server: Process, store: str, count: int, rounds: int, stack: ExitStack, *, max_lost: int = 0
+) -> FanOut:
     """Measures commits that reach each of many connections."""
     writer = Writer(store, stack)
     empty = server.resident_bytes()
-    crowd = watchers([server.address], count, 1, stack)
+    crowd = watchers([server.address], count, 1, stack, max_lost=max_lost)
     seconds = []
     cpu = 0.0
     for number in range(rounds + 1):
@@ -99,7 +106,7 @@ def fan_out(server: Process, store: str, count: int, rounds: int, stack: ExitSta
         begin = writer.send(change(number))
         seconds.append(p99(crowd.receive(1, VALUE_BYTES), begin))
     cpu = (server.cpu_seconds() - cpu) / rounds / count
-    return FanOut(seconds[1:], cpu, (server.resident_bytes() - empty) / count)
+    return FanOut(seconds[1:], cpu, (server.resident_bytes() - empty) / count, len(crowd.lost))
 
 
 def beside_the_proxy(rounds: int, count: int = 10_000) -> bool:
@@ -111,8 +118,10 @@ def beside_the_proxy(rounds: int, count: int = 10_000) -> bool:
         etcd = etcd_program()
         cluster, folder = start_store([etcd], stack)
         proxy = start_proxy(etcd, cluster.leader(), folder, stack)
-        other = fan_out(proxy, cluster.leader(), count, rounds, stack)
+        other = fan_out(proxy, cluster.leader(), count, rounds, stack, max_lost=MAX_LOST_BY_PROXY)
     name = f"the proxy of {etcd_name(etcd)}"
+    if other.lost:
+        name += f", which lost {other.lost} of its watchers"
     time_ratio = statistics.median(own.seconds) / statistics.median(other.seconds)
     times = f"{spread(own.seconds, ' ms', 1000)}; {name}: {spread(other.seconds, ' ms', 1000)}"
     cpu = f"{1e6 * own.cpu_seconds:.0f} µs; the proxy: {1e6 * other.cpu_seconds:.0f} µs"
