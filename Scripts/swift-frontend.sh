@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs Swift's compiler with other flags for the dependencies in which the tests spend most time. SwiftPM has no
-# settings for a single dependency. `with-debug-settings.sh` installs this wrapper; see decision 0028.
+# Runs Swift's compiler with flags that depend on the module, for which SwiftPM has no settings.
+# `with-debug-settings.sh` installs this wrapper; see decision 0028.
 set -euo pipefail
 
 case " $* " in
@@ -13,4 +13,21 @@ case " $* " in
     set -- "${@/#DEBUG/NDEBUG}"
     ;;
 esac
+
+# CI runs no debugger and no editor. Backtraces need only line tables, and test discovery only the index of the tests.
+if [ "${CI:-}" = true ]; then
+  is_test=false
+  if [[ " $* " =~ \ -module-name\ [[:alnum:]]+Tests\  ]]; then is_test=true; fi
+  arguments=()
+  while (($# > 0)); do
+    case $1 in
+      -g) arguments+=(-gline-tables-only) ;;
+      -index-system-modules) ;;
+      -index-store-path) if $is_test; then arguments+=("$1"); else shift; fi ;;
+      *) arguments+=("$1") ;;
+    esac
+    shift
+  done
+  set -- "${arguments[@]}"
+fi
 exec "$REAL_SWIFT_FRONTEND" "$@"

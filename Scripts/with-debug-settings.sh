@@ -17,6 +17,8 @@ export ADDITIONAL_SWIFT_DRIVER_FLAGS="-resource-dir $resources"
 # Whole modules compile faster, but not incrementally. SwiftPM expects an object per file, which takes -num-threads.
 if [ "${CI:-}" = true ]; then
   set -- "$@" -Xswiftc -whole-module-optimization -Xswiftc -disable-batch-mode -Xswiftc -num-threads -Xswiftc 2
+  set -- "$@" -Xswiftc -no-emit-module-separately-wmo
+  export CCC_OVERRIDE_OPTIONS="${CCC_OVERRIDE_OPTIONS:-#} s/^-g$/-gline-tables-only/"
 fi
 
 # Clang reads the standard headers of C++ once, not for each file of BoringSSL.
