@@ -74,6 +74,12 @@ zone --cache-key-file "$work/cache.key" --serve-stale
 says 0 hush-first via zone etcdctl get /app/db/password
 stop zone
 
+# --no-secrets also withholds the secrets that an earlier run saved.
+zone --cache-key-file "$work/cache.key" --no-secrets
+says 0 thirty new_service zone /app/api/
+says 1 --no-secrets new_service zone /app/db/
+stop zone
+
 # A file that is corrupt, or was written for other prefixes, is reported and never served.
 unready() { # MESSAGE FLAG...
   spawn_relay zone 2 --data-dir "$work/zone" --cache-key-file "$work/cache.key" "${@:2}"
