@@ -21,6 +21,8 @@ endif
 
 .PHONY: $(shell grep -oE '^[a-z0-9-]+:' Makefile | tr -d :)
 .DEFAULT_GOAL := build
+# Installing packages during a build can replace its headers.
+.NOTPARALLEL:
 
 ##@ Everyday work
 
@@ -34,13 +36,14 @@ build: ## Build .build/debug/configsync.
 demo: build ## Run a local cluster through a failover and a withdrawn commit.
 	@Scripts/demo.sh
 
-test: $(if $(ONLY),,check) ## Run the linters, unit tests and main scenarios. ONLY=Raft tests one module, without linters.
+build-tests: ## Build the program and all tests.
 	@Scripts/setup.sh --test
 	Scripts/with-debug-settings.sh swift build --build-tests
+
+test: $(if $(ONLY),,check) build-tests ## Run the linters, unit tests and main scenarios. ONLY=Raft tests one module, without linters.
 	Scripts/test.py quick
 
-integration: setup ## Install the real neighbors and a browser, and run all other tests. It takes ONLY, too.
-	Scripts/with-debug-settings.sh swift build --build-tests
+integration: setup build-tests ## Install the real neighbors and a browser, and run all other tests. It takes ONLY, too.
 	Scripts/test.py integration
 
 scenario: setup build ## Run one CLI scenario: NAME=Consumers/exec.
