@@ -21,7 +21,7 @@ endif
 
 .PHONY: $(shell grep -oE '^[a-z0-9-]+:' Makefile | tr -d :)
 .DEFAULT_GOAL := build
-# Installing packages during a build can replace its headers.
+# Targets run one at a time, because installing packages can replace headers that a running build reads.
 .NOTPARALLEL:
 
 ##@ Everyday work

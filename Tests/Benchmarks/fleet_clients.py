@@ -18,7 +18,7 @@ from wire import field
 
 END_STREAM = ACK = 1
 TIMEOUT_SECONDS = 120
-# The silence after which a connection counts as lost, where losses are tolerated.
+# If losses are tolerated, a connection that is silent for this long counts as lost.
 LOSS_SECONDS = 5
 REPORT = b"/configsync.v1.Consumers/Report"
 
