@@ -58,9 +58,8 @@ package enum GitIgnore {
 
   /// Returns the Git directory that has `info/exclude`, and the directory's path in the work tree.
   private static func repository(containing directory: String) -> (String, String)? {
-    guard let resolved: UnsafeMutablePointer<CChar> = realpath(directory, nil) else { return nil }
-    defer { free(resolved) }
-    let names: [Substring] = String(cString: resolved).split(separator: "/")
+    guard let resolved: String = realPath(of: directory) else { return nil }
+    let names: [Substring] = resolved.split(separator: "/")
     for depth in (0...names.count).reversed() {
       let root: String = names.prefix(depth).map { "/" + $0 }.joined()
       let git: String =

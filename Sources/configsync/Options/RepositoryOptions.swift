@@ -4,6 +4,7 @@ import Compiler
 import ConfigModel
 import Foundation
 public import GitSource
+import HostSystem
 
 extension SourceDirectory: ExpressibleByArgument {
   public init?(argument: String) { self.init(argument) }
@@ -49,8 +50,8 @@ struct FolderOptions: ParsableArguments {
 
   /// Points to `--path` if the user has named a source's directory, since Git then finds the whole repository.
   private func noteNestedSource(at location: String, in repository: GitRepository) {
-    let given: String = URL(fileURLWithPath: location).resolvingSymlinksInPath().path + "/"
-    guard let root: String = repository.workingDirectory, given.hasPrefix(root), given != root,
+    guard let given: String = realPath(of: location).map({ $0 + "/" }),
+      let root: String = repository.workingDirectory, given.hasPrefix(root), given != root,
       FileManager.default.fileExists(atPath: given + Settings.fileName)
     else { return }
     let path: String = String(given.dropFirst(root.count).dropLast())

@@ -12,6 +12,12 @@ says 0 '3 passed' configsync test --path teams/a
 sed -i '/^policies:/d' teams/{a,b}/configsync.yaml
 says 2 "no 'teams/c/configsync.yaml'" configsync validate --path teams/c
 says 2 "no 'teams/c/configsync.yaml'" configsync diff --path teams/c
+# A source's directory, named directly or through a link, stands for the whole repository.
+ln -s ../teams/a .git/shortcut
+for location in teams/a ./teams/b/../a/ .git/shortcut; do
+  says 1 'in this directory, pass --path teams/a' configsync validate "$location"
+done
+rm .git/shortcut
 
 # A private key is refused anywhere in the repository.
 says 1 'is in the repository' configsync secret keygen --path teams/a --no-recovery --out teams/b/a.key

@@ -59,8 +59,8 @@ struct ExternalSecrets {
           + "secrets from")
     }
     // The message is the same for a file outside of the folder, so that an author learns nothing of it.
-    guard let root = ExternalSecrets.resolved(folder),
-      let file = ExternalSecrets.resolved(path.hasPrefix("/") ? path : "\(root)/\(path)"),
+    guard let root = realPath(of: folder),
+      let file = realPath(of: path.hasPrefix("/") ? path : "\(root)/\(path)"),
       file.utf8.starts(with: "\(root)/".utf8),
       let facts = try? FileManager.default.attributesOfItem(atPath: file),
       facts[.type] as? FileAttributeType == .typeRegular,
@@ -83,12 +83,5 @@ struct ExternalSecrets {
     }
     return OpenedSecret(
       value, version: timestamp(secondsSince1970: Int64(changed.timeIntervalSince1970)))
-  }
-
-  /// Returns a path without symbolic links; nil if it leads nowhere.
-  private static func resolved(_ path: String) -> String? {
-    guard let resolved = realpath(path, nil) else { return nil }
-    defer { free(resolved) }
-    return String(cString: resolved)
   }
 }

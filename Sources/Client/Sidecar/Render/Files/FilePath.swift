@@ -107,11 +107,7 @@ struct FilePath: Hashable, Comparable, Sendable, CustomStringConvertible {
     return FileManager.default.contents(atPath: description) == Data(bytes)
   }
 
-  private var realPath: FilePath? {
-    guard let pointer: UnsafeMutablePointer<CChar> = realpath(description, nil) else { return nil }
-    defer { free(pointer) }
-    return FilePath(String(cString: pointer))
-  }
+  private var realPath: FilePath? { HostSystem.realPath(of: description).map { FilePath($0) } }
 
   private var mountID: Substring? {
     let descriptor: Int32 = open(description, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
