@@ -156,7 +156,10 @@ struct TreeCompiler {
     let budget = KeySpaceBudget(bytes: keySpaceBytes)
     // Files without Jsonnet share no mutable state. Jsonnet files do, so they follow one by one.
     nonisolated(unsafe) let shared = compiler
-    var outcomes = files.inParallel { file -> UnitCompiler.Outcome? in
+    let preload: @Sendable () -> Void = { [tree, cache] in
+      SchemaShelf.preload(for: files, in: tree, into: cache)
+    }
+    var outcomes = files.inParallel(alongside: preload) { file -> UnitCompiler.Outcome? in
       file.isJsonnet || budget.isExceeded ? nil : budget.take(shared.outcome(of: file))
     }
     for (index, file) in files.enumerated() where file.isJsonnet && !budget.isExceeded {

@@ -40,6 +40,18 @@ final class SchemaShelf {
     knownIdentifiers = identifiers
   }
 
+  /// Compiles the schemas that configsync.yaml names for the files, so that a later shelf finds them in the cache.
+  /// It reports nothing, and skips uncommitted schemas, which the cache can't identify.
+  static func preload(for files: [PublishedFile], in tree: SourceTree, into cache: CompileCache) {
+    let shelf = SchemaShelf(tree, cache)
+    for file in files {
+      guard case .file(let path) = file.schema?.target, shelf.loaded[path] == nil,
+        tree.file(at: path.text)?.objectID != nil
+      else { continue }
+      _ = shelf.schema(at: path)
+    }
+  }
+
   private var identifiers: SchemaIdentifiers {
     if let known = knownIdentifiers { return known }
     let found = SchemaIdentifiers(of: tree, cache)
