@@ -67,9 +67,11 @@ package struct JSONTreeReader<Tree: JSONTree> {
     let start = rest
     var hasEscapes = false
     rest.removeFirst()
-    while !take("\"") {
-      if take("\\") { hasEscapes = true }
-      guard let byte = rest.popFirst(), byte >= 0x20 else { return nil }
+    while true {
+      rest = rest.drop { $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
+      if take("\"") { break }
+      guard take("\\"), let escaped: UInt8 = rest.popFirst(), escaped >= 0x20 else { return nil }
+      hasEscapes = true
     }
     let quoted = start[..<rest.startIndex]
     return hasEscapes
@@ -100,5 +102,10 @@ package struct JSONTreeReader<Tree: JSONTree> {
     return rest.count < count
   }
 
-  private mutating func skipSpace() { rest = rest.drop { " \t\r\n".utf8.contains($0) } }
+  private mutating func skipSpace() {
+    rest = rest.drop {
+      $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r")
+        || $0 == UInt8(ascii: "\t")
+    }
+  }
 }
