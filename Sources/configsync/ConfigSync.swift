@@ -91,8 +91,9 @@ struct ConfigSync: AsyncParsableCommand {
     // Later, a descriptor of this process could be mistaken for an inherited one.
     _ = Inheritance.descriptors
     ProcessOne.prepareIfNeeded()
-    CrashDumps.forbid()
     var arguments = Array(CommandLine.arguments.dropFirst())
+    if arguments.first == ValidateCommand.configuration.commandName { ValidateCommand.preload() }
+    CrashDumps.forbid()
     do {
       if arguments.first == ProgramGuard.argument {
         Foundation.exit(try ProgramGuard.run(Array(arguments.dropFirst())))
@@ -101,7 +102,6 @@ struct ConfigSync: AsyncParsableCommand {
       if arguments.first == Completer.argument {
         return await Completer.run(Array(arguments.dropFirst()))
       }
-      if arguments.first == ValidateCommand.configuration.commandName { ValidateCommand.preload() }
       arguments = CommandNames.movingLeadingFlags(arguments)
       try CommandNames.check(arguments)
       if arguments.first == ServerCommand.configuration.commandName {

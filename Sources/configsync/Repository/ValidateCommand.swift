@@ -5,7 +5,6 @@ import Daemon
 import Foundation
 import GitSource
 import HostSystem
-import JSONSchema
 
 struct ValidateCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -49,15 +48,6 @@ struct ValidateCommand: AsyncParsableCommand {
 
   @OptionGroup var trust: TrustOptions
   @OptionGroup var color: ColorOptions
-
-  /// Starts one-time initialization on another processor, while the command line is parsed.
-  static func preload() {
-    DispatchQueue.global().async {
-      // This instantiates the types of the flags, which is most of the parser's work.
-      _ = usageString(for: ValidateCommand.self)
-      SchemaProgram.preloadMetaschema()
-    }
-  }
 
   func validate() throws {
     if base != nil, rev == nil { throw ValidationError("--base requires --rev") }
