@@ -6,11 +6,11 @@ public struct CommitID: Hashable, Sendable, CustomStringConvertible, Codable {
 
   /// - Returns: nil if `text` is anything but 40 lower-case hexadecimal digits.
   public init?(_ text: some StringProtocol) {
-    let isHexadecimal = text.utf8.allSatisfy {
+    self.text = String(text)
+    let isHexadecimal = self.text.utf8.allSatisfy {
       (48...57).contains($0) || (97...102).contains($0)
     }
-    guard text.utf8.count == 40, isHexadecimal else { return nil }
-    self.text = String(text)
+    guard self.text.utf8.count == 40, isHexadecimal else { return nil }
   }
 
   public init(from decoder: any Decoder) throws {

@@ -48,7 +48,7 @@ public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
 
   @inlinable
   static func isAscending(_ elements: [Element]) -> Bool {
-    zip(elements, elements.dropFirst()).allSatisfy { $0.key < $1.key }
+    elements.indices.dropFirst().allSatisfy { elements[$0 - 1].key < elements[$0].key }
   }
 
   @inlinable

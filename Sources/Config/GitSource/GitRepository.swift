@@ -66,7 +66,9 @@ public final class GitRepository: Sendable {
   /// Makes pushed objects readable if this process runs in a `pre-receive` hook. Git keeps them in
   /// a folder of their own until the hook accepts the push (git-receive-pack(1)).
   private func addQuarantine() {
-    guard let folder = ProcessInfo.processInfo.environment["GIT_QUARANTINE_PATH"] else { return }
+    guard let folder: String = getenv("GIT_QUARANTINE_PATH").map({ String(cString: $0) }) else {
+      return
+    }
     // The variable belongs to the hook's repository. This one may be another.
     guard let own = objects.withPointer({ git_repository_path($0).map { String(cString: $0) } }),
       URL(fileURLWithPath: folder).resolvingSymlinksInPath().path.hasPrefix(

@@ -48,7 +48,7 @@ struct ColorOptions: ParsableArguments {
     case .always: return .colored
     case .never: return .plain
     case .auto:
-      let isOff = ProcessInfo.processInfo.environment["NO_COLOR"].map { !$0.isEmpty } ?? false
+      let isOff = getenv("NO_COLOR").map { $0.pointee != 0 } ?? false
       return isOff || isatty(descriptor) == 0 ? .plain : .colored
     }
   }

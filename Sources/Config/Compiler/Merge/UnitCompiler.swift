@@ -117,7 +117,9 @@ struct UnitCompiler {
         }
       }
       // Sorted here, because several threads run this code, but only one merges all keys.
-      compiled.items.sort { $0.path < $1.path }
+      // Items are expensive to copy, so their positions are sorted.
+      let items: [CompiledItem] = compiled.items
+      compiled.items = items.indices.sorted { items[$0].path < items[$1].path }.map { items[$0] }
       compiled.diagnostics = parsed.diagnostics + compiled.diagnostics
       return compiled
     }

@@ -54,7 +54,7 @@ enum RepositoryPath {
   /// or absolute, or leads out of the repository.
   static func resolve(_ relative: String, from file: String) -> String? {
     guard !relative.isEmpty, !relative.hasPrefix("/") else { return nil }
-    var parts = ConfigPath.segments(of: file).dropLast() + []
+    var parts: [String] = Array(ConfigPath.segments(of: file).dropLast())
     for part in ConfigPath.segments(of: relative) {
       switch part {
       case ".": break

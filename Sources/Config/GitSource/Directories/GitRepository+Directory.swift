@@ -34,6 +34,7 @@ extension GitRepository {
   func enclosingAttributes(of commit: CommitID, in repository: OpaquePointer) throws(GitError)
     -> [(path: String, entry: Entry)]
   {
+    guard !directory.isRoot else { return [] }
     var found: [(path: String, entry: Entry)] = []
     var tree: String = try GitRepository.rootTree(of: commit, in: repository)
     for (name, prefix) in zip(directory.names, directory.enclosingPrefixes) {

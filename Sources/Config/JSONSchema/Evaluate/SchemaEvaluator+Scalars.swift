@@ -118,6 +118,8 @@ extension SchemaEvaluator {
     switch (size, value.content) {
     case (.minLength, .string(let text)), (.maxLength, .string(let text)):
       stepsLeft -= text.utf8.count / 16
+      // A code point has one to four bytes, which decides most checks.
+      if size.isLeast ? text.utf8.count / 4 >= limit : text.utf8.count <= limit { return true }
       var utf8: String = text
       // Counting the bytes that begin a code point is several times as fast as decoding them.
       (count, unit) = (
