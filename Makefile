@@ -68,7 +68,7 @@ protos: ## Regenerate the code for Sources/Shared/protos. Needs protoc.
 ##@ Releases
 
 release: ## Build the binaries in dist/.
-	@Scripts/setup.sh --build build-essential pkg-config
+	@Scripts/setup.sh --build build-essential pkg-config valgrind
 	$(RELEASE) --product configsync
 	@Packaging/release.sh
 

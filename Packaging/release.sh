@@ -69,6 +69,12 @@ publish() { # LINKED_BINARY PATH_IN_DIST FURTHER_ARCHIVE...
   Packaging/components.py "$2" "$runtime" "$work"/static/* "${@:3}"
 }
 
+if [ "$runtime" = "$own_runtime" ]; then
+  link "$work/unordered" -static-stdlib -Xlinker --strip-debug
+  Packaging/startup-order.sh "$work/unordered" >"$work/order"
+  printf '%s\n' "--symbol-ordering-file=$work/order" --no-warn-symbol-ordering >>"$work/linker"
+fi
+
 link "$work/configsync" -static-stdlib
 for name in "${libraries[@]}"; do
   if readelf -d "$work/configsync" | grep "NEEDED.*lib${name}[-.]"; then exit 1; fi
