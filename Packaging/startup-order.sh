@@ -19,7 +19,7 @@ trace() { # ARGUMENT...
 isolated "$program" init
 # Policies run in a worker process, which the program can't start under Valgrind.
 sed -i '/^policies:/d' configsync.yaml
-# Git's index does not vouch for files that are as new as itself.
+# Backdate the files: those as new as Git's index count as possibly modified, and take a different code path.
 find . -type f -exec touch -d '1 minute ago' {} +
 isolated git add --all
 isolated git -c user.name=release -c user.email=release@example.com commit --quiet --message 'Add the starter'
