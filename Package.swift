@@ -116,8 +116,9 @@ targets += module("BinaryCoding", in: .shared, ["CChecksum", "CSearch"])
 targets += module("TextCoding", in: .shared)
 targets += module("Raft", in: .member, [deque])
 targets += module("ConfigModel", in: .config, ["TextCoding", "BinaryCoding"])
+targets += module("RecordModel", in: .config, ["TextCoding", "BinaryCoding", "ConfigModel"])
 targets += module("StoreModel", in: .client, ["ConfigModel"])
-targets += module("Records", in: .client, ["ConfigModel", "StoreModel"])
+targets += module("Records", in: .client, ["ConfigModel", "RecordModel", "StoreModel"])
 targets += module("Sealing", in: .config, ["TextCoding", "ConfigModel", crypto])
 targets += module("MetricsText", in: .shared)
 targets += module("HostSystem", in: .shared)
@@ -141,7 +142,8 @@ targets += module(
   "Cluster", in: .member, ["BinaryCoding", "Raft", "RaftLog", "Store", heap, logging])
 targets += module("Importer", in: .config, ["Compiler", "ConfigModel", "HostSystem"])
 targets += module(
-  "Reconciler", in: .config, ["HostSystem", "Compiler", "ConfigModel", "Records", "StoreModel"],
+  "Reconciler", in: .config,
+  ["HostSystem", "Compiler", "ConfigModel", "RecordModel", "Records", "StoreModel"],
   testing: [ordered])
 
 // Layer 3: edge.
@@ -180,7 +182,8 @@ targets += module(
 targets += module(
   "ConfigSyncClient", in: .client,
   [
-    "TextCoding", "ConfigModel", "EtcdProtos", "HostSystem", "Identity", "StoreModel", atomics,
+    "TextCoding", "ConfigModel", "RecordModel", "EtcdProtos", "HostSystem", "Identity",
+    "StoreModel", atomics,
     crypto, protobuf,
     grpcCore,
     grpcProtobuf, grpcTransport, lifecycle, logging, metrics, nioCore, nioLocks,
@@ -203,25 +206,28 @@ targets += module(
 targets += module(
   "Sidecar", in: .client,
   [
-    "HostProcess", "HostSystem", logging, "ConfigModel", "ConfigSyncClient", "EtcdProtos",
+    "HostProcess", "HostSystem", logging, "ConfigModel", "RecordModel", "ConfigSyncClient",
+    "EtcdProtos",
     "GRPCServer", "Identity",
     "CProcess", "JSONSchema", "Records", "StoreModel", protobuf, signals,
   ], testing: ["Compiler"])
 targets += module(
   "Daemon", in: .config,
   [
-    "HostSystem", "TextCoding", "Compiler", "ConfigModel", "ConfigSyncClient", "GRPCServer",
+    "HostSystem", "TextCoding", "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient",
+    "GRPCServer",
     "GitSource",
     "Identity",
     "MetricsText",
     "KeyServices", "OutboundHTTP", "Reconciler", "Sealing", "Records", "StoreModel", lifecycle,
     logging, nioHTTP1,
   ])
-targets += module("RelayCore", in: .top, ["ConfigModel", "Store"])
+targets += module("RelayCore", in: .top, ["ConfigModel", "RecordModel", "Store"])
 targets += module(
   "Relay", in: .top,
   [
-    "RelayCore", "BinaryCoding", "ConfigModel", "ConfigSyncClient", "EtcdAPI", "EtcdProtos",
+    "RelayCore", "BinaryCoding", "ConfigModel", "RecordModel", "ConfigSyncClient", "EtcdAPI",
+    "EtcdProtos",
     "GRPCServer",
     "Gateway", "HostSystem", "Identity", "MetricsText", "Sidecar", "Store", "StoreModel",
     "TextCoding", crypto, lifecycle, logging, nioHTTP1, protobuf,
@@ -240,7 +246,8 @@ targets += module(
     "Store", "CAllocator", crypto, lifecycle, logging,
   ],
   testing: [
-    "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "EtcdProtos", "GitSource",
+    "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon", "EtcdProtos",
+    "GitSource",
     "ConfigSyncProvider", "Sidecar", configuration, "KeyServices", "Reconciler", "Relay", protobuf,
     grpcCore,
     grpcProtobuf, grpcTransport, grdb,
@@ -249,14 +256,16 @@ targets += module(
 targets += module(
   "Bootstrap", in: .top,
   [
-    "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "Encryption", "GitSource",
+    "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon", "Encryption",
+    "GitSource",
     "HostSystem",
     "Identity", "Jsonnet", "KeyServices", "Records", "Sealing", "ServerSettings",
   ])
 targets += module(
   "KubernetesSink", in: .client,
   [
-    "ConfigModel", "ConfigSyncClient", "HostSystem", "KeyServices", "MetricsText", "OutboundHTTP",
+    "ConfigModel", "RecordModel", "ConfigSyncClient", "HostSystem", "KeyServices", "MetricsText",
+    "OutboundHTTP",
     "Sidecar", logging,
   ], testing: ["Compiler"])
 
@@ -264,6 +273,7 @@ targets += module(
   "Console", in: .console,
   [
     "OpenID", "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
+    "RecordModel",
     "ConfigSyncClient", "Daemon",
     "GRPCServer",
     "GitSource", "Identity", "KeyServices", "OutboundHTTP", "Reconciler", "Records", "StoreModel",
@@ -274,13 +284,14 @@ targets += module(
   "MemberConsole", in: .console,
   [
     "BinaryCoding", "Cluster", "Console", "EtcdAPI", "GRPCServer", "Raft", "Server", "Store",
-    "ConfigModel", "Identity", "Records", "StoreModel",
+    "ConfigModel", "RecordModel", "Identity", "Records", "StoreModel",
   ])
 
 targets += module(
   "Simulator", in: .tests,
   [
-    "BinaryCoding", "Cluster", "ConfigModel", "Raft", "RaftLog", "Reconciler", "RelayCore", "Store",
+    "BinaryCoding", "Cluster", "ConfigModel", "RecordModel", "Raft", "RaftLog", "Reconciler",
+    "RelayCore", "Store",
     "Records", "StoreModel", logging,
   ])
 
@@ -292,7 +303,8 @@ targets += [
   .executableTarget(
     name: "configsync",
     dependencies: [
-      "OpenID", "TextCoding", "CacheStorage", "Compiler", "ConfigModel", "ConfigSyncClient",
+      "OpenID", "TextCoding", "CacheStorage", "Compiler", "ConfigModel", "RecordModel",
+      "ConfigSyncClient",
       "Daemon",
       "GitSource",
       "CProcess", "Encryption", "HostProcess", "HostSystem", "Identity", "JSONSchema", "Jsonnet",
@@ -321,7 +333,8 @@ targets += [
   .testTarget(
     name: "CLITests",
     dependencies: [
-      "configsync", "Compiler", "ConfigModel", "ConfigSyncClient", "Daemon", "HostSystem",
+      "configsync", "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon",
+      "HostSystem",
       "Identity", "JSONSchema", "Records", "ServerSettings", "Sidecar", "TestSupport",
     ],
     exclude: [

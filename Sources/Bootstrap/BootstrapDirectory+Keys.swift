@@ -1,9 +1,9 @@
-import ConfigModel
 import Daemon
 import Foundation
 import GitSource
 import HostSystem
 import KeyServices
+import RecordModel
 import Sealing
 
 extension BootstrapDirectory {

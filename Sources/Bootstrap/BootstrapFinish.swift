@@ -1,8 +1,8 @@
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Foundation
+import RecordModel
 import Records
 
 /// The step of `bootstrap` that needs a running cluster: users, roles and the backup schedule.

@@ -1,9 +1,9 @@
 import Compiler
-import ConfigModel
 import Daemon
 import Foundation
 package import GitSource
 import HostSystem
+import RecordModel
 
 /// The flags of one run of `bootstrap`. A nil value keeps that of the previous run.
 package struct BootstrapRequest: Sendable {

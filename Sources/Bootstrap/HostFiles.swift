@@ -1,5 +1,4 @@
 import Compiler
-import ConfigModel
 import Daemon
 import Encryption
 import Foundation
@@ -7,6 +6,7 @@ import GitSource
 import HostSystem
 import Identity
 import KeyServices
+import RecordModel
 import ServerSettings
 
 /// The files that one host gets in its settings directory.

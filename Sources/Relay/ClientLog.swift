@@ -1,6 +1,6 @@
-import ConfigModel
 import Identity
 import Logging
+import RecordModel
 import Store
 import Synchronization
 import TextCoding

@@ -1,6 +1,6 @@
-import ConfigModel
 import Foundation
 import GRPCServer
+import RecordModel
 
 /// An address to listen on: `http://HOST:PORT`, `https://HOST:PORT`, `HOST:PORT` or `unix://PATH`.
 enum ListenURL: Sendable {

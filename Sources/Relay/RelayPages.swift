@@ -1,10 +1,10 @@
-import ConfigModel
 import Foundation
 import GRPCServer
 import Gateway
 import Identity
 import MetricsText
 import NIOHTTP1
+import RecordModel
 import Store
 
 /// The health, version and metrics of a relay.

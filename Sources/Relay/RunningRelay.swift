@@ -1,8 +1,8 @@
-import ConfigModel
 import ConfigSyncClient
 import GRPCServer
 import Identity
 import Logging
+import RecordModel
 import RelayCore
 import Store
 

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 package import Store
 
 /// The decisions of a relay about its upstream: where to continue, which keys may replace the replica, and

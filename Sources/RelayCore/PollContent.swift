@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// A prefix at one revision, as far as the decisions about a polling instance depend on it.
 package protocol PollContent {

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// The instances that poll a relay over HTTP, and their entries in its `ReportTable`. Times are on any monotonic clock.
 ///

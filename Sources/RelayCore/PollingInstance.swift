@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The decisions about a service that polls over HTTP: which version it must have, and what its record says.
 package struct PollingInstance: Sendable {

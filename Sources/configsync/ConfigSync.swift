@@ -1,7 +1,6 @@
 import ArgumentParser
 import CacheStorage
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Foundation
@@ -9,6 +8,7 @@ import HostProcess
 import HostSystem
 import Jsonnet
 import KeyServices
+import RecordModel
 import Server
 import ServerSettings
 import Sidecar

@@ -1,8 +1,8 @@
 import Compiler
-import ConfigModel
 import Daemon
 import Foundation
 import JSONSchema
+import RecordModel
 import ServerSettings
 import Sidecar
 import TestSupport

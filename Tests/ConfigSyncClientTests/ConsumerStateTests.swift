@@ -1,7 +1,7 @@
-import ConfigModel
 import CoreMetrics
 import Logging
 import MetricsTestKit
+import RecordModel
 import Testing
 
 @testable import ConfigSyncClient

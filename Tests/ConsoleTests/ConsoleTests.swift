@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import Foundation
+import RecordModel
 import StoreModel
 import Testing
 

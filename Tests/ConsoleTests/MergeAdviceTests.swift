@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import GitSource
+import RecordModel
 import Testing
 
 @testable import Console

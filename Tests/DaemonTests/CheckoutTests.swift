@@ -1,8 +1,8 @@
 import Compiler
-import ConfigModel
 import Daemon
 import Foundation
 import GitSource
+import RecordModel
 import TestSupport
 import Testing
 

@@ -1,8 +1,8 @@
-import ConfigModel
 import Foundation
 import GitSource
 import Logging
 import Reconciler
+import RecordModel
 import Synchronization
 import TestSupport
 import Testing

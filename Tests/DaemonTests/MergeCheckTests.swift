@@ -1,5 +1,5 @@
-import ConfigModel
 import GitSource
+import RecordModel
 import TestSupport
 import Testing
 

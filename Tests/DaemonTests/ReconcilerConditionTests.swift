@@ -1,8 +1,8 @@
-import ConfigModel
 import Foundation
 import HostSystem
 import Identity
 import Logging
+import RecordModel
 import Synchronization
 import Testing
 

@@ -1,7 +1,7 @@
 import Compiler
-import ConfigModel
 import Daemon
 import Foundation
+import RecordModel
 import TestSupport
 import Testing
 

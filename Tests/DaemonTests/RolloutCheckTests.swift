@@ -1,7 +1,7 @@
-import ConfigModel
 import Foundation
 import OutboundHTTP
 import Reconciler
+import RecordModel
 import Testing
 
 @testable import Daemon

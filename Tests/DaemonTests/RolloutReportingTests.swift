@@ -1,6 +1,6 @@
-import ConfigModel
 import GitSource
 import Logging
+import RecordModel
 import Records
 import Synchronization
 import Testing

@@ -1,7 +1,7 @@
-import ConfigModel
 import Foundation
 import GitSource
 import Reconciler
+import RecordModel
 import TestSupport
 import Testing
 

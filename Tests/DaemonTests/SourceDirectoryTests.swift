@@ -1,8 +1,8 @@
 import Compiler
-import ConfigModel
 import Foundation
 import GitSource
 import Reconciler
+import RecordModel
 import TestSupport
 import Testing
 

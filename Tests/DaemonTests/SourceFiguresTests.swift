@@ -1,10 +1,10 @@
-import ConfigModel
 import Foundation
 import GRPCServer
 import HostSystem
 import Identity
 import Logging
 import Reconciler
+import RecordModel
 import TestSupport
 import Testing
 

@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 import Testing
 
 @testable import KubernetesSink

@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 import TestSupport
 import Testing
 

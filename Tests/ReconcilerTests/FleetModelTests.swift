@@ -1,5 +1,5 @@
-import ConfigModel
 import Foundation
+import RecordModel
 import Testing
 
 /// Rollouts to a `RestlessFleet`, by the real monitor. Invariants:

@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import OrderedCollections
+import RecordModel
 import Testing
 
 @testable import Reconciler

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Testing
 
 /// Tests of every way in which an owner can merge a pull request of the console, and of the repairs.

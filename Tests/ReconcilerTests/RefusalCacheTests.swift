@@ -1,5 +1,5 @@
-import ConfigModel
 import OrderedCollections
+import RecordModel
 import Synchronization
 import Testing
 

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Synchronization
 import Testing
 

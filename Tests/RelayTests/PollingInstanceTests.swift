@@ -1,5 +1,5 @@
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 import Store
 import Testing
 

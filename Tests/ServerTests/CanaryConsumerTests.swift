@@ -1,7 +1,7 @@
-import ConfigModel
 import ConfigSyncClient
 import Foundation
 import Logging
+import RecordModel
 import Sidecar
 import Synchronization
 import TestSupport

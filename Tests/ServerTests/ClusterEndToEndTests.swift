@@ -1,10 +1,10 @@
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Foundation
 import GitSource
 import Reconciler
+import RecordModel
 import Synchronization
 import TestSupport
 import Testing

@@ -1,8 +1,8 @@
-import ConfigModel
 import ConfigSyncClient
 import ConfigSyncProvider
 import Configuration
 import Logging
+import RecordModel
 import Sidecar
 import Synchronization
 import TestSupport

@@ -1,8 +1,8 @@
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Foundation
 import Reconciler
+import RecordModel
 import Synchronization
 import TestSupport
 import Testing

@@ -1,6 +1,6 @@
-import ConfigModel
 import ConfigSyncClient
 import Logging
+import RecordModel
 import Records
 import Sidecar
 import TestSupport

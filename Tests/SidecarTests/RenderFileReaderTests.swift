@@ -1,7 +1,7 @@
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import HostSystem
+import RecordModel
 import Testing
 
 @testable import Sidecar

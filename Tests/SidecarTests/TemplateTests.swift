@@ -1,7 +1,7 @@
-import ConfigModel
 import ConfigSyncClient
 import Foundation
 import HostSystem
+import RecordModel
 import Testing
 
 @testable import Sidecar

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 package import StoreModel
 
 // The public `Client…` types are released API, so they stay declared in this module. The rest of the

@@ -174,3 +174,8 @@ extension Sequence<Diagnostic> {
     return Array(ordered.prefix(count))
   }
 }
+
+extension Diagnostic {
+  /// The start of a message about a schema that a secret violates.
+  package static let afterDecryption: String = "with its secrets decrypted"
+}

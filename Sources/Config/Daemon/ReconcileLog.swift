@@ -1,6 +1,6 @@
-import ConfigModel
 public import Logging
 public import Reconciler
+import RecordModel
 import Records
 import ServiceLifecycle
 import Synchronization

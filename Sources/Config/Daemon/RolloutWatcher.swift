@@ -1,7 +1,7 @@
-import ConfigModel
 import ConfigSyncClient
 import HostSystem
 import Logging
+import RecordModel
 import Records
 import StoreModel
 import Synchronization

@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// A freeze that has begun: until it ends, nothing is applied.
 public struct Freeze: Hashable, Sendable {

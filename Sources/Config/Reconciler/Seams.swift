@@ -1,4 +1,4 @@
-public import ConfigModel
+public import RecordModel
 public import Records
 // The protocols below are written in StoreModel's types, so every user of this module needs them.
 @_exported public import StoreModel

@@ -1,8 +1,8 @@
 import BinaryCoding
 import Cluster
-import ConfigModel
 import Console
 import EtcdAPI
+import RecordModel
 import Records
 import Store
 import StoreModel

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Synchronization
 
 /// Reports a relay with `--canary` as one instance.

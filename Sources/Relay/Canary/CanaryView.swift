@@ -1,6 +1,6 @@
-import ConfigModel
 import ConfigSyncClient
 import Foundation
+import RecordModel
 import Store
 import Synchronization
 

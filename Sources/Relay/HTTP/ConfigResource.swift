@@ -1,8 +1,8 @@
-import ConfigModel
 import ConfigSyncClient
 import EtcdAPI
 import GRPCServer
 import NIOHTTP1
+import RecordModel
 import RelayCore
 import Store
 

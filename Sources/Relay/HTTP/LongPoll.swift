@@ -1,6 +1,6 @@
-import ConfigModel
 import ConfigSyncClient
 import NIOHTTP1
+import RecordModel
 import RelayCore
 import Store
 

@@ -1,10 +1,10 @@
 import BinaryCoding
-import ConfigModel
 import ConfigSyncClient
 import Crypto
 import Foundation
 import GRPCServer
 import NIOHTTP1
+import RecordModel
 import RelayCore
 import Sidecar
 import Store

@@ -1,5 +1,5 @@
-import ConfigModel
 import NIOHTTP1
+import RecordModel
 import Store
 import Synchronization
 

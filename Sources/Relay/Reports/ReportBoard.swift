@@ -1,6 +1,6 @@
-import ConfigModel
 import Foundation
 import Identity
+import RecordModel
 import Store
 import Synchronization
 

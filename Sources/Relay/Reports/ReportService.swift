@@ -1,8 +1,8 @@
-import ConfigModel
 import EtcdAPI
 import EtcdProtos
 import Foundation
 import GRPCServer
+import RecordModel
 import Store
 import SwiftProtobuf
 

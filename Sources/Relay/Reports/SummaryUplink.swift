@@ -1,7 +1,7 @@
-import ConfigModel
 import ConfigSyncClient
 import HostSystem
 import Logging
+import RecordModel
 import StoreModel
 import Synchronization
 

@@ -1,7 +1,7 @@
-import ConfigModel
 import ConfigSyncClient
 import EtcdProtos
 import Foundation
+import RecordModel
 import Store
 import SwiftProtobuf
 

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 import Records
 
 struct HistoryCommand: AsyncParsableCommand {

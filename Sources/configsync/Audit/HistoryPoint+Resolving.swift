@@ -1,8 +1,8 @@
 import ArgumentParser
-import ConfigModel
 import ConfigSyncClient
 import Foundation
 import GitSource
+import RecordModel
 import Records
 
 extension HistoryPoint {

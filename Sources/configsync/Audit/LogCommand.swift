@@ -1,6 +1,6 @@
 import ArgumentParser
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 import Records
 
 struct LogCommand: AsyncParsableCommand {

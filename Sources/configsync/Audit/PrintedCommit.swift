@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Records
 
 /// A change in the output of `log`, `history`, `blame` and `show`.

@@ -1,6 +1,6 @@
-import ConfigModel
 import ConfigSyncClient
 import Daemon
+import RecordModel
 import Records
 
 extension ConfigClient {

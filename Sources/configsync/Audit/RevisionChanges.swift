@@ -1,7 +1,7 @@
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import Daemon
+import RecordModel
 import Records
 import StoreModel
 

@@ -1,5 +1,5 @@
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 import StoreModel
 
 /// Reads of the store's own history.

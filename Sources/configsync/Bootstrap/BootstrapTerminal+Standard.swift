@@ -1,8 +1,8 @@
 import ArgumentParser
 import Bootstrap
-import ConfigModel
 import Console
 import Daemon
+import RecordModel
 import Server
 import ServerSettings
 

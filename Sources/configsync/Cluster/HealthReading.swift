@@ -1,7 +1,7 @@
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Reconciler
+import RecordModel
 import Records
 import Sidecar
 import StoreModel

@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// Prints consumers, those that have rejected a revision first, and then each reason once.
 ///

@@ -1,9 +1,9 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Reconciler
+import RecordModel
 import Records
 import Sidecar
 import StoreModel

@@ -1,9 +1,9 @@
 import ArgumentParser
-import ConfigModel
 import Daemon
 import Foundation
 import GitSource
 import Reconciler
+import RecordModel
 import Records
 
 struct ApplyCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
 import Compiler
-import ConfigModel
 import GitSource
 import Reconciler
+import RecordModel
 import Records
 import Synchronization
 

@@ -1,11 +1,11 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import Daemon
 import Foundation
 import GitSource
 import HostSystem
 import Reconciler
+import RecordModel
 
 struct PlanCommand: AsyncParsableCommand {
   enum Format: String, ExpressibleByArgument, CaseIterable {

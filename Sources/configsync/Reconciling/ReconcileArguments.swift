@@ -1,6 +1,6 @@
 public import ArgumentParser
-import ConfigModel
 public import Reconciler
+import RecordModel
 
 /// Parses `--history head|full|since=REV`.
 extension HistoryMode: ExpressibleByArgument {

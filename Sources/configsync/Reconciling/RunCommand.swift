@@ -1,5 +1,4 @@
 public import ArgumentParser
-import ConfigModel
 import ConfigSyncClient
 import Console
 import Daemon
@@ -10,6 +9,7 @@ import HostSystem
 import Identity
 import Logging
 import Reconciler
+import RecordModel
 
 extension ForgeKind: ExpressibleByArgument {}
 

@@ -1,8 +1,8 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import Daemon
+import RecordModel
 import Records
 import StoreModel
 

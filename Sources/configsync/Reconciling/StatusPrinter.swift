@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 import Records
 
 /// Returns the warning that a source's commits are applied without their type marks.

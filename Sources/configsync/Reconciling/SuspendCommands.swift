@@ -1,10 +1,10 @@
 import ArgumentParser
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Foundation
 import GitSource
 import Reconciler
+import RecordModel
 import Records
 
 /// Flags that name a source, and the operator and reason to record.

@@ -1,9 +1,9 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import Daemon
 import Foundation
 import GitSource
+import RecordModel
 import Sidecar
 
 struct BuildCommand: AsyncParsableCommand {

@@ -1,11 +1,11 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import Foundation
 import GitSource
 import HostSystem
 import Importer
+import RecordModel
 
 struct ImportCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

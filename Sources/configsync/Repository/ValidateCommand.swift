@@ -1,10 +1,10 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import Daemon
 import Foundation
 import GitSource
 import HostSystem
+import RecordModel
 
 struct ValidateCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,7 +1,7 @@
 import Compiler
-import ConfigModel
 import Daemon
 import GitSource
+import RecordModel
 import Records
 
 extension RollbackCommand {

@@ -1,8 +1,8 @@
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Reconciler
+import RecordModel
 import Records
 
 extension RollbackCommand {

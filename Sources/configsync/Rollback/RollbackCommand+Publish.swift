@@ -1,7 +1,7 @@
-import ConfigModel
 import Daemon
 import Foundation
 import GitSource
+import RecordModel
 import Records
 
 extension RollbackCommand {

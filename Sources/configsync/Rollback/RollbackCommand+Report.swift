@@ -1,8 +1,8 @@
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import GitSource
+import RecordModel
 import Records
 
 extension RollbackCommand {

@@ -1,8 +1,8 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import Daemon
 import GitSource
+import RecordModel
 import Records
 
 struct RollbackCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
 import Compiler
-import ConfigModel
 import ConfigSyncClient
 import GitSource
+import RecordModel
 import Records
 
 /// The cluster's knowledge of the source and the commit that `rollback` works on.

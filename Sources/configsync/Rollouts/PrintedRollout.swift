@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// A planned rollout in the output of `plan`.
 struct PrintedRollout: Encodable {

@@ -1,9 +1,9 @@
 import ArgumentParser
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Foundation
 import Reconciler
+import RecordModel
 import Records
 
 /// Flags of the commands that change a rollout.

@@ -1,9 +1,9 @@
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Foundation
 import GitSource
 import Reconciler
+import RecordModel
 import Records
 import StoreModel
 

@@ -1,8 +1,8 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import Daemon
 import Foundation
+import RecordModel
 import Sealing
 
 struct SecretEditCommand: ParsableCommand {

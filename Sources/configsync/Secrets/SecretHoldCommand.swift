@@ -1,7 +1,7 @@
 import ArgumentParser
-import ConfigModel
 import ConfigSyncClient
 import Daemon
+import RecordModel
 import Sealing
 
 struct SecretHoldCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import Daemon
+import RecordModel
 import Sealing
 
 struct SecretImportCommand: AsyncParsableCommand {

@@ -1,10 +1,10 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import Daemon
 import Foundation
 import HostSystem
 import KeyServices
+import RecordModel
 import Sealing
 
 struct SecretKeygenCommand: ParsableCommand {

@@ -1,8 +1,8 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import Daemon
 import Foundation
+import RecordModel
 
 struct SecretOpenCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

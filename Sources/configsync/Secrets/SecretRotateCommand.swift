@@ -1,7 +1,7 @@
 import ArgumentParser
-import ConfigModel
 import Daemon
 import GitSource
+import RecordModel
 import Sealing
 
 struct SecretRotateCommand: AsyncParsableCommand {

@@ -1,9 +1,9 @@
 public import ArgumentParser
 import Compiler
-public import ConfigModel
 import Daemon
 import Foundation
 import KeyServices
+public import RecordModel
 import Sealing
 
 extension SecretType: ExpressibleByArgument {}

@@ -1,9 +1,9 @@
 import ArgumentParser
 import Compiler
-import ConfigModel
 import Daemon
 import GitSource
 import HostSystem
+import RecordModel
 import Sealing
 
 struct SecretStatusCommand: AsyncParsableCommand {

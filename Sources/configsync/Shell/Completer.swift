@@ -1,9 +1,9 @@
 import ArgumentParser
-import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Foundation
 import OpenID
+import RecordModel
 import Records
 import StoreModel
 

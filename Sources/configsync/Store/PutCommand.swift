@@ -1,7 +1,7 @@
 import ArgumentParser
-import ConfigModel
 import ConfigSyncClient
 import Foundation
+import RecordModel
 import Records
 
 struct PutCommand: AsyncParsableCommand {

@@ -1,8 +1,8 @@
 import ArgumentParser
-import ConfigModel
 import ConfigSyncClient
 import Foundation
 import HostProcess
+import RecordModel
 import Records
 import Synchronization
 import UnixSignals

@@ -1,9 +1,9 @@
 import Compiler
-import ConfigModel
 import Daemon
 import Foundation
 import GitSource
 import Reconciler
+import RecordModel
 import Records
 import TestSupport
 import Testing

@@ -1,5 +1,5 @@
-import ConfigModel
 import Reconciler
+import RecordModel
 import Records
 import Synchronization
 

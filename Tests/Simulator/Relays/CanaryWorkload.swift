@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import RelayCore
 
 /// A canary that polls the real `PollTable` of two relays. It changes relays and they restart, until it meets its fate.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Records
 
 /// Consumers of one prefix that report to two relays below a third, through the real `ReportTable`.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// A branch whose commits change staged folders, with the keys that each commit must give.
 // Unchecked: a simulation runs in one thread.

@@ -1,5 +1,5 @@
-import ConfigModel
 import Reconciler
+import RecordModel
 
 /// The true course of one attempt of a rollout, as the revisions of the store show it.
 struct AttemptHistory {

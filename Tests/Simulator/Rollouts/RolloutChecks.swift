@@ -1,5 +1,5 @@
-import ConfigModel
 import Reconciler
+import RecordModel
 
 /// The invariants of rollouts, which are checked after every revision. They compare the store with
 /// the branch and with the true time, and share no decision with the reconciler.

@@ -1,5 +1,5 @@
-import ConfigModel
 import Reconciler
+import RecordModel
 
 /// The setting of a seed's rollouts, which all of its processes share.
 // Unchecked: a simulation runs in one thread.

@@ -1,5 +1,5 @@
-import ConfigModel
 import Reconciler
+import RecordModel
 import Store
 
 /// Two reconcilers that roll out a growing branch to a few instances, while all of them crash, pause

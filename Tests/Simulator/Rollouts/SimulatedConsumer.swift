@@ -1,5 +1,5 @@
-import ConfigModel
 import Reconciler
+import RecordModel
 
 /// An instance of a service across its restarts.
 struct SimulatedInstance: Sendable {

@@ -1,5 +1,5 @@
-import ConfigModel
 import Reconciler
+import RecordModel
 import Records
 
 /// An operator who approves, skips, aborts and retries rollouts, and suspends the source. After the

@@ -1,5 +1,5 @@
-import ConfigModel
 import Reconciler
+import RecordModel
 import Store
 
 /// A Git branch that grows, and two reconcilers that bring it into the store. Each commit must

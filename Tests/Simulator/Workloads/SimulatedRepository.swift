@@ -1,5 +1,5 @@
-import ConfigModel
 import Reconciler
+import RecordModel
 import Synchronization
 
 /// A Git branch in memory.

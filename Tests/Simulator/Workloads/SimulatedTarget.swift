@@ -1,6 +1,6 @@
 import Cluster
-import ConfigModel
 import Reconciler
+import RecordModel
 import Store
 
 /// The simulated members as the target of a reconciler. An answer may be lost, and then the outcome

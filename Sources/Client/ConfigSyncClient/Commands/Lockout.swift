@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import StoreModel
 
 /// The result of locking a user out.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The least-privilege roles that `auth init` creates for one source, and their users.
 package struct SourceRoles: Sendable {

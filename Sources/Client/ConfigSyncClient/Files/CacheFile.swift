@@ -1,7 +1,7 @@
-// The content of the `CheckedFile` is `Content` as JSON.
-import ConfigModel
 import Foundation
 import HostSystem
+// The content of the `CheckedFile` is `Content` as JSON.
+import RecordModel
 
 /// The last keys that a service has accepted, on its disk.
 struct CacheFile: Sendable {

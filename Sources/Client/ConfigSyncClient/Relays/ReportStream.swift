@@ -1,9 +1,9 @@
-package import ConfigModel
 import EtcdProtos
 import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import NIOConcurrencyHelpers
+package import RecordModel
 import SwiftProtobuf
 
 /// Sends the reports of a consumer, or of a relay, to a relay.

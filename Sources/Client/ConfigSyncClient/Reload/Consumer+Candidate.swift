@@ -1,5 +1,5 @@
-import ConfigModel
 import NIOConcurrencyHelpers
+import RecordModel
 
 /// The steps of a consumer that is a canary.
 extension Consumer {

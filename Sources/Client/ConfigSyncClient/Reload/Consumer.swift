@@ -1,8 +1,8 @@
-import ConfigModel
 import Foundation
 import HostSystem
 import Logging
 import NIOConcurrencyHelpers
+import RecordModel
 import ServiceLifecycle
 import StoreModel
 import Synchronization

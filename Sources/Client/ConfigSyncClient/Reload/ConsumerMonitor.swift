@@ -1,7 +1,7 @@
-import ConfigModel
 import CoreMetrics
 import Logging
 import NIOConcurrencyHelpers
+import RecordModel
 
 /// Tells the log, the metrics and the service's callback what happens to a consumer.
 struct ConsumerMonitor: Sendable {

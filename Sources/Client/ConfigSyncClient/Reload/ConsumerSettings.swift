@@ -1,9 +1,9 @@
-package import ConfigModel
 import Crypto
 import Foundation
 import HostSystem
 public import Identity
 public import Logging
+package import RecordModel
 
 /// The keys that a service follows, and its way to the cluster.
 public struct ConsumerSettings: Sendable {

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The decisions of a consumer: which keys the service must see, and what the store is told.
 struct ConsumerState {

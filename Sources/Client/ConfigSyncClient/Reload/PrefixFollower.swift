@@ -1,6 +1,6 @@
-import ConfigModel
 import HostSystem
 import NIOConcurrencyHelpers
+import RecordModel
 import StoreModel
 import Synchronization
 

@@ -1,5 +1,5 @@
-import ConfigModel
 import HostSystem
+import RecordModel
 import StoreModel
 
 /// The selections and candidate keys of a consumer's prefixes, at the revision of its live keys.

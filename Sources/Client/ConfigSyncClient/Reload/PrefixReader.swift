@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import StoreModel
 
 /// Reads the keys and the type marks of a consumer's prefixes, all at one revision.

@@ -1,9 +1,9 @@
-import ConfigModel
 import Foundation
 import HostSystem
 import Identity
 import Logging
 import NIOConcurrencyHelpers
+import RecordModel
 import StoreModel
 
 /// Keeps the record of a consumer in the store: through its relay if it has one, and otherwise under a lease. Its

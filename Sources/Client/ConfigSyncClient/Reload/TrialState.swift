@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import StoreModel
 
 /// The keys that go with the decisions of a `CanaryState`.

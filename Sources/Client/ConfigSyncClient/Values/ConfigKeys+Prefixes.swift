@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The keys of several prefixes.
 extension ConfigKeys {

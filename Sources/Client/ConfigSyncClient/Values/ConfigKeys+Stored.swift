@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// The conversion of stored values, type marks and candidates, for a consumer and for a relay.
 extension ConfigKeys {

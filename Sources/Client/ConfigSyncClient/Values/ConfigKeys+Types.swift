@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 extension ConfigKeys {
   /// The type that a value has in Git.

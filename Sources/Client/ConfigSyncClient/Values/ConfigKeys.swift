@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// All keys below a prefix at one revision.
 ///

@@ -1,5 +1,5 @@
-import ConfigModel
 import Foundation
+import RecordModel
 
 /// The reason why a service does not take a configuration. Operators read it in the log and in `configsync status`.
 public struct ConfigRejection: Error, Hashable, Sendable, CustomStringConvertible {

@@ -1,5 +1,5 @@
-import ConfigModel
 import Foundation
+import RecordModel
 import TextCoding
 
 /// A type that is read from one value, in the way in which people write it in configuration files.

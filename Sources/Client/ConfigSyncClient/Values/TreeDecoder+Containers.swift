@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// A step into a map or a list.
 struct PathSegment: CodingKey {

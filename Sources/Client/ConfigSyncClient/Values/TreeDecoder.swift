@@ -1,5 +1,5 @@
-import ConfigModel
 import Foundation
+import RecordModel
 
 /// Decodes a part of a `ValueTree`. The wanted type decides how a stored value is read. No error quotes a secret.
 package struct TreeDecoder: Decoder, Sendable {

@@ -1,5 +1,5 @@
-package import ConfigModel
 import Foundation
+package import RecordModel
 
 typealias JSONReader = JSONTreeReader<ValueTree>
 

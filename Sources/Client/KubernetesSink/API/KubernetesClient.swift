@@ -1,8 +1,8 @@
-import ConfigModel
 import Foundation
 import HostSystem
 import KeyServices
 import OutboundHTTP
+import RecordModel
 import Synchronization
 
 /// The address of an API server, and the files with which to reach it.

@@ -1,5 +1,5 @@
-import ConfigModel
 import Foundation
+import RecordModel
 
 /// The body of a PATCH request.
 struct Patch: Sendable {

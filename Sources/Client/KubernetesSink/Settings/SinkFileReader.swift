@@ -1,5 +1,5 @@
-package import ConfigModel
 import Foundation
+package import RecordModel
 import Sidecar
 
 /// A reader of the sink's config file that reports all errors, not only the first.

@@ -1,5 +1,5 @@
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 import Sidecar
 
 /// The values of a ConfigMap or a Secret, by data key.

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// An iterator over the audit trail that starts at a revision and reads page by page.
 ///

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 extension AuditEntry {
   /// Returns the change of a key's type that the values don't show; nil if the entry's record lists none.

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// A revision that a reconciler made, with the record that explains it.
 package struct AuditEntry: Sendable {

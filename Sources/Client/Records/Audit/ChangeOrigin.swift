@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// The person or process behind a revision, or behind the value that it gave one key.
 package struct ChangeOrigin: Sendable {

@@ -6,7 +6,7 @@
 // The signs are `+` for an added key, `~` for a changed one, `-` for a removed one, and `=` for one that an
 // earlier application added or changed.
 
-package import ConfigModel
+package import RecordModel
 package import StoreModel
 
 /// The keys that one revision changed, according to its record. Unlike the store's history, records are

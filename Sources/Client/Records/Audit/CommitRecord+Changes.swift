@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 extension CommitRecord {
   /// Lists the changed keys, unless the record already implies them. Most records do, and stay small.

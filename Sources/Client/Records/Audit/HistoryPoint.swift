@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// A point in history, as a flag names it.
 package enum HistoryPoint: Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 import StoreModel
 
 /// The changes of one key that the records prove, for revisions whose history the store has compacted.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import StoreModel
 
 /// Revisions have no time, but records do. Within a source, they are taken to be in order of time.

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 package import StoreModel
 
 /// The prefixes and unencrypted secrets that a source has had in any of its commits.

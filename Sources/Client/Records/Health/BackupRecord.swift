@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The state of a cluster's scheduled backups, as `snapshot save --backup-max-age` records it.
 package struct BackupRecord: Hashable, Sendable, Codable {

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// The health of members, sources and consumers. `status`, `check`, the console and the metrics only
 /// present this value, so they agree.

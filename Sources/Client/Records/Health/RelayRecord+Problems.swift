@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 extension RelayRecord {
   /// Returns the reason why commits may not reach the relay's consumers, now or soon; nil if there is none.

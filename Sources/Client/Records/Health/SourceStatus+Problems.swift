@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 extension SourceStatus {
   /// Returns the problems of the source, the most serious first.

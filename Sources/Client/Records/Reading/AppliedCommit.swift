@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// A commit that was applied, as recorded in the store.
 package struct AppliedCommit: Sendable {

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 extension RecordReader {
   /// Returns an applied commit of a source; nil if it was not applied.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// Lookups by revision. Records are keyed by commit, so the store filters them: it visits all record keys of
 /// the range, and returns only those that match.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import StoreModel
 
 /// The reader of the records that reconcilers and operators write about sources.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// An event of a source, read from the records in the store.
 package struct RecordedEvent: Encodable, Sendable {

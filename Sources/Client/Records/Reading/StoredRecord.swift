@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// A key below `ReservedKeys.sources`, with a value that is not decoded yet.
 package struct StoredRecord: Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 extension RecordReader {
   /// Returns the failures of a commit's rollouts and the decisions about them, oldest first.

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 extension RecordReader {
   /// Returns the rollouts of a source as they are recorded.

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// A source's rollout as it is reported. Its JSON is an element of `rollouts` in `rollout status`.
 package struct RolloutStatus: Hashable, Sendable, Encodable {

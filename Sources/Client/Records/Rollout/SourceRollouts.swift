@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The rollout records of one source.
 package struct SourceRollouts: Hashable, Sendable {

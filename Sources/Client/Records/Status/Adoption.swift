@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// The progress of a revision among the running consumers.
 package struct Adoption: Sendable, Encodable {

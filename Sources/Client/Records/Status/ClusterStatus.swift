@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// The result of `status`, and its JSON.
 package struct ClusterStatus: Sendable, Encodable {

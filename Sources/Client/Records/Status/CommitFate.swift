@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The outcome of a commit in the store, as `wait` reports it.
 package enum CommitFate: Hashable, Sendable {

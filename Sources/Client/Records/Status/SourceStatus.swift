@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// The status of a source, derived from its records.
 package struct SourceStatus: Sendable {

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// A request that the reconciler poll a source now, and then its result. It is the value of the
 /// source's `ring` key, so each request replaces the previous one.

@@ -1,5 +1,5 @@
-package import ConfigModel
 package import ConfigSyncClient
+package import RecordModel
 package import Records
 import StoreModel
 

@@ -1,9 +1,9 @@
-import ConfigModel
 package import ConfigSyncClient
 import EtcdProtos
 import GRPCServer
 package import Identity
 package import Logging
+import RecordModel
 import SwiftProtobuf
 
 /// flagd's sync service, from which OpenFeature's providers get all flags and evaluate them in their own process.

@@ -1,6 +1,6 @@
-import ConfigModel
 package import ConfigSyncClient
 import JSONSchema
+import RecordModel
 
 /// The feature flags of all files below a prefix.
 package struct FlagSet: Sendable {

@@ -1,5 +1,5 @@
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 
 /// A flag file in the store: one key with JSON (a document or a raw file), or a prefix of leaves.
 struct StoredFlagFile {

@@ -1,5 +1,5 @@
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 
 /// The lines of a document in each format. Strings always stand in quotes, so that no reader takes them for more.
 extension Document {

@@ -1,5 +1,5 @@
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 
 /// Keys as nested values with types, and with the members of maps in the order of their names.
 indirect enum Document: Sendable {

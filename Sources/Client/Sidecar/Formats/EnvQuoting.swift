@@ -1,5 +1,5 @@
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 
 /// The ways to write a value in a file of variables.
 enum EnvQuoting {

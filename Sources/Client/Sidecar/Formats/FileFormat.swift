@@ -1,5 +1,5 @@
-import ConfigModel
 package import ConfigSyncClient
+import RecordModel
 
 /// The formats in which keys are written without a template.
 package enum FileFormat: String, Sendable, CaseIterable {

@@ -1,5 +1,5 @@
-import ConfigModel
 package import ConfigSyncClient
+import RecordModel
 
 extension Variables {
   /// The rule that turns a key into the name of an environment variable.

@@ -1,6 +1,6 @@
-import ConfigModel
 package import ConfigSyncClient
 import Foundation
+import RecordModel
 
 /// Keys as variables of an environment: `pool/max-size` is `POOL_MAX_SIZE`.
 package struct Variables: Sendable, Equatable {

@@ -1,6 +1,6 @@
-import ConfigModel
 import ConfigSyncClient
 import Foundation
+import RecordModel
 
 /// The mapping from keys to the files of a directory.
 enum DirectoryContents {

@@ -1,6 +1,6 @@
-package import ConfigModel
 import Foundation
 import HostSystem
+package import RecordModel
 
 /// A reader of the config file of `render` that reports all errors, not only the first.
 package struct RenderFileReader: SettingsFileReader {

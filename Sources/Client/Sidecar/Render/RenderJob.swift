@@ -1,6 +1,6 @@
-import ConfigModel
 package import ConfigSyncClient
 import HostSystem
+import RecordModel
 
 /// The outputs that one `render` process writes, with their check and their reload command.
 package struct RenderJob: Sendable {

@@ -1,7 +1,7 @@
-import ConfigModel
 package import ConfigSyncClient
 import Foundation
 package import HostSystem
+import RecordModel
 
 /// The description of one output: its keys, and how they become bytes.
 package struct RenderOutput: Sendable {

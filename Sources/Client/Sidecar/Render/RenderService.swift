@@ -1,8 +1,8 @@
-import ConfigModel
 package import ConfigSyncClient
 import Foundation
 import HostSystem
 import Logging
+import RecordModel
 import Synchronization
 
 /// Follows the prefixes of a job, and keeps its outputs in sync with them.

@@ -1,5 +1,5 @@
-import ConfigModel
 import Foundation
+import RecordModel
 
 /// The functions of a template that rewrite a string. They work in chunks, so that a limit or a
 /// cancellation stops them early.

@@ -1,5 +1,5 @@
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 
 /// The content of a tag: a name, a literal, or a function call.
 indirect enum TemplateExpression: Sendable {

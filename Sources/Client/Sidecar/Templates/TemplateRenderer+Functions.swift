@@ -1,6 +1,6 @@
-import ConfigModel
 import ConfigSyncClient
 import JSONSchema
+import RecordModel
 
 extension TemplateExpression {
   /// True if a section with this expression only decides, and leaves `.` and the loop unchanged.

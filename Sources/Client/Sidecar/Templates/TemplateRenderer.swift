@@ -1,5 +1,5 @@
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 
 /// Produces the output of a template for one set of keys. Its errors quote tags and keys, but never
 /// a value.

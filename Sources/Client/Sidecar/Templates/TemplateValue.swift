@@ -1,5 +1,5 @@
-import ConfigModel
 import ConfigSyncClient
+import RecordModel
 
 /// A value as a template sees it. It is decoded only when a tag uses it, and at most once, so a
 /// value that the template does not use can't cause an error.

@@ -33,7 +33,7 @@ public struct DeferredCheck: Sendable {
       let rule = found.related.first.map { " at \($0.span.file):\($0.span.start.line)" } ?? ""
       return Diagnostic(
         found.code, at: found.span, key: found.key,
-        "\(RefusalRecord.afterDecryption), the value violates the rule\(rule)",
+        "\(Diagnostic.afterDecryption), the value violates the rule\(rule)",
         related: found.related)
     }
   }

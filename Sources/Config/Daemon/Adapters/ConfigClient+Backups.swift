@@ -1,5 +1,5 @@
-import ConfigModel
 package import ConfigSyncClient
+import RecordModel
 package import Records
 import StoreModel
 

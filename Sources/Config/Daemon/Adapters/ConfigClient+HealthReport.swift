@@ -1,6 +1,6 @@
-import ConfigModel
 package import ConfigSyncClient
 import Reconciler
+import RecordModel
 package import Records
 package import StoreModel
 

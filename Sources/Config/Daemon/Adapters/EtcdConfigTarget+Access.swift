@@ -1,6 +1,6 @@
-public import ConfigModel
 import ConfigSyncClient
 public import Reconciler
+public import RecordModel
 
 extension EtcdConfigTarget {
   /// Commits a transaction together with its changes of users and roles.

@@ -1,7 +1,7 @@
-import ConfigModel
 public import ConfigSyncClient
 import HostSystem
 public import Reconciler
+import RecordModel
 
 /// Target of the reconciler that writes to a store through the etcd API.
 public struct EtcdConfigTarget: ConfigTarget {

@@ -1,6 +1,6 @@
-import ConfigModel
 package import ConfigSyncClient
 public import Reconciler
+import RecordModel
 public import Records
 import StoreModel
 

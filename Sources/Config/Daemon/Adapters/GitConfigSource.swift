@@ -1,6 +1,6 @@
-public import ConfigModel
 public import GitSource
 public import Reconciler
+public import RecordModel
 
 /// Source of the reconciler that reads a Git repository: a local one, or the mirror of a remote
 /// one.

@@ -1,5 +1,5 @@
-package import ConfigModel
 import ConfigSyncClient
+package import RecordModel
 
 /// The records under `/.configsync/consumers/` that a user may read.
 package struct ReadableReports: Sendable {

@@ -1,7 +1,7 @@
 package import Compiler
-package import ConfigModel
 package import GitSource
 import Reconciler
+package import RecordModel
 
 /// The files of a revision or of the working tree, and whether the reconciler would take them.
 package struct JudgedTree {

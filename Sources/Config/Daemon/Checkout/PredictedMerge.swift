@@ -1,7 +1,7 @@
 package import Compiler
-package import ConfigModel
 package import GitSource
 import Reconciler
+package import RecordModel
 
 /// The state of the base branch after a pull request is merged, as `validate --base` and
 /// `plan --base` predict it without a cluster.

@@ -1,6 +1,6 @@
 package import Compiler
-package import ConfigModel
 package import GitSource
+package import RecordModel
 
 /// The content of a rollback commit, for the CLI and the console.
 package struct Rollback {

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 package import Records
 
 /// Says whether a rollback is live, and if not, which command makes it so.

@@ -1,6 +1,6 @@
 import Compiler
-package import ConfigModel
 package import GitSource
+package import RecordModel
 
 /// The reason why the reconciler would refuse a rollback commit, and the way around it.
 package struct RollbackRefusal: Sendable {

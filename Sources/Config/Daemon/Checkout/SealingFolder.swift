@@ -1,9 +1,9 @@
 package import Compiler
-package import ConfigModel
 package import Foundation
 package import GitSource
 import KeyServices
 import Reconciler
+package import RecordModel
 package import Sealing
 
 /// The working tree of a repository, for the commands that seal and open its values.

@@ -1,6 +1,6 @@
-import ConfigModel
 import Foundation
 import OutboundHTTP
+import RecordModel
 
 /// A health check that posts the canaries' names to any service, and gets a verdict or a number.
 struct HTTPCheck: Sendable {

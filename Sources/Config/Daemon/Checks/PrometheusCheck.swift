@@ -1,5 +1,5 @@
-import ConfigModel
 import Foundation
+import RecordModel
 
 /// A health check that compares the result of a PromQL query with a maximum.
 struct PrometheusCheck: Sendable {

@@ -1,6 +1,6 @@
-import ConfigModel
 import Foundation
 import OutboundHTTP
+import RecordModel
 
 /// A server with Prometheus' query API.
 struct PrometheusServer: Sendable {

@@ -1,5 +1,5 @@
-import ConfigModel
 package import Reconciler
+import RecordModel
 
 /// The settings for a source's rollouts in the reconciler's config file.
 package struct RolloutConfig: Sendable {

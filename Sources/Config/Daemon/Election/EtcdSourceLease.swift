@@ -1,7 +1,7 @@
-import ConfigModel
 public import ConfigSyncClient
 import Foundation
 public import Reconciler
+import RecordModel
 
 /// Leases of sources, held as keys `/.configsync/sources/<name>/lease` that are attached to one
 /// lease of the store.

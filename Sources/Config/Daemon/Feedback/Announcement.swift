@@ -1,6 +1,6 @@
-import ConfigModel
 public import GitSource
 import Reconciler
+import RecordModel
 import Records
 
 /// A destination of events, with the file of its secret.

@@ -1,8 +1,8 @@
-import ConfigModel
 import Foundation
 import GitSource
 public import Logging
 public import Reconciler
+import RecordModel
 
 /// A sender of events to forges and webhooks, which never delays a reconciler.
 ///

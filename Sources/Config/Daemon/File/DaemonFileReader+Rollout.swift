@@ -1,7 +1,7 @@
 import Compiler
-import ConfigModel
 import Identity
 import KeyServices
+import RecordModel
 
 extension DaemonFileReader {
   private static let serverKeys: [String] = [

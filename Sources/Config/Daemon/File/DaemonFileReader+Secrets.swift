@@ -1,5 +1,5 @@
-import ConfigModel
 import KeyServices
+import RecordModel
 
 extension DaemonFileReader {
   mutating func secrets(_ value: ConfigValue) -> SecretSettings {

@@ -1,5 +1,5 @@
-import ConfigModel
 import GitSource
+import RecordModel
 
 extension DaemonFileReader {
   private static let statusKeys = [

@@ -1,8 +1,8 @@
 import Compiler
-public import ConfigModel
 import GitSource
 import Identity
 import Reconciler
+public import RecordModel
 import TextCoding
 
 /// A reader of the reconciler's configuration file that reports all errors, not only the first.

@@ -1,5 +1,5 @@
-import ConfigModel
 import MetricsText
+import RecordModel
 import Records
 
 /// The metrics of a source's rollouts.

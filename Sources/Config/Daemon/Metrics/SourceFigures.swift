@@ -1,8 +1,8 @@
-import ConfigModel
 import HostSystem
 import Identity
 import MetricsText
 public import Reconciler
+import RecordModel
 import Records
 import Synchronization
 

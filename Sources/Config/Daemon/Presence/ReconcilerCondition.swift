@@ -1,5 +1,5 @@
-import ConfigModel
 import Reconciler
+import RecordModel
 
 /// A reconciler's knowledge of its own health for one source, as a value. The outcomes of its loop go in,
 /// and its `PresenceRecord` comes out.

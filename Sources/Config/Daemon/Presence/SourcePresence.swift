@@ -1,6 +1,6 @@
-import ConfigModel
 import HostSystem
 import Reconciler
+import RecordModel
 import Records
 import Synchronization
 

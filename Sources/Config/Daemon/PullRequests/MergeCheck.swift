@@ -1,7 +1,7 @@
 import Compiler
-import ConfigModel
 import GitSource
 import Reconciler
+import RecordModel
 
 /// A prediction of whether the reconciler would accept a pull request once it is merged.
 ///

@@ -1,9 +1,9 @@
-import ConfigModel
 import ConfigSyncClient
 import GitSource
 import HostSystem
 import Logging
 import Reconciler
+import RecordModel
 import Records
 
 /// A loop that validates the open pull requests of a source, and sets a status on the head of each,

@@ -1,8 +1,8 @@
-import ConfigModel
 import Foundation
 import HostSystem
 import KeyServices
 import Reconciler
+import RecordModel
 
 /// A reader of the secrets that `!from` names.
 struct ExternalSecrets {

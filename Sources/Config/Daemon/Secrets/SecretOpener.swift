@@ -1,8 +1,8 @@
-package import ConfigModel
 import ConfigSyncClient
 import Foundation
 import KeyServices
 package import Reconciler
+package import RecordModel
 import Sealing
 import StoreModel
 

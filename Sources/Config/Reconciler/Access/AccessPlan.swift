@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// The changes that make the store's users and roles agree with access.yaml.
 ///

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The access.yaml that the store follows, as its two records describe it.
 ///

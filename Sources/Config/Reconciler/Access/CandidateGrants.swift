@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 extension KeySpan {
   /// The same range among the keys of candidates, masked if this one is; nil for a range of reserved keys

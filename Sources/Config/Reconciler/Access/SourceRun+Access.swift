@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 extension SourceRun {
   /// Plans the changes of users and roles that a commit brings.

@@ -1,4 +1,4 @@
-public import ConfigModel
+public import RecordModel
 
 extension KeySpan {
   /// The span of a prefix in access.yaml: a key, or with a slash at its end all keys below it.

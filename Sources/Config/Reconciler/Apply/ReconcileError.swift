@@ -1,4 +1,4 @@
-public import ConfigModel
+public import RecordModel
 
 /// An error that kept the reconciler from bringing a source into the store.
 public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {

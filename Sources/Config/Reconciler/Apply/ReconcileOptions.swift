@@ -1,5 +1,5 @@
 import Compiler
-public import ConfigModel
+public import RecordModel
 
 /// The commits that the first sync of a source applies.
 public enum HistoryMode: Hashable, Sendable {

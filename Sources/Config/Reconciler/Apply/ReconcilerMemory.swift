@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 import Synchronization
 
 /// The store's content as a reconciler's last run left it, so that the next run need not read all

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 extension SourceOperator {
   /// Limit of keys that one transaction deletes. The store takes ten times as many, so that other

@@ -1,4 +1,4 @@
-public import ConfigModel
+public import RecordModel
 
 /// An operator's commands about a source. The store keeps them, and every reconciler reads them
 /// there.

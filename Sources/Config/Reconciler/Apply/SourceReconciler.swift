@@ -1,5 +1,5 @@
 public import Compiler
-public import ConfigModel
+public import RecordModel
 
 /// A reconciler of one source: it applies the commits to a target in first-parent order, each as one
 /// transaction.

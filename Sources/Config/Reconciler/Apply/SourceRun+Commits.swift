@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 extension SourceRun {
   /// Returns the commits to apply, oldest first.

@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import HostSystem
+import RecordModel
 
 /// A run of a reconciler: it applies the commits that the store lacks, then restores the keys that
 /// other clients have changed.

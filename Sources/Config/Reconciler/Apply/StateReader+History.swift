@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Records
 
 /// Reads of a source's past. Each reads the few records that it needs, by key or by revision.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Records
 
 /// A reader of the records and keys that the store holds of one source.

@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// Rules that decide which changed keys the reconciler restores.
 enum DriftCorrection {

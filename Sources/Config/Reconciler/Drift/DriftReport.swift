@@ -1,4 +1,4 @@
-public import ConfigModel
+public import RecordModel
 
 /// A key that differs from the commit that the store holds.
 ///

@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// A judge of commits: compiles a commit, compares it with the one that the store holds, and checks
 /// its signatures.

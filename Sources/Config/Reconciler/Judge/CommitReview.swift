@@ -1,5 +1,5 @@
 public import Compiler
-public import ConfigModel
+public import RecordModel
 
 /// Judges commits without a store, as the reconciler would: a valid commit counts as applied before
 /// the next one is judged.

@@ -1,6 +1,6 @@
 package import Compiler
-package import ConfigModel
 import HostSystem
+package import RecordModel
 import Records
 
 /// The commits that were live before the one that is validated. They decide whether it is a rollback.

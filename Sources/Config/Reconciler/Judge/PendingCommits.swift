@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// The commits that would go live together: the refused ones since the live commit, and the one that is validated.
 struct PendingCommits {

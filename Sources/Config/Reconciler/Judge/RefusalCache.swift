@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 import Synchronization
 
 /// A fact outside a commit that its refusal depends on, with the value that validation found.

@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// The check that a trusted signer has vouched for everything that a commit would publish.
 ///

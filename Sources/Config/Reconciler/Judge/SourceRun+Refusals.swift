@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 extension SourceRun {
   /// Time after which a commit that hit a Jsonnet limit is validated again. The machine may only

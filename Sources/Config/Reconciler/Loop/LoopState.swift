@@ -1,5 +1,5 @@
-import ConfigModel
 import HostSystem
+import RecordModel
 
 /// The decisions of a reconciler's loop, as a value. `step` gets an event and returns the next action,
 /// whose result is the next event. `LoopWorker` carries the actions out.

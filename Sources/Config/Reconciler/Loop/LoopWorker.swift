@@ -1,5 +1,5 @@
-import ConfigModel
 import HostSystem
+import RecordModel
 
 /// A worker that carries out the actions of a `LoopState`.
 struct LoopWorker {

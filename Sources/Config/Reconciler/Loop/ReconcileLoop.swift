@@ -1,5 +1,5 @@
-public import ConfigModel
 package import HostSystem
+public import RecordModel
 
 /// A loop that reconciles a source after each interval, when the doorbell rings, and after a failure
 /// with growing pauses.

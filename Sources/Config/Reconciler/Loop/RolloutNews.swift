@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Records
 
 /// Turns successive versions of a source's rollout record into events.

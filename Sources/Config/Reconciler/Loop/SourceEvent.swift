@@ -1,4 +1,4 @@
-public import ConfigModel
+public import RecordModel
 package import Records
 
 /// An event of a source, reported once.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// A listener that watches the store for one source: for keys that other clients change, and for
 /// requests to sync. Both ring the doorbell.

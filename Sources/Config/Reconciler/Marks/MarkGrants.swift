@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 extension [KeySpan: AccessPolicy.Right] {
   /// The ranges of the type marks of the keys that these permissions may read, in no order. Records have no marks.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The order in which to write marks that don't all fit into their commit's transaction.
 ///

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// Writes type marks in transactions of their own, as large as the store accepts.
 struct MarkWriter: Sendable {

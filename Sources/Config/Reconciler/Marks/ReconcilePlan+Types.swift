@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 extension SourceReconciler {
   /// Adds the changes of type between two commits to the changes of a plan.

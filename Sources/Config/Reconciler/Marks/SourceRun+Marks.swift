@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// The changes of type marks that belong to a commit.
 struct MarkPlan: Sendable {

@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// The type marks that a commit needs.
 struct DesiredMarks: Sendable {

@@ -1,4 +1,4 @@
-public import ConfigModel
+public import RecordModel
 
 /// The records and keys that the store holds of one source: as they were read, with what was
 /// applied since.

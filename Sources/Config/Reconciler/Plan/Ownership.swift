@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The keys under a source's prefix that belong to other clients.
 ///

@@ -1,5 +1,5 @@
 import Compiler
-public import ConfigModel
+public import RecordModel
 import Records
 
 /// The changes that a commit makes in the store.

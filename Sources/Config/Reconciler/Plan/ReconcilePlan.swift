@@ -1,5 +1,5 @@
 public import Compiler
-public import ConfigModel
+public import RecordModel
 
 /// The changes that a run would make. An operator can review them and then apply exactly these.
 public struct ReconcilePlan: Hashable, Sendable, Codable {

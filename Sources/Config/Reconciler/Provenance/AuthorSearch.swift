@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import HostSystem
+import RecordModel
 
 /// `git blame` for keys: each key moves to the first parent that already has its value, and the
 /// commit that it can't leave has written it.

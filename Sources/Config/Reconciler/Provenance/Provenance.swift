@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The changed keys of a revision, grouped by their origin.
 struct Provenance {

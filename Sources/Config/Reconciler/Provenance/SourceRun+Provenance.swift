@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 extension SourceRun {
   /// Finds the commits that wrote the keys of a plan.

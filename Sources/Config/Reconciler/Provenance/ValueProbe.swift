@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// Finds out which keys of an earlier commit differ from those of the commit that is applied.
 ///

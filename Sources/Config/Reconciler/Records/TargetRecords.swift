@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 public import Records
 
 /// The records in a reconciler's target.

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 import Records
 
 /// A return to an earlier live state that needs neither Git nor a reconciler: the values come from

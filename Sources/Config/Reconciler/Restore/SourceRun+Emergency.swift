@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import HostSystem
+import RecordModel
 
 /// After an emergency restore, the keys are older than the source's head. No withdrawn value may
 /// return on the way to the commit that reverts it, so the source gets there in one revision.

@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import HostSystem
+import RecordModel
 
 /// A backup lacks the suspensions and rejections that came after it, and the commits since then include
 /// those that were rolled back. So a restored source waits for an operator, and then catches up in one step.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The latest commit or decision that a running reconciler has seen in the store.
 ///

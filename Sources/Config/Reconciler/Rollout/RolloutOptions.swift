@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// The part of a source's rollouts that the reconciler's operator controls, and no commit can.
 package struct RolloutOptions: Sendable {

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 package import StoreModel
 
 /// A source's rollout record, with the revisions on which its transitions are fenced.

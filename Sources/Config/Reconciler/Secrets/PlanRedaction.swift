@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// The rules by which a plan shows values. A store without encryption does not say which of its values are
 /// secrets, so the commit that it holds decides, too.

@@ -1,4 +1,4 @@
-public import ConfigModel
+public import RecordModel
 
 /// The value of a secret.
 public struct OpenedSecret: Hashable, Sendable {

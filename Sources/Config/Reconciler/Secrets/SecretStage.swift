@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// The keys of a commit that have secrets, as far as they open.
 struct OpenedKeys: Sendable {

@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// The secrets that a transaction writes.
 struct SecretWrites {

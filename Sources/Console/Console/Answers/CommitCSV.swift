@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// A list of commits as CSV (RFC 4180), in which no cell can be a spreadsheet formula.
 struct CommitCSV {

@@ -1,5 +1,5 @@
-import ConfigModel
 import GitSource
+import RecordModel
 import Records
 
 /// A commit, or another change of the store, in an answer.

@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import Foundation
+import RecordModel
 import StoreModel
 
 /// A value in an answer: null, a text, `{"sealed": true}`, `{"compacted": true}`, or `{"bytes": N}` for a value

@@ -1,6 +1,6 @@
 import BinaryCoding
 import Compiler
-import ConfigModel
+import RecordModel
 import Records
 import StoreModel
 

@@ -1,5 +1,5 @@
 import BinaryCoding
-import ConfigModel
+import RecordModel
 import Records
 import StoreModel
 

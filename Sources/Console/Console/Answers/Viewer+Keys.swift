@@ -1,7 +1,7 @@
 import BinaryCoding
 import Compiler
-import ConfigModel
 import Foundation
+import RecordModel
 import Records
 import StoreModel
 

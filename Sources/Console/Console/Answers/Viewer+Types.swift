@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import StoreModel
 
 extension Viewer {

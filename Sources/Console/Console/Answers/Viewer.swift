@@ -1,5 +1,5 @@
-import ConfigModel
 import Foundation
+import RecordModel
 import Records
 import StoreModel
 

@@ -1,6 +1,6 @@
-import ConfigModel
 import Daemon
 import Reconciler
+import RecordModel
 import Records
 import StoreModel
 

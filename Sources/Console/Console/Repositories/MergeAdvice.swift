@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import GitSource
+import RecordModel
 
 /// Instructions for merging a pull request of the console, whose commit is unsigned and has no owner as its author.
 struct MergeAdvice: Hashable, Sendable {

@@ -1,8 +1,8 @@
 import Compiler
-import ConfigModel
 import Daemon
 import GitSource
 import Reconciler
+import RecordModel
 
 /// A commit on top of the followed branch that no branch has yet, judged as the reconciler would.
 struct Proposal: Sendable {

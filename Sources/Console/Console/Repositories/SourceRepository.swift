@@ -1,7 +1,7 @@
 import Compiler
-import ConfigModel
 import Daemon
 import GitSource
+import RecordModel
 import Synchronization
 
 /// The console's own clone of a source's repository. It does one piece of work at a time.

@@ -1,7 +1,7 @@
-import ConfigModel
 import Foundation
 import GRPCServer
 import NIOHTTP1
+import RecordModel
 
 /// A whole answer to a request.
 struct Reply: Sendable {

@@ -1,8 +1,8 @@
-import ConfigModel
 import Daemon
 import GRPCServer
 import Logging
 import NIOHTTP1
+import RecordModel
 import Records
 import Synchronization
 

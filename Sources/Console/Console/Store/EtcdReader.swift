@@ -1,7 +1,7 @@
 import BinaryCoding
-import ConfigModel
 import ConfigSyncClient
 import Daemon
+import RecordModel
 import Records
 import StoreModel
 

@@ -1,8 +1,8 @@
-import ConfigModel
 package import ConfigSyncClient
 import Daemon
 package import GRPCServer
 package import Identity
+import RecordModel
 package import Records
 import StoreModel
 import Synchronization

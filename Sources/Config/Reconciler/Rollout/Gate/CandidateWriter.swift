@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 import Records
 
 /// Starts rollouts, and verifies that a stored candidate is still the one to prove.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// A commit that the gate lets through. It goes live if it is valid.
 struct CommitTurn {

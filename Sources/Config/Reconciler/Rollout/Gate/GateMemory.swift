@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 import Records
 
 /// The results that the gate keeps from run to run, so that a poll compiles no waiting commit again.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Records
 
 /// The gate's reads and writes of records. Every write is fenced on the head and the suspension.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 extension RolloutGate {
   /// The entries at the front of a queue that may go live, one turn each.

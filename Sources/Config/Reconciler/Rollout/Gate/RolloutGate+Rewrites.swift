@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 extension RolloutGate {
   private var history: AppliedHistory { AppliedHistory(run: run) }

@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// The conditions under which the gate stages commits, and the cleanup when it no longer does.
 extension RolloutGate {

@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import HostSystem
+import RecordModel
 
 /// Decides which commit a run may apply next. Without `rollout` settings, only a freeze holds one back.
 /// With them, the gate carries out the actions of `RolloutQueue`. It never applies a commit itself.

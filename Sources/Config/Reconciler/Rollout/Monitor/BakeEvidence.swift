@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The proof, for each prefix, that one process has run the candidate for a step's whole bake.
 ///

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The signal that fails a rollout.
 struct RolloutFault {

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import StoreModel
 
 /// The consumers of a batch at one step: which are selected, and what they report.

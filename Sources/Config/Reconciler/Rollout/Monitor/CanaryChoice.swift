@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// The instances that one step selects among the consumers of one prefix.
 struct CanaryChoice {

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Records
 
 /// The keys and selections of a stored candidate, without its values.

@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 
 /// A reading that the owner of a `RolloutState` is to take.
 package struct CheckQuery: Hashable, Sendable {

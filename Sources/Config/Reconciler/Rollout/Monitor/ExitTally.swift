@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// Compares the clean exits of canaries with those of other instances.
 ///

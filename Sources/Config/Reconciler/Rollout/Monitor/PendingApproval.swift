@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import StoreModel
 
 /// An operator's approval or abort, with the key and revision on which its answer is fenced.

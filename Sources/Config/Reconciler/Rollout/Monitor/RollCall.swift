@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 /// Evidence that canaries are alive, which their records are not: those outlast a crash by a lease, and a new
 /// leader extends every lease.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import StoreModel
 
 /// The decisions about a running rollout, as a value: it turns observations of the store into transactions.

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Synchronization
 
 /// A task beside a reconcile loop that drives a `RolloutMonitor`, so that a withdrawal never waits for a fetch

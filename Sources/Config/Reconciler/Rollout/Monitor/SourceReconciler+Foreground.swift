@@ -1,4 +1,4 @@
-package import ConfigModel
+package import RecordModel
 import StoreModel
 import Synchronization
 

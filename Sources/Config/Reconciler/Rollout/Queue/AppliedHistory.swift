@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import HostSystem
+import RecordModel
 import Records
 
 /// The states that were recently live, to which a commit may return without a rollout.

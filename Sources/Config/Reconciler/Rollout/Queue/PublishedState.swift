@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// The keys and type marks that consumers get from one commit.
 struct PublishedState: Sendable {

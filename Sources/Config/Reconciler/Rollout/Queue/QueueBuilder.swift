@@ -1,6 +1,6 @@
 import Compiler
-import ConfigModel
 import HostSystem
+import RecordModel
 
 /// Validates the waiting commits in order, and derives a `RolloutQueue` from the results. It writes nothing.
 final class QueueBuilder {

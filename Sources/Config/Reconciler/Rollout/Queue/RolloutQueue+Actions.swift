@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 
 extension RolloutQueue {
   /// The extent to which a reconciler's commits are those of the branch.

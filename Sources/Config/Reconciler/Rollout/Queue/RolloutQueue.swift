@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// Limits of the commits that wait at the gate.
 enum QueueLimits {

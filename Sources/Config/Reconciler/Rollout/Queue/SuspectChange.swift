@@ -1,5 +1,5 @@
 import Compiler
-import ConfigModel
+import RecordModel
 
 /// The change that a rejected commit made, which a later commit may carry in another form: with another
 /// type, sealed again, or beside other changes in the same document or file.

@@ -57,11 +57,6 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
 }
 
 extension ReservedKeys {
-  /// Returns the folder of the records of all consumers of a prefix, and of the prefixes below it.
-  public static func consumers(of followed: String = "/") -> String {
-    prefix + "consumers" + (followed.utf8.first == UInt8(ascii: "/") ? "" : "/") + followed
-  }
-
   /// Returns the key of a consumer's record. The lease keeps instances apart that have the same name.
   public static func consumer(of followed: String, lease: Int64) -> String {
     consumers(of: followed) + "@" + String(UInt64(bitPattern: lease), radix: 16)

@@ -7,9 +7,6 @@ extension RefusalRecord {
     "signature.", "rollout.",
   ]
 
-  /// The start of a message about a schema that a secret violates.
-  package static let afterDecryption: String = "with its secrets decrypted"
-
   /// Removes everything that the findings quote from files. Their places and codes stay.
   ///
   /// A client that may read the record need not have permission to read the keys of those files.
@@ -25,7 +22,7 @@ extension RefusalRecord {
       findings[index].lines = nil
       if RefusalRecord.unquotingCodes.contains(where: { code.hasPrefix($0) }) { continue }
       // Only the reconciler can find these errors, and their messages quote nothing.
-      if findings[index].message.hasPrefix(Self.afterDecryption) { continue }
+      if findings[index].message.hasPrefix(Diagnostic.afterDecryption) { continue }
       findings[index].hint = nil
       findings[index].message =
         "\(code) error; for details, run 'configsync validate --rev \(facts.commit.short)\(flags)'"

@@ -1,4 +1,4 @@
-import ConfigModel
+import RecordModel
 import Testing
 
 /// The records that released consumers, relays and reconcilers exchange, since 1a9946b unless
