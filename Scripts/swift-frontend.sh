@@ -14,8 +14,8 @@ case " $* " in
     ;;
 esac
 
-# CI runs no debugger and no editor. Backtraces need only line tables, and test discovery only the index of the tests.
-if [ "${CI:-}" = true ]; then
+# Backtraces need only line tables, and test discovery only the index of the tests. A debugger needs DEBUG_INFO=full.
+if [ "${DEBUG_INFO:-}" != full ]; then
   is_test=false
   if [[ " $* " =~ \ -module-name\ [[:alnum:]]+Tests\  ]]; then is_test=true; fi
   arguments=()

@@ -18,6 +18,8 @@ export ADDITIONAL_SWIFT_DRIVER_FLAGS="-resource-dir $resources"
 if [ "${CI:-}" = true ]; then
   set -- "$@" -Xswiftc -whole-module-optimization -Xswiftc -disable-batch-mode -Xswiftc -num-threads -Xswiftc 2
   set -- "$@" -Xswiftc -no-emit-module-separately-wmo
+fi
+if [ "${DEBUG_INFO:-}" != full ]; then
   export CCC_OVERRIDE_OPTIONS="${CCC_OVERRIDE_OPTIONS:-#} s/^-g$/-gline-tables-only/"
 fi
 
