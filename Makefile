@@ -114,7 +114,7 @@ api: ## Check the library's public API against the last release.
 library: ## Build the Swift library as a dependency, and its documentation.
 	@Scripts/library.sh
 
-FROM ?= 1a9946b
+FROM ?= d1497f9
 upgrade: setup release ## Upgrade three members from release FROM under writes. FORMER=BINARY saves building it.
 	@Tests/Benchmarks/upgrade.py $(FROM) $(FORMER)
 
@@ -156,9 +156,9 @@ record-costs: setup ## Compare the bytes that commands read at 1,000 and at 100,
 	$(RELEASE) --product configsync
 	@Tests/Benchmarks/record_costs.py
 
-teamwork: ## Run the models of pull requests, rollbacks and the audit trail with 300 seeds.
+teamwork: ## Run the model of a source's whole life with 500 seeds.
 	@Scripts/setup.sh --test
-	MODEL_SEEDS=300 Scripts/with-debug-settings.sh swift test --filter 'TeamModelTests|RollbackModelTests|WorkingTreeModelTests'
+	MODEL_SEEDS=500 Scripts/with-debug-settings.sh swift test --filter 'SourceModelTests|WorkingTreeModelTests'
 
 fleet-model: ## Run the model of rollouts to a changing fleet with 2,000 seeds.
 	@Scripts/setup.sh --test

@@ -222,6 +222,10 @@ targets += module(
     "KeyServices", "OutboundHTTP", "Reconciler", "Sealing", "Records", "StoreModel", lifecycle,
     logging, nioHTTP1,
   ])
+targets += module(
+  "Operations", in: .config,
+  ["Compiler", "Daemon", "GitSource", "Reconciler", "RecordModel", "Records", "StoreModel"],
+  testing: ["Console"])
 targets += module("RelayCore", in: .top, ["ConfigModel", "RecordModel", "Store"])
 targets += module(
   "Relay", in: .top,
@@ -276,7 +280,8 @@ targets += module(
     "RecordModel",
     "ConfigSyncClient", "Daemon",
     "GRPCServer",
-    "GitSource", "Identity", "KeyServices", "OutboundHTTP", "Reconciler", "Records", "StoreModel",
+    "GitSource", "Identity", "KeyServices", "OutboundHTTP", "Reconciler", "Operations", "Records",
+    "StoreModel",
     crypto, logging,
     nioHTTP1,
   ])
@@ -309,7 +314,7 @@ targets += [
       "GitSource",
       "CProcess", "Encryption", "HostProcess", "HostSystem", "Identity", "JSONSchema", "Jsonnet",
       "KeyServices", "OutboundHTTP",
-      "Reconciler", "Sealing",
+      "Operations", "Reconciler", "Sealing",
       "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "Records",
       "StoreModel",
       "Bootstrap", "KubernetesSink", "Relay", "ServerSettings", "GRPCServer", nioHTTP1,

@@ -32,7 +32,7 @@ BUILT = ("Package.swift", "Sources/", "Tests/Simulator/", "Tests/simulate/")
 # Limit for the search for one bug. A seed takes a fraction of a second, so a longer run hangs.
 SECONDS_PER_MUTANT = 900
 # Seeds within which a model test must find a bug.
-MODEL_SEEDS = {"FleetModelTests": 100, "RelaySimulationTests": 40, "TeamModelTests": 12}
+MODEL_SEEDS = {"FleetModelTests": 100, "RelaySimulationTests": 40, "SourceModelTests": 24}
 SWITCH = b"""import Glibc
 
 let activeMutant: Int = getenv("CONFIGSYNC_MUTANT").flatMap { Int(String(cString: $0)) } ?? 0

@@ -155,6 +155,8 @@ struct MainJobScenarioTests {
 @Suite(.serialized) struct RecoveryScenarioTests {
   @Test func rollbackInATeam() async throws { try await run("Recovery/team-rollback") }
 
+  @Test func rollbackInATerminal() async throws { try await run("Recovery/terminal") }
+
   @Test func emergency() async throws { try await run("Recovery/emergency") }
 
   @Test func restore() async throws { try await run("Recovery/restore") }

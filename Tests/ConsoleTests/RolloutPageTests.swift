@@ -50,7 +50,7 @@ struct RolloutPageTests {
     func versions(of key: KeyBytes, at revision: Int64, limit: Int) -> [StoredItem] { [] }
     func author(of key: KeyBytes, at revision: Int64) -> String? { nil }
     func search(_ words: WordSearch, in span: KeySpan, limit: Int) -> [StoredItem]? { nil }
-    func put(_ request: some Encodable & Sendable, at name: String) -> Bool { false }
+    func write(_ value: [UInt8]?, at name: String, over revision: Int64?) -> CommitOutcome? { nil }
   }
 
   private var store: History = History()

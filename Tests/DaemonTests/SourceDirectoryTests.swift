@@ -125,22 +125,6 @@ struct SourceDirectoryTests {
     #expect(try await codes(at: "HEAD") == [])
   }
 
-  @Test func rollbacksLeaveOtherDirectoriesAlone() async throws {
-    let both: String = try git.commit(
-      ["teams/a/app.yaml": "x: 2\n", "teams/b/app.yaml": "y: 2\n"], "Change both")
-    try git.commit(["teams/b/app.yaml": "y: 3\n"], "Conflict with a revert of b")
-    let repository: GitRepository = try open()
-    for undoing in [
-      try await repository.undoing(both),
-      try await repository.restoring(first),
-    ] {
-      let written: String = try await repository.write(undoing).text
-      #expect(try git.run("diff", "--name-only", "HEAD", written) == "teams/a/app.yaml")
-      #expect(try git.run("show", written + ":teams/a/app.yaml") == "x: 1")
-    }
-    #expect(try await repository.undoing("HEAD").changesNothing)
-  }
-
   @Test func aProposalWritesIntoTheDirectory() throws {
     let repository: GitRepository = try open()
     let written: CommitID = try repository.commit(

@@ -31,11 +31,13 @@ struct RollbackTests {
     }
 
     /// Commits changes of files, and returns the codes of the errors that refuse the commit.
-    mutating func push(_ changes: [String: String?], by author: String = "a@b") async throws
+    mutating func push(
+      _ changes: [String: String?], by author: String = "a@b", saying subject: String = "s"
+    ) async throws
       -> [DiagnosticCode]
     {
       for (path, text) in changes { files[path] = text }
-      _ = source.commit(files, by: author)
+      _ = source.commit(files, subject, by: author)
       let report: ReconcileReport = try await reconciler(source, target).run(ReconcileOptions())
       return (report.tipFindings ?? []).filter { $0.severity == .error }.map(\.code)
     }
@@ -56,6 +58,29 @@ struct RollbackTests {
     #expect(repository.target.content["/app/n"] == (isExempt ? "8" : "1"))
     #expect(
       try await repository.review().diagnostics.map(\.severity) == [isExempt ? .note : .error])
+  }
+
+  @Test func commitsWithoutChangesDontAgeARevision() async throws {
+    var repository = try await Repository(
+      RollbackTests.exempt, policy: "function(config, previous) []", ["app.yaml": "n: 8"])
+    let settings: String = "apiVersion: configsync/v1\nowners: {/: [a@b]}\nonCall: [ola@b]\n"
+    #expect(try await repository.push(["app.yaml": "n: 1", "configsync.yaml": settings]) == [])
+    for _ in 0...RollbackSearch.depth { _ = repository.source.commit(repository.files) }
+    #expect(try await repository.push([:]) == [])
+    #expect(try await repository.push(["app.yaml": "n: 8"], by: "ola@b") == [])
+  }
+
+  @Test(arguments: [("ola@b", "8"), ("eve@b", "1")])
+  func onlyAnAuthorizedRevertPassesABrokenBranch(author: String, value: String) async throws {
+    var repository = try await Repository(
+      "rollbacks: always\nowners: {/: [a@b]}\nonCall: [ola@b]\n", ["app.yaml": "n: 8"])
+    #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
+    #expect(try await repository.push(["typo.yaml": "a: ["]) != [])
+    _ = try await repository.push(["app.yaml": "n: 8"], by: author, saying: "Revert \"s\"")
+    #expect(repository.target.content == ["/app/n": value])
+    // Undoing the rollback has to wait for the repair.
+    #expect(try await repository.push(["app.yaml": "n: 1"], saying: "Revert \"Revert\"") != [])
+    #expect(repository.target.content == ["/app/n": value])
   }
 
   @Test func aCommitCantExemptItself() async throws {

@@ -47,6 +47,9 @@ import Testing
     "OpenID": ["Crypto", "Foundation", "HostSystem", "OutboundHTTP", "TextCoding"],
     "Encryption": ["BinaryCoding", "Crypto", "Foundation", "KeyServices", "Store"],
     "ConfigModel": ["TextCoding", "BinaryCoding", "Foundation"],
+    "Operations": [
+      "Compiler", "Daemon", "GitSource", "Reconciler", "RecordModel", "Records", "StoreModel",
+    ],
     "RecordModel": ["TextCoding", "BinaryCoding", "ConfigModel", "Foundation"],
     "StoreModel": ["ConfigModel"],
     "Records": ["ConfigModel", "RecordModel", "StoreModel"],
@@ -128,6 +131,7 @@ import Testing
       "MetricsText", "OutboundHTTP", "Sidecar",
     ],
     "configsync": [
+      "Operations",
       "Bootstrap", "KubernetesSink", "GRPCServer", "NIOHTTP1",
       "OpenID", "HostProcess", "HostSystem", "TextCoding", "ArgumentParser", "CacheStorage",
       "Compiler",
@@ -139,6 +143,7 @@ import Testing
       "Relay", "ServerSettings",
     ],
     "Console": [
+      "Operations",
       "OpenID", "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
       "RecordModel",
       "ConfigSyncClient", "Crypto",

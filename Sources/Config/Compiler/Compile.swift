@@ -126,6 +126,13 @@ extension Compilation {
     var rules: [Diagnostic] =
       PruneStage.findings(keySpace, after: last, history, settings)
       + policies.findings(keySpace, previous: last?.keySpace ?? .empty)
+    if let last, last.settings.rollbacks == .always,
+      rules.contains(where: { $0.code == .pruneProtected })
+    {
+      // A revert deletes only keys that the undone revisions added.
+      if history.isConfirmedRevert { rules.removeAll { $0.code == .pruneProtected } }
+      rollbackSearch = RollbackSearch(from: last.keySpace, to: keySpace)
+    }
     if let last, rules.contains(where: \.mayBeWaivedForRollback) {
       if history.isExemptRollback || history.restoresLiveValues && last.settings.exemptsRollbacks {
         rules = RollbackExemption(of: keySpace, policies: policies).applied(to: rules)

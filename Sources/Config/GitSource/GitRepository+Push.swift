@@ -1,4 +1,5 @@
 package import ConfigModel
+import Foundation
 
 /// A branch of a clone's remote, as of the last fetch.
 package struct RemoteBranch: Sendable {
@@ -32,14 +33,27 @@ extension GitRepository {
         ["ls-remote", "--symref", "--", remote, "HEAD"], to: "reach the remote")
       name = head.firstMatch(of: #/^ref: refs/heads/(\S+)/#).map { String($0.1) } ?? name
     }
-    try await transfer(
-      [
-        "fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "--", remote,
-        "refs/heads/" + name,
-      ],
-      to: "fetch '\(name)'")
-    let tip: CommitID = try resolve(gitLine("rev-parse", "--verify", "FETCH_HEAD") ?? "FETCH_HEAD")
-    return RemoteBranch(remote: remote, name: name, tip: tip)
+    // Any other fetch, such as an editor's, would overwrite FETCH_HEAD.
+    let own: String = "refs/configsync/fetch-\(UInt64.random(in: 0 ... .max))"
+    defer { _ = gitLine("update-ref", "-d", own) }
+    let options: [String] = [
+      "--quiet", "--no-tags", "--no-recurse-submodules", "--no-write-fetch-head",
+    ]
+    do {
+      try await transfer(
+        ["fetch"] + options + ["--", remote, "refs/heads/\(name):\(own)"], to: "fetch '\(name)'")
+    } catch  where gitLine("rev-parse", "--verify", own) != nil {
+      // Only the remote-tracking branch was not updated, because another fetch had locked it.
+    }
+    return RemoteBranch(
+      remote: remote, name: name, tip: try resolve(gitLine("rev-parse", "--verify", own) ?? own))
+  }
+
+  /// Returns the CA file with which the user's Git verifies a server; nil for the system's CAs.
+  package func caFile(for url: String) -> String? {
+    ProcessInfo.processInfo.environment["GIT_SSL_CAINFO"]
+      ?? gitLine("config", "--type=path", "--get-urlmatch", "http.sslCAInfo", url)
+      ?? gitLine("config", "--type=path", "http.sslCAInfo")
   }
 
   /// Creates or advances one branch of a remote, without force.

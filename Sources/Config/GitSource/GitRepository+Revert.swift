@@ -23,7 +23,7 @@ extension GitRepository {
       purpose: "write the commit", name: "git",
       arguments: place + ["-c", "i18n.commitEncoding=UTF-8", "commit-tree", tree]
         + ["-p", parent.text, "-F", message]
-        + (setting("commit.gpgsign") == true ? ["-S"] : []),
+        + (gitLine("config", "--type=bool", "commit.gpgsign") == "true" ? ["-S"] : []),
       environment: nil, deadline: GitRepository.signingDeadline
     ).run()
     let id = String(decoding: outcome.output, as: UTF8.self).filter { !$0.isWhitespace }

@@ -1,4 +1,4 @@
-import Compiler
+package import Compiler
 import RecordModel
 
 /// A freeze that has begun: until it ends, nothing is applied.
@@ -40,7 +40,7 @@ public struct ReconcilerClock: Sendable {
   ///
   /// - Throws: `ReconcileError.uncompiled` if the time zone of a window is unknown on this machine.
   /// - Complexity: O(*d*) in the days that a window lasts, at most 366.
-  func freeze(by windows: [FreezeWindow]) throws(ReconcileError) -> Freeze? {
+  package func freeze(by windows: [FreezeWindow]) throws(ReconcileError) -> Freeze? {
     let now = now()
     var longest: Freeze?
     for window in windows {

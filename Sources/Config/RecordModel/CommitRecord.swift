@@ -76,6 +76,20 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   public var lineage: LineageRecord?
   /// The way in which the commit came through the rollout gate; nil if it was not staged.
   package var rollout: RolloutOutcome?
+  /// Set if the revision did not move the source's head, as for a rollback that went first. Such
+  /// a record is called an amendment.
+  package var files: LiveFiles?
+  /// For a rollback that went first: the latest revision at which the keys were those of the head alone.
+  package var baseRevision: Int64?
+  /// The revisions that this one rolled back. It is empty if the message claims a revert that the
+  /// values don't confirm, and nil without such a claim or in records of 0.11.0 and earlier.
+  package var undoes: [Int64]?
+  /// The earlier valid commits that share this revision, oldest first and without their bodies.
+  package var includes: [CommitFacts]?
+  /// The maximum number of commits in `includes`. Older ones are left out.
+  package static let includedLimit: Int = 500
+  /// The last commit of an unfinished replay, up to which every commit gets its own revision.
+  package var replayEnd: CommitID?
 
   public init(
     facts: CommitFacts, appliedAt: String? = nil, prefix: String, signer: String? = nil,
@@ -106,7 +120,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
 
   private enum CodingKeys: String, CodingKey {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
-      secrets, changes, lineage, rollout, directory, provenance, delegated
+      secrets, changes, lineage, rollout, directory, provenance, delegated, baseRevision, files,
+      undoes, includes, replayEnd
   }
 
   public init(from decoder: any Decoder) throws {
@@ -128,6 +143,11 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     changes = try container.decodeIfPresent(ChangesRecord.self, forKey: .changes)
     secrets = try container.decodeIfPresent(SecretsRecord.self, forKey: .secrets)
     lineage = try container.decodeIfPresent(LineageRecord.self, forKey: .lineage)
+    baseRevision = try container.decodeIfPresent(Int64.self, forKey: .baseRevision)
+    files = try container.decodeIfPresent(LiveFiles.self, forKey: .files)
+    undoes = try container.decodeIfPresent([Int64].self, forKey: .undoes)
+    includes = try container.decodeIfPresent([CommitFacts].self, forKey: .includes)
+    replayEnd = try container.decodeIfPresent(CommitID.self, forKey: .replayEnd)
   }
 
   public func encode(to encoder: any Encoder) throws {
@@ -149,6 +169,11 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(changes, forKey: .changes)
     try container.encodeIfPresent(secrets, forKey: .secrets)
     try container.encodeIfPresent(lineage, forKey: .lineage)
+    try container.encodeIfPresent(baseRevision, forKey: .baseRevision)
+    try container.encodeIfPresent(files, forKey: .files)
+    try container.encodeIfPresent(undoes, forKey: .undoes)
+    try container.encodeIfPresent(includes, forKey: .includes)
+    try container.encodeIfPresent(replayEnd, forKey: .replayEnd)
   }
 }
 

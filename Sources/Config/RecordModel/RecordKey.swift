@@ -16,6 +16,9 @@ public struct RecordKey: Hashable, Sendable {
   /// The last part of the key; empty for a record of which a source has one.
   public var item: String
 
+  /// The commit that the record is about. An amendment's key has a suffix after the ID.
+  package var commit: CommitID? { CommitID(item.prefix { $0 != "-" }) }
+
   /// - Returns: nil if the key is not that of a record about a source.
   public init?(_ key: [UInt8]) {
     guard key.starts(with: ReservedKeys.sources.utf8) else { return nil }

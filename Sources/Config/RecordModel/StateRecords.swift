@@ -8,6 +8,8 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
   /// True if the store was restored from a backup and the source has not caught up yet; otherwise nil.
   /// On a resumption, it makes the reconciler catch up in one step.
   public var isAfterRestore: Bool?
+  /// True for a resumption after which every waiting commit gets its own revision; otherwise nil.
+  package var isReplay: Bool?
   package var emergency: EmergencyHold?
 
   /// Returns the suspension that holds a source after the store was restored from a backup.
@@ -31,6 +33,7 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
   private enum CodingKeys: String, CodingKey {
     case isSuspended = "suspended"
     case isAfterRestore = "afterRestore"
+    case isReplay = "replay"
     case by, reason, time, emergency
   }
 }
@@ -110,6 +113,8 @@ public struct CorrectionRecord: Hashable, Sendable, Codable {
   public var isRefresh: Bool?
   /// Set if an operator restored the values of `commit`, an earlier one. `keys` is then empty.
   package var emergency: EmergencyRecord?
+  /// The files that the keys come from, unless they are just those of `commit`.
+  package var files: LiveFiles?
 
   public init(
     commit: CommitID, time: String, keys: [Key], access: [AccessDifference]? = nil

@@ -79,9 +79,14 @@ struct MemberReader: StoreReader {
     try view.search(words, in: span.range, limit: limit).map(\.shown)
   }
 
-  func put(_ request: some Encodable & Sendable, at name: String) async throws -> Bool {
-    let key: Key = Key(Array(name.utf8))
-    return try await logins?.put(key, ReservedKeys.encode(request), for: view.caller) ?? false
+  func write(_ value: [UInt8]?, at name: String, over revision: Int64?) async throws
+    -> CommitOutcome?
+  {
+    guard
+      let result = try await logins?.write(
+        value, at: Key(Array(name.utf8)), over: revision.map { Revision($0) }, for: view.caller)
+    else { return nil }
+    return result.hasSucceeded ? .applied(revision: result.revision) : .fenced
   }
 
   func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64? {

@@ -1,7 +1,10 @@
 import ArgumentParser
+import Compiler
 import ConfigSyncClient
+import Daemon
 import Foundation
 import GitSource
+import Reconciler
 import RecordModel
 import Records
 
@@ -25,49 +28,27 @@ extension HistoryPoint {
     return try? DirectoryHistory(of: repository).nearest(to: repository.resolve(name))
   }
 
-  static func unknown(_ name: String) -> CommandFailure {
-    CommandFailure(
-      .unknown,
-      "'\(printableLine(name))' is not a revision, a commit ID, a name in the current Git repository, "
-        + "or a time such as \(TimeInput.examples)")
-  }
 }
 
 extension ConfigClient {
   /// Returns the revision of a point in history. Outside a clone, `HEAD` is the latest applied commit.
   ///
   /// - Parameter source: the source whose records decide; nil for all.
-  /// - Throws: `CommandFailure` if the store has no such point.
+  /// - Throws: `HistoryResolver.Failure` if the store has no such point.
   func revision(named name: String, of source: String? = nil, in clone: RepositoryOptions? = nil)
     async throws -> Int64
   {
-    switch HistoryPoint(name) {
-    case .revision(let number):
-      if name.count >= HistoryPoint.shortestCommitID,
-        try await !records().commits(startingWith: name).isEmpty
-      {
-        return try await revision(ofCommit: name, of: source)
-      }
-      guard number > 0 else { throw CommandFailure(.unknown, "revisions start at 1") }
-      return number
-    case .commit(let prefix): return try await revision(ofCommit: prefix, of: source)
-    case .time(let time):
-      let when: String = timestamp(secondsSince1970: time.seconds.lowerBound)
-      guard let revision: Int64 = try await moment(at: time.seconds.lowerBound, of: source).last
-      else {
-        throw CommandFailure(.no, "no commit had been applied by \(when)")
-      }
-      printError("configsync: the last revision that a source wrote by \(when) is \(revision)")
-      return revision
-    case .name:
-      if let commit: CommitID = HistoryPoint.commit(named: name, in: clone) {
-        return try await revision(ofCommit: commit.text, of: source)
-      }
-      guard name == "HEAD",
-        let latest = try await records().latestCommits(1, of: source).commits.first
-      else { throw HistoryPoint.unknown(name) }
-      return latest.revision
+    let point = HistoryPoint(name)
+    let resolver = HistoryResolver(records: records(), source: source) {
+      HistoryPoint.commit(named: $0, in: clone)
     }
+    let revision: Int64 = try await resolver.revision(of: point)
+    if case .time(let time) = point {
+      printError(
+        "configsync: the last revision that a source wrote by \(timestamp(secondsSince1970: time.seconds.lowerBound)) is \(revision)"
+      )
+    }
+    return revision
   }
 
   /// Returns the first revision of a range that starts at a point in history.
@@ -91,34 +72,6 @@ extension ConfigClient {
     return try await records().moment(at: seconds, of: sources)
   }
 
-  private func revision(ofCommit name: String, of source: String?) async throws -> Int64 {
-    let found: [AppliedCommit] = try await records().commits(startingWith: name).filter {
-      $0.source == source ?? $0.source
-    }
-    // Several sources of one repository may have applied the commit. It is complete with the last.
-    let count: Int = Set(found.map(\.record.facts.commit)).count
-    if count == 1 { return found[0].revision }
-    guard count == 0 else {
-      throw CommandFailure(.unknown, "'\(name)' is ambiguous: it matches \(count) commits")
-    }
-    switch name.count < HistoryPoint.shortestCommitID
-      ? .pending : try await records().fate(ofCommit: name)
-    {
-    case .staged, .queued, .rolloutFailed:
-      throw CommandFailure(
-        .no,
-        "commit '\(name)' has not passed its rollout, so it has no revision: see 'configsync rollout status'"
-      )
-    case .refused:
-      throw CommandFailure(
-        .no, "commit '\(name)' was refused, so it has no revision: see 'configsync show \(name)'")
-    default:
-      throw CommandFailure(
-        .no,
-        "the store has no record of commit '\(name)'. It has not been applied yet, or its changes "
-          + "may have gone live with a later commit: 'configsync log' lists the applied ones")
-    }
-  }
 }
 
 extension GitRepository {
@@ -141,15 +94,19 @@ extension GitRepository {
       guard
         try await revision
           <= client.range(.key(Array(ReservedKeys.head(of: source ?? "").utf8))).revision
-      else { throw HistoryPoint.unknown(name) }
+      else { throw HistoryResolver.Failure.unknownName(name) }
       var found: Set<CommitID> = []
       let sources: [String] = if let source { [source] } else { try await records.sources() }
       for source in sources {
-        guard let commit: CommitID = try await records.commit(before: revision + 1, of: source),
+        guard
+          let state: SourceTimeline.State = try await TimelineReader(
+            of: source, in: records, through: revision
+          ).state(age: 0),
+          case let commit = state.files.commit,
           try await records.commit(commit, of: source)?.record.directory == directory.path,
           try sources.count == 1 || holds(commit)
         else { continue }
-        found.insert(commit)
+        found.insert(try await self.commit(with: state.files))
       }
       guard found.count == 1, let commit: CommitID = found.first else {
         throw CommandFailure(
@@ -159,5 +116,24 @@ extension GitRepository {
       }
       return commit.text
     }
+  }
+}
+
+extension GitRepository {
+  /// Returns a commit with some live files. For a rollback that went first, it is written without a branch.
+  fileprivate func commit(with files: LiveFiles) async throws -> CommitID {
+    guard files.isAhead else { return files.commit }
+    guard
+      let tree: SourceTree = try await FileHistory(of: GitConfigSource(self), cache: CompileCache())
+        .tree(of: files)
+    else {
+      throw CommandFailure(
+        .unknown,
+        "this clone lacks a rollback that was live on top of \(files.commit.short); run 'git fetch'"
+      )
+    }
+    return try commit(
+      .tree(writeTree(tree, onto: files.commit)), onto: files.commit, by: "configsync",
+      message: "Live rollbacks\n")
   }
 }

@@ -8,8 +8,8 @@ struct KeyHistory: Sendable {
   struct Version: Sendable {
     let revision: Int64
     var value: PastValue
-    /// The commit whose value was written, if a record names it.
-    var commit: CommitID?
+    /// The files whose value was written, if a record names them.
+    var files: LiveFiles?
   }
 
   /// The maximum number of versions. Older ones are left out.
@@ -50,7 +50,7 @@ struct KeyHistory: Sendable {
     // A store may encrypt a key that Git has in plaintext.
     let isSecret: Bool = versions.contains { $0.value == .stored(PastValue.redacted) }
     for (index, version) in versions.enumerated() where version.value == .compacted {
-      guard let commit = version.commit, let keys = await git.keys(of: commit) else { continue }
+      guard let files = version.files, let keys = await git.keys(of: files) else { continue }
       versions[index].value = PastValue(of: key, in: keys, isSecret: isSecret)
     }
   }
@@ -64,7 +64,7 @@ struct KeyHistory: Sendable {
     for version in trail.versions {
       found[version.revision] = Version(
         revision: version.revision, value: version.isDeletion ? .absent : .compacted,
-        commit: version.commit)
+        files: version.files)
     }
     // A compaction keeps the version that was live at its revision.
     let readable: [Int64] = (Array(found.keys) + trail.undecided).filter { $0 > compacted }

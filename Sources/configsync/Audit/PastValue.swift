@@ -1,6 +1,9 @@
 import Compiler
 import ConfigModel
+import Daemon
 import GitSource
+import Reconciler
+import RecordModel
 
 /// The value that a key had at some revision. In JSON, a compacted one is `{"compacted": true}`.
 enum PastValue: Hashable, Sendable, Encodable {
@@ -67,11 +70,9 @@ struct CommitValues {
   }
 
   /// Returns the keys of a commit; nil if the repository lacks it, or if it no longer compiles.
-  func keys(of commit: CommitID) async -> KeySpace? {
-    guard let repository, (try? repository.holds(commit)) == true,
-      let tree = try? await repository.tree(at: commit.text)
-    else { return nil }
-    return compileValues(tree, cache: cache).keySpace
+  func keys(of files: LiveFiles) async -> KeySpace? {
+    guard let repository else { return nil }
+    return try? await FileHistory(of: GitConfigSource(repository), cache: cache).keys(of: files)
   }
 }
 

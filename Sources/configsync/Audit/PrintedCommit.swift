@@ -36,6 +36,9 @@ struct PrintedCommit: Encodable {
   var rollout: RolloutOutcome?
   /// The other commits whose changes the revision made live; nil if there are none.
   var includes: [PrintedCommit]?
+  /// For a rollback: the revisions that it undid, and a description for people.
+  var undoes: [Int64]?
+  var rollback: String?
 
   /// Describes the value of one key.
   init(revision: Int64, origin: ChangeOrigin) {
@@ -59,6 +62,9 @@ struct PrintedCommit: Encodable {
     user = origin.entry?.correction?.emergency?.by
     reason = origin.entry?.correction?.emergency?.reason
     note = origin.gap
+    rollback = origin.entry?.applied?.rollbackNote
+    undoes = (origin.entry?.applied?.undoes ?? origin.entry?.correction?.emergency?.undoes).flatMap
+    { $0.isEmpty ? nil : $0 }
     rollout = origin.entry?.applied?.rollout
   }
 
@@ -93,7 +99,8 @@ struct PrintedCommit: Encodable {
     let cause: String? =
       author == nil || kind == .commit ? nil : kind.label + (user.map { " by \($0)" } ?? "")
     let request: String? = pullRequest.flatMap { subject?.contains($0) == true ? nil : $0 }
-    let remarks: [String] = [request, mergedBy.map { "merged by \($0)" }, note].compactMap(\.self)
+    let remarks: [String] = [request, mergedBy.map { "merged by \($0)" }, rollback, note]
+      .compactMap(\.self)
     let parts: [String?] = [
       cause.map { "[\($0)\(reason.map { ": \($0)" } ?? "")]" } ?? reason, written?.text, subject,
       remarks.isEmpty ? nil : "(\(remarks.joined(separator: ", ")))",

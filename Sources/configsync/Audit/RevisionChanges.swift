@@ -126,12 +126,12 @@ struct RevisionChanges: Sendable {
     _ entry: AuditEntry, from git: CommitValues, in client: ConfigClient
   ) async throws {
     guard changes.contains(where: { $0.old == .compacted || $0.new == .compacted }),
-      let commit = entry.writtenCommit, let after = await git.keys(of: commit)
+      let files = entry.files, let after = await git.keys(of: files)
     else { return }
     // A correction replaced the values of another client, which Git does not have.
     var before: KeySpace?
     if entry.applied != nil,
-      let previous = try await client.records().commit(before: entry.revision, of: entry.source)
+      let previous = try await client.records().files(at: entry.revision - 1, of: entry.source)
     {
       before = await git.keys(of: previous)
     }

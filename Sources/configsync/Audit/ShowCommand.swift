@@ -163,10 +163,7 @@ struct ShowCommand: AsyncParsableCommand {
       if let refusal = try await records.refusals(startingWith: id).first {
         return refusal.revision
       }
-      // A shorter number is more likely a revision, which is not worth a search.
-      if Int64(id) == nil || id.count >= 9, let entry = try await records.entry(carrying: id) {
-        return entry.revision
-      }
+
     }
     return try await client.revision(named: name, in: repository)
   }

@@ -26,8 +26,7 @@ struct WaitCommand: AsyncParsableCommand {
   @Option(
     help:
       """
-      A revision, a time, or a commit on the source's branch, such as HEAD. For a merge, use the \
-      merge commit.
+      A revision, a time, or a commit on the source's branch, such as HEAD.
       """
   )
   var revision: String
@@ -53,6 +52,15 @@ struct WaitCommand: AsyncParsableCommand {
     let obstacle = Mutex("the cluster has not responded")
     /// The last state of the commit's rollout that was printed.
     let stage: Mutex<String?> = Mutex(nil)
+    private let looks = Mutex<Int>(0)
+
+    /// A commit that stays unknown may have shared a revision long ago, so one look searches far back.
+    func nextSearchLimit() -> Int? {
+      looks.withLock { count in
+        count += 1
+        return count == 5 ? nil : CommitFate.recentEntries
+      }
+    }
   }
 
   private var mayBeCommit: Bool { revision.count >= 7 && revision.allSatisfy(\.isHexDigit) }
@@ -160,7 +168,9 @@ struct WaitCommand: AsyncParsableCommand {
   private func reached(_ client: ConfigClient, _ progress: Progress) async throws -> Int64? {
     if isTime { return try await client.revision(named: revision, of: source) }
     let commit: Substring = revision.prefix(9)
-    switch mayBeCommit ? try await client.records().fate(ofCommit: revision, in: source) : .pending
+    switch mayBeCommit
+      ? try await client.records().fate(
+        ofCommit: revision, in: source, searching: progress.nextSearchLimit()) : .pending
     {
     case .staged(let rollout):
       let id: CommitID? = rollout.record.commits.map(\.commit).first {
@@ -185,7 +195,7 @@ struct WaitCommand: AsyncParsableCommand {
     case .refused:
       throw CommandFailure(.no, "the commit \(commit) was refused: 'configsync status' shows why")
     case .withdrawn:
-      throw CommandFailure(.no, "the commit \(commit) was undone by an emergency restore")
+      throw CommandFailure(.no, "the commit \(commit) was undone by an emergency rollback")
     case .removed:
       throw CommandFailure(.no, "the commit \(commit) was removed when the branch was rewritten")
     case .stopped(let reason):

@@ -6,7 +6,9 @@ import Foundation
 import Identity
 import KeyServices
 import OpenID
+import Operations
 import Reconciler
+import Records
 import StoreModel
 
 /// Flags for the connection to the cluster. Environment variables and a context fill in the rest.
@@ -233,6 +235,8 @@ extension CommandFailure {
     case let failure as CommandFailure: self = failure
     case let reason as ConfigRejection: self.init(.no, printableLine(reason.description))
     case let error as BootstrapError: self.init(error.kind == .refused ? .no : .unknown, "\(error)")
+    case let error as OperationError: self.init(error)
+    case let error as HistoryResolver.Failure: self.init(error)
     case is CancellationError: self.init(.unknown, "interrupted")
     case ReconcileError.target(let failure):
       self.init(failure, message: "\(error)", user: user, certified: certified)

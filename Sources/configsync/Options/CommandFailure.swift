@@ -1,5 +1,8 @@
 import ArgumentParser
+import Compiler
 import Foundation
+import Operations
+import Records
 
 /// Error that ends a command with an exit code. An empty description prints nothing.
 struct CommandFailure: Error, CustomStringConvertible {
@@ -19,5 +22,15 @@ struct CommandFailure: Error, CustomStringConvertible {
   init(_ kind: Kind, _ description: String) {
     self.kind = kind
     self.description = description
+  }
+}
+
+extension CommandFailure {
+  init(_ error: OperationError) {
+    self.init(error.kind == .refused ? .no : .unknown, printableLine(error.description))
+  }
+
+  init(_ error: HistoryResolver.Failure) {
+    self.init(error.isDefinite ? .no : .unknown, printableLine(error.description))
   }
 }

@@ -130,15 +130,18 @@ struct ApplyCommand: AsyncParsableCommand {
         "source \(report.source) is suspended by \(printableLine(suspension.by)) since "
           + "\(suspension.time): \(printableLine(suspension.reason))")
     }
-    if let freeze = report.freeze, report.head != report.tip {
+    if let freeze = report.freeze, !report.isTipLive {
       throw CommandFailure(
         .no,
         "changes are frozen until \(freeze.endText) (freeze window '\(freeze.window)' in "
           + "configsync.yaml); new commits are applied after that")
     }
-    if let rollout: RolloutRecord = report.rollout, report.head != report.tip {
+    if let rollout: RolloutRecord = report.rollout, !report.isTipLive {
       throw CommandFailure(
         .no, printableLine(RolloutStatus(source: report.source, record: rollout).description()))
+    }
+    if let impasse: String = report.impasse, !report.isTipLive {
+      throw CommandFailure(.no, impasse)
     }
     let isOpen = !report.drift.reported.isEmpty || !report.drift.contested.isEmpty
     if report.tipFindings != nil || isOpen { throw CommandFailure(.no, "") }

@@ -4,6 +4,7 @@ import Daemon
 import Foundation
 import GitSource
 import HostSystem
+import Operations
 import Reconciler
 import RecordModel
 

@@ -20,7 +20,7 @@ struct OperatorOptions: ParsableArguments {
 
   /// The source that CONFIGSYNC_SOURCE names. For 'server' the variable may hold a URL or a path,
   /// which is ignored here.
-  private static var environmentSource: String? {
+  static var environmentSource: String? {
     environment("SOURCE").flatMap { $0.isEmpty || $0.contains("/") ? nil : $0 }
   }
 
@@ -98,11 +98,11 @@ struct ResumeCommand: AsyncParsableCommand {
         configsync resume --source acme --reason 'incident 42 is over'
       """)
 
-  @Flag(help: "After a restore, replay every commit since the backup, including bad ones.")
+  @Flag(help: "Give every waiting commit its own revision, even if a later one reverts it.")
   var replay: Bool = false
 
   @Flag(
-    help: "After an emergency restore, apply the branch even if it still has the undone values.")
+    help: "After an emergency rollback, apply the branch even if it still has the undone values.")
   var force: Bool = false
 
   @OptionGroup var who: OperatorOptions
@@ -116,7 +116,7 @@ struct ResumeCommand: AsyncParsableCommand {
     if record.isSuspended, try await !hasResumed(source) {
       throw CommandFailure(
         .no,
-        "source \(source) is held by an emergency restore. It will resume automatically when the "
+        "source \(source) is held by an emergency rollback. It will resume automatically when the "
           + "reconciler finds a commit with the restored values. To apply the branch as it is, add --force"
       )
     }
@@ -130,7 +130,7 @@ struct ResumeCommand: AsyncParsableCommand {
     }
   }
 
-  /// Asks the reconciler whether the branch agrees with an emergency restore.
+  /// Asks the reconciler whether the branch agrees with an emergency rollback.
   private func hasResumed(_ source: String) async throws -> Bool {
     try await cluster.withClient { client in
       guard try await client.records().status(of: source)?.reconciler != nil else { return false }

@@ -19,7 +19,7 @@ extension InitCommand {
         - match: "*/api.yaml"
           schema: schemas/api.merged.schema.json
       policies: [policies/*.jsonnet]
-      rollbacks: exempt
+      rollbacks: always
       nulls: keep
 
       """

@@ -1,86 +1,73 @@
 import Compiler
 import ConfigSyncClient
 import Daemon
+import GitSource
+import Operations
 import Reconciler
 import RecordModel
 import Records
 
 extension RollbackCommand {
-  /// Restores an earlier live state from the store's history, and suspends the source.
-  func restoreWithoutGit(reason: String) async throws {
+  /// Restores values from the store's history, and holds the source.
+  func rollBackWithoutGit() async throws {
+    let request: RollbackRequest = try request(in: nil)
     try await cluster.withClient { client in
-      // Listing the sources may be forbidden, and a wrong name has nothing to restore.
-      let source: String =
-        if let source { source } else {
-          try await OperatorOptions.existingSource(named: nil, in: client)
-        }
+      var search = RollbackSource()
+      search.name = source ?? OperatorOptions.environmentSource
+      if search.name == nil, case .undo(.revision(let number)) = request.goal {
+        search.name = try await client.records().entries(at: [number])[number]?.source
+      }
+      if search.name == nil { search.name = try await client.defaultSource() }
       do {
-        try await restore(source, to: goal(of: source, in: client), reason: reason, in: client)
-      } catch let refusal as EmergencyRestore.Refusal {
+        for status in try await search.candidates(in: client.records()) {
+          try await rollBack(request, of: status, in: client)
+        }
+      } catch let refusal as OperationError {
         throw CommandFailure(.no, "nothing was changed: \(printableLine(refusal.description))")
       } catch let failure as StoreFailure {
-        throw Self.explanation(of: failure, source: source)
+        throw Self.explanation(of: failure, source: search.name ?? "NAME")
       }
     }
   }
 
-  private func goal(of source: String, in client: ConfigClient) async throws
-    -> EmergencyRestore.Goal
-  {
-    if let to { return .state(revision: try await client.revision(named: to, of: source)) }
-    guard let commit else { return .previous }
-    return .before(revision: try await client.revision(named: commit, of: source))
-  }
-
-  private func restore(
-    _ source: String, to goal: EmergencyRestore.Goal, reason: String, in client: ConfigClient
+  private func rollBack(
+    _ request: RollbackRequest, of status: SourceStatus, in client: ConfigClient
   ) async throws {
-    let target = EtcdConfigTarget(client)
-    let restore = try await EmergencyRestore(goal, of: source, in: target) {
-      try await target.items(under: $0, at: $1)
+    let store = EtcdConfigTarget(client)
+    let rollback = try await EmergencyRollback(
+      for: request, of: RollbackPlanner.Source(status: status, records: client.records()),
+      commitNamed: { try? GitRepository(repo).resolve($0) },
+      reading: { try await store.items(under: $0, at: $1) })
+    var report = RollbackReport(source: status.name, preview: rollback.preview, form: form)
+    if rollback.hold != nil {
+      report.printPreview(title: nil)
+      guard !dryRun else { return try report.finishDryRun() }
+      try confirm("Write this to source \(status.name), bypassing Git", preview: rollback.preview)
     }
-    let name: String =
-      "\(restore.restored.commit.short) (\(printableLine(restore.restored.subject)))"
-    guard !restore.changesNothing else {
-      return print("live: the keys already have the values of \(name)")
+    let outcome: EmergencyRollback.Outcome? = try await rollback.deliver(
+      to: store, by: cluster.operatorName, reason: reason ?? "",
+      at: timestamp(secondsSince1970: ReconcilerClock.system.now()))
+    report.isLive = true
+    guard let outcome, let hold: EmergencyHold = rollback.hold else {
+      return try report.finish("live: the keys already have the values of that rollback")
     }
-    let lineage: SourceLineage = try await client.records().lineage(of: [], andHeadsOf: [source])
-    let now: String = timestamp(secondsSince1970: ReconcilerClock.system.now())
-    guard
-      case .applied(let revision) = try await restore.commit(
-        by: cluster.operatorName, reason: reason, at: now)
-    else {
-      throw CommandFailure(
-        .no,
-        "nothing was changed, because the source changed concurrently: check 'configsync log', and retry"
-      )
-    }
-    let rows: [ChangeTable.Row] = restore.changes.map { change in
-      let isSecret: Bool =
-        lineage.hasSecret(at: change.key)
-        || [change.old, change.new].contains { $0?.secrecy ?? .plain != .plain }
-      return ChangeTable.Row(
-        key: String(decoding: change.key, as: UTF8.self),
-        old: change.old.map { isSecret ? PastValue.redacted : $0.value },
-        new: change.new.map { isSecret ? PastValue.redacted : $0.value })
-    }
-    let changed = Set(restore.changes.map(\.key))
-    let retyped: [[UInt8]] = restore.marks.map {
-      Array($0.key.dropFirst(TypeMark.prefix.utf8.count))
-    }.filter { !changed.contains($0) }
-    if !rows.isEmpty || retyped.isEmpty { ChangeTable(rows: rows).printText(.plain) }
-    for key in retyped {
-      print("restored the type of " + printableLine(String(decoding: key, as: UTF8.self)))
-    }
-    if rows.contains(where: { $0.new == PastValue.redacted }) {
-      print("warning: the restored secrets lack any rotation after revision \(restore.revision)")
-    }
-    // The restore has succeeded, even if its advice can't be read.
+    // The rollback has succeeded, even if its advice can't be read.
     let fix: String =
-      (try? await client.records().status(of: source))?.emergencyFix ?? "see 'configsync status'"
-    print("source \(source) is suspended until its branch agrees: \(printableLine(fix))")
-    print(
-      "live: revision \(revision) restores these keys as of revision \(restore.revision), when \(name) was live"
+      (try? await client.records().status(of: status.name))?.emergencyFix
+      ?? "see 'configsync status'"
+    report.say("source \(status.name) is suspended until its branch has this rollback: \(fix)")
+    report.revision = outcome.revision
+    try report.finish(
+      "live: revision \(outcome.revision) restores these keys as of revision \(hold.revision)")
+    // A reconciler withdraws the rollout in its next run.
+    guard !outcome.hasReleasedCanaries,
+      (try? await client.sync(status.name, by: cluster.operatorName, timeout: Self.syncTimeout))
+        == nil
+    else { return }
+    throw CommandFailure(
+      .unknown,
+      "canaries keep a staged commit until their selection expires, because no reconciler responds and this user "
+        + "lacks write permission on \(CandidateKeys.prefix)\(status.headRecord?.path.inside ?? "/")"
     )
   }
 
@@ -89,13 +76,13 @@ extension RollbackCommand {
     case .compacted:
       CommandFailure(
         .no,
-        "nothing was changed: the earlier values were compacted. In any clone, run 'configsync rollback "
-          + "REVISION', then 'configsync apply --source \(source)'; neither needs the Git server")
+        "nothing was changed: the earlier values were compacted. In any clone, run 'git revert "
+          + "COMMIT', then 'configsync apply --source \(source)'; neither needs the Git server")
     case .permissionDenied:
       CommandFailure(
         .no,
-        "nothing was changed: \(failure). An emergency restore needs read and write permission on the "
-          + "source's keys, their type marks, and \(ReservedKeys.source(source))")
+        "nothing was changed: \(failure). An emergency rollback needs read and write permission on the "
+          + "source's keys, their type marks and candidates, and \(ReservedKeys.source(source))")
     default:
       CommandFailure(
         failure.kind == .refused ? .no : .unknown, "\(failure). It is safe to repeat the command")

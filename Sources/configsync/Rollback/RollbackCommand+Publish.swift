@@ -1,6 +1,7 @@
 import Daemon
 import Foundation
 import GitSource
+import Operations
 import RecordModel
 import Records
 
@@ -10,32 +11,30 @@ extension RollbackCommand {
     var branch: String
     var tip: CommitID
     var url: String
+    var repository: GitRepository
     var push: (_ commit: CommitID, _ branch: String) async throws -> Void
   }
 
   /// Fetches the branch that the source follows.
-  func destination(for source: RollbackSource, in repository: GitRepository, clone: TemporaryClone?)
-    async throws -> Destination
-  {
-    guard branch != nil || source.ambiguous.isEmpty else {
-      throw CommandFailure(
-        .unknown,
-        "the sources \(printableLine(Rollback.list(source.ambiguous))) follow this repository; "
-          + "choose one with --source")
-    }
-    let followed: String? = branch ?? source.status?.branch
-    if let clone {
+  func destination(at site: Site) async throws -> Destination {
+    let repository: GitRepository = site.repository
+    let followed: String? = branch ?? site.status?.branch
+    if let clone: TemporaryClone = site.clone {
       try await clone.checkOut(followed ?? "HEAD")
-      return Destination(branch: clone.branch, tip: try repository.resolve(), url: repo) {
+      return Destination(
+        branch: clone.branch, tip: try repository.resolve(), url: site.location,
+        repository: repository
+      ) {
         try await clone.push($0, as: $1)
       }
     }
     do {
       let remote: RemoteBranch = try await repository.fetch(
         branch: followed ?? repository.upstreamBranch ?? "HEAD",
-        from: source.status?.repository.flatMap { repository.remote(at: $0) })
+        from: site.status?.repository.flatMap { repository.remote(at: $0) })
       return Destination(
-        branch: remote.name, tip: remote.tip, url: repository.url(ofRemote: remote.remote)
+        branch: remote.name, tip: remote.tip, url: repository.url(ofRemote: remote.remote),
+        repository: repository
       ) { try await repository.push($0, as: $1, to: remote.remote) }
     } catch {
       throw CommandFailure(
@@ -44,6 +43,25 @@ extension RollbackCommand {
           + "down, run 'configsync rollback --emergency --reason TEXT'"
       )
     }
+  }
+
+  func location(of remote: Destination?, at site: Site) -> RollbackProgress.Location {
+    let repository: GitRepository = site.repository
+    let current: String = remote?.branch ?? repository.branchName(of: "HEAD") ?? "HEAD"
+    if remote == nil || branch != nil,
+      let followed: String = site.status?.followedBranch(in: repository), followed != current
+    {
+      return .otherBranch(followed: followed)
+    }
+    if let remote, let followed: String = site.status?.repository,
+      ![remote.url, repository.workingDirectory ?? ""].contains(where: {
+        GitRepository.isSame($0, as: followed)
+      })
+    {
+      return .otherRepository(followed: followed)
+    }
+    return remote == nil && repository.hasRemote && !repository.isPolled(by: site.status)
+      ? .local : .published(branch: current)
   }
 
   /// Adds the commit to the branch. A clone that has the branch checked out follows if it can.
@@ -56,7 +74,7 @@ extension RollbackCommand {
       throw CommandFailure(
         .unknown,
         "the rollback is not live: \(error). If '\(printableLine(destination.branch))' is "
-          + "protected, replace --push with --pull-request github, gitlab or gitea; otherwise retry"
+          + "protected, use --pull-request github, gitlab or gitea; otherwise retry"
       )
     }
     guard repository.branchName(of: "HEAD") == destination.branch else { return }
@@ -81,7 +99,9 @@ extension RollbackCommand {
       var address = try StatusAddress(
         provider, api: forgeApi, repository: nil, ofRepositoryAt: destination.url)
       address.settings = "--forge-api"
-      let sender = try RequestSender(authorities: git.gitCacert.isEmpty ? nil : git.gitCacert)
+      let sender = try RequestSender(
+        authorities: git.gitCacert.isEmpty
+          ? destination.repository.caFile(for: forgeApi ?? destination.url) : git.gitCacert)
       return try await ForgeClient(
         address, token: token.trimmingCharacters(in: .whitespacesAndNewlines), by: sender
       ).openPullRequest(

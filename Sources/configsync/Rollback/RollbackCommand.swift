@@ -1,50 +1,50 @@
 import ArgumentParser
 import Compiler
 import Daemon
+import Foundation
 import GitSource
+import Operations
+import Reconciler
 import RecordModel
 import Records
 
 struct RollbackCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "rollback", abstract: "Create a commit that reverts an earlier one.",
+    commandName: "rollback", abstract: "Undo a change.",
     discussion: """
-      The new commit is reconciled like any other, so later syncs don't undo it. It changes only \
-      configuration, never code. If it would give other keys than intended, or the reconciler would \
-      refuse it, nothing is written. The last line of the output says whether the rollback is live.
+      Creates a revert commit, which changes only configuration, never code. If it would give other \
+      keys than intended, or the reconciler would refuse it, nothing is written. The last line of the \
+      output says whether the rollback is live.
 
-      With staged rollouts, a return to a recently live state is applied at once, unless it still \
-      contains commits that wait for their rollout. --with-waiting reverts those too.
+      In a terminal, the command shows the keys, asks, pushes, and waits until the rollback is live. \
+      In a script, it only commits, unless you add --push or --pull-request, and --wait.
 
-      A number is a revision, as shown by 'configsync log', and is undone with all commits that it \
-      carried. The cluster is required only for that and for --with-waiting. If --repo is a URL, the \
-      command uses a temporary clone, and requires --push or --pull-request.
+      A number is a revision, as shown by 'configsync log'. The cluster knows its source, directory \
+      and repository, so you don't need a clone. If the cluster is down, name a commit.
 
-      If the Git provider is down or no one can approve, --emergency restores the previous values \
-      from the store's history. The source is then suspended until its branch agrees.
+      If the Git provider is down or no one can approve, --emergency restores the values from the \
+      store's history. The source then waits for a commit that includes the rollback.
 
-      Exits with 1 if the rollback conflicts with later changes or would be refused.
+      Exits with 1 if the rollback conflicts with later changes, would be refused, or can't go live \
+      while the command waits.
 
       Examples:
-        configsync rollback 3f2a91c
-        configsync rollback --to v1.4
-        configsync rollback 42 --repo https://git.example.com/acme/config --push
+        configsync rollback 42
+        configsync rollback --to v1.4 --dry-run
+        configsync rollback 3f2a91c --push --wait -o json
         configsync rollback --emergency --reason 'incident 42'
       """)
-
-  /// Trailer that allows a commit to delete more keys than the `prune` limit.
-  private static let pruneTrailer = "\nConfigsync-Allow-Prune: true\n"
 
   @Option(help: "The Git repository: a path or a URL.")
   var repo: String = environment("REPO", ".")
 
   @Option(
     help: ArgumentHelp(
-      "The source's directory, relative to the repository root. Other directories are not changed.",
+      "The source's directory, relative to the repository root. Default: found automatically.",
       valueName: "directory"))
-  var path: SourceDirectory = .root
+  var path: SourceDirectory?
 
-  @Argument(help: "The commit or revision to revert.")
+  @Argument(help: "The commit or revision to revert. Default: the latest change.")
   var commit: String?
 
   @Option(help: "Restore all keys as of this commit, revision or time instead. Newer rules stay.")
@@ -59,7 +59,7 @@ struct RollbackCommand: AsyncParsableCommand {
   var branch: String?
 
   @Flag(
-    help: "Also revert all commits that are not live yet, so that no rollout delays the rollback.")
+    help: "Also revert all commits that are not live yet.")
   var withWaiting: Bool = false
 
   @Option(
@@ -88,7 +88,7 @@ struct RollbackCommand: AsyncParsableCommand {
   @Option(help: "The Git provider's API URL, for --pull-request. Default: derived from the remote.")
   var forgeApi: String?
 
-  @Flag(help: "Restore the previous live values without Git, and suspend the source.")
+  @Flag(help: "Restore the values without Git, and hold the source until its branch has them.")
   var emergency: Bool = false
 
   @Option(
@@ -96,210 +96,197 @@ struct RollbackCommand: AsyncParsableCommand {
     help: "The reason, for the audit trail. Required with --emergency.")
   var reason: String?
 
+  @Flag(help: "Show the keys that would change, and change nothing.")
+  var dryRun: Bool = false
+
+  @Flag(name: .shortAndLong, help: "Push without asking.")
+  var yes: Bool = false
+
+  @Flag(help: "Trigger a sync, and wait up to 5 minutes until the rollback is live.")
+  var wait: Bool = false
+
+  @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Git credentials (override your Git configuration)")
   var git: GitCredentialOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
-  var name: String { commit ?? to ?? "HEAD" }
-  var publishes: Bool { push || pullRequest != nil }
+  var name: String? { commit ?? to }
+  /// True if a flag says how the commit gets to the remote.
+  var namesDelivery: Bool { push || pullRequest != nil }
+  var isInteractive: Bool {
+    form.output == .text && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1
+  }
+  /// True if the rollback is for the remote's branch, where there is one.
+  var prefersRemote: Bool { namesDelivery || isInteractive || yes || dryRun }
 
   func validate() throws {
     try OperatorOptions.validate(source: source, reason: reason, by: nil)
-    guard !emergency || reason != nil && !publishes else {
+    guard !emergency || (reason != nil || dryRun) && !namesDelivery else {
       throw ValidationError(
         "--emergency requires --reason, and can't be used with --push or --pull-request")
     }
-    guard (commit == nil) != (to == nil) || emergency && to == nil else {
+    // In a script, a missing argument is more likely an empty variable.
+    guard commit == nil || to == nil, name != nil || emergency || isInteractive || yes || dryRun
+    else {
       throw ValidationError("specify a commit to revert, or a commit to restore with --to")
     }
-    guard branch == nil || publishes else {
+    guard branch == nil || prefersRemote else {
       throw ValidationError("--branch requires --push; otherwise, check out the branch instead")
     }
   }
 
   func run() async throws {
-    if emergency, let reason { return try await restoreWithoutGit(reason: reason) }
     do {
-      let clone: TemporaryClone? = try await cloneIfRemote()
-      defer { withExtendedLifetime(clone) {} }
-      let repository: GitRepository = try clone?.repository ?? GitRepository(repo, directory: path)
-      var resolved: RollbackCommand = self
-      if case .time = HistoryPoint(name) {
-        resolved.commit = try await repository.gitName(of: commit, in: cluster, source: source)
-        resolved.to = try await repository.gitName(of: to, in: cluster, source: source)
+      if emergency { return try await rollBackWithoutGit() }
+      try await ForegroundGit.allowingPrompts { try await rollBack(in: locate()) }
+    } catch {
+      throw Self.failure(of: error)
+    }
+  }
+
+  static func failure(of error: any Error) -> any Error {
+    if let error = error as? OperationError { return CommandFailure(error) }
+    guard let error = error as? GitError else { return error }
+    let isConflict: Bool = if case .conflicts = error { true } else { false }
+    return CommandFailure(isConflict ? .no : .unknown, error.description)
+  }
+
+  /// Reads the flags. A branch, tag or commit of the clone takes precedence over a number or time.
+  func request(in clone: GitRepository?) throws -> RollbackRequest {
+    var request = RollbackRequest(.undoLatest)
+    if let name {
+      var meanings: [String] = ["refs/tags/" + name, "refs/heads/" + name]
+      if name.count >= HistoryPoint.shortestCommitID, Int64(name) != nil { meanings.append(name) }
+      let point: HistoryPoint =
+        meanings.contains { (try? clone?.resolve($0)) != nil } ? .name(name) : HistoryPoint(name)
+      if case .time = point, to == nil {
+        throw CommandFailure(
+          .unknown,
+          "a time names a state, not a change. To return to that state, use --to '\(printableLine(name))'"
+        )
       }
-      try await resolved.run(in: repository, clone: clone)
-    } catch let error as GitError {
-      let isConflict = if case .conflicts = error { true } else { false }
-      throw CommandFailure(isConflict ? .no : .unknown, error.description)
+      request.goal = to == nil ? .undo(point) : .restore(point)
     }
+    request.reason = reason
+    request.revertsWaiting = withWaiting
+    request.allowsPrune = allowPrune
+    request.allowsPlaintext = allowPlaintext
+    request.isForced = force
+    return request
   }
 
-  private func cloneIfRemote() async throws -> TemporaryClone? {
-    guard try GitRemote(repo) != nil else { return nil }
-    guard publishes else {
-      throw CommandFailure(
-        .unknown, "--push is required when --repo is a URL, because the clone is temporary")
-    }
-    let credentials: GitCredentials? = git.credentials == GitCredentials() ? nil : git.credentials
-    return try await TemporaryClone(of: repo, with: credentials, directory: path)
-  }
-
-  private func run(in repository: GitRepository, clone: TemporaryClone?) async throws {
-    if !publishes { try repository.checkCleanWorkingTree() }
-    let revision: Int64? = revision(in: repository)
-    let current: String? = branch ?? (clone == nil ? repository.upstreamBranch : "HEAD")
-    let source: RollbackSource = try await findSource(
-      revision: revision, branch: current, in: repository)
-    let remote: Destination? =
-      publishes ? try await destination(for: source, in: repository, clone: clone) : nil
+  private func rollBack(in site: Site) async throws {
+    let repository: GitRepository = site.repository
+    let remote: Destination? = site.publishes ? try await destination(at: site) : nil
+    if remote == nil, !dryRun { try repository.checkCleanWorkingTree() }
     let tip: CommitID = try remote?.tip ?? repository.resolve()
-    let applied: AppliedCommit? = revision == nil ? nil : source.applied
-    let target: CommitID = try applied?.record.facts.commit ?? repository.resolve(name)
-    // After a force push, the state to restore may no longer be on the branch.
-    let mayBeElsewhere: Bool =
-      to != nil && (applied != nil || remote?.branch ?? current == current || clone != nil)
-    guard try mayBeElsewhere ? repository.holds(target) : repository.isAncestor(target, of: tip)
-    else {
-      let place: String =
-        remote.map { "the remote's branch '\(printableLine($0.branch))'" } ?? "this branch"
-      let fetch: String =
-        try repository.shallowCommits().isEmpty
-        ? "pull" : "this clone is shallow, so run 'git fetch --unshallow'"
-      throw CommandFailure(
-        .unknown,
-        "\(printableLine(name)) is commit \(target.short), which \(place) does not contain; \(fetch), or "
-          + "find the live commit with 'configsync log'")
-    }
-    if clone == nil, !force { try checkHead(of: repository, isNotBehind: tip) }
-    let cache = CompileCache()
-    let rollback = try await Rollback(
-      to == nil
-        ? .revert(target, previous: applied == nil ? nil : source.previous) : .restore(target),
-      onto: tip,
-      droppingAllAfter: withWaiting && to == nil
-        ? source.liveCommit(below: tip, in: repository) : nil,
-      in: repository, cache: cache)
-    if !force { try checkOutcome(of: rollback, for: source, in: repository, cache: cache) }
-    var outcome = Outcome(
-      rollback: rollback, target: target,
-      commit: try await write(rollback, of: target, for: source, in: repository, cache: cache)
-        ?? tip,
-      location: location(of: remote, for: source, in: repository))
-    if outcome.commit != tip {
+    if site.clone == nil, !force { try checkHead(of: repository, isNotBehind: tip) }
+    let decision: RollbackPlanner.Decision = try await decide(
+      at: site, onto: tip, branch: remote?.branch)
+    let facts: CommitFacts = try repository.facts(of: decision.commit)
+    var report = RollbackReport(source: site.status?.name, preview: decision.preview, form: form)
+    report.commit = dryRun && decision.isNew ? nil : decision.commit
+    report.printPreview(
+      title: decision.isNew
+        ? (dryRun ? "" : facts.commit.short + "  ") + facts.subject
+        : "nothing to roll back in Git: the branch already has this rollback")
+    guard !dryRun else { return try report.finishDryRun() }
+    var location: RollbackProgress.Location = location(of: remote, at: site)
+    if decision.isNew {
+      let action: String =
+        remote.map { pullRequest == nil ? "Push this to '\($0.branch)'" : "Open a pull request" }
+        ?? "Commit this"
+      try confirm(
+        action + (site.status.map { " for source \($0.name)" } ?? ""), preview: decision.preview)
       if let remote, let pullRequest {
-        outcome.location = .pullRequest(
-          url: try await propose(repository.facts(of: outcome.commit), to: remote, at: pullRequest))
+        let url: String = try await propose(facts, to: remote, at: pullRequest)
+        location = .pullRequest(url: url)
+        report.pullRequest = url
       } else if let remote {
-        try await push(outcome.commit, to: remote, from: repository)
+        try await push(decision.commit, to: remote, from: repository)
+        report.pushed = true
+        report.say("pushed")
       } else {
-        try repository.advance(to: outcome.commit)
+        try repository.advance(to: decision.commit)
       }
     }
-    try await report(outcome, of: source, in: repository, cache: cache)
+    try await follow(decision, at: location, of: site.status, in: &report)
   }
 
-  private func location(
-    of remote: Destination?, for source: RollbackSource, in repository: GitRepository
-  )
-    -> RollbackProgress.Location
+  private func decide(at site: Site, onto tip: CommitID, branch: String?) async throws
+    -> RollbackPlanner.Decision
   {
-    let current: String = remote?.branch ?? repository.branchName(of: "HEAD") ?? "HEAD"
-    if remote == nil || branch != nil, let followed = source.followedBranch(in: repository),
-      followed != current
-    {
-      return .otherBranch(followed: followed)
-    }
-    if let remote, let followed: String = source.status?.repository,
-      ![remote.url, repository.workingDirectory ?? ""].contains(where: {
-        GitRepository.isSame($0, as: followed)
-      })
-    {
-      return .otherRepository(followed: followed)
-    }
-    return remote == nil && repository.hasRemote ? .local : .published(branch: current)
-  }
-
-  /// Returns the revision that the command names; nil if it names something in Git.
-  private func revision(in repository: GitRepository) -> Int64? {
-    guard name.allSatisfy(\.isNumber) else { return nil }
-    var meanings: [String] = ["refs/tags/" + name, "refs/heads/" + name]
-    if name.count >= HistoryPoint.shortestCommitID { meanings.append(name) }
-    return meanings.allSatisfy { (try? repository.resolve($0)) == nil } ? Int64(name) : nil
-  }
-
-  private func findSource(revision: Int64?, branch: String?, in repository: GitRepository)
-    async throws -> RollbackSource
-  {
-    guard let revision else {
-      // A clone that is behind gets the commit only with the fetch.
-      let commit: CommitID? = try? repository.resolve(name)
-      let search: @Sendable () async throws -> RollbackSource = {
-        try await .find(named: source, commit: commit, branch: branch, of: repository, in: cluster)
+    let repository: GitRepository = site.repository
+    let request: RollbackRequest = try request(in: repository)
+    let plan: @Sendable (RollbackPlanner.Source?) async throws -> RollbackPlanner.Decision = {
+      source in
+      var planner = RollbackPlanner(for: request, of: source, in: repository, clock: .system)
+      if let branch { planner.branchLabel = "the remote's branch '\(branch)'" }
+      do {
+        return try await planner.decide(onto: tip) {
+          try await repository.writeCommit(tree: $0, parent: tip, message: $1)
+        }
+      } catch {
+        throw Self.failure(of: error)
       }
-      let found: RollbackSource = withWaiting ? try await search() : await .ifAvailable(search)
-      if let unknown: String = found.unknownName {
-        throw CommandFailure(
-          .unknown,
-          "the store has no source '\(printableLine(unknown))'; 'configsync status' lists the sources"
+    }
+    let decision: RollbackPlanner.Decision =
+      if let status: SourceStatus = site.status {
+        try await cluster.withClient {
+          try await plan(RollbackPlanner.Source(status: status, records: $0.records()))
+        }
+      } else {
+        try await plan(nil)
+      }
+    guard let refusal: RollbackRefusal = decision.refusal,
+      let first: Diagnostic = refusal.errors.first
+    else { return decision }
+    let more: String = refusal.errors.count > 1 ? " (and \(refusal.errors.count - 1) more)" : ""
+    throw CommandFailure(
+      .no,
+      "nothing was written, because the reconciler would refuse this rollback: "
+        + printableLine(
+          "\(repository.directory.prefix + first.span.file): \(first.message) [\(first.code.rawValue)]\(more). "
         )
-      }
-      if let record: CommitRecord = found.status?.headRecord, record.directory != path.path {
-        throw CommandFailure(
-          .unknown,
-          "the source is in another directory; pass --path \(printableLine(record.directory ?? "."))"
-        )
-      }
-      return found
-    }
-    let found: RollbackSource = try await .find(revision: revision, in: cluster)
-    // A correction of drift has a revision too, but undoing it must not revert the whole commit.
-    guard let applied: AppliedCommit = found.applied,
-      to != nil || applied.revision == revision
-        || applied.record.earlier?.contains(revision) == true
-    else { throw RollbackSource.noCommit(at: revision) }
-    guard applied.record.directory == path.path else {
-      throw CommandFailure(
-        .unknown,
-        "revision \(revision) belongs to source '\(printableLine(applied.source))'; pass --path "
-          + printableLine(applied.record.directory ?? "."))
-    }
-    guard to != nil || found.previous != nil else {
-      throw CommandFailure(
-        .unknown,
-        "revision \(revision) is the source's first, so nothing was live before it; name a commit instead"
-      )
-    }
-    return found
+        + refusal.advice(repeating: command(for: decision.target)))
   }
 
-  /// Writes and validates the commit. No branch contains it yet.
-  ///
-  /// - Returns: nil if there is nothing to undo.
-  private func write(
-    _ rollback: Rollback, of target: CommitID, for source: RollbackSource,
-    in repository: GitRepository, cache: CompileCache
-  )
-    async throws -> CommitID?
-  {
-    guard !rollback.changesNothing else { return nil }
-    var message: String = rollback.message
-    if let reason { message += "\nReason: \(oneLine(reason, bytes: CommitFacts.bodyBytes))\n" }
-    if allowPrune { message += RollbackCommand.pruneTrailer }
-    if allowPlaintext {
-      message += (allowPrune ? "" : "\n") + "\(Declassification.trailer): true\n"
+  /// Asks the person at the terminal. `--push` and `--pull-request` are an answer already, since
+  /// scripts run in terminals too, unless the rollback is a surprising one.
+  func confirm(_ question: String, preview: RollbackPreview) throws {
+    guard isInteractive, !yes, !namesDelivery || name == nil || !preview.warnings.isEmpty else {
+      return
     }
-    let written: CommitID = try await repository.writeCommit(
-      tree: rollback.tree, parent: rollback.parent, message: message)
-    if !force {
-      // Refused changes are still on the branch, and would come along. A shallow clone may lack the live commit.
-      let live: CommitID? =
-        source.status?.openRefusals.isEmpty == false
-        ? try? source.liveCommit(below: rollback.parent, in: repository) : nil
-      try await check(
-        written, of: target, returningTo: rollback.earlier, live: live, in: repository, cache: cache
-      )
+    print(printableLine(question) + "? [y/N] ", terminator: "")
+    fflush(nil)
+    guard ["y", "yes"].contains(readLine()?.trimmingCharacters(in: .whitespaces).lowercased())
+    else {
+      throw CommandFailure(.no, "nothing was changed")
     }
-    return written
+  }
+
+  /// - Throws: `CommandFailure` if the commit to revert is relative to a HEAD that lacks the latest commits.
+  private func checkHead(of repository: GitRepository, isNotBehind tip: CommitID) throws {
+    guard commit?.prefix(while: { !"^~".contains($0) }) == "HEAD",
+      case let head = try repository.resolve(), head != tip,
+      try repository.isAncestor(head, of: tip)
+    else { return }
+    throw CommandFailure(
+      .no,
+      "nothing was written, because HEAD (\(head.short)) is behind the remote (\(tip.short)). Pull, or name a revision from 'configsync log'"
+    )
+  }
+
+  /// Returns a command line that repeats this rollback, even after the branch has moved.
+  private func command(for target: CommitID) -> String {
+    let words: [String?] = [
+      "configsync rollback", to == nil ? nil : "--to",
+      name?.allSatisfy(\.isNumber) == true ? name : target.short,
+      repo == "." ? nil : "--repo \(repo)",
+      path?.path.map { "--path \($0)" }, source.map { "--source \($0)" },
+      branch.map { "--branch \($0)" }, push ? "--push" : nil,
+      pullRequest.map { "--pull-request \($0.rawValue)" },
+    ]
+    return printableLine(words.compactMap { $0 }.joined(separator: " "))
   }
 }

@@ -2,6 +2,7 @@ import ConfigSyncClient
 import Daemon
 import Foundation
 import GitSource
+import Operations
 import Reconciler
 import RecordModel
 import Records
@@ -31,12 +32,21 @@ struct RolloutControl: Sendable {
     let commit: CommitID = try await resolve(name)
     guard let rollout = try await client.records().rollouts(of: source).current,
       rollout.phase == .approval,
-      rollout.record.commits.contains(where: { $0.commit == commit })
+      let listed: RolloutRecord.Commit = rollout.record.commits.first(where: {
+        $0.members.contains(commit)
+      })
     else { throw try await refusal(of: commit, "is not awaiting approval") }
-    var request: RolloutDecision = decision(.approve, commit)
+    // The listed commit is the last with staged changes, so a later one has no others.
+    guard listed.members.drop(while: { $0 != listed.commit }).contains(commit) else {
+      throw CommandFailure(
+        .no,
+        "commit \(commit.short) can only go live together with \(listed.commit.short); approve that one to approve both"
+      )
+    }
+    var request: RolloutDecision = decision(.approve, listed.commit)
     request.attempt = rollout.record.attempt
     request.step = rollout.record.step
-    try await submit(request)
+    try await submit(request, within: options.timeout.duration)
     let step: String = "step \(rollout.record.step) of \(rollout.record.settings.steps.count)"
     var result: RolloutChange = change("approve", commit, "approved \(step) for \(commit.short)")
     result.step = rollout.record.step
@@ -47,7 +57,7 @@ struct RolloutControl: Sendable {
     let commit: CommitID = try await resolve(name)
     var request: RolloutDecision = decision(.skip, commit)
     request.withEarlier = withEarlier ? true : nil
-    try await submit(request)
+    try await submit(request, within: options.timeout.duration)
     // Success means that the commit is live, and only its record shows that.
     repeat {
       switch try await fate(of: commit) {
@@ -87,7 +97,7 @@ struct RolloutControl: Sendable {
 
   func retry(_ name: String?) async throws -> RolloutChange {
     let commit: CommitID = if let name { try await resolve(name) } else { try await latestHeld() }
-    try await submit(decision(.retry, commit))
+    try await submit(decision(.retry, commit), within: options.timeout.duration)
     return change(
       "retry", commit,
       "lifted the hold on \(commit.short); follow it with 'configsync rollout status'")
@@ -132,7 +142,8 @@ struct RolloutControl: Sendable {
   }
 
   func fate(of commit: CommitID) async throws -> CommitFate {
-    try await client.records().fate(ofCommit: commit.text, in: source)
+    try await client.records().fate(
+      ofCommit: commit.text, in: source, searching: CommitFate.recentEntries)
   }
 
   /// Returns the commit that a name stands for. Commits that the store knows need no repository.
@@ -165,7 +176,7 @@ struct RolloutControl: Sendable {
       case .staged(let rollout), .rolloutFailed(let rollout): rollout.description(of: commit)
       case .queued: "it is queued behind the rollout of an earlier commit"
       case .refused: "it was refused or rejected"
-      case .withdrawn: "it was undone by an emergency restore"
+      case .withdrawn: "it was undone by an emergency rollback"
       case .removed: "it was removed when the branch was rewritten"
       case .pending, .undecided: "it is not part of a rollout of source \(source)"
       }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# An emergency restore needs no Git, and holds the source until its branch agrees.
+# An emergency rollback needs no Git, and holds the source until its branch agrees.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
 emergency() { (cd "$work/tmp" && configsync rollback --emergency --reason 'incident 7' "$@"); }
@@ -18,7 +18,7 @@ eventually has /api/port 0
 configsync put /api/foreign kept
 
 says 0 'live: revision' emergency
-grep -q 'restored the type of /api/id' "$work/commands.log"
+grep -q 'restores the type of /api/id' "$work/commands.log"
 grep -q 'lack any rotation' "$work/commands.log"
 has /api/password first-secret
 has /api/foreign kept
@@ -26,10 +26,10 @@ has .type:/api/port string
 says 1 'no key' configsync get /api/new
 same "$(revision_of /api/old)" "$(revision_of /api/password)"
 says 0 'already have the values' emergency
-says 1 'emergency restore' configsync status
-says 1 'emergency restore' configsync wait --revision HEAD
+says 1 'emergency rollback' configsync status
+says 1 'emergency rollback' configsync wait --revision HEAD
 says 0 'incident 7' configsync log -n 1
-says 0 '[emergency restore by' configsync blame /api/port
+says 0 '[emergency rollback by' configsync blame /api/port
 says 1 'add --force' configsync resume --reason 'too early'
 
 # Another team's commit still has the bad values, so it goes live only with the revert.

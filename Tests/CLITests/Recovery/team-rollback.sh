@@ -49,7 +49,7 @@ sync
 has /api/limit 10
 has /api/region east
 has /api/timeout 6
-says 0 "live: the source's live commit has these keys" configsync rollback "$bad" --push
+says 0 "live: the store has these values" configsync rollback "$bad" --push
 
 says 0 'configsync.yaml, src/main.c' configsync rollback --to "$good" --push
 sync

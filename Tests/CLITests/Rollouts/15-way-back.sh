@@ -25,13 +25,15 @@ has /production/api/version v1
 skip
 promoted=$head
 
-# A plain rollback contains the commit that is still baking.
+# A rollback passes a commit that is still baking, whose rollout continues.
 propose v2 production/web
 waiting=$head
 eventually record_is '.commits[0].commit' "$waiting"
-says 0 "waits behind commit ${waiting:0:9}" configsync rollback "$promoted"
-eventually record_is .queueLength 1
-has /production/api/version v2
+attempt=$(record .attempt)
+says 0 'live: applied as revision' configsync rollback "$promoted"
+has /production/api/version v1
+has /production/web/version v1
+record_is .attempt "$attempt"
 
 configsync rollback "$promoted" --with-waiting
 goes_live "$(git rev-parse HEAD)"

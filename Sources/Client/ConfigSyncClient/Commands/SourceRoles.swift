@@ -114,13 +114,17 @@ package struct SourceRoles: Sendable {
 
   package func grants() -> [Grant] {
     // Operators can't write candidates, or they could give canaries values that no commit has.
-    let controls: [ClientPermission] = [
-      one(ReservedKeys.suspension(of: source)),
-      all(.readWrite, ReservedKeys.rejections(of: source)),
-      one(ReservedKeys.ring(of: source)),
-      one(ReservedKeys.rollout(of: source)),
-      one(ReservedKeys.decision(of: source)),
-    ]
+    // A selection has no values, and deleting it returns the canaries to the live keys.
+    let selections: [ClientPermission] = byPrefix(consumer).map(\.0).filter { $0.hasPrefix(prefix) }
+      .map { ClientPermission(.write, .key(CandidateKeys.selection(for: $0))) }
+    let controls: [ClientPermission] =
+      [
+        one(ReservedKeys.suspension(of: source)),
+        all(.readWrite, ReservedKeys.rejections(of: source)),
+        one(ReservedKeys.ring(of: source)),
+        one(ReservedKeys.rollout(of: source)),
+        one(ReservedKeys.decision(of: source)),
+      ] + selections
     var grants = [
       Grant(role: "root", permissions: [], users: ["root"] + admin),
       // Wider permissions no longer open the program's own records.

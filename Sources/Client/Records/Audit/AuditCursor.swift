@@ -1,4 +1,4 @@
-package import RecordModel
+import RecordModel
 
 /// An iterator over the audit trail that starts at a revision and reads page by page.
 ///
@@ -128,9 +128,4 @@ extension RecordReader {
       direction, than: revision, pageSize: 1)
   }
 
-  /// Returns the commit whose values were live just before a revision; nil if the source had none.
-  package func commit(before revision: Int64, of source: String) async throws -> CommitID? {
-    var cursor: AuditCursor = writes(.older, than: revision, of: source)
-    return try await cursor.next()?.writtenCommit
-  }
 }

@@ -44,6 +44,11 @@ package struct AuditEntry: Sendable {
   /// The commit whose values the revision wrote; nil for a refusal.
   package var writtenCommit: CommitID? { applied?.facts.commit ?? correction?.commit }
 
+  /// The files that the revision's values come from; nil for a refusal.
+  package var files: LiveFiles? {
+    applied?.files ?? correction?.files ?? writtenCommit.map { LiveFiles($0) }
+  }
+
   /// The keys that the revision changed.
   ///
   /// - Complexity: O(*n* log *n*) in these keys.

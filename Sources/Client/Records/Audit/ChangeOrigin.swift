@@ -13,7 +13,7 @@ package struct ChangeOrigin: Sendable {
       case .commit: "commit"
       case .correction: "drift correction"
       case .refresh: "secret refresh"
-      case .emergency: "emergency restore"
+      case .emergency: "emergency rollback"
       case .manual: "manual write"
       case .rewrite: "drift correction or secret refresh"
       }
@@ -63,13 +63,25 @@ package struct Contribution: Hashable, Sendable {
 extension CommitRecord {
   /// The commits whose changes this one made live. A merge commit counts only if it merged none.
   package var contributions: [Contribution] {
-    let others: [Contribution] = (credits ?? []).filter { $0.facts.commit != facts.commit }
-      .uniqued(by: \.facts.commit).map { Contribution($0.facts, merge: $0.merge) }
+    let credited: [Contribution] = (credits ?? []).map { Contribution($0.facts, merge: $0.merge) }
+    let others: [Contribution] = (credited + (includes ?? []).map { Contribution($0) })
+      .filter { $0.facts.commit != facts.commit }.uniqued(by: \.facts.commit)
     // Credits without a merge are those of refused commits that came before.
     let merged = Set((credits ?? []).filter { $0.merge != nil }.map(\.facts.commit))
     guard facts.parents.count > 1, !merged.isEmpty else { return [Contribution(facts)] + others }
     return others.filter { merged.contains($0.facts.commit) }
       + others.filter { !merged.contains($0.facts.commit) }
+  }
+
+  /// The revisions that this one rolled back and the safeguards that it passed, for people.
+  package var rollbackNote: String? {
+    guard let undoes, !undoes.isEmpty else {
+      return files?.isAhead == false ? "applied again by 'resume --force'" : nil
+    }
+    let revisions: String = undoes.map(String.init).joined(separator: ", ")
+    return "rolls back revision\(undoes.count > 1 ? "s" : "") \(revisions)"
+      + (files == nil ? "" : " ahead of waiting commits")
+      + (freezeOverride == nil ? "" : " during a freeze")
   }
 
   /// The information that a record of an earlier release lacks; nil if it is complete.

@@ -15,7 +15,7 @@ package enum HistoryPoint: Hashable, Sendable {
 
   /// - Parameter offset: see `TimeInput`.
   package init(_ text: String, now: Int64, offset: (Int64) -> Int64) {
-    if let number = Int64(text) {
+    if let number = Int64(text), text.count < Self.shortestCommitID || !text.hasPrefix("0") {
       self = .revision(number)
     } else if let time = TimeInput(text, now: now, offset: offset) {
       self = .time(time)

@@ -10,6 +10,7 @@ package struct KeyTrail: Sendable {
     package let isDeletion: Bool
     /// The commit whose value was written; nil for a manual write.
     package let commit: CommitID?
+    package var files: LiveFiles?
     /// The source that published the key.
     package let source: String
   }
@@ -59,6 +60,7 @@ extension KeyTrail {
     versions.append(
       Version(
         revision: entry.revision, isDeletion: kind == .removed, commit: entry.writtenCommit,
+        files: entry.files,
         source: entry.source))
     guard let correction = entry.correction, correction.isRefresh != true,
       let manual = correction.keys.first(where: { $0.key.utf8.elementsEqual(key) })?.revision

@@ -79,16 +79,23 @@ extension RecordReader {
     return origins
   }
 
-  /// Returns the latest entry that made the changes of a merged or skipped commit live; nil if it
-  /// is not among the last `RecordLimits.page`.
-  package func entry(carrying prefix: String) async throws -> AuditEntry? {
-    var cursor: AuditCursor = entries(.older, than: .max, of: nil, pageSize: 8)
-    for _ in 0..<RecordLimits.page {
+  /// Returns the latest entry that made a commit live which has no revision of its own: one that was
+  /// merged or refused, or that shares the revision of a later one.
+  ///
+  /// - Parameters:
+  ///   - source: nil for all sources.
+  ///   - limit: the number of entries that are searched; by default, `RecordLimits.page`.
+  package func entry(carrying prefix: String, of source: String? = nil, limit: Int? = nil)
+    async throws -> AuditEntry?
+  {
+    var cursor: AuditCursor = entries(.older, than: .max, of: source.map { [$0] }, pageSize: 8)
+    for _ in 0..<(limit ?? RecordLimits.page) {
       guard let entry: AuditEntry = try await cursor.next() else { break }
-      if entry.applied?.credits?.contains(where: { $0.facts.commit.text.hasPrefix(prefix) }) == true
-      {
-        return entry
+      guard let record: CommitRecord = entry.applied, record.files?.isAhead != false else {
+        continue
       }
+      let carried: [CommitID] = record.contributions.map(\.facts.commit)
+      if carried.contains(where: { $0.text.hasPrefix(prefix) }) { return entry }
     }
     return nil
   }

@@ -29,7 +29,7 @@ extension SourceStatus {
   private func problem(of hold: EmergencyHold) -> HealthProblem {
     HealthProblem(
       cause: .suspended, source: name,
-      message: "source \(name) is held at \(hold.commit.short) by an emergency restore",
+      message: "source \(name) has an emergency rollback that its branch lacks",
       detail: state.map { oneLine("\($0.kind.rawValue) since \($0.since) \($0.message)") },
       fix: emergencyFix ?? "")
   }
@@ -40,17 +40,22 @@ extension SourceStatus {
     guard state?.kind == .suspended else {
       return "wait for the reconciler to apply the branch, or run 'configsync apply'"
     }
-    let path: String = headRecord?.directory.map { " --path \($0)" } ?? ""
+
     let resume: String = "configsync resume --source \(name) --reason TEXT"
     // --to would also undo the commits that other teams have pushed since.
-    let first: Int64 = emergency.revision + 1
-    let others: String =
-      first < emergency.headRevision
-      ? ", and likewise the source's earlier revisions back to \(first)" : ""
+    let revisions: [Int64] = emergency.undoes ?? [emergency.headRevision]
+    var others: String =
+      revisions.count > 1
+      ? ", and likewise for " + revisions.dropFirst().map(String.init).joined(separator: ", ") : ""
+    if emergency.undoes == nil, emergency.revision + 1 < emergency.headRevision {
+      others = ", and likewise the source's earlier revisions back to \(emergency.revision + 1)"
+    }
     return
-      "revert the change in Git, for example with 'configsync rollback \(emergency.headRevision)\(path) --push'\(others); "
+      (openRefusals.isEmpty ? "" : "fix the refused commits, and unless that is done already, ")
+      + "revert the change in Git with 'configsync rollback \(revisions.first ?? emergency.headRevision) --push'\(others); "
       + (emergency.release == .afterResume
-        ? "then run '\(resume)'" : "the source then resumes automatically")
+        ? "then run '\(resume)'"
+        : "the source then resumes automatically, unless a freeze is on or a rejected commit has yet to be reverted")
       + ". To apply the branch as it is, run '\(resume) --force'"
   }
 

@@ -7,8 +7,13 @@ extension RecordReader {
   }
 
   /// Returns the applied commits whose ids begin with `prefix`, latest first.
-  package func commits(startingWith prefix: String) async throws -> [AppliedCommit] {
-    try await records(startingWith: prefix, in: ReservedKeys.commits).compactMap(AppliedCommit.init)
+  ///
+  /// - Parameter source: nil for all sources.
+  package func commits(startingWith prefix: String, of source: String? = nil) async throws
+    -> [AppliedCommit]
+  {
+    try await records(startingWith: prefix, of: source, in: ReservedKeys.commits).compactMap(
+      AppliedCommit.init)
   }
 
   /// Returns the refused commits whose ids begin with `prefix`, latest first.
@@ -71,6 +76,15 @@ extension RecordReader {
     return found
   }
 
+  /// Returns the record of a revision that wrote a source's head without moving it.
+  package func amendment(at revision: Int64, of source: String) async throws -> CommitRecord? {
+    var query = RecordQuery(prefix: ReservedKeys.commits(of: source))
+    query.minModRevision = revision
+    query.maxModRevision = revision
+    // Skipping a corrupt record would undo its rollback.
+    return try await all(matching: query).first.flatMap { AppliedCommit(try $0.decoded())?.record }
+  }
+
   /// Returns the commits that were rejected most recently, at most `RecordLimits.page`.
   package func latestRejections(of source: String) async throws -> Set<CommitID> {
     var query = RecordQuery(prefix: ReservedKeys.rejections(of: source))
@@ -90,9 +104,11 @@ extension RecordReader {
   }
 
   private func records(
-    startingWith prefix: String, in directory: @escaping @Sendable (_ source: String) -> String
+    startingWith prefix: String, of source: String? = nil,
+    in directory: @escaping @Sendable (_ source: String) -> String
   ) async throws -> [SourceRecord] {
-    try await collectFromSources { source in
+    let names: [String] = if let source { [source] } else { try await sources() }
+    return try await collect(from: names) { source in
       decode(try await all(matching: RecordQuery(prefix: directory(source) + prefix)))
     }.sorted { $0.revision > $1.revision }
   }

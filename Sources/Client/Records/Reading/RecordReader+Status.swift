@@ -18,17 +18,28 @@ extension RecordReader {
     let stored: [StoredRecord] = try await all(matching: front) + all(matching: back)
     var records: [SourceRecord] = decode(stored)
     var refusals: RecordQuery = RecordQuery(prefix: ReservedKeys.refusals(of: source))
+    var amendment: CommitRecord?
     if let head = SourceStatus(name: source, records: records)?.head {
       refusals.minModRevision = head.revision + 1
       let key: String = ReservedKeys.commits(of: source) + head.commit.text
-      if let commit = try await record(at: key) { records.append(commit) }
+      if let commit = try await record(at: key) {
+        records.append(commit)
+        refusals.minModRevision = commit.revision + 1
+        if commit.revision < head.revision {
+          amendment = try await self.amendment(at: head.revision, of: source)
+        }
+      }
     }
     let refused: [SourceRecord] = decode(try await all(matching: refusals))
     if !refused.isEmpty {
       let rejections: RecordQuery = RecordQuery(prefix: ReservedKeys.rejections(of: source))
       records += refused + decode(try await all(matching: rejections))
     }
-    var status: SourceStatus? = SourceStatus(name: source, records: records)
+    var status: SourceStatus? = SourceStatus(name: source, records: records, amendment: amendment)
+
+    if let live: CommitID = status?.liveCommit, live != status?.head?.commit {
+      status?.live = try await commits(startingWith: live.text, of: source).first
+    }
     // The reconciler replaces a corrupt record.
     status?.markDenial = stored.first {
       $0.key.elementsEqual(MarkDenialRecord.key(of: source).utf8)

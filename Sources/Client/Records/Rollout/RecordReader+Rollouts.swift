@@ -29,10 +29,10 @@ extension RecordReader {
     -> Set<CommitID>
   {
     let record: RolloutRecord? = try await rollouts(of: source).current?.record
-    var found: [CommitID] = ((record?.commits ?? []) + (record?.queue ?? [])).map(\.commit)
+    var found: [CommitID] = ((record?.commits ?? []) + (record?.queue ?? [])).flatMap(\.members)
     for directory in [ReservedKeys.commits, ReservedKeys.refusals, ReservedKeys.rejections] {
       found += try await keys(startingWith: directory(source) + prefix).compactMap {
-        $0.name.flatMap { CommitID($0.item) }
+        $0.name?.commit
       }
     }
     return Set(found.filter { $0.text.hasPrefix(prefix) })
@@ -48,7 +48,7 @@ extension RolloutStatus {
     let parents: [CommitID: CommitID?] = Dictionary(
       refusals.map { ($0.record.facts.commit, $0.record.facts.parents.first) }
     ) { first, _ in first }
-    let valid: [CommitID] = (record.commits + record.queue).map(\.commit)
+    let valid: [CommitID] = (record.commits + record.queue).flatMap(\.members)
     guard record.phase != .failed else { return Set(parents.keys) }
     let earlier: Set<CommitID> = Set([record.base] + valid.dropLast())
     // A refusal is resolved if its first parents lead to an earlier commit than the last valid one.

@@ -53,6 +53,8 @@ package struct ClusterStatus: Sendable, Encodable {
     package var missingGrant: String?
     /// The current or failed rollout, whose commits are not live; nil if there is none.
     package var rollout: RolloutStatus?
+    /// The reverts that are live ahead of earlier commits; nil if there are none.
+    package var rollbacks: [CommitID]?
   }
 
   package struct Refusal: Sendable, Encodable {
@@ -118,15 +120,16 @@ extension ClusterStatus.Member {
 extension ClusterStatus.Source {
   fileprivate init(_ status: SourceStatus, in report: HealthReport, lastPoll: String?) {
     self.init(
-      name: status.name, commit: (status.emergency?.commit ?? status.head?.commit)?.text ?? "none",
+      name: status.name, commit: status.liveCommit?.text ?? "none",
       revision: status.head?.revision ?? 0, state: report.state(of: status).rawValue,
       message: status.state?.message, since: status.state?.since, daemon: status.reconciler,
-      author: status.liveRecord?.contributions.first?.facts.author.name,
-      subject: status.liveRecord?.facts.subject,
-      appliedAt: status.liveRecord?.appliedAt,
+      author: status.live?.record.contributions.first?.facts.author.name,
+      subject: status.live?.record.facts.subject,
+      appliedAt: status.live?.record.appliedAt,
       refused: status.openRefusals.map(ClusterStatus.Refusal.init),
       summary: report.summary(of: status), repository: status.repository, branch: status.branch,
       lastPoll: lastPoll, missingGrant: status.markDenial?.prefix, rollout: status.rollout)
+    if let reverts: [CommitID] = status.liveFiles?.reverts, !reverts.isEmpty { rollbacks = reverts }
   }
 }
 

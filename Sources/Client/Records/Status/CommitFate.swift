@@ -26,6 +26,17 @@ package enum CommitFate: Hashable, Sendable {
   /// The commit's rollout has failed.
   case rolloutFailed(RolloutStatus)
 
+  /// The number of entries to search for a commit that has just been pushed.
+  package static let recentEntries: Int = 12
+
+  /// The revision at which the commit went live; nil if it has not, or was undone.
+  package var revision: Int64? {
+    switch self {
+    case .live(let revision), .superseded(let revision): revision
+    default: nil
+    }
+  }
+
   fileprivate var isFailure: Bool {
     switch self {
     case .refused, .rolloutFailed: true
@@ -40,8 +51,10 @@ extension RolloutStatus {
     if phase == .failed {
       return record.failure?.commit.text.hasPrefix(prefix) == true ? .rolloutFailed(self) : nil
     }
-    if record.commits.contains(where: { $0.commit.text.hasPrefix(prefix) }) { return .staged(self) }
-    return record.queue.contains { $0.commit.text.hasPrefix(prefix) } ? .queued : nil
+    if record.commits.flatMap(\.members).contains(where: { $0.text.hasPrefix(prefix) }) {
+      return .staged(self)
+    }
+    return record.queue.flatMap(\.members).contains { $0.text.hasPrefix(prefix) } ? .queued : nil
   }
 }
 
@@ -79,6 +92,20 @@ extension RecordReader {
     if let found = others.first(where: \.isFailure) ?? others.first { return found }
     guard let applied else { return .pending }
     return try await fate(of: applied)
+  }
+
+  /// Does the same as `fate(ofCommit:in:)`, but also finds a commit that went live with a later one.
+  ///
+  /// - Parameter limit: the number of recent entries that are searched for that one; nil for a full page.
+  package func fate(ofCommit prefix: String, in source: String?, searching limit: Int?) async throws
+    -> CommitFate
+  {
+    let own: CommitFate = try await fate(ofCommit: prefix, in: source)
+    guard own == .pending,
+      let carrier: CommitID = try await entry(
+        carrying: prefix.lowercased(), of: source, limit: limit)?.writtenCommit
+    else { return own }
+    return try await fate(ofCommit: carrier.text, in: source)
   }
 
   /// Returns the keys of the records that begin with `prefix`.
@@ -122,10 +149,13 @@ extension RecordReader {
   }
 
   private func fate(of applied: StoredRecord) async throws -> CommitFate {
-    guard let name = applied.name, let id = CommitID(name.item) else { return .pending }
+    guard let name = applied.name, let id: CommitID = name.commit else { return .pending }
     let revision: Int64 = applied.modRevision
     let status: SourceStatus? = try await status(of: name.source)
-    if let hold: EmergencyHold = status?.emergency, revision > hold.revision { return .withdrawn }
+    if status?.emergency?.hasUndone(revision: revision) == true { return .withdrawn }
+    if status?.liveFiles?.reverts.contains(id) == true { return .live(revision: revision) }
+    // A revert that went first may have no other record, from which its ancestry could be read.
+    if name.item != id.text, status?.head?.commit != id { return .superseded(revision: revision) }
     guard let status, let head = status.head, head.commit != id
     else { return .live(revision: revision) }
     if try await isRemoved(id, appliedAt: revision, from: name.source, head: head.commit) {

@@ -23,9 +23,14 @@ package struct SourceStatus: Sendable {
   package private(set) var rollouts: SourceRollouts
   /// The hold of an emergency restore, while the live keys are not those of `head`.
   package private(set) var emergency: EmergencyHold?
+  package private(set) var mode: SourceMode = .following
+  /// The commit to show as live, with its record; nil if that is missing or corrupt.
+  package internal(set) var live: AppliedCommit?
+  /// See `CommitRecord.files`.
+  private let amendment: CommitRecord?
   private var leaseHolder: String?
   /// The revision of the latest suspension or resumption; 0 if there is none.
-  private var suspensionRevision: Int64 = 0
+  package private(set) var suspensionRevision: Int64 = 0
   /// Commits that were refused after the head was applied and that were neither rejected by an operator
   /// nor removed from the branch, latest first.
   package private(set) var openRefusals: [RefusedCommit] = []
@@ -33,7 +38,8 @@ package struct SourceStatus: Sendable {
   /// Derives the status. Records that don't affect it may be included or omitted.
   ///
   /// - Returns: nil if the source has no applied commit, refusal, state or reconciler.
-  package init?(name: String, records: [SourceRecord]) {
+  package init?(name: String, records: [SourceRecord], amendment: CommitRecord? = nil) {
+    self.amendment = amendment
     self.name = name
     rollouts = SourceRollouts(of: name)
     var suspension: SuspensionRecord?
@@ -52,7 +58,15 @@ package struct SourceStatus: Sendable {
       case .access, .commit, .correction, .refusal, .ring: break
       }
     }
-    emergency = suspension?.hold(atHead: head?.revision)
+
+    emergency = suspension?.hold(since: baseRevision)
+    mode = SourceMode(
+      decision: suspension, revision: suspensionRevision, baseRevision: baseRevision)
+    let applied: AppliedCommit? = records.compactMap(AppliedCommit.init).first {
+      $0.record.facts.commit == head?.commit
+    }
+    headRecord = applied?.record
+    if liveCommit == head?.commit { live = applied }
     // A suspension takes effect immediately, but the state record only changes when a reconciler runs.
     if let suspension, suspension.isSuspended {
       state = suspension.state
@@ -69,18 +83,28 @@ package struct SourceStatus: Sendable {
     let refusals: [RefusedCommit] = records.compactMap(RefusedCommit.init)
     let hasReconciler: Bool = registration != nil || !reconcilers.isEmpty
     guard head != nil || state != nil || !refusals.isEmpty || hasReconciler else { return nil }
-    let settled: Int64 = max(head?.revision ?? 0, activeReconciler?.withdrawnThrough ?? 0)
+    let settled: Int64 = max(
+      applied?.revision ?? head?.revision ?? 0, activeReconciler?.withdrawnThrough ?? 0)
     openRefusals = refusals.filter {
       $0.revision > settled && !rejected.contains($0.record.facts.commit)
     }.sorted { $0.revision > $1.revision }
-    for case .commit(let record) in records.lazy.map(\.content)
-    where record.facts.commit == head?.commit {
-      headRecord = record
-    }
+
   }
 
-  /// The record of the head commit, unless an emergency restore has undone it.
-  package var liveRecord: CommitRecord? { emergency == nil ? headRecord : nil }
+  /// The commit to show as live. It is never one that a rollback has just undone.
+  package var liveCommit: CommitID? {
+    liveFiles?.rollbacks.last.flatMap { $0.commit ?? emergency?.commit } ?? head?.commit
+  }
+
+  /// The latest revision at which the keys were those of the head alone.
+  package var baseRevision: Int64 { amendment?.baseRevision ?? head?.revision ?? 0 }
+
+  /// The files that the live keys come from; nil before the first commit.
+  package var liveFiles: LiveFiles? {
+    head.map {
+      LiveFiles(head: $0.commit, revision: $0.revision, amendment: amendment, hold: emergency)
+    }
+  }
 
   /// The rollout in progress, or the last one if it has failed; nil if there is neither.
   package var rollout: RolloutStatus? { rollouts.current }
@@ -121,7 +145,7 @@ package struct SourceStatus: Sendable {
   ///   - now: seconds since 1970.
   package func afterRestore(at revision: Int64?, now: Int64) -> SourceStatus {
     guard let revision, let head, revision >= max(head.revision, suspensionRevision),
-      state?.kind != .suspended
+      mode != .suspended
     else { return self }
     var status: SourceStatus = self
     let time: String = timestamp(secondsSince1970: now)

@@ -46,6 +46,8 @@ public struct CommitHistory {
   public var isExemptRollback: Bool = false
   /// True if a `RollbackSearch` has found that the commit only restores previously live values.
   package var restoresLiveValues: Bool = false
+  /// True if the commit says that it is a revert, and a `RollbackMatch` has confirmed that.
+  package var isConfirmedRevert: Bool = false
   /// True if the commit may turn secrets into plaintext.
   public var allowsPlaintext: Bool = false
   /// True if a working tree without changes is warned of secrets that the latest commit has declassified.

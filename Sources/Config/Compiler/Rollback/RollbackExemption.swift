@@ -27,7 +27,8 @@ struct RollbackExemption {
       if keys.contains(diagnostic.key) { return nil }
       var note: Diagnostic = diagnostic
       note.severity = .note
-      note.hint = "waived by 'rollbacks: exempt': this commit only restores previously live values"
+      note.hint =
+        "waived by the 'rollbacks' setting: this commit only restores previously live values"
       return note
     }
     return others + violated

@@ -37,7 +37,7 @@ package struct RollbackPlan {
     let old: Compilation = compileValues(before, cache: cache)
     let new: Compilation = compileValues(after, cache: cache)
     let changes: [SourceTree.Difference] = Self.followingRenames(
-      after.differences(from: before), from: after, to: current)
+      after.changes(since: before), from: after, to: current)
     var required: [Edit] = []
     var optional: [Edit] = []
     // Invalid settings were never in force, so they have no rules to keep and publish nothing.
@@ -50,7 +50,9 @@ package struct RollbackPlan {
         || Self.isRequired(change.new, by: newSettings ?? old.settings, rules: rules)
       let isKept: Bool = rules == .kept && !broken.contains(change.path)
       if isKept, change.path == Settings.accessFileName { continue }
-      if isKept, change.path == Settings.fileName, let file: SourceTree.File = change.new {
+      if isKept, change.path == Settings.fileName,
+        let file: SourceTree.File = current.file(at: change.path)
+      {
         let text: [UInt8]? = try RollbackSettings.restoring(
           change.old?.bytes() ?? [], in: file.bytes())
         if let text { optional.append(Self.edit(change.path, to: text)) }
@@ -61,14 +63,63 @@ package struct RollbackPlan {
       }
     }
     guard conflicts.isEmpty else { return }
-    tree = current.applying(required)
-    let target: Compilation = compileValues(tree.applying(optional), cache: cache)
-    let needed: [Edit] = target.keySpace == nil ? [] : needed(of: optional, on: tree, for: target)
-    tree = tree.applying(needed)
+    let needed: [Edit] = apply(required: required, optional: optional)
     let edited = Set((required + needed).map { $0.path })
     untouched = changes.map(\.path).filter { !edited.contains($0) }
     verify(before: old.keySpace, after: new.keySpace, current: current, rules: rules)
     deviations.removeAll(where: handover.delegated.contains)
+  }
+
+  /// Plans to make a revert's change to the live files, whose rules stay. Neither the revert nor its
+  /// parent has to compile, so the caller must verify the resulting keys.
+  package init(revert: SourceTree, parent: SourceTree, live: SourceTree, cache: CompileCache) throws
+  {
+    self.cache = cache
+    tree = live
+    let settings: Settings = readSettings(live) ?? Settings()
+    var required: [Edit] = []
+    var optional: [Edit] = []
+    for change in Self.followingRenames(parent.changes(since: revert), from: parent, to: live)
+    where change.path != Settings.accessFileName {
+      var replacement: SourceTree.File? = change.old
+      replacement?.path = change.path
+      // A revert may also replace a waiting change to the same line.
+      let edit: Edit = try undo(change) ?? (change.path, replacement)
+      if change.path == Settings.fileName {
+        let text: [UInt8]? = try RollbackSettings.restoring(
+          edit.file?.bytes() ?? [], in: live.file(at: change.path)?.bytes() ?? [])
+        if let text { optional.append(Self.edit(change.path, to: text)) }
+      } else if Self.isRequired(change.old ?? change.new, by: settings, rules: .kept) {
+        required.append(edit)
+      } else {
+        optional.append(edit)
+      }
+    }
+    apply(required: required, optional: optional)
+  }
+
+  /// Moves a plan for the live files to a branch that does not compile, and so can't verify one.
+  package mutating func rebase(from live: SourceTree, onto branch: SourceTree) throws {
+    let changes: [SourceTree.Difference] = Self.followingRenames(
+      live.changes(since: tree), from: live, to: branch)
+    tree = branch
+    for change in changes {
+      guard let edit: Edit = try undo(change) else {
+        conflicts.append(change.path)
+        continue
+      }
+      tree = tree.applying([edit])
+    }
+  }
+
+  /// Applies the required edits, and those optional ones that the keys need, which it returns.
+  @discardableResult
+  private mutating func apply(required: [Edit], optional: [Edit]) -> [Edit] {
+    tree = tree.applying(required)
+    let target: Compilation = compileValues(tree.applying(optional), cache: cache)
+    let needed: [Edit] = target.keySpace == nil ? [] : needed(of: optional, on: tree, for: target)
+    tree = tree.applying(needed)
+    return needed
   }
 
   /// A state that does not compile has no keys to compare, and was never live.
@@ -131,7 +182,7 @@ package struct RollbackPlan {
   private mutating func undo(_ change: SourceTree.Difference) throws -> Edit? {
     let now: SourceTree.File? = tree.file(at: change.path)
     let isUnchanged: Bool = [change.new, change.old].contains {
-      $0?.objectID == now?.objectID && $0?.kind == now?.kind
+      TreeChange.isSame($0, now)
     }
     var restored: SourceTree.File? = change.old
     restored?.path = change.path
@@ -181,5 +232,12 @@ package struct RollbackPlan {
 extension Compilation {
   fileprivate var invalidFiles: Set<String> {
     Set(diagnostics.filter { $0.severity == .error }.map(\.span.file))
+  }
+}
+
+extension SourceTree {
+  /// Returns the files that differ. Unlike `differences`, it compares those without an object ID.
+  package func changes(since old: SourceTree) -> [Difference] {
+    differences(from: old).filter { !TreeChange.isSame($0.old, $0.new) }
   }
 }

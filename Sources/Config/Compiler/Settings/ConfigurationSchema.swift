@@ -170,8 +170,8 @@ public enum ConfigurationSchema {
           "type": "array", "items": {"type": "string", "pattern": "^[^@]+@[^@]+$"}
         },
         "rollbacks": {
-          "description": "With 'exempt', a commit that only restores previously live values is not stopped by prune or by policies that compare with previous.",
-          "enum": ["checked", "exempt"], "default": "checked"
+          "description": "With 'exempt', a commit that only restores previously live values is not stopped by prune or by policies that compare with previous. With 'always', a revert also passes freezes, protect and a broken branch.",
+          "enum": ["checked", "exempt", "always"], "default": "checked"
         },
         "freeze": {
           "description": "Time windows in which no commits are applied.",

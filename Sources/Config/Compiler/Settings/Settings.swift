@@ -77,8 +77,9 @@ public struct Settings: Sendable {
   var protected: [ProtectedKeys] = []
   /// True if each commit must be signed by a signer whom the reconciler trusts.
   public internal(set) var requiresSignatures = false
+  package internal(set) var rollbacks: RollbackPolicy = .checked
   /// True if rules about the size or direction of a change don't stop a rollback.
-  public internal(set) var exemptsRollbacks: Bool = false
+  public var exemptsRollbacks: Bool { rollbacks != .checked }
   public internal(set) var freezes: [FreezeWindow] = []
   /// The content of access.yaml; nil if there is none, or if only configsync.yaml was read.
   public internal(set) var access: AccessPolicy?

@@ -83,11 +83,10 @@ extension SettingsReader {
   }
 
   mutating func readRollbacks(_ value: ConfigValue) {
-    switch value.content {
-    case .string("checked"): settings.exemptsRollbacks = false
-    case .string("exempt"): settings.exemptsRollbacks = true
-    default: invalid(value.span, "rollbacks must be 'checked' or 'exempt'")
+    guard case .string(let name) = value.content, let policy = RollbackPolicy(rawValue: name) else {
+      return invalid(value.span, "rollbacks must be 'checked', 'exempt' or 'always'")
     }
+    settings.rollbacks = policy
   }
 
   mutating func readOnCall(_ value: ConfigValue) {

@@ -30,7 +30,7 @@ package struct TreeChange: Sendable {
   static func isSame(_ left: SourceTree.File?, _ right: SourceTree.File?) -> Bool {
     guard let left, let right else { return left == nil && right == nil }
     guard left.kind == right.kind else { return false }
-    if let id = left.objectID { return id == right.objectID }
+    if let id = left.objectID, let other = right.objectID { return id == other }
     guard let old = try? left.bytes(), let new = try? right.bytes() else { return false }
     return old == new
   }

@@ -26,25 +26,32 @@ extension GitMirror {
 
   /// Runs Git on the mirror with the remote's credentials.
   func git(_ arguments: [String], for purpose: String) async throws -> ChildProgram.Outcome {
-    try await git(arguments, for: purpose, client())
+    try await git(followingRename: arguments, for: purpose, client(), in: repository)
+  }
+
+  /// Runs Git, and once more with the new URL if the repository was renamed.
+  private func git(
+    followingRename arguments: [String], for purpose: String, _ client: Client,
+    in target: GitRepository
+  ) async throws -> ChildProgram.Outcome {
+    let outcome: ChildProgram.Outcome = try await git(arguments, for: purpose, client, in: target)
+    guard outcome.code != 0, GitMirror.isRedirected(outcome),
+      let url: String = try await redirection(client, in: target)
+    else { return outcome }
+    return try await git(
+      arguments.map { $0 == remote.url ? url : $0 }, for: purpose, client, in: target)
   }
 
   /// Fetches into the reference `incoming` of `target`: the mirror's repository or its replacement.
   func fetch(_ names: [String], _ options: [String], into target: GitRepository) async throws {
     let client = try await client()
-    func arguments(_ url: String) -> [String] {
+    let arguments: [String] =
       [
         "fetch", "--quiet", "--no-tags", "--no-write-fetch-head", "--no-recurse-submodules",
         "--no-auto-maintenance", "--force",
-      ] + options + ["--", url] + names.map { "+\($0):\(GitMirror.incoming)" }
-    }
+      ] + options + ["--", remote.url] + names.map { "+\($0):\(GitMirror.incoming)" }
     let purpose = "fetch from \(remote.host)"
-    var outcome = try await git(arguments(remote.url), for: purpose, client, in: target)
-    if outcome.code != 0, GitMirror.isRedirected(outcome),
-      let url = try await redirection(client, in: target)
-    {
-      outcome = try await git(arguments(url), for: purpose, client, in: target)
-    }
+    let outcome = try await git(followingRename: arguments, for: purpose, client, in: target)
     guard outcome.code != GitMirror.busyCode else {
       throw GitError.failed(
         operation: "fetch from \(remote.host)",

@@ -10,14 +10,18 @@ struct ChildProgram: Sendable {
     /// The standard error output.
     var errorText: String
 
-    /// - Throws: `GitError` with the first lines of `errorText`, unless the exit code is 0.
+    /// - Throws: `GitError` with the first and last lines of `errorText`, unless the exit code is 0.
     func check(_ operation: String) throws(GitError) {
       guard code != 0 else { return }
-      let lines = errorText.split(whereSeparator: \.isNewline).prefix(3)
+      // Warnings may come before the cause, and advice after it.
+      let all: [Substring] = errorText.split(whereSeparator: \.isNewline).filter {
+        !$0.hasPrefix("hint:")
+      }
+      let lines: [Substring] = Array(all.prefix(3) + all.dropFirst(3).suffix(5))
       throw .failed(
         operation: operation,
         reason: lines.isEmpty
-          ? "git failed without an error message" : lines.joined(separator: "; "))
+          ? "git exited with \(code)" : lines.joined(separator: "; "))
     }
   }
 
@@ -78,10 +82,18 @@ struct ChildProgram: Sendable {
     return try outcome(of: result, startedAt: start)
   }
 
+  private var isInForeground: Bool { environment == nil && ForegroundGit.isEnabled }
+
   /// The deadline is enforced by timeout(1), so that it holds even if this process is killed.
   /// BusyBox's has no long options, and some of its builds parse only whole seconds.
   private var words: [String] {
-    ["timeout", "-k", "2", "\(Int((deadline / .seconds(1)).rounded(.up)))", name] + arguments
+    if isInForeground {
+      // Some prompts, such as the request to touch a security key, go to the error output.
+      return (isatty(STDERR_FILENO) == 1 ? ["sh", "-c", #"exec "$@" 2>/dev/tty"#, "sh"] : []) + [
+        name
+      ] + arguments
+    }
+    return ["timeout", "-k", "2", "\(Int((deadline / .seconds(1)).rounded(.up)))", name] + arguments
   }
 
   private func openInput() throws(GitError) -> Int32 {
@@ -97,8 +109,8 @@ struct ChildProgram: Sendable {
     var options = ChildProcess.Options()
     let path: [String: String] = ["PATH": options.environment["PATH"] ?? "/usr/bin:/bin"]
     options.environment = path.merging(environment ?? options.environment) { $1 }
-    options.group = .session
-    options.input = .descriptor(descriptor)
+    options.group = isInForeground ? .shared : .session
+    options.input = isInForeground && input == nil ? .inherited : .descriptor(descriptor)
     return options
   }
 

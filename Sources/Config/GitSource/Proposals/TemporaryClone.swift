@@ -15,6 +15,8 @@ package final class TemporaryClone {
     scratch = try ScratchFolder()
     clone = try BranchClone(
       of: url, with: credentials, in: scratch.path + "/clone", directory: directory)
+    // The user's settings may depend on the remote (`includeIf "hasconfig:…"`).
+    _ = try await clone.git(["config", "remote.origin.url", clone.url])
     _ = try await clone.git([
       "fetch", "--quiet", "--no-recurse-submodules", "--", clone.url,
       "+refs/heads/*:refs/heads/*", "+refs/tags/*:refs/tags/*",

@@ -130,6 +130,16 @@ public struct ReconcileReport: Sendable {
   var plannedRollouts: [PlannedRollout] = []
   /// The keys that a plan changes without a rollout, although the source has rollout settings.
   var unstagedKeys: Set<ConfigPath> = []
+  /// The files that were live before the run, and those that are live after it.
+  var initialFiles: LiveFiles?
+  package var files: LiveFiles?
+  /// The reason why commits wait for an operator, although none was refused.
+  package var impasse: String?
+
+  /// True if the changes of the latest commit are live, even if earlier commits still wait.
+  package var isTipLive: Bool {
+    files?.isAhead == true ? files?.rollbacks.last?.commit == tip : head == tip
+  }
 }
 
 extension ReconcileOptions {

@@ -1,5 +1,6 @@
 import Compiler
 import RecordModel
+import Records
 import Synchronization
 
 /// The store's content as a reconciler's last run left it, so that the next run need not read all
@@ -8,7 +9,8 @@ final class ReconcilerMemory: Sendable {
   private struct State {
     var actual: ActualState?
     var secrets: SecretStage?
-    var gate: GateMemory = GateMemory()
+    var gate: GateMemory?
+    var timeline: SourceTimeline?
     var name: String?
     var watermark: Watermark?
     var settings: (tip: CommitID, settings: Settings)?
@@ -37,10 +39,16 @@ final class ReconcilerMemory: Sendable {
     set { state.withLock { $0.secrets = newValue } }
   }
 
-  /// The gate's cached results. They depend only on commits, so they survive a run that fails.
-  var gate: GateMemory {
-    get { state.withLock { $0.gate } }
-    set { state.withLock { $0.gate = newValue } }
+  /// Removes and returns the gate's cached results. They depend only on commits, so even a run that
+  /// fails puts them back.
+  func takeGate() -> GateMemory { state.withLock { $0.gate.take() } ?? GateMemory() }
+
+  func keep(_ gate: GateMemory) { state.withLock { $0.gate = gate } }
+
+  /// The part of the timeline that earlier runs have read.
+  var timeline: SourceTimeline? {
+    get { state.withLock { $0.timeline } }
+    set { state.withLock { $0.timeline = newValue } }
   }
 
   /// The settings that were last found for a tip of the branch.

@@ -1,4 +1,5 @@
 public import RecordModel
+import Records
 
 /// An operator's commands about a source. The store keeps them, and every reconciler reads them
 /// there.
@@ -30,11 +31,22 @@ public struct SourceOperator: Sendable {
   ) async throws -> SuspensionRecord {
     var record = SuspensionRecord(isSuspended: isSuspended, by: by, reason: reason, time: now)
     if catchUp == .inOneStep, try await isAwaitingCatchUp(name) { record.isAfterRestore = true }
-    let head: StoredItem? = try await target.item(Array(ReservedKeys.head(of: name).utf8))
+    if catchUp == .byReplay, !isSuspended { record.isReplay = true }
+    let status: SourceStatus? = try await StateReader(target: target, source: name).records.status(
+      of: name)
     try await write(to: ReservedKeys.suspension(of: name)) { stored in
       // A corrupt record is replaced.
       let last: SuspensionRecord? = stored.flatMap { try? ReservedKeys.decode(from: $0.value) }
-      record.emergency = last?.hold(atHead: head?.modRevision)
+      record.emergency = last?.hold(since: status?.baseRevision ?? 0)
+      // A revert that went first can be overridden too, in case a force push has removed it.
+      if isForced, record.emergency == nil, let head = status?.head,
+        status?.state?.kind == .stopped, status?.liveFiles?.isAhead == true
+      {
+        record.emergency = EmergencyHold(
+          commit: head.commit, revision: head.revision, headRevision: head.revision,
+          release: .forced)
+        record.emergency?.files = status?.liveFiles
+      }
       record.emergency?.release = isSuspended ? .afterResume : isForced ? .forced : .onAgreement
       record.isSuspended = isSuspended || record.emergency?.release == .onAgreement
       return record
@@ -83,6 +95,13 @@ public struct SourceOperator: Sendable {
   ) async throws -> Bool {
     if try await abort(commit, of: name, by: by, reason: reason) { return true }
     let applied = Array((ReservedKeys.commits(of: name) + commit.text).utf8)
+    let records: RecordReader = StateReader(target: target, source: name).records
+    if let carrier: CommitRecord = try await records.entry(
+      carrying: commit.text, of: name, limit: QueueLimits.batch)?.applied,
+      carrier.files != nil || carrier.includes?.contains(where: { $0.commit == commit }) == true
+    {
+      throw ReconcileError.alreadyApplied(commit)
+    }
     let record = RejectionRecord(by: by, reason: reason, time: now)
     let key = ReservedKeys.rejections(of: name) + commit.text
     // Applying the commit requires that this record is absent, and this write requires that the

@@ -52,7 +52,8 @@ public struct SourceReconciler: Sendable {
       let run = SourceRun(self, options, reader, to: opening, from: actual)
       try await run.suspendIfRestored()
       defer { run.noteWatermark() }
-      defer { memory.gate = run.gateMemory }
+      defer { memory.keep(run.gateMemory) }
+      defer { run.keepTimeline() }
       try await run.complete(began: began, finished: finished)
       memory.keep(run.actual)
       run.secrets.endRun()
@@ -95,6 +96,7 @@ extension ReconcileReport {
     if let suspension { return (.suspended, "by \(suspension.by): \(suspension.reason)") }
     if let freeze { return (.frozen, "until \(freeze.endText) (freeze window '\(freeze.window)')") }
     if let staleness { return (.stale, staleness) }
+    if let impasse { return (.stopped, impasse) }
     if let message = drift.openMessage { return (.drifted, message) }
     if let secretProblem { return (.stale, secretProblem) }
     return (.running, "")

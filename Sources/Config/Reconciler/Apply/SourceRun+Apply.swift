@@ -5,15 +5,14 @@ import Records
 extension SourceRun {
   /// Writes a commit's keys and records to the store in one transaction.
   ///
-  /// - Parameters:
-  ///   - access: the changes of users and roles; nil if access.yaml is the same.
-  ///   - freeze: the operator's override, if changes are frozen.
+  /// - Parameter access: the changes of users and roles; nil if access.yaml is the same.
   func apply(
-    _ desired: KeySpace, _ facts: CommitFacts, _ verdict: CommitJudge.Verdict,
-    _ secrets: SecretWrites, _ marks: MarkPlan, _ access: AccessPlan?,
-    over freeze: CommitRecord.Override?, through passage: GatePassage?
+    _ desired: KeySpace, in turn: CommitTurn, _ verdict: CommitJudge.Verdict,
+    _ secrets: SecretWrites, _ marks: MarkPlan, _ access: AccessPlan?
   ) async throws -> (revision: Int64, plan: Plan) {
-    let earlier: StoredRecord? = try await reader.applications(of: facts.commit)
+    let facts: CommitFacts = turn.facts
+    let earlier: StoredRecord? =
+      turn.files == nil ? try await reader.applications(of: facts.commit) : nil
     let application: Plan.Application = earlier == nil ? .first : .again
     var plan = Reconciler.plan(desired, for: facts.commit, on: actual, application)
     plan.deletes.removeAll(where: verdict.compilation.settings.delegated.contains)
@@ -23,48 +22,64 @@ extension SourceRun {
     plan.changes?.list(marks.types)
     plan.access = access?.differences ?? []
     var record: CommitRecord = plan.record(
-      facts, at: now, signedBy: verdict.signer, over: freeze,
+      facts, at: now, signedBy: verdict.signer, over: turn.freezeOverride,
       branch: source.branch ?? actual.branch, prefix: verdict.compilation.settings.prefix,
       access: access)
     record.delegated = verdict.compilation.settings.delegated
     record.directory = source.directory
-    record.rollout = passage?.outcome
+    record.describe(turn)
+    if turn.files?.isAhead == true { record.baseRevision = actual.baseRevision }
     if let earlier { record.add(applications: earlier) }
     if !options.plansAhead {
       record.lineage = try await lineage(of: record)
-      try await provenance(of: plan, publishing: desired, facts, application).write(to: &record)
+      try await provenance(of: plan, publishing: desired, in: turn, application).write(to: &record)
+      record.undoes = await revisions(
+        undoneBy: desired,
+        claimedBy: turn.revert ?? verdict.revert ?? turn.included.last(where: \.claimsRevert))
+    }
+    func write() async throws -> (revision: Int64, rest: [MarkEdit]) {
+      try await commit(
+        plan.transaction(record, access: access, on: actual).merging(turn.passage?.edits),
+        of: turn.files?.commit ?? facts.commit, marks, publishing: desired)
     }
     let written: (revision: Int64, rest: [MarkEdit])
     do {
-      written = try await commit(
-        plan.transaction(record, access: access, on: actual).merging(passage?.edits),
-        of: facts.commit, marks,
-        publishing: desired)
+      written = try await write()
     } catch ReconcileError.target(let failure)
-      where failure.cause == .tooLarge
-      && record != record.withoutKeyLists
+      where failure.cause == .tooLarge && record != record.withoutKeyLists
     {
       record = record.withoutKeyLists
-      written = try await commit(
-        plan.transaction(record, access: access, on: actual).merging(passage?.edits),
-        of: facts.commit, marks,
-        publishing: desired)
+      written = try await write()
     }
-    actual.headRecord = record
     if let access {
       actual.appliedAccess = try await reader.appliedAccess(after: access)
       actual.soundAccess = nil
     }
-    actual.take(plan, revision: written.revision)
+    actual.take(plan, recordedAs: record, revision: written.revision)
     actual.published = desired
     await finishMarks(written.rest, of: marks)
     return (written.revision, plan)
   }
 
+  /// Returns the value of `CommitRecord.undoes` for the next revision.
+  private func revisions(undoneBy desired: KeySpace, claimedBy revert: CommitFacts?) async
+    -> [Int64]?
+  {
+    guard let revert, let live: KeySpace = await compileLive()?.keySpace else { return nil }
+    let judge: CommitJudge = makeJudge()
+    do {
+      return try await judge.live.undoing(
+        from: live, to: desired, claimedBy: revert, in: judge.files)?.recorded ?? []
+    } catch {
+      // A valid rollback must not fail for its record. Readers then go by the message.
+      return nil
+    }
+  }
+
   /// Returns the summary of the earlier commits for the record of the next one.
   private func lineage(of next: CommitRecord) async throws -> LineageRecord {
     guard let head = actual.head else { return LineageRecord(after: 0) }
-    var isDescendant: Bool = next.facts.parents.contains(head)
+    var isDescendant: Bool = next.files != nil || next.facts.parents.contains(head)
     // If the source can't tell, the commit counts as a rewrite, which only costs readers more requests.
     if !isDescendant {
       isDescendant = (try? await source.isAncestor(head, of: next.facts.commit)) == true
@@ -118,7 +133,7 @@ extension SourceRun {
     guard actual.refusals[facts.commit] == nil else { return }
     let key = Array((ReservedKeys.refusals(of: actual.source) + facts.commit.text).utf8)
     let former: Int64 = try await target.item(key)?.modRevision ?? 0
-    guard former <= actual.headRevision else {
+    guard former <= actual.appliedRevision else {
       actual.refusals[facts.commit] = former
       return
     }
@@ -164,13 +179,17 @@ extension ActualState {
   }
 
   /// Updates the state to the store's content after the plan was applied.
-  mutating func take(_ plan: Plan, revision: Int64) {
+  mutating func take(_ plan: Plan, recordedAs record: CommitRecord, revision: Int64) {
     take(plan.puts, revision: revision)
     for path in plan.deletes { items[path] = nil }
     ownership.add(commitAt: revision, keeping: items.values)
+    headRevision = revision
+    amendment = record.files == nil ? nil : record
+    guard amendment == nil else { return }
     refusals = [:]
     head = plan.commit
-    headRevision = revision
+    headRecord = record
+    appliedRevision = revision
   }
 }
 
@@ -184,11 +203,24 @@ extension RejectionRecord {
 }
 
 extension CommitRecord {
+  fileprivate mutating func describe(_ turn: CommitTurn) {
+    rollout = turn.passage?.outcome
+    files = turn.files
+    replayEnd = turn.replayEnd
+    guard !turn.included.isEmpty else { return }
+    includes = turn.included.suffix(Self.includedLimit).map { included in
+      var brief: CommitFacts = included
+      brief.body = nil
+      return brief
+    }
+  }
+
   /// The record for a commit that would otherwise be too large. Readers report what it lacks.
   fileprivate var withoutKeyLists: CommitRecord {
     var record: CommitRecord = self
     record.changes?.keys = nil
     record.changes?.types = nil
+    record.includes = nil
     if credits != nil || provenance?.unchanged != nil || provenance?.unknown != nil {
       record.credits = nil
       record.provenance = ProvenanceRecord(rest: .unknown)

@@ -1,6 +1,7 @@
 import Compiler
 import HostSystem
 import RecordModel
+import Records
 
 /// A run of a reconciler: it applies the commits that the store lacks, then restores the keys that
 /// other clients have changed.
@@ -23,7 +24,9 @@ final class SourceRun {
   /// The store's content, updated by each transaction.
   var actual: ActualState
   var secrets: SecretStage
-  var gateMemory: GateMemory
+  let gateMemory: GateMemory
+  /// The reader of the timeline up to the latest revision that the run knows.
+  private var history: (revision: Int64, reader: TimelineReader)?
   var report: ReconcileReport
   /// True if a commit is live, and writing the rest of its type marks has failed.
   var hasUnfinishedMarks: Bool = false
@@ -41,10 +44,11 @@ final class SourceRun {
     memory = reconciler.memory
     secrets = reconciler.memory.secrets ?? SecretStage(reconciler.secrets)
     rolloutOptions = reconciler.rollout
-    gateMemory = reconciler.memory.gate.valid(for: options)
+    gateMemory = reconciler.memory.takeGate().valid(for: options)
     report = ReconcileReport(
       source: opening.name, head: actual.head, tip: opening.tip, staleness: options.staleness,
       prefix: opening.prefix)
+    report.initialFiles = actual.liveFiles
   }
 
   var refusalCache: RefusalCache { memory.refusals }
@@ -66,26 +70,25 @@ final class SourceRun {
       report.prefix = record.path
       actual.branch = record.branch
     }
-    let gate = RolloutGate(of: self)
-    let release: CatchUp? = try await reviewHold(at: gate)
-    if let suspension = actual.suspension, suspension.isSuspended {
-      report.suspension = suspension
-      if !options.plansAhead { return try await gate.suspend() }
+    let gate = RolloutGate(host: self, memory: gateMemory)
+    // An emergency rollback changes keys without writing the head.
+    if actual.hold != nil { actual.forgetItems() }
+    if actual.mode == .suspended, !options.plansAhead {
+      try await gate.suspend()
+      return describe(gate)
     }
     let isFirstRead: Bool = !actual.prefixes.contains(report.prefix)
     var looksForDrift =
       options.looksForDrift || secrets.nextLook.map { $0 <= clock.uptime() } == true
     if !looksForDrift { looksForDrift = try await hasAccessMoved() }
     if looksForDrift { actual.forgetItems() }
-    var commits = try await gate.newCommits()
+    let commits = try await gate.newCommits()
     if !commits.isEmpty { try await revalidateRefusalCache() }
     let isGated: Bool = try await gate.settings(before: commits.first) != nil
     try await gate.checkForForeignGate()
     // Another reconciler may have deleted refusals after a retry.
     if isGated, looksForDrift { actual.refusals = [:] }
-    let catchUp: CatchUp? =
-      if let release { release } else { try await catchUp(through: commits, isGated: isGated) }
-    if let catchUp { commits = Array(commits.drop { $0 != catchUp.commit }) }
+
     began(commits.count)
     if actual.head != nil, !commits.isEmpty || looksForDrift {
       try await reader.readItems(report.prefix, into: &actual)
@@ -97,11 +100,43 @@ final class SourceRun {
       }
     }
     try options.checkItems(actual)
-    gate.enqueue(commits, after: catchUp)
+    gate.enqueue(commits)
     try await applyCommits(through: gate, reporting: finished)
-    if actual.hold?.release == .forced, release == nil { try await reapplyHead(finished) }
+    describe(gate)
     if looksForDrift || hasUnfinishedMarks { try await restoreKeys() }
     await recordMarkPermission()
+  }
+
+  private func describe(_ gate: RolloutGate) {
+    gate.describe(in: &report)
+    report.head = actual.head
+    report.files = actual.liveFiles
+    if actual.suspension?.isSuspended == true { report.suspension = actual.suspension }
+  }
+
+  var timeline: TimelineReader {
+    let latest: Int64 = max(actual.headRevision, actual.hold == nil ? 0 : actual.correctionRevision)
+    if let history, history.revision == latest { return history.reader }
+    keepTimeline()
+    var known: SourceTimeline? = memory.timeline
+    // A restored store may have another history.
+    if let top = known?.states.first,
+      top.revision > latest || top.revision == latest && top.files != actual.liveFiles
+    {
+      known = nil
+    }
+    let reader = TimelineReader(
+      of: actual.source, in: reader.records, through: latest, knowing: known,
+      latestCorrection: actual.correctionRevision)
+    history = (latest, reader)
+    return reader
+  }
+
+  /// Leaves the states that this run has read to the next one.
+  func keepTimeline() {
+    if let read: SourceTimeline = history?.reader.timeline, !read.states.isEmpty {
+      memory.timeline = read
+    }
   }
 
   func makeJudge() -> CommitJudge {
@@ -109,23 +144,37 @@ final class SourceRun {
       source: source, cache: cache, requiresSignatures: options.requiresSignatures,
       takesUnchecked: options.takesUnchecked, acceptsLostHead: options.acceptsLostHead,
       live: options.lacksHistory
-        ? LiveHistory(assumingAncestorsOf: actual.head) : LiveHistory(recordedBy: reader),
+        ? LiveHistory(assumingAncestorsOf: actual.head) : LiveHistory(timeline),
       isFirstSync: actual.head == nil)
   }
 
   /// Applies the valid commits in order, until changes are frozen or a rollout must pass.
   private func applyCommits(through gate: RolloutGate, reporting finished: Observer) async throws {
-    let judge: CommitJudge = makeJudge()
     defer { lookahead?.cancel() }
     while true {
       do {
         guard let turn: CommitTurn = try await gate.nextTurn(reporting: finished) else { return }
+        var judge: CommitJudge = makeJudge()
+        judge.isFirstSync = gate.isFirstSync
+        // After a restore, the included commits were announced long ago.
+        let announced: [CommitFacts] =
+          if case .catchingUp = actual.mode { [] } else { turn.included }
         let result: CommitResult = try await settle(turn, by: judge)
+        if case .applied(let revision, let plan) = result {
+          report.applied += announced.count
+          for facts in announced {
+            finished(
+              facts,
+              .applied(
+                revision: revision,
+                Plan(commit: facts.commit, puts: [], deletes: [], keyCount: plan.keyCount)))
+          }
+        }
         report.count(result, of: turn.facts.commit)
         finished(turn.facts, result)
-        try await gate.endTurn(with: result)
-      } catch ReconcileError.fenced where gate.mayRetry {
-        try await gate.recoverFromConflict()
+        try await gate.end(turn, with: result)
+      } catch {
+        try await gate.recover(from: error)
       }
     }
   }
@@ -155,11 +204,11 @@ final class SourceRun {
     case .invalid(let diagnostics, let premises):
       return try await refuse(facts, diagnostics, after: verdict, given: premises)
     case .valid(let keySpace, let writes, let marks, let access):
-      let applied = try await apply(
-        keySpace, facts, verdict, writes, marks, access, over: turn.freezeOverride,
-        through: turn.passage)
+      let applied = try await apply(keySpace, in: turn, verdict, writes, marks, access)
       report.prefix = verdict.compilation.settings.prefix
-      gateMemory.declared = (facts.commit, verdict.compilation.settings.rollout)
+      gateMemory.declared = (
+        turn.files?.commit ?? facts.commit, verdict.compilation.settings.rollout
+      )
       return .applied(revision: applied.revision, applied.plan)
     }
   }
@@ -225,7 +274,7 @@ final class SourceRun {
       rolloutOptions.checks[$0] == nil
     }
     // A check that has gone missing since must not refuse other commits, such as a rollback.
-    if !missing.isEmpty, let live = await compileHead()?.settings.rollout {
+    if !missing.isEmpty, let live = await compileLive()?.settings.rollout {
       missing.removeAll(where: live.allChecks.contains)
     }
     return missing.first.map { name in
@@ -258,7 +307,7 @@ final class SourceRun {
   /// suspended or frozen.
   private func restoreKeys() async throws {
     if report.freeze == nil { report.freeze = try await freezeOfHead() }
-    guard report.freeze == nil, report.suspension == nil, actual.hold == nil else { return }
+    guard report.freeze == nil, actual.mode != .suspended else { return }
     report.lookedForDrift = true
     report.drift = try await correctDrift()
     report.revisions += report.drift.revisions + report.drift.refreshes
@@ -280,7 +329,6 @@ extension ReconcileReport {
     switch result {
     case .applied(let revision, _):
       applied += 1
-      head = commit
       revisions.append(revision)
     case .refused(let findings):
       refused += 1

@@ -36,7 +36,16 @@ struct StateReader {
       try StateReader.take(StoredRecord(item), &actual)
     }
     actual.appliedAccess = try await appliedAccess(of: source)
-    if let head = actual.head { actual.headRecord = try await record(of: head) }
+    actual.appliedRevision = actual.headRevision
+    if let head = actual.head, let stored: StoredRecord = try await applications(of: head),
+      case .commit(let record) = try StateReader.content(of: stored)
+    {
+      actual.headRecord = record
+      actual.appliedRevision = min(stored.modRevision, actual.headRevision)
+    }
+    if actual.appliedRevision < actual.headRevision {
+      actual.amendment = try await records.amendment(at: actual.headRevision, of: source)
+    }
     actual.ownership.baseline = actual.headRevision
     try await readDecisions(into: &actual)
     return actual

@@ -43,10 +43,12 @@ extension SourceRun {
     if let mismatch: ReconcileError = directoryMismatch { throw mismatch }
     // The source may lack the store's commit, because it was not pushed yet or the branch was
     // rewritten. Then there is nothing to compare the keys with.
-    guard let head = actual.head, let facts = try? await source.facts(of: head) else {
-      return DriftReport()
-    }
-    let compilation = compileValues(try await source.tree(of: facts.commit), cache: cache)
+    guard let files: LiveFiles = actual.liveFiles,
+      (try? await source.facts(of: files.commit)) != nil,
+      let tree: SourceTree = try await FileHistory(of: source, cache: cache).tree(of: files)
+    else { return DriftReport() }
+    let head: CommitID = files.commit
+    let compilation = compileValues(tree, cache: cache)
     guard let desired = compilation.keySpace else {
       throw ReconcileError.uncompiled(
         "the live commit \(head.short) no longer compiles")
@@ -127,6 +129,7 @@ extension SourceRun {
       keys: keys.map { CorrectionRecord.Key(key: $0.path.text, revision: $0.revision) },
       access: correction.access?.recorded)
     record.secrets = correction.secrets.record(of: Set(keys.map(\.path)).contains)
+    if actual.liveFiles?.isAhead == true { record.files = actual.liveFiles }
     record.isRefresh = correction.isRefresh ? true : nil
     // Reconcilers that restore the same state in the same second use the same record key, and its
     // fence admits only one. After a correction, `newest` is another.

@@ -14,6 +14,8 @@ struct CommitJudge {
     var signer: Signer?
     /// The signatures that the verdict depends on.
     var signatures: [(commit: CommitID, verdict: SignatureVerdict)]
+    /// The commit whose message calls this one a revert; nil if there is none.
+    var revert: CommitFacts?
   }
 
   let source: any ConfigSource
@@ -41,15 +43,24 @@ struct CommitJudge {
     let pending: PendingCommits = try await PendingCommits(
       upTo: facts, after: head, base: base, in: source)
     let checked: SignatureCheck.Answer? = try await signatures(of: pending, after: head)
-    let (signer, findings) = (checked?.signer, checked?.findings ?? [])
+
     let carried: [CarriedCommit] = try await carried(by: pending, after: head, checked)
     let tree = try await source.tree(of: facts.commit)
     // Before the first sync there are no records, and the latest commit may well be a rollback.
     let live: LiveHistory = head == nil ? LiveHistory(assumingAncestorsOf: base) : live
+    var revert: CommitFacts?
+    var rolledBack: SourceTree?
+    if let head, head == base {
+      revert = try await RevertClaim.all(in: facts, after: head, of: source).first?.origin
+      let ahead: LiveFiles = try await rolledBackFiles(of: head, before: facts)
+      if ahead.isAhead { rolledBack = try await files.tree(of: ahead) }
+    }
     func compile(_ facts: CommitFacts) async throws -> Compilation {
-      var history = try await history(of: facts, signer, head, base, carried)
+      var history = try await history(
+        of: facts, checked?.signer, head, base, carried, rolledBack: rolledBack)
       if isFirstSync { history.allowsPlaintext = true }
-      return try await live.compile(tree, after: history, of: source, cache: cache)
+      return try await live.compile(
+        tree, after: history, claimedBy: revert, of: source, cache: cache)
     }
     var compilation: Compilation = try await compile(facts)
     // A merge has the trailers of its commits. Listing those can deepen a clone, so it comes last.
@@ -61,13 +72,9 @@ struct CommitJudge {
       merge.trailers = try await pending.commits(of: pending.latest).flatMap(\.trailers)
       if merge != facts { compilation = try await compile(merge) }
     }
-    // The compiler reached no result. That is not the commit's fault, and a later run may succeed.
-    if let finding = compilation.unknown { throw ReconcileError.uncompiled(finding.message) }
-    compilation.diagnostics = (compilation.diagnostics + findings).sortedByPlace()
-    if findings.hasErrors { compilation.keySpace = nil }
-    return Verdict(
-      compilation: compilation, signer: signer,
-      signatures: checked?.verdicts ?? [])
+    var verdict = try Verdict(of: compilation, signatures: checked)
+    verdict.revert = revert
+    return verdict
   }
 
   /// Returns the refused commits between `head` and this one, latest first.
@@ -101,7 +108,7 @@ struct CommitJudge {
   // MARK: - Signatures
 
   /// - Returns: nil if signatures are not required.
-  private func signatures(
+  func signatures(
     of pending: PendingCommits, after head: CommitID?
   ) async throws -> SignatureCheck.Answer? {
     let isRequired =
@@ -138,7 +145,7 @@ struct CommitJudge {
 
   private func history(
     of facts: CommitFacts, _ signer: Signer?, _ head: CommitID?, _ base: CommitID?,
-    _ carried: [CarriedCommit]
+    _ carried: [CarriedCommit], rolledBack: SourceTree?
   ) async throws -> CommitHistory {
     guard let base else {
       return CommitHistory(of: facts, signedBy: signer, isFirst: head == nil) { _ in nil }
@@ -150,6 +157,7 @@ struct CommitJudge {
       : try await source.firstParents(from: base, until: nil, limit: CommitJudge.historySearch)
     var trees: [SourceTree] = []
     for id in ids { trees.append(try await source.tree(of: id)) }
+    if let rolledBack { trees = [rolledBack] }
     let (known, isWhole) = (trees, head != base && ids.count < CommitJudge.historySearch)
     return CommitHistory(
       of: facts, signedBy: signer, isFirst: head == nil, afterPublished: head == base,
@@ -159,5 +167,17 @@ struct CommitJudge {
       if isWhole { return nil }
       throw ReconcileError.uncompiled("the commits before \(facts.commit.short) don't compile")
     }
+  }
+}
+
+extension CommitJudge.Verdict {
+  /// - Throws: `ReconcileError.uncompiled` if the compiler reached no result. That is not the
+  ///   commit's fault, and a later run may succeed.
+  init(of result: Compilation, signatures checked: SignatureCheck.Answer?) throws {
+    if let finding: Diagnostic = result.unknown { throw ReconcileError.uncompiled(finding.message) }
+    self.init(compilation: result, signer: checked?.signer, signatures: checked?.verdicts ?? [])
+    let findings: [Diagnostic] = checked?.findings ?? []
+    compilation.diagnostics = (result.diagnostics + findings).sortedByPlace()
+    if findings.hasErrors { compilation.keySpace = nil }
   }
 }

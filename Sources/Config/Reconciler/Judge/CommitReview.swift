@@ -23,6 +23,8 @@ public struct CommitReview: Sendable {
   private let cut: Set<CommitID>
   /// True if the reconciler requires signatures, whatever the repository says.
   package var requiresSignatures: Bool = false
+  /// The commits that the reconciler skips, if the store is known.
+  package var rejected: Set<CommitID> = []
 
   /// - Parameter cut: commits whose parents the source lacks, as in a shallow clone.
   public init(of source: some ConfigSource, cache: CompileCache, cut: Set<CommitID> = []) {
@@ -44,22 +46,71 @@ public struct CommitReview: Sendable {
       let head: CommitID? = try await lastValid(before: tip)
       return try await verdict(on: tip, after: head, LiveHistory(assumingAncestorsOf: head))
     }
-    guard let first = try await newCommits(after: base, to: tip).first else {
-      throw Failure.nothingNew(tip: tip, base: base)
+    let (compilation, judge, live) = try await replay(
+      to: tip, after: base, LiveHistory(assumingAncestorsOf: base))
+    guard compilation.keySpace == nil else { return compilation }
+    // A check must not block a revert that would pass the refused commits before it.
+    let facts: CommitFacts = try await source.facts(of: tip)
+    guard
+      let claim: RevertClaim = try await RevertClaim.all(in: facts, after: live, of: source).first,
+      claim.facts == facts, claim.parent != live,
+      try await judge.ruling(on: facts, after: live)?.rollbacks == .always,
+      let revert: IsolatedRevert = try await judge.isolate(
+        claim, on: judge.rolledBackFiles(of: live, before: source.facts(of: claim.parent))),
+      revert.keys != nil
+    else { return compilation }
+    return revert.verdict.compilation
+  }
+
+  /// The results of a revert in the two ways in which it can go live.
+  package struct RevertResult: Sendable {
+    /// The result after all commits before it.
+    package let inOrder: Compilation
+    /// The result of going first; nil if the values don't confirm a rollback.
+    package let alone: Compilation?
+    package let undoing: Undoing?
+  }
+
+  /// Judges a revert at the tip of the branch.
+  package func judge(revert tip: CommitID, on files: LiveFiles, history: LiveHistory) async throws
+    -> RevertResult
+  {
+    let alone: IsolatedRevert? = try await isolate(tip, on: files, history: history)
+    return RevertResult(
+      inOrder: try await replay(to: tip, after: files.commit, history).compilation,
+      alone: alone?.verdict.compilation, undoing: alone?.undoing)
+  }
+
+  /// Returns true if a commit says that it is a revert, and its values confirm that.
+  package func isRollback(_ commit: CommitID, on files: LiveFiles, history: LiveHistory)
+    async throws -> Bool
+  {
+    try await isolate(commit, on: files, history: history) != nil
+  }
+
+  private func isolate(_ commit: CommitID, on files: LiveFiles, history: LiveHistory) async throws
+    -> IsolatedRevert?
+  {
+    let claims: [RevertClaim] = try await RevertClaim.all(
+      in: source.facts(of: commit), after: files.commit, of: source)
+    guard let claim: RevertClaim = claims.first else { return nil }
+    return try await makeJudge(history).isolate(claim, on: files)
+  }
+
+  /// Judges the commits up to `tip`, and returns its result and the commit that is live before it.
+  private func replay(to tip: CommitID, after base: CommitID, _ history: LiveHistory) async throws
+    -> (compilation: Compilation, judge: CommitJudge, live: CommitID)
+  {
+    let commits: [CommitID] = try await newCommits(after: base, to: tip)
+    guard let last: CommitID = commits.last else { throw Failure.nothingNew(tip: tip, base: base) }
+    var live: CommitID = base
+    var history: LiveHistory = history
+    for commit in commits.dropLast() where !rejected.contains(commit) {
+      guard try await verdict(on: commit, after: live, history).keySpace != nil else { continue }
+      live = commit
+      history.add(commit)
     }
-    var live = base
-    var history: LiveHistory = LiveHistory(assumingAncestorsOf: base)
-    var compilation = try await verdict(on: first, after: live, history)
-    var judged: CommitID = first
-    for commit in try await newCommits(after: base, to: tip).dropFirst() {
-      if compilation.keySpace != nil {
-        live = judged
-        history.add(judged)
-      }
-      compilation = try await verdict(on: commit, after: live, history)
-      judged = commit
-    }
-    return compilation
+    return (try await verdict(on: last, after: live, history), makeJudge(history), live)
   }
 
   /// Returns the commit that is live once a reconciler has followed a branch up to `tip`; nil if none
@@ -134,9 +185,12 @@ public struct CommitReview: Sendable {
   private func verdict(on commit: CommitID, after head: CommitID?, _ live: LiveHistory) async throws
     -> Compilation
   {
-    let judge = CommitJudge(
+    try await makeJudge(live).verdict(on: source.facts(of: commit), after: head).compilation
+  }
+
+  private func makeJudge(_ live: LiveHistory) -> CommitJudge {
+    CommitJudge(
       source: source, cache: cache, requiresSignatures: requiresSignatures, takesUnchecked: true,
       acceptsLostHead: false, live: live)
-    return try await judge.verdict(on: try await source.facts(of: commit), after: head).compilation
   }
 }

@@ -1,102 +1,177 @@
 package import Compiler
-import HostSystem
 package import RecordModel
-import Records
+package import Records
 
-/// The commits that were live before the one that is validated. They decide whether it is a rollback.
-package struct LiveHistory: Sendable {
-  /// The evidence for commits before `recent`.
-  enum Evidence: Sendable {
-    /// The store's records, which are exact.
-    case records(StateReader)
-    /// Without a store, this commit and its first parents count as live if they are valid. That can be
-    /// too generous, and the reconciler has the last word.
-    case ancestry(from: CommitID?)
+/// The changes that were live before a commit, with their values from Git.
+package struct LiveHistory {
+  /// The step from one state to the next.
+  struct Change {
+    /// The later state; nil if it is only assumed to have been live.
+    let state: SourceTimeline.State?
+    let commit: CommitID
+    let before: KeySpace
+    let keys: [KeySpaceDiff.Change]
+    /// The earlier commit, if only Git's ancestry says that it was live.
+    let assumedParent: CommitID?
   }
+
+  /// The treatment of the time before a source's first record.
+  enum Gap { case unknown, fromAncestry }
+
+  private struct Point {
+    let files: LiveFiles
+    var state: SourceTimeline.State?
+    var isAssumed: Bool = false
+  }
+
+  /// The number of ancestors that stand in for missing records.
+  private static let ancestorLimit: Int = 2_000
 
   /// The commits that have passed validation without being applied, latest first.
   private var recent: [CommitID] = []
-  private let evidence: Evidence
+  private let timeline: TimelineReader?
+  private let latest: CommitID?
 
-  init(recordedBy reader: StateReader) { evidence = .records(reader) }
-
-  /// Assumes that `commit` and its valid ancestors were live.
-  package init(assumingAncestorsOf commit: CommitID?) { evidence = .ancestry(from: commit) }
-
-  /// Counts a commit as the latest live one.
-  mutating func add(_ commit: CommitID) {
-    recent = [commit] + recent.prefix(RollbackSearch.depth)
+  package init(_ timeline: TimelineReader) {
+    self.timeline = timeline
+    latest = nil
   }
 
-  /// Compiles a tree, with the exemption for rollbacks if the settings and the history grant it.
+  /// Assumes that `commit` and its valid ancestors were live. That can be too generous, and the
+  /// reconciler has the last word.
+  package init(assumingAncestorsOf commit: CommitID?) {
+    timeline = nil
+    latest = commit
+  }
+
+  /// Counts a commit as the latest live one.
+  mutating func add(_ commit: CommitID) { recent.insert(commit, at: 0) }
+
+  /// Compiles a tree, with the exemptions for rollbacks that the settings and the history grant.
   ///
-  /// - Complexity: only if `prune` or a policy refuses the tree, up to `RollbackSearch.depth` incremental
-  ///   compilations more.
+  /// - Parameter revert: the commit that calls the tree a revert, if there is one.
+  /// - Complexity: the history is searched only if a rule objects that a rollback may pass.
   package func compile(
-    _ tree: SourceTree, after history: CommitHistory, of source: any ConfigSource,
-    cache: CompileCache
+    _ tree: SourceTree, after history: CommitHistory, claimedBy revert: CommitFacts? = nil,
+    of source: any ConfigSource, cache: CompileCache
   ) async throws -> Compilation {
     let compilation: Compilation = Compiler.compile(tree, after: history, cache: cache)
-    guard compilation.unknown == nil, let search: RollbackSearch = compilation.rollbackSearch,
-      try await completes(search, in: source, cache: cache)
-    else { return compilation }
+    guard compilation.unknown == nil, let search: RollbackSearch = compilation.rollbackSearch else {
+      return compilation
+    }
+    let files = FileHistory(of: source, cache: cache)
     var exempt: CommitHistory = history
+    if let found: Undoing = try await undoing(
+      from: search.live, to: search.desired, claimedBy: revert, in: files)
+    {
+      exempt.isConfirmedRevert = revert != nil && !found.undoesRollback
+    } else if try await !completes(search, in: files) {
+      return compilation
+    }
     exempt.restoresLiveValues = true
     return Compiler.compile(tree, after: exempt, cache: cache)
   }
 
-  private func completes(
-    _ start: RollbackSearch, in source: any ConfigSource, cache: CompileCache
-  ) async throws -> Bool {
-    var search: RollbackSearch = start
-    let commits: [CommitID] = try await recent + earlierCommits(in: source)
-    // The first commit is the one that the search starts from.
-    for commit in commits.prefix(RollbackSearch.depth + 1) {
-      try Task.checkCancellation()
-      Watchdog.noteProgress()
-      // A force push may have removed the commit.
-      guard try await source.holds(commit) else { continue }
-      let compilation: Compilation = compileValues(try await source.tree(of: commit), cache: cache)
-      if let failure = compilation.unknown { throw ReconcileError.uncompiled(failure.message) }
-      guard let keySpace: KeySpace = compilation.keySpace else { continue }
-      var next: RollbackSearch = search
-      next.step(to: keySpace)
-      if next.pendingCount < search.pendingCount, case .ancestry = evidence,
-        !recent.contains(commit), try await !passesPolicies(commit, in: source, cache: cache)
-      {
+  /// Visits the last `RollbackSearch.depth` changes, latest first, until `visit` returns false.
+  /// Commits that change no key don't count.
+  ///
+  /// - Parameter mayMatter: false for a recorded state that need not be compiled.
+  func forEachChange(
+    in files: FileHistory, gap: Gap, mayMatter: (SourceTimeline.State) -> Bool,
+    visit: (Change) async throws -> Bool
+  ) async throws {
+    var later: (point: Point, keys: KeySpace)?
+    var left: Int = RollbackSearch.depth
+    var previous: Point?
+    var isBeforeHead: Bool = !recent.isEmpty
+    for age in 0..<(recent.count + SourceTimeline.limit) where left > 0 {
+      guard
+        let point: Point = try await point(age: age, before: previous, gap: gap, in: files.source)
+      else { return }
+      previous = point
+      // Waiting commits follow the head, not the rollbacks that are ahead of it.
+      if point.state != nil, isBeforeHead {
+        isBeforeHead = point.files.isAhead
+        if isBeforeHead { continue }
+      }
+      var keys: KeySpace?
+      if let after = later {
+        keys = try await files.keys(of: point.files)
+        guard let keys else { continue }
+        let change = Change(
+          state: after.point.state, commit: after.point.files.commit, before: keys,
+          keys: KeySpaceDiff(from: keys, to: after.keys).changes,
+          assumedParent: point.isAssumed ? point.files.commit : nil)
+        if !change.keys.isEmpty {
+          left -= 1
+          guard try await visit(change) else { return }
+        }
+      }
+      later = nil
+      if let state: SourceTimeline.State = point.state, !mayMatter(state) {
+        if state.changesKeys { left -= 1 }
         continue
       }
-      search = next
-      if search.pendingCount == 0 { return true }
-    }
-    return false
-  }
-
-  private func earlierCommits(in source: any ConfigSource) async throws -> [CommitID] {
-    let limit: Int = RollbackSearch.depth + 1
-    switch evidence {
-    case .records(let reader):
-      return try await reader.records.latestCommits(limit, of: reader.source).commits
-        .map(\.record.facts.commit)
-    case .ancestry(let latest):
-      guard let latest else { return [] }
-      return try await source.firstParents(from: latest, until: nil, limit: limit)
+      if keys == nil { keys = try await files.keys(of: point.files) }
+      later = keys.map { (point, $0) }
     }
   }
 
-  /// Returns true if the policies accept a commit after its parent.
-  private func passesPolicies(
-    _ commit: CommitID, in source: any ConfigSource, cache: CompileCache
-  ) async throws -> Bool {
-    var earlier: [SourceTree] = []
-    if let parent = try await source.facts(of: commit).parents.first, try await source.holds(parent)
-    {
-      earlier = [try await source.tree(of: parent)]
+  /// Returns false if the state before a change can't have been live, because the policies refuse it.
+  func wasLive(before change: Change, in files: FileHistory) async throws -> Bool {
+    guard let commit: CommitID = change.assumedParent else { return true }
+    let facts: CommitFacts = try await files.source.facts(of: commit)
+    // A rollback may have been exempt.
+    if facts.claimsRevert { return true }
+    var earlier: SourceTree?
+    if let parent: CommitID = facts.parents.first {
+      earlier = try await files.tree(of: LiveFiles(parent))
     }
-    let tree: SourceTree = try await source.tree(of: commit)
-    let history: CommitHistory = CommitHistory(by: nil) { [earlier] ago in
-      ago == 1 ? earlier.first : nil
+    let history = CommitHistory(by: nil) { [earlier] ago in ago == 1 ? earlier : nil }
+    return Compiler.compile(
+      try await files.source.tree(of: commit), after: history, cache: files.cache
+    ).keySpace != nil
+  }
+
+  private func point(age: Int, before later: Point?, gap: Gap, in source: any ConfigSource)
+    async throws -> Point?
+  {
+    if age < recent.count { return Point(files: LiveFiles(recent[age])) }
+    if let timeline {
+      if let state: SourceTimeline.State = try await timeline.state(age: age - recent.count) {
+        return Point(files: state.files, state: state)
+      }
+      guard gap == .fromAncestry else { return nil }
+    } else if age == recent.count {
+      return latest.map { Point(files: LiveFiles($0), isAssumed: true) }
     }
-    return Compiler.compile(tree, after: history, cache: cache).keySpace != nil
+    guard age < Self.ancestorLimit, let commit: CommitID = later?.files.commit,
+      try await source.holds(commit)
+    else { return nil }
+    return try await source.facts(of: commit).parents.first.map {
+      Point(files: LiveFiles($0), isAssumed: true)
+    }
+  }
+
+  private func completes(_ start: RollbackSearch, in files: FileHistory) async throws -> Bool {
+    var search: RollbackSearch = start
+    try await forEachChange(in: files, gap: .unknown) { state in
+      state.mayChange(search.pending.contains)
+    } visit: { change in
+      var next: RollbackSearch = search
+      next.step(over: change.keys)
+      if next.pending != search.pending, try await wasLive(before: change, in: files) {
+        search = next
+      }
+      return !search.pending.isEmpty
+    }
+    return search.pending.isEmpty
+  }
+}
+
+extension SourceTimeline.State {
+  func mayChange(_ isWanted: (ConfigPath) -> Bool) -> Bool {
+    !keys.isComplete
+      || keys.listed.contains { isWanted(ConfigPath(key: String(decoding: $0.key, as: UTF8.self))) }
   }
 }

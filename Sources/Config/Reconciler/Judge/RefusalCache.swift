@@ -41,6 +41,7 @@ final class RefusalCache: Sendable {
     var facts: CommitFacts
     var freezes: [FreezeWindow]
     var rollout: RolloutSettings?
+    var rollbacks: RollbackPolicy = .checked
   }
 
   private struct State {

@@ -19,7 +19,8 @@ extension SourceRun {
     let facts: CommitFacts = try await source.facts(of: commit)
     let ruling: Settings? = try await judge.ruling(on: facts, after: actual.head)
     let summary = RefusalCache.Summary(
-      facts: facts, freezes: ruling?.freezes ?? [], rollout: ruling?.rollout)
+      facts: facts, freezes: ruling?.freezes ?? [], rollout: ruling?.rollout,
+      rollbacks: ruling?.rollbacks ?? .checked)
     refusalCache.insert(summary)
     return summary
   }

@@ -80,7 +80,7 @@ extension SyncRecord.Result {
   fileprivate mutating func describe(_ report: ReconcileReport) {
     commit = report.tip
     applied = report.applied
-    if report.head == report.tip {
+    if report.isTipLive {
       outcome = .synced
     } else if let record = report.rollout,
       report.tipFindings == nil || record.failure?.commit == report.tip
@@ -99,7 +99,9 @@ extension SyncRecord.Result {
     } else {
       outcome = .held
       let freeze: String? = report.freeze.map { "changes are frozen until \($0.endText)" }
-      reason = report.suspension?.isSuspended == true ? "the source is suspended" : freeze
+      reason =
+        report.suspension?.isSuspended == true
+        ? "the source is suspended" : freeze ?? report.impasse
     }
   }
 }

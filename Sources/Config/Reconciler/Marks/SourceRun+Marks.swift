@@ -27,7 +27,7 @@ extension SourceRun {
     var plan: MarkPlan = MarkPlan(desired: desired, edits: edits)
     guard !edits.isEmpty else { return plan }
     plan.previous = actual.head == nil ? KeySpace.empty : actual.published
-    if plan.previous == nil { plan.previous = await compileHead()?.keySpace }
+    if plan.previous == nil { plan.previous = await compileLive()?.keySpace }
     // A mark that was only missing changes no type, so its value is not written again.
     guard let previous = plan.previous else { return plan }
     for case .key(let path) in edits.lazy.map(\.subject) {

@@ -12,6 +12,10 @@ public struct ActualState: Sendable {
   var headRecord: CommitRecord? {
     didSet { delegated = headRecord?.delegated ?? DelegatedPrefixes() }
   }
+  /// The revision at which the head moved to its commit. An amendment writes the head again.
+  var appliedRevision: Int64 = 0
+  /// See `CommitRecord.files`.
+  var amendment: CommitRecord?
   private(set) var delegated = DelegatedPrefixes()
   /// The revision of the latest correction; 0 if there was none.
   var correctionRevision: Int64 = 0
@@ -49,7 +53,19 @@ public struct ActualState: Sendable {
   public init(source: String) { self.source = source }
 
   /// The hold of an emergency restore, while the keys are not those of `head`.
-  var hold: EmergencyHold? { suspension?.hold(atHead: headRevision) }
+  var hold: EmergencyHold? { suspension?.hold(since: baseRevision) }
+
+  /// The latest revision at which the keys were those of `head` alone.
+  var baseRevision: Int64 { amendment?.baseRevision ?? headRevision }
+
+  var mode: SourceMode {
+    SourceMode(decision: suspension, revision: suspensionRevision, baseRevision: baseRevision)
+  }
+
+  /// The files that the live keys come from; nil before the first commit.
+  var liveFiles: LiveFiles? {
+    head.map { LiveFiles(head: $0, revision: headRevision, amendment: amendment, hold: hold) }
+  }
 
   /// True if another client has created one of the keys, or written one since the source last did.
   var hasForeignWrites: Bool {

@@ -139,10 +139,12 @@ extension Plan {
     let source = actual.source
     let head = Array(ReservedKeys.head(of: source).utf8)
     var allPuts = puts.plain
-    allPuts.append((head, Array(commit.text.utf8)))
+    // An amendment writes the head too, which fences all other writers.
+    allPuts.append((head, Array((record.files?.commit ?? commit).text.utf8)))
+    let suffix: String = record.files == nil ? "" : "-\(actual.headRevision)"
     allPuts.append(
       (
-        Array((ReservedKeys.commits(of: source) + commit.text).utf8),
+        Array((ReservedKeys.commits(of: source) + commit.text + suffix).utf8),
         try ReservedKeys.encode(record)
       ))
     return StoreTransaction(

@@ -158,8 +158,8 @@ extension SourceReconciler {
         commits.append(ReconcilePlan.Commit(facts: facts, findings: findings))
       })
     let redaction = try await PlanRedaction(
-      before: keysWithSecrets(of: head?.commit, reader),
-      after: keysWithSecrets(of: report.head, reader))
+      before: keysWithSecrets(of: report.initialFiles, reader),
+      after: keysWithSecrets(of: report.files, reader))
     let changes = store.changes(redaction)
     let resealed = redaction.resealed(besides: changes)
     return ReconcilePlan(

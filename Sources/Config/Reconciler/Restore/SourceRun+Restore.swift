@@ -1,5 +1,3 @@
-import Compiler
-import HostSystem
 import RecordModel
 
 /// A backup lacks the suspensions and rejections that came after it, and the commits since then include
@@ -7,7 +5,7 @@ import RecordModel
 extension SourceRun {
   /// Suspends the source if the store was restored since the source's last commit or resumption.
   func suspendIfRestored() async throws {
-    if actual.head != nil, actual.suspension?.isSuspended != true, try await wasRestored() {
+    if actual.head != nil, actual.mode != .suspended, try await wasRestored() {
       var record: SuspensionRecord = .afterRestore(of: actual.source, at: now)
       record.emergency = actual.hold
       record.emergency?.release = .afterResume
@@ -43,42 +41,5 @@ extension SourceRun {
     } catch let failure as StoreFailure {
       throw ReconcileError.target(failure)
     }
-  }
-
-  /// The commit that a restored source catches up to.
-  struct CatchUp {
-    var commit: CommitID
-    var verdict: CommitJudge.Verdict
-  }
-
-  /// Validates the commits that were made before a restored source was resumed, in order and without
-  /// applying them.
-  ///
-  /// - Parameter isGated: true if the source has rollout settings. A commit that was rejected since the
-  ///   resumption is then still returned: its rollout has failed, and it must hold the later ones.
-  /// - Returns: the last valid one; nil if there is none, or if the source is not catching up.
-  func catchUp(through commits: [CommitID], isGated: Bool) async throws -> CatchUp? {
-    guard let resumption = actual.suspension, resumption.isAfterRestore == true,
-      !resumption.isSuspended,
-      actual.suspensionRevision > actual.headRevision, let head = actual.head
-    else { return nil }
-    var judge: CommitJudge = makeJudge()
-    var found: CatchUp?
-    for commit in commits {
-      try Task.checkCancellation()
-      Watchdog.noteProgress()
-      let facts: CommitFacts = try await source.facts(of: commit)
-      if facts.isNewer(than: resumption.time) { break }
-      let isRefused: Bool = found == nil && refusalCache.diagnostics(of: commit) != nil
-      let rejection: Int64? = actual.rejectionRevisions[commit]
-      if rejection.map({ isGated && $0 > actual.suspensionRevision }) ?? true, !isRefused {
-        let verdict = try await judge.verdict(on: facts, after: found?.commit ?? head)
-        if verdict.compilation.keySpace != nil {
-          found = CatchUp(commit: commit, verdict: verdict)
-          judge.live.add(commit)
-        }
-      }
-    }
-    return found
   }
 }

@@ -40,10 +40,10 @@ struct PlanRedaction {
 }
 
 extension SourceReconciler {
-  /// Returns `PlanRedaction.before` or `.after` for an applied commit.
-  func keysWithSecrets(of commit: CommitID?, _ reader: StateReader) async throws -> KeySpace? {
-    guard let commit, try await reader.record(of: commit)?.secrets != nil else { return .empty }
-    guard let tree = try? await source.tree(of: commit) else { return nil }
-    return compileValues(tree, cache: cache).keySpace
+  /// Returns `PlanRedaction.before` or `.after` for some live files.
+  func keysWithSecrets(of files: LiveFiles?, _ reader: StateReader) async throws -> KeySpace? {
+    guard let files, try await reader.record(of: files.commit)?.secrets != nil || files.isAhead
+    else { return .empty }
+    return try? await FileHistory(of: source, cache: cache).keys(of: files)
   }
 }

@@ -26,7 +26,7 @@ extension SourceRun {
   {
     let opened = await secrets.open(compilation, of: actual.source)
     let needsHead = !actual.locked.isEmpty || opened.firstFailure != nil
-    let head = needsHead ? await compileHead() : nil
+    let head = needsHead ? await compileLive() : nil
     let before = head?.keySpace ?? .empty
     let passed = Set(head?.deferredChecks.map(\.identity) ?? [])
     let checks =
@@ -107,10 +107,14 @@ extension SourceRun {
       ? .zero : opened.versions.isEmpty ? nil : clock.uptime() + secrets.access.refresh
   }
 
-  /// Compiles the commit that the store holds; nil if the source lacks that commit.
-  func compileHead() async -> Compilation? {
-    guard let head = actual.head, let tree = try? await source.tree(of: head) else { return nil }
-    return compileValues(tree, cache: cache)
+  /// Compiles the live files; nil if the source lacks them.
+  func compileLive() async -> Compilation? {
+    await liveTree().map { compileValues($0, cache: cache) }
+  }
+
+  func liveTree() async -> SourceTree? {
+    guard let files: LiveFiles = actual.liveFiles else { return nil }
+    return try? await FileHistory(of: source, cache: cache).tree(of: files)
   }
 }
 

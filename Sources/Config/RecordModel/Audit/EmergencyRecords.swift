@@ -6,6 +6,8 @@ package struct EmergencyRecord: Hashable, Sendable, Codable {
   package var revision: Int64
   /// The changed keys, in the encoding of `ChangedKeys`.
   package var keys: [String]
+  /// The revisions that were undone; nil stands for all after `revision`.
+  package var undoes: [Int64]?
 
   package init(by: String, reason: String, revision: Int64, keys: [String]) {
     self.by = by
@@ -27,13 +29,17 @@ package struct EmergencyHold: Hashable, Sendable, Codable {
     case forced
   }
 
-  /// The commit whose values were restored.
+  /// The commit whose values were restored, or the head if later changes were kept.
   package var commit: CommitID
-  /// The last revision at which that commit was live.
+  /// The revision that the restored values come from.
   package var revision: Int64
   /// The revision of the source's head at the time of the restore.
   package var headRevision: Int64
   package var release: Release
+  /// The revisions that were undone; nil stands for all after `revision`.
+  package var undoes: [Int64]?
+  /// The live files; nil in holds of 0.11.0, for which they are those of `commit`.
+  package var files: LiveFiles?
 
   package init(commit: CommitID, revision: Int64, headRevision: Int64, release: Release) {
     self.commit = commit
@@ -41,11 +47,18 @@ package struct EmergencyHold: Hashable, Sendable, Codable {
     self.headRevision = headRevision
     self.release = release
   }
+
+  /// Returns true if the hold keeps the changes of a revision from being live.
+  package func hasUndone(revision applied: Int64) -> Bool {
+    undoes?.contains(applied) ?? (applied > revision)
+  }
 }
 
 extension SuspensionRecord {
   /// Returns the hold if it is still in force.
-  package func hold(atHead revision: Int64?) -> EmergencyHold? {
-    emergency?.headRevision == revision ? emergency : nil
+  ///
+  /// - Parameter revision: the latest revision at which the keys were those of the head alone.
+  package func hold(since revision: Int64) -> EmergencyHold? {
+    emergency.flatMap { $0.headRevision >= revision ? $0 : nil }
   }
 }

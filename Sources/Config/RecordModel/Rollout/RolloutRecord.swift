@@ -26,6 +26,11 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     package var otherFolders: [String]?
     /// The operators' approvals so far, in the order of the steps.
     package var approvals: [Approval] = []
+    /// All commits that go live in one revision with this one, including itself, oldest first; nil
+    /// if it is alone.
+    package var group: [CommitID]?
+
+    package var members: [CommitID] { group ?? [commit] }
 
     package init(commit: CommitID, subject: String, author: String, folders: [String]) {
       self.commit = commit

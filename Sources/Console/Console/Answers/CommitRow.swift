@@ -103,7 +103,7 @@ extension CommitRow {
       if let emergency: EmergencyRecord = record.emergency {
         author = oneLine(emergency.by, bytes: CommitRow.subjectBytes)
         subject = oneLine(
-          "Emergency restore of \(record.commit.short): \(emergency.reason)",
+          "Emergency rollback:  \(emergency.reason)",
           bytes: CommitRow.subjectBytes)
       }
     }
@@ -111,7 +111,7 @@ extension CommitRow {
     guard entry.applied != nil else { return }
     let origin = ChangeOrigin(of: entry)
     credit(origin.contribution)
-    note = origin.gap
+    note = origin.gap ?? entry.applied?.rollbackNote
   }
 
   /// Adds the message's body, the included commits and the changes of permissions.

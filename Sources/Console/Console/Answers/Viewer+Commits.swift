@@ -43,6 +43,7 @@ extension Viewer {
   func waitingRows(of source: Ledger.Source) async throws -> [CommitRow] {
     var rows: [CommitRow] = []
     for facts in repositories[source.name]?.known.recent ?? [] {
+      if source.status.liveFiles?.reverts.contains(facts.commit) == true { continue }
       guard facts.commit != source.status.head?.commit,
         try await records.latestRevision(ofCommit: facts.commit.text, in: [source.name]) == nil
       else { break }

@@ -44,9 +44,9 @@ extension Viewer {
     // A correction replaced the values of another client, which Git does not have.
     if entry.applied != nil, repository(of: entry.source) != nil {
       keys.before = try await self.keys(
-        of: records.commit(before: revision, of: entry.source), in: entry.source)
+        of: records.files(at: revision - 1, of: entry.source), in: entry.source)
     }
-    keys.after = await self.keys(of: entry.writtenCommit, in: entry.source)
+    keys.after = await self.keys(of: entry.files, in: entry.source)
     let note: String =
       "This revision was compacted. "
       + (keys.after == nil ? "Its keys come from its record." : "Its values come from Git.")
@@ -102,7 +102,7 @@ extension Viewer {
       }
       if found == nil {
         found = content(
-          of: key, in: await keys(of: version.commit, in: version.source), beside: live)
+          of: key, in: await keys(of: version.files, in: version.source), beside: live)
       }
       versions.append(PastVersion(revision: version.revision, content: found ?? .compacted))
     }
@@ -110,9 +110,9 @@ extension Viewer {
   }
 
   /// Returns the keys of a commit; nil if the user or the console has no access to the repository now.
-  private func keys(of commit: CommitID?, in source: String) async -> KeySpace? {
-    guard let commit else { return nil }
-    return try? await repository(of: source)?.keys(of: commit)
+  private func keys(of files: LiveFiles?, in source: String) async -> KeySpace? {
+    guard let files else { return nil }
+    return try? await repository(of: source)?.keys(of: files)
   }
 
   /// Returns the value of a key in a commit.

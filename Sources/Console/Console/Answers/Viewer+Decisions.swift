@@ -1,16 +1,17 @@
 import Foundation
+import Operations
 import RecordModel
 import Records
+import StoreModel
 
 extension Viewer {
-  /// The pause between two reads of a decision, and their number, after which the reconciler counts as silent.
-  private static let answerPause: Duration = .milliseconds(200)
-  private static let answerReads: Int = 100
+  /// The time after which the reconciler counts as silent.
+  private static let decisionTimeout: Duration = .seconds(20)
 
   /// Answers a POST to `rollout`: approves or aborts a commit, in the attempt and step that the user saw.
   ///
   /// - Parameter latest: returns a reader of the current records.
-  func decide(_ query: Query, latest: () async throws -> RecordReader) async throws
+  func decide(_ query: Query, latest: @escaping () async throws -> RecordReader) async throws
     -> RolloutDecision
   {
     let name: String = try source(named: query.required("source")).name
@@ -29,41 +30,36 @@ extension Viewer {
       time: Date().formatted(.iso8601))
     request.attempt = try query.number("attempt").map(Int64.init)
     request.step = try query.number("step")
-    let key: String = ReservedKeys.decision(of: name)
-    try await checkNoAbortIsPending(before: request, at: key, in: latest())
-    guard try await reader.put(request, at: key) else {
-      throw ConsoleError(
-        .forbidden, "Permission denied for user '\(user)': this needs write permission on \(key).")
+    do {
+      return try await UserChannel(source: name, reader: reader, latest: latest).submit(
+        request, within: Self.decisionTimeout)
+    } catch let error as OperationError {
+      throw error.kind == .refused
+        ? ConsoleError(.impossible, "Refused: \(error).")
+        : ConsoleError(.unavailable, "Not confirmed: \(error).")
     }
-    for _ in 0..<Self.answerReads {
-      try await Task.sleep(for: Self.answerPause)
-      let stored: [UInt8] =
-        try await latest().all(matching: RecordQuery(key: key)).first?.value ?? []
-      guard let found: RolloutDecision = try? ReservedKeys.decode(from: stored),
-        found.answer != nil,
-        RolloutEvent(found) == RolloutEvent(request), found.commit == commit
-      else { continue }
-      if let refusal: String = found.refusal {
-        throw ConsoleError(.impossible, "Refused: \(refusal).")
-      }
-      return found
-    }
-    throw ConsoleError(
-      .unavailable, "No reconciler has responded yet. The request stays pending for this rollout.")
   }
+}
 
-  /// A source has one decision at a time, so another would replace the abort.
-  private func checkNoAbortIsPending(
-    before request: RolloutDecision, at key: String, in records: RecordReader
-  ) async throws {
-    let stored: [UInt8] = try await records.all(matching: RecordQuery(key: key)).first?.value ?? []
-    guard let pending: RolloutDecision = try? ReservedKeys.decode(from: stored),
-      pending.answer == nil, pending.action == .abort,
-      pending.attempt ?? 0 >= request.attempt ?? 0
-    else { return }
-    throw ConsoleError(
-      .impossible,
-      "\(pending.by) has asked to abort \(pending.commit.short), and no reconciler has responded yet."
-    )
+/// Writes decisions as the signed-in user, so that the store decides who may.
+private struct UserChannel: DecisionChannel {
+  let source: String
+  let reader: any StoreReader
+  let latest: () async throws -> RecordReader
+
+  func records() async throws -> RecordReader { try await latest() }
+
+  func store(_ decision: RolloutDecision?, over revision: Int64) async throws -> Int64? {
+    let key: String = ReservedKeys.decision(of: source)
+    switch try await reader.write(
+      decision.map { try ReservedKeys.encode($0) }, at: key, over: revision)
+    {
+    case .applied(let written): return written
+    case .fenced: return nil
+    case nil:
+      throw ConsoleError(
+        .forbidden,
+        "Permission denied for user '\(reader.user ?? "")': this needs write permission on \(key).")
+    }
   }
 }

@@ -1,4 +1,5 @@
 import Compiler
+import Operations
 import RecordModel
 import Records
 import StoreModel
@@ -79,14 +80,13 @@ extension Viewer {
   }
 
   private func rollback(of row: CommitRow) async throws -> Difference {
-    guard row.result == .applied, let commit = row.commit, let revision = row.revision else {
+    guard row.result == .applied, let revision = row.revision else {
       throw ConsoleError(.impossible, "Only an applied commit can be rolled back.")
     }
     var problem: String?
     if let source: String = row.source, row.source.flatMap(repository) != nil {
       do {
-        let previous: CommitID? = try await records.commit(before: revision, of: source)
-        return try await difference(.revert(commit, previous: previous), in: source)
+        return try await difference(.undo(revision: revision), in: source)
       } catch {
         problem = oneLine("\(error)")
       }
@@ -102,11 +102,17 @@ extension Viewer {
 
   private func difference(_ wish: Proposal.Wish, in source: String?) async throws -> Difference {
     let (repository, head) = try opened(source)
-    let proposal = try await repository.prepare(wish, by: author, after: head)
+    let proposal = try await repository.prepare(
+      wish, by: author, after: head,
+      of: RollbackPlanner.Source(
+        status: self.source(named: repository.name).status, records: records))
     let to = Difference.State.proposed(proposal.keys ?? .empty)
     var list = ChangeList(proposal: proposal.keys == nil ? nil : proposal.verdict.facts.commit)
     list.findings = try proposal.verdict.shown(bytes: 15_000)
     if proposal.order.merged == nil { list.merging = proposal.advice.summary }
+    if !proposal.warnings.isEmpty {
+      list.note = "Warning: " + proposal.warnings.joined(separator: ". ") + "."
+    }
     list.commits = proposal.commits.map { CommitRow(waiting: $0, in: repository.name) }
     let keys = proposal.changed.map { Array($0.text.utf8) }.filter(visible.contains).sorted {
       $0.lexicographicallyPrecedes($1)
@@ -115,15 +121,15 @@ extension Viewer {
       changes: try await differing(keys, from: now, to: to), from: now, to: to, list: list)
   }
 
-  private func opened(_ source: String?) throws -> (repository: SourceRepository, head: CommitID) {
+  private func opened(_ source: String?) throws -> (repository: SourceRepository, head: LiveFiles) {
     guard let source, let repository = repository(of: source),
-      let head = ledger.source(named: source)?.head?.facts
+      let head = ledger.source(named: source)?.status.liveFiles
     else {
       throw ConsoleError(
         .forbidden,
         "This requires the source's repository (--console-sources), and read permission for the whole source."
       )
     }
-    return (repository, head.commit)
+    return (repository, head)
   }
 }

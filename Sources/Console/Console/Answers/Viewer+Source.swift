@@ -31,7 +31,10 @@ extension Viewer {
   func requestSync(_ query: Query) async throws -> SyncRow {
     let name: String = try source(named: query.required("source")).name
     let request: SyncRecord = SyncRecord(requestedAt: Date().formatted(.iso8601), by: reader.user)
-    guard try await reader.put(request, at: ReservedKeys.ring(of: name)) else {
+    guard
+      try await reader.write(
+        ReservedKeys.encode(request), at: ReservedKeys.ring(of: name), over: nil) != nil
+    else {
       let user: String = reader.user.map { " for user '\($0)'" } ?? ""
       throw ConsoleError(
         .forbidden, "Permission denied\(user): \(SyncRecord.permissionHint(for: name)).")

@@ -186,7 +186,12 @@ extension Viewer {
     item.keys = []
     for key in keys.map({ Array($0.key.utf8) }) where visible.contains(key) {
       let last = try await reader.versions(of: key, at: now, limit: 1).first.map(sealing)
-      let committed = try await unlessCompacted { try await content(of: key, at: head.revision) }
+      let committed = try await unlessCompacted {
+        try await content(
+          of: key,
+          at: source.status.emergency == nil
+            ? source.status.head?.revision ?? head.revision : source.status.suspensionRevision)
+      }
       var drift = Attention.Drift(
         key: key.text, live: ShownValue(last?.content ?? .absent),
         committed: committed.map { ShownValue($0) },

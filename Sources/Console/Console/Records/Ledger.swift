@@ -25,8 +25,8 @@ struct Ledger: Sendable {
 
     init(_ status: SourceStatus) {
       self.status = status
-      head = status.headRecord.map {
-        AuditEntry(source: status.name, revision: status.head?.revision ?? 0, event: .applied($0))
+      head = status.live.map {
+        AuditEntry(source: status.name, revision: $0.revision, event: .applied($0.record))
       }
       refused = status.openRefusals.first.map {
         AuditEntry(source: status.name, revision: $0.revision, event: .refused($0.record))

@@ -1,14 +1,15 @@
 import Compiler
 import Daemon
 import GitSource
+import Operations
 import Reconciler
 import RecordModel
+import Records
 
 /// A commit on top of the followed branch that no branch has yet, judged as the reconciler would.
 struct Proposal: Sendable {
   enum Wish: Hashable, Sendable {
-    /// Undoes the revision that replaced `previous` with a commit.
-    case revert(CommitID, previous: CommitID?)
+    case undo(revision: Int64)
     case merge(branch: String)
     case edit(ConfigPath, value: String)
   }
@@ -17,10 +18,12 @@ struct Proposal: Sendable {
   struct Order: Hashable, Sendable {
     var wish: Wish
     var author: String
-    /// The commit that the store holds, the newest one of the followed branch, and that of a branch to merge.
-    var head: CommitID
+    /// The live files, the newest commit of the followed branch, and that of a branch to merge.
+    var live: LiveFiles
     var tip: CommitID
     var merged: CommitID?
+
+    var head: CommitID { live.commit }
   }
 
   let order: Order
@@ -35,35 +38,45 @@ struct Proposal: Sendable {
   let advice: MergeAdvice
   /// True if the followed branch has commits of this source that are not live.
   private let hasPendingCommits: Bool
+  /// For a rollback: why it would wait or deserves a second thought.
+  private(set) var warnings: [String] = []
 
-  /// - Parameter source: the reconciler's settings, which may require signatures.
+  var isRollback: Bool { if case .undo = order.wish { true } else { false } }
+
+  /// - Parameter requiresSignatures: true if the reconciler's own settings require them.
   init(
-    _ order: Order, for source: DaemonFile.Source, in repository: GitRepository,
+    _ order: Order, requiringSignatures requiresSignatures: Bool, of stored: RollbackPlanner.Source,
+    in repository: GitRepository,
     _ cache: CompileCache
   ) async throws {
     self.order = order
-    let commit = try await Proposal.write(order, in: repository, cache)
+    let (commit, rollback) = try await Proposal.write(
+      order, requiringSignatures: requiresSignatures, of: stored, in: repository, cache)
+    warnings = rollback.map { $0.preview.warnings + $0.preview.obstacles } ?? []
     let tree = try repository.tree(of: commit)
     let history: GitConfigSource = GitConfigSource(repository)
     let judged: CommitID = try await history.resolve(commit.text)
-    hasPendingCommits = try await history.resolve(order.tip.text) != order.head
+    let isAlone: Bool = rollback?.passesAllCommits == true
+    hasPendingCommits = try await history.resolve(order.tip.text) != order.head && !isAlone
     var review: CommitReview = CommitReview(of: history, cache: cache)
-    review.requiresSignatures = source.requiresSignatures
+    review.requiresSignatures = requiresSignatures
     let findings: [Diagnostic] =
-      judged == order.head ? [] : try await review.judge(judged, after: order.head).diagnostics
+      if let rollback { rollback.refusal?.errors ?? [] } else {
+        judged == order.head ? [] : try await review.judge(judged, after: order.head).diagnostics
+      }
     verdict = RefusalRecord(
       facts: try repository.facts(of: commit), diagnostics: findings, in: tree)
     commits = try await history.commits(
       reachableFrom: history.resolve((order.merged ?? order.tip).text), butNotFrom: order.head
     )
-    .prefix(ConsoleLimits.branchCommits).map(repository.facts)
+    .prefix(isAlone ? 0 : ConsoleLimits.branchCommits).map(repository.facts)
     let compiled: Compilation = compileValues(try repository.tree(of: order.head), cache: cache)
-    guard let live = compiled.keySpace else {
+    guard let live = try await FileHistory(of: history, cache: cache).keys(of: order.live) else {
       throw ConsoleError(
         .impossible, "The console can't compile the live commit \(order.head.short).")
     }
     advice = MergeAdvice(for: commit, refusedWith: findings, under: compiled.settings)
-    keys = compileValues(tree, cache: cache).keySpace
+    keys = rollback?.keys ?? compileValues(tree, cache: cache).keySpace
     var changed: [ConfigPath] = []
     keys?.items.differences(from: live.items) { key, old, new in
       if !old.hasValue(of: new) { changed.append(key) }
@@ -83,28 +96,37 @@ struct Proposal: Sendable {
     return paragraphs.compactMap(\.self).joined(separator: "\n\n")
   }
 
-  private static func write(_ order: Order, in repository: GitRepository, _ cache: CompileCache)
-    async throws -> CommitID
-  {
+  private static func write(
+    _ order: Order, requiringSignatures requiresSignatures: Bool, of stored: RollbackPlanner.Source,
+    in repository: GitRepository, _ cache: CompileCache
+  ) async throws -> (commit: CommitID, rollback: RollbackPlanner.Decision?) {
     func commit(_ step: GitRepository.Step, _ message: String) throws -> CommitID {
       try repository.commit(step, onto: order.tip, by: order.author, message: message + "\n")
     }
     switch order.wish {
-    case .revert(let undone, let previous):
-      let rollback = try await Rollback(
-        .revert(undone, previous: previous), onto: order.tip, in: repository, cache: cache)
-      if let mismatch: String = rollback.mismatch { throw ConsoleError(.impossible, mismatch) }
-      return try commit(.tree(rollback.tree), String(rollback.message.dropLast()))
+    case .undo(let revision):
+      var planner = RollbackPlanner(
+        for: RollbackRequest(.undo(.revision(revision))), of: stored, in: repository,
+        clock: .system, cache: cache)
+      planner.requiresSignatures = requiresSignatures
+      let decision: RollbackPlanner.Decision = try await planner.decide(onto: order.tip) {
+        tree, message in
+        try commit(.tree(tree), String(message.dropLast()))
+      }
+      guard decision.isNew else {
+        throw ConsoleError(.impossible, "The branch has this rollback already.")
+      }
+      return (decision.commit, decision)
     case .merge(let branch):
       guard let other = order.merged, try !repository.isAncestor(other, of: order.tip) else {
-        return order.tip
+        return (order.tip, nil)
       }
       return try repository.isAncestor(order.tip, of: other)
-        ? other : commit(.merge(other), "Merge \(branch)")
+        ? (other, nil) : (commit(.merge(other), "Merge \(branch)"), nil)
     case .edit(let key, let value):
-      return try commit(
-        edit(key, to: value, in: repository.tree(of: order.tip), cache),
-        "Change \(oneLine(key.text))")
+      let step: GitRepository.Step = try edit(
+        key, to: value, in: repository.tree(of: order.tip), cache)
+      return (try commit(step, "Change \(oneLine(key.text))"), nil)
     }
   }
 

@@ -1,6 +1,8 @@
 import Compiler
 import Daemon
 import GitSource
+import Operations
+import Reconciler
 import RecordModel
 import Synchronization
 
@@ -48,10 +50,16 @@ actor SourceRepository {
     return known
   }
 
-  func origins(of key: ConfigPath, in commit: CommitID) async throws -> [Explanation.Step] {
+  func origins(of key: ConfigPath, in files: LiveFiles) async throws -> [Explanation.Step] {
     try await inTurn { clone in
-      if try !clone.repository.holds(commit) { _ = try await fetch(clone) }
-      let tree = try clone.repository.tree(of: commit)
+      if try !([files.commit] + files.reverts).allSatisfy(clone.repository.holds) {
+        _ = try await fetch(clone)
+      }
+      guard
+        let tree: SourceTree = try await FileHistory(
+          of: GitConfigSource(clone.repository), cache: cache
+        ).tree(of: files)
+      else { return [] }
       return explain(key, in: tree, compileValues(tree, cache: cache)).first?.steps ?? []
     }
   }
@@ -71,26 +79,34 @@ actor SourceRepository {
   }
 
   /// Returns the keys of a commit, with their secrets redacted; nil if it no longer compiles.
-  func keys(of commit: CommitID) async throws -> KeySpace? {
+  func keys(of files: LiveFiles) async throws -> KeySpace? {
     try await inTurn { clone in
       // Only the first use fetches: a commit that a rewrite has removed would not come.
       if known.recent.isEmpty { _ = try await fetch(clone) }
-      return compileValues(try clone.repository.tree(of: commit), cache: cache).keySpace
+      return try await FileHistory(of: GitConfigSource(clone.repository), cache: cache).keys(
+        of: files)
     }
   }
 
   /// Writes and judges a commit in the clone. The repository itself does not change.
-  func prepare(_ wish: Proposal.Wish, by author: String, after head: CommitID) async throws
+  func prepare(
+    _ wish: Proposal.Wish, by author: String, after live: LiveFiles,
+    of stored: RollbackPlanner.Source
+  ) async throws
     -> Proposal
   {
     try await inTurn { clone in
       var order = Proposal.Order(
-        wish: wish, author: author, head: head, tip: try await fetch(clone))
+        wish: wish, author: author, live: live, tip: try await fetch(clone))
       if case .merge(let branch) = wish {
         order.merged = try clone.repository.resolve("refs/heads/" + branch)
       }
-      if let made = proposals.first(where: { $0.order == order }) { return made }
-      let made = try await Proposal(order, for: source, in: clone.repository, cache)
+      let known: Proposal? = proposals.first { $0.order == order }
+      // A rollback also depends on rejections and the time, so it is planned again.
+      if let known, !known.isRollback { return known }
+      let made = try await Proposal(
+        order, requiringSignatures: source.requiresSignatures, of: stored, in: clone.repository,
+        cache)
       proposals = (proposals + [made]).suffix(ConsoleLimits.proposals)
       return made
     }

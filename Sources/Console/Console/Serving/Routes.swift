@@ -130,8 +130,9 @@ final class Routes: Sendable {
       return try .json(opened)
     case (.POST, "rollout"):
       return try await .json(
-        viewer(for: request).decide(Query(json: request.body)) {
-          RecordReader(try await store.recordReader())
+        viewer(for: request).decide(Query(json: request.body)) { [store] in
+          let reader: any StoreReader = try await store.recordReader()
+          return RecordReader(reader)
         })
     case (.POST, "sync"):
       return try await .json(viewer(for: request).requestSync(Query(json: request.body)))

@@ -46,8 +46,11 @@ package protocol StoreReader: RecordStore {
   func author(of key: KeyBytes, at revision: Int64) async throws -> String?
   /// Returns the first of the newest keys that have the words; nil if the store can't search.
   func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredItem]?
-  /// Writes a request for the reconciler as the user; false if the user lacks permission.
-  func put(_ request: some Encodable & Sendable, at name: String) async throws -> Bool
+  /// Writes or deletes a request for the reconciler as the user; nil if the user lacks permission.
+  ///
+  /// - Parameter revision: the revision that the key must have; nil for any.
+  func write(_ value: [UInt8]?, at name: String, over revision: Int64?) async throws
+    -> CommitOutcome?
   /// Returns the time since a lease was renewed; nil if it has expired. It needs a leader.
   func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64?
   /// Returns the revision at which the store began after a restore; nil if it was not restored. Only a

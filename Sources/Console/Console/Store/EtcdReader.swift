@@ -81,15 +81,17 @@ struct EtcdReader: StoreReader {
 
   func search(_ words: WordSearch, in span: KeySpan, limit: Int) -> [StoredItem]? { nil }
 
-  func put(_ request: some Encodable & Sendable, at name: String) async throws -> Bool {
+  func write(_ value: [UInt8]?, at name: String, over revision: Int64?) async throws
+    -> CommitOutcome?
+  {
     let key: KeyBytes = Array(name.utf8)
     do {
-      _ = try await EtcdReader.translating {
-        try await client.put(key, ReservedKeys.encode(request))
-      }
-      return true
-    } catch let error as ClientError where error.cause == .permissionDenied {
-      return false
+      return try await EtcdConfigTarget(client).commit(
+        StoreTransaction(
+          fences: revision.map { [.init(key: key, modRevision: $0)] } ?? [],
+          puts: value.map { [(key, $0)] } ?? [], deletes: value == nil ? [key] : []))
+    } catch let failure as StoreFailure where failure.cause == .permissionDenied {
+      return nil
     }
   }
 

@@ -33,22 +33,33 @@ package struct MemberLogins: Sendable {
     return try Etcdserverpb_AuthenticateResponse(serializedBytes: answer).token
   }
 
+  /// Writes or deletes a key as the caller, if it is at `revision` or that is nil.
   ///
-  /// - Returns: false if the caller may not write the key. The audit log records that.
-  package func put(_ key: Key, _ value: [UInt8], for caller: Caller) async throws -> Bool {
+  /// - Returns: nil if the caller may not write the key. The audit log records that.
+  package func write(_ value: [UInt8]?, at key: Key, over revision: Revision?, for caller: Caller)
+    async throws -> (hasSucceeded: Bool, revision: Int64)?
+  {
     try base.checkVoter()
     let call: GRPCCall = GRPCCall(path: "/etcdserverpb.KV/Put", metadata: [:])
     let session: Session = Session(base.session(call), knowing: caller)
     do {
-      _ = try await session.propose(.put(PutRequest(key, .set(value)))).result.get()
-      return true
+      let transaction = Transaction(
+        compares: revision.map { [Compare(.single(key), .mod($0))] } ?? [],
+        success: [
+          value.map { .put(PutRequest(key, .set($0))) } ?? .delete(DeleteRequest(.single(key)))
+        ])
+      let applied = try await session.propose(.transaction(transaction))
+      guard case .transaction(let result) = try applied.result.get() else {
+        preconditionFailure("a transaction has its own result")
+      }
+      return (result.hasSucceeded, applied.revision.rawValue)
     } catch  where GRPCStatus(error).isRefusal {
       let name: String = String(decoding: key.bytes, as: UTF8.self)
       session.audit.note(caller.user?.description, error, about: ["key": name])
       _ = await session.explainingDenial(GRPCStatus(error)) {
         Etcdserverpb_PutRequest.with { $0.key = Data(key.bytes) }
       }
-      return false
+      return nil
     }
   }
 }

@@ -4,7 +4,8 @@ import Records
 
 /// Starts rollouts, and verifies that a stored candidate is still the one to prove.
 struct CandidateWriter {
-  let run: SourceRun
+  let host: any GateHost
+  let memory: GateMemory
   let records: GateRecords
   let builder: QueueBuilder
 
@@ -14,17 +15,16 @@ struct CandidateWriter {
   func startRollout(of queue: RolloutQueue) async throws {
     var batch: [RolloutRecord.Commit] = await batch(of: queue)
     var parts: [StoreTransaction] = []
-    for (index, entry) in queue.entries.prefix(batch.count).enumerated() {
-      let before: PublishedState = index == 0 ? queue.live : queue.entries[index - 1].state
-      guard let part = try await candidate(of: entry, after: before, in: queue) else { return }
+    for entry in queue.entries.prefix(batch.count) {
+      guard let part = try await candidate(of: entry, in: queue) else { return }
       parts.append(part)
     }
     let versions: [String: String]? = try await secretVersions(
       in: queue.entries.prefix(batch.count))
     let claim: StoreTransaction.Fence = try await claimAttempt(at: queue.live.prefix)
     // The claim may have revealed a failure that the queue predates, and the fences below would accept it.
-    guard batch.allSatisfy({ run.actual.rejections[$0.commit] == nil }) else {
-      throw ReconcileError.fenced(source: run.actual.source)
+    guard batch.allSatisfy({ host.actual.rejections[$0.commit] == nil }) else {
+      throw ReconcileError.fenced(source: host.actual.source)
     }
     while true {
       var edits: StoreTransaction = parts.prefix(batch.count).reduce(.nothing) { $0.merging($1) }
@@ -32,14 +32,14 @@ struct CandidateWriter {
         attempt: claim.modRevision, base: queue.head,
         prefix: CommitRecord.prefix(of: queue.live.prefix),
         commits: batch, settings: queue.settings.resolved(for: batch.flatMap(\.folders)),
-        startedAt: run.now)
+        startedAt: host.now)
       record.list(waiting: queue.entries.dropFirst(batch.count))
       record.bakeSeconds = record.settings.steps.first?.bakeSeconds ?? 0
       record.candidateKeys = edits.puts.count + edits.secrets.count
       record.clearSecrets = clearSecrets(in: edits, under: queue.live.prefix)
-      record.delegated = run.actual.delegated.stored
+      record.delegated = host.actual.delegated.stored
       record.secretVersions = versions
-      record.freezeOverride = run.options.freezeOverride
+      record.freezeOverride = host.options.freezeOverride
       edits.fences = [claim, StoreTransaction.Fence(key: records.current.key, modRevision: 0)]
       edits.fences += batch.map { records.rejectionFence(of: $0.commit) }
       edits.puts.append((records.current.key, try ReservedKeys.encode(record)))
@@ -59,7 +59,7 @@ struct CandidateWriter {
   func batch(of queue: RolloutQueue) async -> [RolloutRecord.Commit] {
     let folder: [UInt8] = Array(ReservedKeys.consumers(of: queue.live.prefix.inside).utf8)
     // If the consumers are unknown, a batch of one is always right.
-    guard queue.entries.count > 1, let items = try? await run.target.items(under: folder) else {
+    guard queue.entries.count > 1, let items = try? await host.target.items(under: folder) else {
       return queue.entries.prefix(1).map(\.listed)
     }
     let records: [ConsumerRecord] = ConsumerRecord.all(
@@ -78,13 +78,13 @@ struct CandidateWriter {
   func isIntact(_ rollout: RolloutRecord) async throws -> Bool {
     // The monitor can't advance such a record, so nothing else would end it.
     guard rollout.settings.steps.indices.contains(rollout.step - 1) else { return false }
-    guard run.actual.suspensionRevision < records.current.createRevision else {
-      return rollout.skip != nil && run.actual.suspensionRevision < records.decision.modRevision
+    guard host.actual.suspensionRevision < records.current.createRevision else {
+      return rollout.skip != nil && host.actual.suspensionRevision < records.decision.modRevision
     }
     guard rollout.skip == nil else { return true }
     var revisions: [Int64] = []
     for span in records.candidateRanges(of: rollout) {
-      for stored in try await run.reader.records.all(matching: RecordQuery(keysIn: span)) {
+      for stored in try await host.reader.records.all(matching: RecordQuery(keysIn: span)) {
         if case .selection? = CandidateKey(stored.key) { continue }
         revisions.append(stored.modRevision)
       }
@@ -98,14 +98,14 @@ struct CandidateWriter {
     -> Bool
   {
     guard let staged: [String: String] = rollout.secretVersions, rollout.phase != .passed,
-      run.clock.uptime()
+      host.clock.uptime()
         >= min(
-          run.gateMemory.nextSecretCheck, run.secrets.nextLook ?? run.gateMemory.nextSecretCheck)
+          memory.nextSecretCheck, host.secrets.nextLook ?? memory.nextSecretCheck)
     else { return false }
     let current: [String: String] =
       try await secretVersions(in: queue.entries.prefix(rollout.commits.count)) ?? [:]
     if current.contains(where: { staged[$0.key] ?? $0.value != $0.value }) { return true }
-    run.gateMemory.nextSecretCheck = run.clock.uptime() + run.secrets.access.refresh
+    memory.nextSecretCheck = host.clock.uptime() + host.secrets.access.refresh
     return false
   }
 
@@ -119,9 +119,7 @@ struct CandidateWriter {
       keys.insert(path)
     }
     guard !keys.isEmpty else { return nil }
-    let opened: OpenedKeys = await run.secrets.open(
-      compileValues(try await run.source.tree(of: last.commit), cache: run.cache),
-      of: run.actual.source)
+    let opened: OpenedKeys = try await host.openSecrets(of: last.target.commit)
     return opened.record(of: keys.contains).flatMap { $0.versions.isEmpty ? nil : $0.versions }
   }
 
@@ -129,12 +127,12 @@ struct CandidateWriter {
   ///
   /// - Returns: the condition that no other reconciler has done the same since. Its revision is the number.
   private func claimAttempt(at prefix: ConfigPath) async throws -> StoreTransaction.Fence {
-    let key: [UInt8] = Array((ReservedKeys.source(run.actual.source) + "attempt").utf8)
+    let key: [UInt8] = Array((ReservedKeys.source(host.actual.source) + "attempt").utf8)
     var edits: StoreTransaction = try records.keepingFailure()
     edits.fences = [records.current.fence]
     edits.puts.append((key, []))
     edits.deletes = [records.current.key]
-    edits.deletedRanges = CandidateKeys.spans(of: prefix, except: run.actual.delegated)
+    edits.deletedRanges = CandidateKeys.spans(of: prefix, except: host.actual.delegated)
     do {
       return StoreTransaction.Fence(key: key, modRevision: try await records.write(edits))
     } catch ReconcileError.target(let failure) where failure.cause == .permissionDenied {
@@ -147,20 +145,16 @@ struct CandidateWriter {
 
   /// Validates an entry again, and returns the puts of its candidate; nil if it has become invalid.
   private func candidate(
-    of entry: RolloutQueue.Entry, after before: PublishedState, in queue: RolloutQueue
+    of entry: RolloutQueue.Entry, in queue: RolloutQueue
   ) async throws -> StoreTransaction? {
-    let found = try await builder.examine(
-      entry.facts, after: (entry.base, before), live: queue.live,
-      by: makeJudge(after: queue, upTo: entry))
-    guard let compilation = found.compilation else {
-      if case .invalid(let diagnostics, _) = found.result {
-        builder.refused[entry.commit] = diagnostics
-      }
-      run.gateMemory.examinations[GateMemory.Pair(commit: entry.commit, base: entry.base)] = nil
+    guard let verdict: CommitJudge.Verdict = try await builder.confirm(entry, in: queue) else {
       return nil
     }
-    let opened: [ConfigPath: Plaintext] = await run.secrets.open(compilation, of: run.actual.source)
-      .values
+    if case .invalid(let diagnostics, _) = try await host.preview(verdict) {
+      builder.refused[entry.target.commit] = diagnostics
+      return nil
+    }
+    let opened: [ConfigPath: Plaintext] = try await host.openSecrets(of: entry.target.commit).values
     var edits: StoreTransaction = .nothing
     // If the commit moves the source, its new keys have no consumers within the live prefix.
     for subject in entry.changes where subject.belongs(to: queue.live.prefix) {
@@ -186,18 +180,9 @@ struct CandidateWriter {
     return edits
   }
 
-  /// Returns a judge for which the entries before one have been live.
-  private func makeJudge(after queue: RolloutQueue, upTo entry: RolloutQueue.Entry) -> CommitJudge {
-    var judge: CommitJudge = run.makeJudge()
-    for earlier in queue.entries.prefix(while: { $0.commit != entry.commit }) {
-      judge.live.add(earlier.commit)
-    }
-    return judge
-  }
-
   /// Returns the keys whose candidates may be unencrypted secrets, or their prefix if they are too many.
   private func clearSecrets(in candidate: StoreTransaction, under prefix: ConfigPath) -> [String] {
-    guard run.secrets.access.allowsUnencrypted else { return [] }
+    guard host.secrets.access.allowsUnencrypted else { return [] }
     let keys: [String] = candidate.secrets.map {
       String(decoding: $0.key.dropFirst(CandidateKeys.prefix.utf8.count), as: UTF8.self)
     }

@@ -10,6 +10,14 @@ struct CommitTurn {
   var passage: GatePassage?
   /// The commit to compile while this one is written.
   var successor: CommitID?
+  /// The earlier valid commits that share the revision, oldest first.
+  var included: [CommitFacts] = []
+  /// Set if the verdict is on these files instead of the commit's own. The head then stays.
+  var files: LiveFiles?
+  /// The commit that wrote a rollback, which `facts` may only have merged.
+  var revert: CommitFacts?
+  /// See `CommitRecord.replayEnd`.
+  var replayEnd: CommitID?
 }
 
 /// The gate's share of a commit's transaction.

@@ -24,7 +24,8 @@ final class GateRecords {
     var fence: StoreTransaction.Fence { StoreTransaction.Fence(key: key, modRevision: modRevision) }
   }
 
-  private let run: SourceRun
+  private let host: any GateHost
+  let memory: GateMemory
   /// True once the records below have been read. A plan never reads them.
   private(set) var isRead: Bool = false
   private(set) var current: Stored<RolloutRecord> = Stored()
@@ -32,7 +33,10 @@ final class GateRecords {
   private(set) var failed: Stored<RolloutRecord> = Stored()
   private(set) var decision: Stored<RolloutDecision> = Stored()
 
-  init(of run: SourceRun) { self.run = run }
+  init(host: any GateHost, memory: GateMemory) {
+    self.host = host
+    self.memory = memory
+  }
 
   /// The rollout that runs or has passed.
   var rollout: RolloutRecord? { current.content?.phase == .failed ? nil : current.content }
@@ -44,24 +48,24 @@ final class GateRecords {
 
   /// Reads the rollout, the last failure and the decision.
   func read() async throws {
-    guard !run.options.plansAhead else { return }
-    let name: String = run.actual.source
-    let items: [StoredItem] = try await run.target.items(
+    guard !host.options.plansAhead else { return }
+    let name: String = host.actual.source
+    let items: [StoredItem] = try await host.target.items(
       under: Array(ReservedKeys.rollout(of: name).utf8))
-    let decision: StoredItem? = try await run.target.item(
+    let decision: StoredItem? = try await host.target.item(
       Array(ReservedKeys.decision(of: name).utf8))
     current = Stored(ReservedKeys.rollout(of: name), among: items)
     failed = Stored(ReservedKeys.failedRollout(of: name), among: items)
     self.decision = Stored(
       ReservedKeys.decision(of: name), among: decision.map { [$0] } ?? [])
     isRead = true
-    run.report.rollout = current.content ?? failed.content
+
     // The rollout may have failed after the rejections were read.
     let failures: [CommitID] = [current, failed].compactMap {
       $0.content?.failure?.commit
     }
-    if failures.contains(where: { run.actual.rejections[$0] == nil }) {
-      try await rereadRejections()
+    if failures.contains(where: { host.actual.rejections[$0] == nil }) {
+      try await host.rereadRejections()
     }
   }
 
@@ -70,7 +74,7 @@ final class GateRecords {
   /// - Throws: `ReconcileError.fenced` if the head or the suspension has changed.
   func reread() async throws {
     try await read()
-    try await rereadRejections()
+    try await host.rereadRejections()
   }
 
   /// Commits a change of the gate's records, and reads them again.
@@ -79,15 +83,15 @@ final class GateRecords {
   /// - Throws: `ReconcileError.fenced` or `.target`.
   @discardableResult
   func write(_ edits: StoreTransaction) async throws -> Int64 {
-    let base = StoreTransaction(fences: run.actual.fences, puts: [], deletes: [])
+    let base = StoreTransaction(fences: host.actual.fences, puts: [], deletes: [])
     let outcome: CommitOutcome
     do {
-      outcome = try await run.target.commit(base.merging(edits))
+      outcome = try await host.target.commit(base.merging(edits))
     } catch let failure as StoreFailure {
       throw ReconcileError.target(failure)
     }
     guard case .applied(let revision) = outcome else {
-      throw ReconcileError.fenced(source: run.actual.source)
+      throw ReconcileError.fenced(source: host.actual.source)
     }
     try await read()
     return revision
@@ -133,14 +137,14 @@ final class GateRecords {
     if answer == .done {
       puts.append(
         try RolloutEvent(request).put(
-          for: request.commit, of: run.actual.source, revision: decision.modRevision))
+          for: request.commit, of: host.actual.source, revision: decision.modRevision))
     }
     return StoreTransaction(fences: [decision.fence], puts: puts, deletes: [])
   }
 
   /// Returns the ranges of a rollout's candidate; for a corrupt record, those of the live commit's prefix.
   func candidateRanges(of rollout: RolloutRecord?) -> [KeySpan] {
-    rollout?.candidateSpans ?? run.actual.headRecord.map {
+    rollout?.candidateSpans ?? host.actual.headRecord.map {
       CandidateKeys.spans(of: $0.path, except: $0.delegated)
     } ?? []
   }
@@ -175,7 +179,7 @@ final class GateRecords {
     let rejection = RejectionRecord(
       by: "configsync",
       reason: RejectionRecord.supersession + "\(revert.short), which reverts or replaces it",
-      time: run.now)
+      time: host.now)
     var edits: StoreTransaction = .nothing
     for commit in rejected {
       edits.fences.append(rejectionFence(of: commit))
@@ -187,7 +191,7 @@ final class GateRecords {
       edits.fences.append(current.fence)
     }
     try await write(edits)
-    try await rereadRejections()
+    try await host.rereadRejections()
   }
 
   /// Records that some entries go live without further steps. The request is answered when they are live.
@@ -197,12 +201,12 @@ final class GateRecords {
       ?? RolloutRecord(
         attempt: decision.modRevision, base: queue.head,
         prefix: CommitRecord.prefix(of: queue.live.prefix), commits: [], settings: queue.settings,
-        startedAt: run.now)
-    if entries.count > record.commits.count { record.freezeOverride = run.options.freezeOverride }
+        startedAt: host.now)
+    if entries.count > record.commits.count { record.freezeOverride = host.options.freezeOverride }
     record.commits =
       record.commits.prefix(entries.count) + entries.dropFirst(record.commits.count).map(\.listed)
     record.list(waiting: queue.entries.dropFirst(entries.count))
-    record.delegated = run.actual.delegated.stored
+    record.delegated = host.actual.delegated.stored
     record.phase = .passed
     record.reason = nil
     record.skip = request
@@ -232,18 +236,18 @@ final class GateRecords {
     }
     for commit in lifted {
       let fence: StoreTransaction.Fence = rejectionFence(of: commit)
-      var rejection: RejectionRecord? = commit == start ? nil : run.actual.rejections[commit]
+      var rejection: RejectionRecord? = commit == start ? nil : host.actual.rejections[commit]
       rejection?.retriedFrom = start
       edits.fences.append(fence)
       if let rejection {
         edits.puts.append((fence.key, try ReservedKeys.encode(rejection)))
         edits.puts.append(
           try RolloutEvent(request).put(
-            for: commit, of: run.actual.source, revision: decision.modRevision))
-      } else if let deleted: RejectionRecord = run.actual.rejections[commit] {
+            for: commit, of: host.actual.source, revision: decision.modRevision))
+      } else if let deleted: RejectionRecord = host.actual.rejections[commit] {
         edits.puts.append(
           try RolloutEvent(deleted).put(
-            for: commit, of: run.actual.source, revision: fence.modRevision)
+            for: commit, of: host.actual.source, revision: fence.modRevision)
         )
         edits.deletes.append(fence.key)
       }
@@ -257,34 +261,39 @@ final class GateRecords {
     }.prefix(QueueLimits.batch).map(\.facts.commit)
     edits.deletes += released.map(refusalKey)
     try await write(edits)
-    for commit in released { run.actual.refusals[commit] = nil }
-    try await rereadRejections()
+    for commit in released { host.forgetRefusal(of: commit) }
+    try await host.rereadRejections()
   }
 
   // MARK: - Waiting
 
   /// Deletes the refusals of commits that have entered the queue since, as after a retry.
   func deleteRefusals(of entries: [RolloutQueue.Entry]) async throws {
-    guard !run.options.plansAhead else { return }
-    for commit in entries.map(\.commit) where !run.gateMemory.unrefused.contains(commit) {
-      if let item = try await run.target.item(refusalKey(of: commit)) {
+    guard !host.options.plansAhead else { return }
+    let commits: [CommitID] = entries.flatMap(\.members).map(\.commit)
+    for commit in commits where !memory.unrefused.contains(commit) {
+      if let item = try await host.target.item(refusalKey(of: commit)) {
         let fence = StoreTransaction.Fence(
           key: item.key, modRevision: item.modRevision)
         try await write(
           StoreTransaction(
             fences: [fence, rejectionFence(of: commit)], puts: [], deletes: [item.key]))
       }
-      run.actual.refusals[commit] = nil
+      host.forgetRefusal(of: commit)
     }
-    run.gateMemory.unrefused = Set(entries.map(\.commit))
+    memory.unrefused = Set(commits)
   }
 
   /// Updates the list of waiting commits in the rollout's record.
   func listWaitingCommits(of queue: RolloutQueue) async throws {
     guard var record = rollout, queue.entries.count >= record.commits.count else { return }
     record.list(waiting: queue.entries.dropFirst(record.commits.count))
+    for (index, entry) in zip(record.commits.indices, queue.entries)
+    where record.commits[index].commit == entry.commit {
+      record.commits[index].group = entry.listed.group
+    }
     // A reconciler that is behind the branch would remove commits that do wait.
-    let mayShrink: Bool = run.options.isRepeated && run.options.staleness == nil
+    let mayShrink: Bool = host.options.isRepeated && host.options.staleness == nil
     guard record != rollout, mayShrink || record.queueLength > rollout?.queueLength ?? 0
     else { return }
     try await write(replacing(with: record))
@@ -293,12 +302,12 @@ final class GateRecords {
   /// Returns the condition that a commit's rejection is as the run knows it.
   func rejectionFence(of commit: CommitID) -> StoreTransaction.Fence {
     StoreTransaction.Fence(
-      key: Array((ReservedKeys.rejections(of: run.actual.source) + commit.text).utf8),
-      modRevision: run.actual.rejectionRevisions[commit] ?? 0)
+      key: Array((ReservedKeys.rejections(of: host.actual.source) + commit.text).utf8),
+      modRevision: host.actual.rejectionRevisions[commit] ?? 0)
   }
 
   private func refusalKey(of commit: CommitID) -> [UInt8] {
-    Array((ReservedKeys.refusals(of: run.actual.source) + commit.text).utf8)
+    Array((ReservedKeys.refusals(of: host.actual.source) + commit.text).utf8)
   }
 
   private func forgetting(where isReleased: (RolloutRecord) -> Bool) -> StoreTransaction {
@@ -310,14 +319,6 @@ final class GateRecords {
     }
   }
 
-  func rereadRejections() async throws {
-    let latest: ActualState = try await run.reader.read(knowing: run.actual)
-    guard latest.headRevision == run.actual.headRevision,
-      latest.suspensionRevision == run.actual.suspensionRevision
-    else { throw ReconcileError.fenced(source: run.actual.source) }
-    run.actual.rejections = latest.rejections
-    run.actual.rejectionRevisions = latest.rejectionRevisions
-  }
 }
 
 extension RolloutRecord {

@@ -28,7 +28,7 @@ extension RolloutGate {
       switch cause {
       case .unstaged:
         var edits: StoreTransaction = .nothing
-        if records.isRead { edits.fences = [records.current.fence] }
+        if records.isRead, queue.isStaged { edits.fences = [records.current.fence] }
         return GatePassage(outcome: entry.outcome(.reverted), edits: edits)
       case .planned: return GatePassage(outcome: entry.outcome(.passed), edits: .nothing)
       case .passed(let attempt):
@@ -46,7 +46,7 @@ extension RolloutGate {
     ) throws -> GatePassage {
       var record: RolloutRecord = passed
       let listed: RolloutRecord.Commit = record.commits.removeFirst()
-      record.base = entry.commit
+      record.base = entry.target.commit
       var outcome: RolloutOutcome? = entry.outcome(record.skip == nil ? .passed : .skipped)
       let approvers: [String] = listed.approvals.map(\.by).reduce(into: []) { names, name in
         if !names.contains(name) { names.append(name) }

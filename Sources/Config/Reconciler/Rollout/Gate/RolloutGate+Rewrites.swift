@@ -1,7 +1,7 @@
 import RecordModel
 
 extension RolloutGate {
-  private var history: AppliedHistory { AppliedHistory(run: run) }
+  private var window: RevertWindow { RevertWindow(host: host, memory: memory) }
 
   /// Passes an operator's rejection on to the commit that has its values after an amend or a rebase.
   ///
@@ -11,13 +11,13 @@ extension RolloutGate {
     let failed: [CommitID] = [records.current, records.failed].compactMap {
       $0.content?.failure?.commit
     }
-    let recent = run.actual.rejectionRevisions.filter {
-      $0.value > run.actual.headRevision || failed.contains($0.key)
+    let recent = host.actual.rejectionRevisions.filter {
+      $0.value > host.actual.headRevision || failed.contains($0.key)
     }
     for (commit, _) in recent.sorted(by: { ($0.value, $0.key.text) > ($1.value, $1.key.text) })
       .prefix(QueueLimits.batch)
     {
-      guard queue.positions[commit] == nil, var rejection = run.actual.rejections[commit],
+      guard queue.positions[commit] == nil, var rejection = host.actual.rejections[commit],
         rejection.isByOperator,
         rejection.retriedFrom == nil,
         let heir: RolloutQueue.Entry = try await heir(of: commit, in: queue)
@@ -37,7 +37,7 @@ extension RolloutGate {
         edits.puts.append((stored.key, try ReservedKeys.encode(record)))
       }
       try await records.write(edits)
-      try await records.rereadRejections()
+      try await host.rereadRejections()
       return true
     }
     return false
@@ -47,13 +47,13 @@ extension RolloutGate {
   private func heir(of commit: CommitID, in queue: RolloutQueue) async throws
     -> RolloutQueue.Entry?
   {
-    guard try await run.source.hasFetched(commit),
-      try await !run.source.isAncestor(commit, of: run.tip),
-      let rejected: PublishedState = try await history.state(ofApplied: commit),
-      let parent: CommitID = try await run.source.facts(of: commit).parents.first
+    guard try await host.source.hasFetched(commit),
+      try await !host.source.isAncestor(commit, of: host.tip),
+      let rejected: PublishedState = try await window.state(of: LiveFiles(commit)),
+      let parent: CommitID = try await host.source.facts(of: commit).parents.first
     else { return nil }
     let change = SuspectChange(
-      before: try await history.state(ofApplied: parent) ?? queue.live, after: rejected)
+      before: try await window.state(of: LiveFiles(parent)) ?? queue.live, after: rejected)
     let subjects: [MarkSubject] = rejected.changes(since: change.before)
     for entry in queue.entries
     where !entry.isWayBack
@@ -61,7 +61,7 @@ extension RolloutGate {
         entry.staged.contains($0) && change.isCarried(by: entry.state, in: $0)
       })
     {
-      if try await !run.source.isAncestor(entry.commit, of: commit) { return entry }
+      if try await !host.source.isAncestor(entry.commit, of: commit) { return entry }
     }
     return nil
   }

@@ -7,26 +7,28 @@ extension RolloutGate {
   ///
   /// - Parameter next: nil if there is no new commit.
   func settings(before next: CommitID?) async throws -> RolloutSettings? {
-    guard !isFirstSync, let head = run.actual.head else { return nil }
-    if let own = run.rolloutOptions.settings { return own }
+    guard !isFirstSync, let head = host.actual.head else { return nil }
+    if let own = host.rolloutOptions.settings { return own }
     if let next {
-      if let ruling = try await run.summary(of: next, by: run.makeJudge()).rollout { return ruling }
+      if let ruling = try await host.summary(of: next, by: host.makeJudge()).rollout {
+        return ruling
+      }
       // If the live commit's settings are gone, the new ones are better than none.
-      guard run.options.acceptsLostHead,
-        try await !run.source.holds(head) || run.directoryMismatch != nil
+      guard host.options.acceptsLostHead,
+        try await !host.source.holds(head) || host.directoryMismatch != nil
       else {
         return nil
       }
-      return readSettings(try await run.source.tree(of: next))?.rollout
+      return readSettings(try await host.source.tree(of: next))?.rollout
     }
-    if run.gateMemory.declared?.commit != head {
+    if memory.declared?.commit != head {
       // Without a new commit nothing can go live, so unreadable settings do no harm.
-      guard (try? await run.source.hasFetched(head)) == true,
-        let tree = try? await run.source.tree(of: head)
+      guard (try? await host.source.hasFetched(head)) == true,
+        let tree = try? await host.source.tree(of: head)
       else { return records.current.content?.settings }
-      run.gateMemory.declared = (head, readSettings(tree)?.rollout)
+      memory.declared = (head, readSettings(tree)?.rollout)
     }
-    return run.gateMemory.declared?.settings
+    return memory.declared?.settings
   }
 
   /// Withdraws the rollout of a suspended source.
@@ -40,15 +42,15 @@ extension RolloutGate {
   ///
   /// - Throws: `ReconcileError.stagedElsewhere`.
   func checkForForeignGate() async throws {
-    guard run.rolloutOptions.defersToDaemon, run.rolloutOptions.settings == nil,
-      !run.options.plansAhead,
-      let item: StoredItem = try await run.target.item(
-        Array(ReservedKeys.registration(of: run.actual.source).utf8)),
+    guard host.rolloutOptions.defersToDaemon, host.rolloutOptions.settings == nil,
+      !host.options.plansAhead,
+      let item: StoredItem = try await host.target.item(
+        Array(ReservedKeys.registration(of: host.actual.source).utf8)),
       // A corrupt registration says nothing, and the daemon replaces it.
       let registration: RegistrationRecord = try? ReservedKeys.decode(from: item.value),
       registration.hasOwnRollout == true, registration.retirement == nil
     else { return }
-    throw ReconcileError.stagedElsewhere(source: run.actual.source)
+    throw ReconcileError.stagedElsewhere(source: host.actual.source)
   }
 
   /// Deletes the records of a source that has no rollout settings any more.
@@ -62,10 +64,10 @@ extension RolloutGate {
   func newCommits() async throws -> [CommitID] {
     let commits: [CommitID]
     do {
-      commits = try await run.commits()
+      commits = try await host.commits()
     } catch let error as ReconcileError where error.unknownHead != nil {
       // Until the loop has fetched again, the source may only be behind.
-      guard error.unknownHead == run.options.confirmedHead else { throw error }
+      guard error.unknownHead == host.options.confirmedHead else { throw error }
       try await records.read()
       // An operator may have accepted the rewrite, and be rolling out the new branch.
       if try await !isOnBranch(records.rollout?.commits.last?.commit) {
@@ -73,15 +75,15 @@ extension RolloutGate {
       }
       throw error
     }
-    guard run.options.acceptsRewrite, commits == [run.tip], let head = run.actual.head,
-      try await settings(before: run.tip) != nil,
-      try await !run.source.isAncestor(head, of: run.tip)
+    guard host.options.acceptsRewrite, commits == [host.tip], let head = host.actual.head,
+      try await settings(before: host.tip) != nil,
+      try await !host.source.isAncestor(head, of: host.tip)
     else { return commits }
     // An accepted rewrite yields only the tip. New commits must not restart its rollout, or escape its hold.
     try await records.read()
     guard let record = records.current.content, record.base == head,
       let first = record.commits.first?.commit, try await isOnBranch(first),
-      let later = try await run.source.commits(after: first, to: run.tip)
+      let later = try await host.source.commits(after: first, to: host.tip)
     else { return commits }
     return [first] + later
   }
@@ -89,12 +91,12 @@ extension RolloutGate {
   /// True if the reconciler's own settings may have staged a commit before they were removed. Only a loop
   /// checks, and only with a comparison of all keys, so that a commit costs no further request.
   private var mayHaveLeftovers: Bool {
-    run.options.isRepeated && run.options.looksForDrift && !isFirstSync
+    host.options.isRepeated && host.options.looksForDrift && !isFirstSync
   }
 
   private func isOnBranch(_ commit: CommitID?) async throws -> Bool {
-    guard let commit, try await run.source.hasFetched(commit) else { return false }
-    return try await run.source.isAncestor(commit, of: run.tip)
+    guard let commit, try await host.source.hasFetched(commit) else { return false }
+    return try await host.source.isAncestor(commit, of: host.tip)
   }
 
 }

@@ -2,237 +2,220 @@ import Compiler
 import HostSystem
 import RecordModel
 
-/// Decides which commit a run may apply next. Without `rollout` settings, only a freeze holds one back.
-/// With them, the gate carries out the actions of `RolloutQueue`. It never applies a commit itself.
+/// Hands a run the revisions that it may write. `Backlog` decides what comes next and, with `rollout`
+/// settings, `RolloutQueue` decides when. The gate carries that out, and never applies a commit itself.
 final class RolloutGate {
   typealias Observer = SourceRun.Observer
 
-  let run: SourceRun
+  enum FreezeState {
+    case open(over: CommitRecord.Override?)
+    case closed(Freeze)
+  }
+
+  let host: any GateHost
+  let memory: GateMemory
   let records: GateRecords
   /// True if the store had no commit when the run began. A first sync is never staged.
   let isFirstSync: Bool
-  private let builder: QueueBuilder
-  private let candidates: CandidateWriter
-  /// The commits that have not had their turn.
-  private var commits: ArraySlice<CommitID> = []
-  private var release: Release?
+  let builder: QueueBuilder
+  let candidates: CandidateWriter
+  /// The commits after the live one.
+  private(set) var commits: ArraySlice<CommitID> = []
+  /// See `CommitRecord.replayEnd`.
+  private(set) var replayEnd: CommitID?
+  var release: Release?
   /// The refused commits that the run has reported.
   private var reported: Set<CommitID> = []
+  /// The amendments that the store's checks have refused in this run.
+  private(set) var failedAmendments: Set<CommitID> = []
+  /// The error that keeps the next commit from going live. Only a rollback can pass it.
+  var outage: (any Error)?
   /// The writes that were fenced since a commit last went live; nil while no commit is staged.
   private var conflicts: Int?
 
-  init(of run: SourceRun) {
-    self.run = run
-    records = GateRecords(of: run)
-    isFirstSync = run.actual.head == nil
-    builder = QueueBuilder(for: run, records: records)
-    candidates = CandidateWriter(run: run, records: records, builder: builder)
+  // The gate's part of `ReconcileReport`.
+  private var freeze: Freeze?
+  private var unstagedKeys: Set<ConfigPath> = []
+  var plannedRollouts: [PlannedRollout] = []
+  var isRolloutForeign: Bool = false
+  var impasse: String?
+
+  init(host: any GateHost, memory: GateMemory) {
+    self.host = host
+    self.memory = memory
+    records = GateRecords(host: host, memory: memory)
+    isFirstSync = host.actual.head == nil
+    builder = QueueBuilder(host: host, memory: memory, records: records)
+    candidates = CandidateWriter(host: host, memory: memory, records: records, builder: builder)
   }
 
-  func enqueue(_ commits: [CommitID], after catchUp: SourceRun.CatchUp?) {
+  func enqueue(_ commits: [CommitID]) {
     self.commits = commits[...]
-    builder.catchUp = catchUp
+    let startsReplay: Bool =
+      isFirstSync || host.actual.mode == .replaying
+      || host.options.history == .full && !host.options.isRepeated
+    replayEnd =
+      startsReplay
+      ? commits.last : host.actual.headRecord?.replayEnd.flatMap { commits.contains($0) ? $0 : nil }
   }
 
-  /// Returns the next commit to apply; nil if there is none, or if all must wait.
+  /// Returns the next revision to write; nil if there is none, or if all must wait.
   ///
   /// - Parameter finished: gets the commits that the gate refuses on the way.
   func nextTurn(reporting finished: Observer) async throws -> CommitTurn? {
     while true {
+      try Task.checkCancellation()
+      Watchdog.noteProgress()
       if let turn: CommitTurn = try await releasedTurn(reporting: finished) { return turn }
-      guard let settings = try await settings(before: commits.first), let head = run.actual.head
-      else {
-        return try await unstagedTurn()
+      let settings: RolloutSettings? = try await settings(before: commits.first)
+      conflicts = settings == nil ? nil : conflicts ?? 0
+      if settings == nil { try await close() } else if !records.isRead { try await records.read() }
+      guard let files: LiveFiles = host.actual.liveFiles,
+        try await needsBacklog(after: files) || settings != nil
+      else { return try await directTurn() }
+      switch try await decide(after: files, under: settings, reporting: finished) {
+      case .turn(let turn): return turn
+      case .again: continue
+      case .done: return nil
       }
-      if !records.isRead { try await records.read() }
-      conflicts = conflicts ?? 0
-      if let next = commits.first, case .closed(let freeze) = try await freezeState(before: next) {
-        try await records.withdrawRollout(because: "changes are frozen until \(freeze.endText)")
-        return nil
-      }
-      let queue: RolloutQueue = try await builder.makeQueue(
-        of: commits, under: settings, after: head)
-      guard try await act(on: queue, finished) else { return nil }
     }
   }
 
-  /// Notes the result of the last turn.
-  func endTurn(with result: CommitResult) async throws {
-    guard let entry: RolloutQueue.Entry = release?.entries.popFirst() else { return }
+  /// Notes the result of a turn.
+  func end(_ turn: CommitTurn, with result: CommitResult) async throws {
+    let commit: CommitID = turn.facts.commit
+    let entry: RolloutQueue.Entry? = release?.entries.popFirst()
     if case .refused(let diagnostics) = result {
-      builder.refused[entry.commit] = diagnostics
-      reported.insert(entry.commit)
+      builder.refused[commit] = diagnostics
+      reported.insert(commit)
+      failedAmendments.insert(commit)
       release = nil
       return
     }
-    commits = commits.drop { $0 != entry.commit }.dropFirst()
-    conflicts = 0
-    if run.options.plansAhead { run.report.unstagedKeys.formUnion(entry.unstagedKeys) }
-    run.gateMemory.remember(entry.state, of: entry.commit)
-    run.gateMemory.unrefused.remove(entry.commit)
-    if case .passed? = release?.cause { try await records.read() }
+    conflicts? = 0
+    if turn.files == nil {
+      if let index: Int = commits.firstIndex(of: commit) { commits = commits[(index + 1)...] }
+      replayEnd = turn.replayEnd
+      memory.unrefused.remove(commit)
+    }
+    if let entry {
+      if host.options.plansAhead, release?.queue.isStaged == true {
+        unstagedKeys.formUnion(entry.unstagedKeys)
+      }
+      memory.remember(
+        PublishedState(entry.proposal.keys, entry.proposal.settings), of: LiveFiles(commit))
+      let pair = GateMemory.Pair(commit: commit, base: entry.base)
+      memory.examinations[pair] = nil
+      builder.verdicts[pair] = nil
+    }
+    if let edits: StoreTransaction = turn.passage?.edits,
+      !edits.puts.isEmpty || !edits.deletes.isEmpty
+    {
+      try await records.read()
+    }
   }
 
-  /// True if a fenced write may be retried. The monitor and operators write the gate's records too.
-  var mayRetry: Bool { conflicts.map { $0 < SourceRun.attempts } == true }
-
-  /// Discards the decisions that a fenced write has shown to be outdated.
-  func recoverFromConflict() async throws {
-    conflicts? += 1
+  /// Continues after an error, or rethrows it.
+  func recover(from error: any Error) async throws {
     release = nil
-    try await records.reread()
+    switch error as? ReconcileError {
+    case .fenced where conflicts.map({ $0 < SourceRun.attempts }) == true:
+      // The monitor and operators write the gate's records too.
+      conflicts? += 1
+      try await records.reread()
+    case .uncompiled where outage == nil: outage = error
+    case .target(let failure) where outage == nil && failure.kind == .refused: outage = error
+    default: throw error
+    }
+  }
+
+  func describe(in report: inout ReconcileReport) {
+    report.rollout = isRolloutForeign ? nil : records.current.content ?? records.failed.content
+    report.freeze = freeze
+    report.plannedRollouts = plannedRollouts
+    report.unstagedKeys = unstagedKeys
+    report.impasse = impasse
+    report.timings.compile += builder.compileTime
   }
 
   // MARK: - Turns
 
-  private func unstagedTurn() async throws -> CommitTurn? {
-    conflicts = nil
-    try await close()
-    guard let commit: CommitID = commits.popFirst() else { return nil }
-    try Task.checkCancellation()
-    Watchdog.noteProgress()
-    guard case .open(let override) = try await freezeState(before: commit) else { return nil }
+  /// Returns false if no other commit can affect the next one.
+  private func needsBacklog(after files: LiveFiles) async throws -> Bool {
+    if files.isAhead { return true }
+    guard replayEnd != commits.last, let next: CommitID = commits.first else { return false }
+    if commits.count > 1 || reported.contains(next) { return true }
+    if try await finder.joinsRevertWithRejected(next) { return true }
+    return try await !finder.claims(in: next, after: files.commit).isEmpty
+  }
+
+  private func directTurn() async throws -> CommitTurn? {
+    if let outage { throw outage }
+    guard let commit: CommitID = commits.popFirst(),
+      case .open(let override) = try await freezeState(before: commit)
+    else { return nil }
+    if commit == replayEnd { replayEnd = nil }
     return CommitTurn(
-      facts: try await run.summary(of: commit, by: run.makeJudge()).facts,
-      verdict: builder.catchUp?.commit == commit ? builder.catchUp?.verdict : nil,
-      freezeOverride: override, successor: commits.first)
+      facts: try await host.summary(of: commit, by: host.makeJudge()).facts,
+      verdict: host.actual.head.flatMap {
+        builder.verdicts[GateMemory.Pair(commit: commit, base: $0)]
+      },
+      freezeOverride: override, successor: commits.first, replayEnd: replayEnd)
   }
 
   private func releasedTurn(reporting finished: Observer) async throws -> CommitTurn? {
     guard let queue: RolloutQueue = release?.queue, let entry = release?.entries.first,
       let passage: GatePassage = try release?.passage(
-        of: entry, after: run.actual.head, in: records),
-      case .open(let override) = try await freezeState(before: entry.commit)
+        of: entry, after: host.actual.head, in: records),
+      case .open(let override) = try await freezeState(before: entry.commit),
+      let verdict: CommitJudge.Verdict = try await builder.confirm(entry, in: queue)
     else {
       release = nil
       return nil
     }
-    let position: Int = queue.positions[entry.commit] ?? 0
+    let position: Int = queue.positions[entry.target.commit] ?? 0
     try await reportRefusals(
       queue.refusals.filter { queue.positions[$0.facts.commit] ?? 0 < position }, finished)
-    run.gateMemory.examinations[GateMemory.Pair(commit: entry.commit, base: entry.base)] = nil
-    return CommitTurn(
-      facts: entry.facts, verdict: builder.takeVerdict(on: entry.commit), freezeOverride: override,
-      passage: passage)
+    var turn = CommitTurn(
+      facts: entry.target, verdict: verdict, freezeOverride: override, passage: passage,
+      included: entry.members.dropLast(),
+      replayEnd: replayEnd.flatMap { queue.positions[$0] ?? .max > position ? $0 : nil })
+    let fences: [StoreTransaction.Fence] = turn.included.suffix(QueueLimits.batch).map {
+      records.rejectionFence(of: $0.commit)
+    }
+    turn.passage?.edits.fences += fences
+    return turn
   }
 
-  private enum FreezeState {
-    case open(over: CommitRecord.Override?)
-    case closed(Freeze)
+  /// Releases the first entry, and those after it whose way through the gate it can't change.
+  func unstagedRelease(of queue: RolloutQueue) -> Release {
+    let count: Int = zip(queue.entries, queue.entries.dropFirst()).prefix {
+      !$0.endsBatch && $1.folders.isEmpty
+    }.count
+    // The last entries of an incomplete queue may be taken back by commits that it lacks.
+    return Release(.unstaged, count: 1 + (queue.isComplete ? count : count / 2), of: queue)
   }
 
-  private func freezeState(before commit: CommitID) async throws -> FreezeState {
-    let windows: [FreezeWindow] = try await run.summary(of: commit, by: run.makeJudge()).freezes
-    guard let freeze = try run.clock.freeze(by: windows) else { return .open(over: nil) }
-    if let override = run.options.freezeOverride ?? records.rollout?.freezeOverride {
+  func freezeState(before commit: CommitID) async throws -> FreezeState {
+    let windows: [FreezeWindow] = try await host.summary(of: commit, by: host.makeJudge()).freezes
+    guard let freeze = try host.clock.freeze(by: windows) else { return .open(over: nil) }
+    if let override = host.options.freezeOverride ?? records.rollout?.freezeOverride {
       return .open(over: override)
     }
-    run.report.freeze = freeze
-    return run.options.plansAhead ? .open(over: nil) : .closed(freeze)
+    self.freeze = freeze
+    return host.options.plansAhead ? .open(over: nil) : .closed(freeze)
   }
 
-  private func reportRefusals(_ refusals: [RolloutQueue.Refusal], _ finished: Observer)
-    async throws
-  {
+  func reportRefusals(_ refusals: [RolloutQueue.Refusal], _ finished: Observer) async throws {
+    let refused = Set(refusals.map(\.facts.commit))
     for refusal in refusals where !reported.contains(refusal.facts.commit) {
-      let result: CommitResult = try await run.refuse(refusal.facts, refusal.diagnostics)
+      // A rollback that went first does not answer for the errors of the commits that it passed.
+      let wentFirst: Bool = host.actual.liveFiles?.reverts.contains(refusal.facts.commit) == true
+      if !wentFirst || refused.isDisjoint(with: refusal.facts.parents) {
+        try await host.report(refused: refusal.facts, refusal.diagnostics, to: finished)
+      }
       reported.insert(refusal.facts.commit)
-      run.gateMemory.unrefused.remove(refusal.facts.commit)
-      run.report.count(result, of: refusal.facts.commit)
-      finished(refusal.facts, result)
+      memory.unrefused.remove(refusal.facts.commit)
     }
-  }
-
-  // MARK: - The queue's actions
-
-  /// Carries out the queue's next action.
-  ///
-  /// - Returns: false if there is nothing more to do.
-  private func act(on queue: RolloutQueue, _ finished: Observer) async throws -> Bool {
-    if try await transferRejection(in: queue) { return true }
-    let freshness: RolloutQueue.Freshness = await freshness(of: queue)
-    let staleTip: CommitID? = freshness == .current ? nil : run.tip
-    try await records.forgetFailures { queue.hasReleased($0, staleTip: staleTip) }
-    switch queue.action(in: try await situation(of: queue, freshness)) {
-    case .applyFirst: release = Release(.unstaged, count: 1, of: queue)
-    case .promote:
-      release = Release(.passed(attempt: records.rollout?.attempt), count: .max, of: queue)
-    case .supersede(let commits, let revert): try await records.supersede(commits, by: revert)
-    case .withdraw: try await records.write(records.removal(of: records.current))
-    case .start where run.options.plansAhead: await planRollout(of: queue)
-    case .start:
-      try await records.deleteRefusals(of: queue.entries)
-      try await candidates.startRollout(of: queue)
-    case .skip(let count): try await records.skip(Array(queue.entries.prefix(count)), of: queue)
-    case .retry(let commits): try await records.liftHolds(of: commits, in: queue)
-    case .refuseDecision(let reason):
-      try await records.write(records.answering(.refused, because: reason))
-    case .wait:
-      try await records.deleteRefusals(of: queue.entries)
-      try await reportRefusals(queue.refusals, finished)
-      try await records.listWaitingCommits(of: queue)
-      // A single run does not wait for a rollout of commits that it lacks.
-      if !run.options.isRepeated, records.rollout != nil, queue.entries.isEmpty {
-        run.report.rollout = nil
-      }
-      return false
-    }
-    return true
-  }
-
-  /// Finds out whether commits that the records name, and the queue lacks, are really gone from the branch.
-  ///
-  /// Only a fetch that begins after the records were read can show that, so a loop makes one in that case.
-  private func freshness(of queue: RolloutQueue) async -> RolloutQueue.Freshness {
-    guard run.options.staleness == nil else { return .outdated }
-    guard run.options.isRepeated else { return run.options.acceptsRewrite ? .current : .unknown }
-    var named: [CommitID] = records.rollout?.commits.map(\.commit) ?? []
-    named += [records.current, records.failed].compactMap { $0.content?.failure?.commit }
-    if let request = records.request { named.append(request.commit) }
-    guard queue.isComplete, named.contains(where: { queue.positions[$0] == nil }) else {
-      return .current
-    }
-    do {
-      try await run.source.refresh()
-      return try await run.source.tip() == run.tip ? .current : .outdated
-    } catch {
-      // The loop's next fetch reports the error.
-      return .outdated
-    }
-  }
-
-  private func situation(of queue: RolloutQueue, _ freshness: RolloutQueue.Freshness)
-    async throws
-    -> RolloutQueue.Situation
-  {
-    var situation: RolloutQueue.Situation = RolloutQueue.Situation(
-      rollout: records.rollout, freshness: freshness, decision: records.request)
-    if let rollout = records.rollout {
-      situation.isIntact = try await candidates.isIntact(rollout)
-      if situation.isIntact {
-        situation.isIntact = try await !candidates.hasOutdatedSecrets(rollout, in: queue)
-      }
-    }
-    guard let request = records.request, request.action == .skip else { return situation }
-    situation.laterRejections = Set(
-      run.actual.rejectionRevisions.filter { $0.value > records.decision.modRevision }.keys)
-    if let entry = queue.entries.first(where: { $0.commit == request.commit }) {
-      situation.carriesRefused = try await builder.carriesRefusedChanges(entry)
-    } else if let hold = queue.holds.first(where: { $0.commit == request.commit }) {
-      let proposal = RolloutQueue.Proposal(
-        state: hold.state, changes: hold.state.changes(since: queue.baseState))
-      situation.carriesRefused = try await builder.carriesRefusedChanges(
-        queue.entry(for: run.source.facts(of: hold.commit), proposal))
-    }
-    return situation
-  }
-
-  /// Notes the next rollout in a plan, and continues as if it had passed.
-  private func planRollout(of queue: RolloutQueue) async {
-    let batch: [RolloutRecord.Commit] = await candidates.batch(of: queue)
-    run.report.plannedRollouts.append(
-      PlannedRollout(
-        commits: batch, settings: queue.settings.resolved(for: batch.flatMap(\.folders))))
-    release = Release(.planned, count: batch.count, of: queue)
   }
 }

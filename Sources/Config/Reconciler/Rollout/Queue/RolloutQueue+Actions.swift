@@ -27,7 +27,7 @@ extension RolloutQueue {
 
   /// The next thing to do. After each action but `wait`, the queue is derived again.
   enum Action: Equatable, Sendable {
-    /// Apply the first entry without a rollout.
+    /// Apply the first entries without a rollout.
     case applyFirst
     /// Apply the commits of the passed rollout.
     case promote
@@ -111,8 +111,8 @@ extension RolloutQueue {
     return batch.count > 1 ? batch : entries.prefix(1).map(\.listed)
   }
 
-  /// The rejection of the commits that the earliest revert makes obsolete; nil if there are none.
-  private var supersession: Action? {
+  /// Returns the rejection of the commits that the earliest revert makes obsolete; nil if there are none.
+  func findSupersession() -> Action? {
     var writers: [MarkSubject: [Int]] = [:]
     var staged: [Int] = []
     for (index, entry) in entries.enumerated() {
@@ -138,13 +138,17 @@ extension RolloutQueue {
   }
 
   private func skip(_ decision: RolloutDecision, _ situation: Situation) -> Action {
-    guard let index = entries.firstIndex(where: { $0.commit == decision.commit }) else {
+    guard
+      let index = entries.firstIndex(where: { $0.members.map(\.commit).contains(decision.commit) })
+    else {
       return override(decision, situation)
     }
     let result: PublishedState = entries[index].state
-    let carries: Bool = entries[..<index].contains { earlier in
-      earlier.staged.contains { result.agrees(with: earlier.state, on: $0) }
-    }
+    let carries: Bool =
+      entries[index].commit != decision.commit
+      || entries[..<index].contains { earlier in
+        earlier.staged.contains { result.agrees(with: earlier.state, on: $0) }
+      }
     guard decision.withEarlier == true || !carries && !situation.carriesRefused else {
       return Self.needsEarlier(decision)
     }

@@ -3,7 +3,7 @@ import RecordModel
 
 /// Limits of the commits that wait at the gate.
 enum QueueLimits {
-  /// Waiting commits that a run validates. Later ones are not examined until the queue is shorter.
+  /// Waiting commits with changes that a run validates. Later ones are not examined until the queue is shorter.
   static let lookahead: Int = 500
   /// Commits of one batch, and rejections or refusals in one transaction. etcd allows 128 operations.
   static let batch: Int = 50
@@ -28,17 +28,26 @@ enum QueueLimits {
 struct RolloutQueue: Sendable {
   /// A valid commit, compared with the one before it in the queue.
   struct Proposal: Sendable {
+    /// The commit's keys with the live rollbacks, without which it can't go live.
     var state: PublishedState
+    /// The commit's own keys and settings.
+    var keys: KeySpace
+    var settings: Settings
     var changes: [MarkSubject]
+    /// See `CommitJudge.Verdict.revert`.
+    var revert: CommitFacts?
     /// True if the commit changes configsync.yaml or access.yaml, which govern the commits after it.
     var endsBatch: Bool = false
-    /// The error that refuses the commit if it needs a candidate; nil if there is none.
-    var exposure: Diagnostic?
+
   }
 
-  /// A valid commit that is neither rejected nor held.
+  /// A revision to be: valid commits that are neither rejected nor held.
   struct Entry: Sendable {
+    /// The commit by which rollouts and operators know the entry.
     var facts: CommitFacts
+    /// All commits, oldest first.
+    var members: [CommitFacts]
+    var proposal: Proposal
     /// The commit that is live when this one's turn comes.
     var base: CommitID
     var state: PublishedState
@@ -49,6 +58,7 @@ struct RolloutQueue: Sendable {
     /// The folders of `staged`, sorted.
     var folders: [ConfigPath]
     var endsBatch: Bool
+    /// The error that refuses the commit if it needs a candidate; nil if there is none.
     var exposure: Diagnostic?
     /// True if each of the commit's staged folders is as it is live, or as it recently was.
     var isWayBack: Bool = false
@@ -56,6 +66,8 @@ struct RolloutQueue: Sendable {
     var differingFolders: [ConfigPath]
 
     var commit: CommitID { facts.commit }
+    /// The commit that becomes the head.
+    var target: CommitFacts { members[members.count - 1] }
   }
 
   /// The changes of a rejected commit, which no later commit may carry unchanged.
@@ -103,6 +115,8 @@ struct RolloutQueue: Sendable {
   private(set) var positions: [CommitID: Int] = [:]
   /// False if the branch has further commits that were not examined.
   var isComplete: Bool = true
+  /// The rejection of the staged commits that a later one has reverted; nil if there are none.
+  var supersession: Action?
   /// The state of the last commit that compiled, whether or not it entered the queue.
   private var latest: PublishedState
   /// The staged keys in which the last entry differs from the live commit, by folder.
@@ -116,8 +130,11 @@ struct RolloutQueue: Sendable {
     latest = live
   }
 
+  /// False for a source without rollout settings.
+  var isStaged: Bool { !settings.folders.isEmpty }
+
   /// The commit that the next one is validated against.
-  var base: CommitID { entries.last?.commit ?? head }
+  var base: CommitID { entries.last?.target.commit ?? head }
   var baseState: PublishedState { entries.last?.state ?? live }
 
   /// Adds a commit that failed validation.
@@ -156,10 +173,15 @@ struct RolloutQueue: Sendable {
   func entry(for facts: CommitFacts, _ proposal: Proposal) -> Entry {
     let byFolder: [ConfigPath: [MarkSubject]] = group(proposal.changes)
     let staged: [ConfigPath: [MarkSubject]] = byFolder.filter { isInUse($0.key, in: baseState) }
+    let puts: [ConfigPath] = proposal.changes.compactMap { subject in
+      if case .key(let path) = subject, proposal.state.keys[path] != nil { path } else { nil }
+    }
     return Entry(
-      facts: facts, base: base, state: proposal.state, changes: proposal.changes,
+      facts: facts, members: [facts], proposal: proposal, base: base, state: proposal.state,
+      changes: proposal.changes,
       staged: Set(staged.values.joined()),
-      folders: staged.keys.sorted(), endsBatch: proposal.endsBatch, exposure: proposal.exposure,
+      folders: staged.keys.sorted(), endsBatch: proposal.endsBatch,
+      exposure: staged.isEmpty ? nil : proposal.settings.exposure(of: puts, to: baseState.access),
       differingFolders: differences(after: byFolder, to: proposal.state).keys.sorted())
   }
 
@@ -176,6 +198,44 @@ struct RolloutQueue: Sendable {
     }
     differences = differences(after: group(entry.changes), to: entry.state)
     entries.append(entry)
+  }
+
+  /// Joins the entries that share a revision, and drops those that have none yet.
+  ///
+  /// - Returns: a commit whose revision can't be staged, and so must be refused.
+  mutating func join(into revisions: [[CommitID]]) -> Refusal? {
+    var rest: ArraySlice<Entry> = entries[...]
+    entries = []
+    for revision in revisions {
+      let parts = Array(rest.prefix(revision.count))
+      rest = rest.dropFirst(revision.count)
+      let entry: Entry = parts.count == 1 ? parts[0] : joined(parts)
+      if !entry.passesAtOnce, let error: Diagnostic = entry.exposure {
+        return Refusal(facts: entry.target, diagnostics: [error])
+      }
+      entries.append(entry)
+    }
+    return nil
+  }
+
+  /// The entry is known by the last commit that affects its candidate. So a rollback or repair
+  /// behind a staged commit neither restarts its rollout nor takes the blame for it.
+  private func joined(_ parts: [Entry]) -> Entry {
+    let last: Entry = parts[parts.count - 1]
+    var lead: Entry?
+    var changed: Set<MarkSubject> = []
+    for part in parts {
+      if !part.staged.isEmpty || !changed.isDisjoint(with: part.changes) { lead = part }
+      changed.formUnion(part.changes)
+    }
+    var net: Proposal = last.proposal
+    net.changes = last.state.changes(since: baseState).filter(changed.contains)
+    net.endsBatch = parts.contains(where: \.endsBatch)
+    var entry: Entry = entry(for: (lead ?? last).facts, net)
+    entry.members = parts.map(\.facts)
+    entry.isWayBack = (lead ?? last).isWayBack
+    entry.differingFolders = last.differingFolders
+    return entry
   }
 
   private mutating func reach(_ commit: CommitID) {
@@ -225,9 +285,11 @@ extension RolloutQueue.Entry {
 
   /// The commit as a rollout's record lists it.
   var listed: RolloutRecord.Commit {
-    RolloutRecord.Commit(
+    var listed = RolloutRecord.Commit(
       commit: commit, subject: facts.subject, author: facts.author.name,
       folders: folders.map(\.inside))
+    if members.count > 1 { listed.group = members.suffix(QueueLimits.lookahead).map(\.commit) }
+    return listed
   }
 }
 

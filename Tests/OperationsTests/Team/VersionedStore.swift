@@ -33,6 +33,7 @@ final class VersionedStore: ConfigTarget, RecordStore {
       else { return .fenced }
       let next = Int64(revisions.count + 1)
       for key in transaction.deletes { items[key] = nil }
+      for span in transaction.deletedRanges { items = items.filter { !span.contains($0.key) } }
       for (key, value) in transaction.puts {
         items[key] = StoredItem(
           key: key, value: value, createRevision: items[key]?.createRevision ?? next,

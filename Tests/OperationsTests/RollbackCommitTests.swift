@@ -1,6 +1,7 @@
 import Compiler
 import Daemon
 import Foundation
+import Operations
 import RecordModel
 import TestSupport
 import Testing
@@ -38,6 +39,28 @@ import Testing
     #expect(try git.run("status", "--porcelain").isEmpty, "the working tree came along")
     #expect(try await repository.undoing(bad).changesNothing)
     #expect(try await repository.restoring(revert.text).changesNothing)
+  }
+
+  @Test func rollbacksLeaveOtherDirectoriesAlone() async throws {
+    let git = try GitFixture()
+    let first: String = try git.commit(
+      [
+        "teams/a/configsync.yaml": "apiVersion: configsync/v1\n", "teams/a/app.yaml": "x: 1\n",
+        "teams/b/app.yaml": "y: 1\n",
+      ], "First")
+    let both: String = try git.commit(
+      ["teams/a/app.yaml": "x: 2\n", "teams/b/app.yaml": "y: 2\n"], "Change both")
+    try git.commit(["teams/b/app.yaml": "y: 3\n"], "Conflict with a revert of b")
+    let repository = try GitRepository(git.path, directory: #require(SourceDirectory("teams/a")))
+    for undoing in [
+      try await repository.undoing(both),
+      try await repository.restoring(first),
+    ] {
+      let written: String = try await repository.write(undoing).text
+      #expect(try git.run("diff", "--name-only", "HEAD", written) == "teams/a/app.yaml")
+      #expect(try git.run("show", written + ":teams/a/app.yaml") == "x: 1")
+    }
+    #expect(try await repository.undoing("HEAD").changesNothing)
   }
 
   @Test func aRevertFollowsARenameThatKeepsTheKeys() async throws {
@@ -115,11 +138,11 @@ import Testing
 
 extension GitRepository {
   func undoing(_ commit: String) async throws -> Rollback {
-    try await Rollback(.revert(resolve(commit)), onto: resolve(), in: self)
+    try await Rollback(.revert(LiveFiles(resolve(commit))), onto: resolve(), in: self)
   }
 
   func restoring(_ commit: String) async throws -> Rollback {
-    try await Rollback(.restore(resolve(commit)), onto: resolve(), in: self)
+    try await Rollback(.restore(LiveFiles(resolve(commit))), onto: resolve(), in: self)
   }
 
   func write(_ rollback: Rollback) async throws -> CommitID {

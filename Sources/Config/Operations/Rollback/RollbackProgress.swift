@@ -3,7 +3,7 @@ package import Records
 
 /// Says whether a rollback is live, and if not, which command makes it so.
 package struct RollbackProgress {
-  package enum Location: Equatable {
+  package enum Location: Equatable, Sendable {
     /// On the branch that the source follows, as far as that is known.
     case published(branch: String)
     /// Only in the clone.
@@ -24,6 +24,14 @@ package struct RollbackProgress {
     self.commit = commit
     self.location = location
     self.source = source
+  }
+
+  /// True if the rollback is on its way to a running reconciler.
+  package var canGoLive: Bool {
+    switch location {
+    case .published, .pullRequest, .otherRepository: source?.reconciler != nil
+    case .local, .otherBranch: false
+    }
   }
 
   /// Returns the summary for a source with staged rollouts.
@@ -64,12 +72,13 @@ package struct RollbackProgress {
     }
     if let source {
       let name: String = "--source \(source.name)"
-      if source.emergency?.release == .onAgreement {
+      if source.mode == .rolledBack {
         steps.append(
-          "the source resumes if this agrees with its emergency restore; check 'configsync status'")
-      } else if source.state?.kind == .suspended {
+          "the source resumes once a valid commit includes its emergency rollback; check 'configsync status'"
+        )
+      } else if source.mode == .suspended {
         steps.append("run 'configsync resume \(name) --reason TEXT'")
-      } else if let state: StateRecord = source.state {
+      } else if let state: StateRecord = source.state, state.kind != .frozen {
         steps.append("see why the source is \(state.kind.rawValue) with 'configsync status'")
       }
       if source.reconciler == nil {
@@ -81,5 +90,23 @@ package struct RollbackProgress {
       }
     }
     return "not live yet: " + steps.joined(separator: ", then ")
+  }
+}
+
+extension RollbackPlanner.Decision {
+  /// Returns the fate of the rollback, even if a squash or rebase has given it another commit ID.
+  ///
+  /// - Parameter status: the source as it was before the rollback.
+  package func fate(in status: SourceStatus, records: RecordReader) async throws -> CommitFate {
+    let own: CommitFate = try await records.fate(
+      ofCommit: commit.text, in: status.name, searching: CommitFate.recentEntries)
+    guard own.revision == nil, !undoes.isEmpty, let start: Int64 = status.head?.revision else {
+      return own
+    }
+    let found: SourceTimeline.State? = try await TimelineReader(of: status.name, in: records).first
+    { state in
+      state.revision <= start || undoes.allSatisfy(state.undoes)
+    }
+    return found.flatMap { $0.revision > start ? .live(revision: $0.revision) : nil } ?? own
   }
 }

@@ -1,14 +1,16 @@
 package import Compiler
+import Daemon
 package import GitSource
+import Reconciler
 package import RecordModel
 
 /// The content of a rollback commit, for the CLI and the console.
 package struct Rollback {
   package enum Goal: Hashable, Sendable {
     /// Undoes all changes from `previous` to the commit. The default is the commit's first parent.
-    case revert(CommitID, previous: CommitID? = nil)
+    case revert(LiveFiles, previous: LiveFiles? = nil)
     /// Returns to the keys of a commit.
-    case restore(CommitID)
+    case restore(LiveFiles)
   }
 
   /// The number of names that a message lists.
@@ -26,50 +28,58 @@ package struct Rollback {
   private var deviations: [ConfigPath] = []
   /// True if no file changes only because an invalid branch hides which ones the keys need.
   private var isUndecided: Bool = false
-  private var files: SourceTree
+  private(set) var files: SourceTree
 
   /// Prepares the rollback as a child of `parent`. No branch or working tree changes.
   ///
-  /// - Parameter live: if set, a revert also undoes all commits after this one.
+  /// - Parameters:
+  ///   - waiting: if set, a revert also undoes all commits after this one.
+  ///   - live: the live files, which verify the revert of a live change if `parent` does not compile.
   /// - Throws: `GitError.conflicts` if later commits have changed the same values.
   package init(
-    _ goal: Goal, onto parent: CommitID, droppingAllAfter live: CommitID? = nil,
+    _ goal: Goal, onto parent: CommitID, droppingAllAfter waiting: LiveFiles? = nil,
+    verifiedOn live: LiveFiles? = nil,
     in repository: GitRepository, cache: CompileCache = CompileCache()
   ) async throws {
     self.parent = parent
-    var steps: [(before: CommitID, after: CommitID, rules: RollbackPlan.Rules)] = []
+    var steps: [(before: LiveFiles, after: LiveFiles, rules: RollbackPlan.Rules)] = []
     switch goal {
-    case .restore(let commit):
-      earlier = commit
-      steps = [(commit, parent, .kept)]
-      let subject: String = try repository.facts(of: commit).subject
-      message = "Roll back to \"\(subject)\"\n\nThis restores the state of commit \(commit).\n"
-    case .revert(let commit, let previous):
-      let facts: CommitFacts = try repository.facts(of: commit)
-      guard let before: CommitID = previous ?? facts.parents.first else {
-        throw GitError.missingParent(commit: commit.short)
+    case .restore(let state):
+      earlier = state.latestCommit
+      steps = [(state, LiveFiles(parent), .kept)]
+      let subject: String = try repository.facts(of: earlier).subject
+      message = "Roll back to \"\(subject)\"\n\nThis restores the state of commit \(earlier).\n"
+    case .revert(let state, let previous):
+      let facts: CommitFacts = try repository.facts(of: state.latestCommit)
+      guard let before: LiveFiles = previous ?? facts.parents.first.map({ LiveFiles($0) }) else {
+        throw GitError.missingParent(commit: facts.commit.short)
       }
-      earlier = before
-      message = Rollback.message(reverting: facts, since: before, droppingAllAfter: live)
-      if let live { steps.append((live, parent, .reverted)) }
-      if try live.map({ try repository.isAncestor(commit, of: $0) }) ?? true {
-        steps.append((before, commit, .reverted))
+      earlier = before.latestCommit
+      message = Rollback.message(
+        reverting: facts, since: earlier, droppingAllAfter: waiting?.commit)
+      if let waiting { steps.append((waiting, LiveFiles(parent), .reverted)) }
+      if try waiting.map({ try repository.isAncestor(state.commit, of: $0.commit) }) ?? true {
+        steps.append((before, state, .reverted))
       }
     }
-    guard try repository.holds(earlier) else {
-      throw GitError.failed(
-        operation: "return to commit \(earlier.short)",
-        reason: "this clone lacks it; run 'git fetch origin \(earlier)'")
+    func load(_ files: LiveFiles) async throws -> SourceTree {
+      try await Rollback.tree(of: files, in: repository, cache: cache)
     }
-    try await repository.fill([parent] + steps.flatMap { [$0.before, $0.after] })
-    files = try repository.tree(of: parent)
+    files = try await load(LiveFiles(parent))
     for (before, after, rules) in steps {
-      let plan = try RollbackPlan(
-        before: repository.tree(of: before), after: repository.tree(of: after), current: files,
-        rules: rules, cache: cache)
+      var standIn: SourceTree?
+      if let live, waiting == nil, rules == .reverted,
+        compileValues(files, cache: cache).keySpace == nil
+      {
+        standIn = try await load(live)
+      }
+      var plan = try await RollbackPlan(
+        before: load(before), after: load(after), current: standIn ?? files, rules: rules,
+        cache: cache)
+      if let standIn, plan.conflicts.isEmpty { try plan.rebase(from: standIn, onto: files) }
       guard plan.conflicts.isEmpty else {
         let paths: [String] = plan.conflicts.map { repository.directory.prefix + $0 }
-        throw GitError.conflicts(commit: after.short, paths: paths)
+        throw GitError.conflicts(commit: after.latestCommit.short, paths: paths)
       }
       files = plan.tree
       deviations += plan.deviations
@@ -79,7 +89,8 @@ package struct Rollback {
     tree = try repository.writeTree(files, onto: parent)
     changesNothing = try repository.facts(of: parent).tree == tree
     isUndecided =
-      changesNothing && !untouched.isEmpty && compileValues(files, cache: cache).keySpace == nil
+      live == nil && changesNothing && !untouched.isEmpty
+      && compileValues(files, cache: cache).keySpace == nil
   }
 
   /// The reason why the commit would not have the intended outcome; nil if it would.
@@ -130,6 +141,22 @@ package struct Rollback {
       + (names.count > listedNames ? " and \(names.count - listedNames) more" : "")
   }
 
+  private static func tree(of files: LiveFiles, in repository: GitRepository, cache: CompileCache)
+    async throws -> SourceTree
+  {
+    if let tree: SourceTree = try await FileHistory(of: GitConfigSource(repository), cache: cache)
+      .tree(of: files)
+    {
+      return tree
+    }
+    let commit: CommitID = files.latestCommit
+    throw GitError.failed(
+      operation: "return to commit \(commit.short)",
+      reason: try repository.holds(commit)
+        ? "its emergency rollback conflicts with its files; name an earlier revision with --to"
+        : "this clone lacks it; run 'git fetch origin \(commit)'")
+  }
+
   private static func message(
     reverting facts: CommitFacts, since before: CommitID, droppingAllAfter live: CommitID?
   ) -> String {
@@ -138,4 +165,9 @@ package struct Rollback {
       + (before == facts.parents.first ? "" : ",\nwith the changes that it carried since \(before)")
       + (live.map { ",\nand the commits after \($0)" } ?? "") + ".\n"
   }
+}
+
+extension LiveFiles {
+  /// The commit that a message names for these files.
+  var latestCommit: CommitID { reverts.last ?? commit }
 }

@@ -1,0 +1,17 @@
+/// The reason why an operator's request was not carried out.
+package struct OperationError: Error, CustomStringConvertible {
+  package enum Kind: Sendable {
+    /// The answer is a definite no.
+    case refused
+    /// The request is incomplete, or its outcome can't be determined.
+    case unknown
+  }
+
+  package let kind: Kind
+  package let description: String
+
+  init(_ kind: Kind, _ description: String) {
+    self.kind = kind
+    self.description = description
+  }
+}

@@ -1,0 +1,212 @@
+import Compiler
+package import Reconciler
+package import RecordModel
+import Records
+
+/// A rollback that needs neither Git nor a reconciler: the values come from the store's history.
+/// One transaction writes them with their record, and holds the source until its branch has them.
+package struct EmergencyRollback: Sendable {
+  /// Returns the keys under a prefix as of a revision, or the current ones for revision 0.
+  package typealias Reader =
+    @Sendable (_ prefix: [UInt8], _ revision: Int64) async throws -> [StoredItem]
+
+  package struct Outcome: Sendable {
+    package let revision: Int64
+    /// False if the user may not end the trial of a staged commit, so that a reconciler has to.
+    package let hasReleasedCanaries: Bool
+  }
+
+  package private(set) var preview = RollbackPreview(changes: [])
+  /// Nil if an earlier rollback has had the same result.
+  package private(set) var hold: EmergencyHold?
+  private var changes: [StoredChange] = []
+  private var marks: [StoredChange] = []
+  private let status: SourceStatus
+
+  /// Works out the changes, and writes nothing.
+  ///
+  /// - Parameter commitNamed: resolves a name in the user's clone.
+  /// - Throws: `OperationError`, or the store's error.
+  package init(
+    for request: RollbackRequest, of source: RollbackPlanner.Source,
+    commitNamed: @escaping (String) -> CommitID? = { _ in nil }, reading read: @escaping Reader
+  ) async throws {
+    status = source.status
+    var named: Int64?
+    if let point: HistoryPoint = request.point {
+      named = try await HistoryResolver(
+        records: source.records, source: status.name, commitNamed: commitNamed
+      ).sourceRevision(of: point)
+    }
+    let reader: TimelineReader = source.timeline()
+    if named == nil, try await reader.first(where: \.changesKeys)?.origin == .emergency,
+      status.mode != .overridden
+    {
+      return
+    }
+    let target = try await RollbackTarget(of: request, at: named, in: reader)
+    let later: [SourceTimeline.State] = reader.timeline.states(after: target.restored.revision)
+    let planned: EmergencyHold = try makeHold(for: target, later: later)
+    let history = StoredHistory(
+      prefixes: Set(
+        (later + [target.restored]).compactMap(\.prefix)
+          + [status.headRecord?.path].compactMap(\.self)),
+      delegated: status.headRecord?.delegated ?? DelegatedPrefixes(), read: read)
+    (changes, marks) = try await history.changes(
+      undoing: target.undone == nil ? later : later.suffix(1),
+      keeping: target.undone == nil ? [] : later.dropLast())
+    if changes.isEmpty, marks.isEmpty, status.mode != .overridden {
+      // Values that were restored manually still need the hold, or the reconciler would correct them.
+      guard planned.undoes != status.emergency?.undoes,
+        try await history.hasManualWrites(over: later, undoing: planned)
+      else { return }
+    }
+    hold = planned
+    describe(secrets: try await source.records.lineage(of: [], andHeadsOf: [status.name]))
+    if target.undone?.isRollback ?? reader.timeline.isUndone(target.restored) {
+      preview.warnings.append(RollbackPreview.returningValues)
+    }
+  }
+
+  /// Writes the changes, and ends the canaries' trial.
+  ///
+  /// - Parameter time: the current time, in the format of RFC 3339.
+  /// - Returns: nil if there is nothing to write.
+  /// - Throws: `OperationError` if the source has changed since the rollback was planned.
+  package func deliver(
+    to store: some ConfigTarget, by user: String, reason: String, at time: String
+  ) async throws -> Outcome? {
+    guard let hold else { return nil }
+    let base: StoreTransaction = try transaction(holding: hold, by: user, reason: reason, at: time)
+    // The rollout may have started or advanced while the user was reading the preview.
+    let stored: StoredItem? = try await store.item(
+      Array(ReservedKeys.rollout(of: status.name).utf8))
+    let rollout: RolloutRecord? = stored.flatMap { try? ReservedKeys.decode(from: $0.value) }
+    let followed: [String] = rollout?.phase == .failed ? [] : rollout?.prefixes.map(\.prefix) ?? []
+    let affected: [String] = followed.filter { prefix in
+      changes.contains { ($0.key + "/".utf8).starts(with: prefix.utf8) }
+    }
+    var releasing: StoreTransaction = base
+    releasing.deletes += affected.map(CandidateKeys.selection)
+    var isReleased: Bool = true
+    let outcome: CommitOutcome
+    do {
+      outcome = try await store.commit(releasing)
+    } catch let failure as StoreFailure
+      where failure.cause == .permissionDenied && !affected.isEmpty
+    {
+      isReleased = false
+      outcome = try await store.commit(base)
+    }
+    guard case .applied(let revision) = outcome else {
+      throw OperationError(
+        .refused, "the source changed concurrently; check 'configsync log', and retry")
+    }
+    return Outcome(revision: revision, hasReleasedCanaries: isReleased)
+  }
+
+  private func makeHold(for target: RollbackTarget, later: [SourceTimeline.State]) throws
+    -> EmergencyHold
+  {
+    guard let first: SourceTimeline.State = later.last, let head = status.head,
+      let live: LiveFiles = status.liveFiles
+    else {
+      throw OperationError(
+        .refused, "the source has applied no commit after revision \(target.restored.revision)")
+    }
+    // The branch would not differ from the result, so nothing could hold it.
+    guard first.revision <= status.baseRevision else {
+      throw OperationError(
+        .refused,
+        "revision \(first.revision) is a rollback that is ahead of the branch. "
+          + (first.origin == .commit
+            ? "Revert its commit in Git" : "To override it, run 'configsync resume --force'"))
+    }
+    guard target.undone?.changesKeys != false else {
+      throw OperationError(
+        .refused,
+        "revision \(first.revision) changed no keys; 'configsync log' shows those that did")
+    }
+    let keepsLater: Bool = target.undone != nil && later.dropLast().contains(where: \.changesKeys)
+    var hold = EmergencyHold(
+      commit: keepsLater ? head.commit : target.restored.commit, revision: first.revision - 1,
+      headRevision: head.revision,
+      release: status.mode == .suspended ? .afterResume : .onAgreement)
+    let start: LiveFiles = target.undone == nil ? LiveFiles(head.commit) : live
+    hold.files = start.adding(
+      LiveFiles.Rollback(emergencyFrom: target.undone?.files ?? start, to: target.restored.files))
+    let undone: [Int64] =
+      target.undone == nil
+      ? later.filter {
+        $0.changesKeys && $0.origin == .commit && $0.revision <= status.baseRevision
+      }.map(\.revision)
+      : [first.revision] + (status.emergency.map { $0.undoes ?? [$0.headRevision] } ?? [])
+    hold.undoes = Set(undone).sorted(by: >)
+    guard hold.files?.rollbackCount ?? 0 <= LiveFiles.rollbackLimit else {
+      throw OperationError(
+        .refused,
+        "the source has reached the limit of \(LiveFiles.rollbackLimit) rollbacks ahead of its branch; use --to"
+      )
+    }
+    return hold
+  }
+
+  private mutating func describe(secrets lineage: SourceLineage) {
+    let redacted = Array(Plaintext.redacted.utf8)
+    preview.changes = changes.map { change in
+      let isSecret: Bool =
+        lineage.hasSecret(at: change.key)
+        || [change.old, change.new].contains { $0?.secrecy ?? .plain != .plain }
+      return RollbackPreview.Change(
+        key: String(decoding: change.key, as: UTF8.self),
+        old: change.old.map { isSecret ? redacted : $0.value },
+        new: change.new.map { isSecret ? redacted : $0.value })
+    }
+    let changed = Set(changes.map(\.key))
+    preview.notes = marks.map { Array($0.key.dropFirst(TypeMark.prefix.utf8.count)) }.filter {
+      !changed.contains($0)
+    }
+    .map { "restores the type of " + String(decoding: $0, as: UTF8.self) }
+    if let hold, preview.changes?.contains(where: { $0.new == redacted }) == true {
+      preview.warnings.append(
+        "the restored secrets lack any rotation after revision \(hold.revision)")
+    }
+  }
+
+  private func transaction(
+    holding hold: EmergencyHold, by user: String, reason: String, at time: String
+  ) throws -> StoreTransaction {
+    let keys = ChangedKeys(
+      changes.map { .init($0.key, $0.new == nil ? .removed : $0.old == nil ? .added : .changed) })
+    var record = CorrectionRecord(commit: hold.commit, time: time, keys: [])
+    record.emergency = EmergencyRecord(
+      by: user, reason: reason, revision: hold.revision, keys: keys.encoded)
+    record.emergency?.undoes = hold.undoes
+    record.files = hold.files
+    var suspension = SuspensionRecord(isSuspended: true, by: user, reason: reason, time: time)
+    suspension.emergency = hold
+    let name: String =
+      ReservedKeys.corrections(of: status.name)
+      + "\(time)-\(max(hold.headRevision, status.suspensionRevision))-emergency"
+    let suspensionKey = Array(ReservedKeys.suspension(of: status.name).utf8)
+    var transaction = StoreTransaction(
+      fences: [
+        .init(key: Array(ReservedKeys.head(of: status.name).utf8), modRevision: hold.headRevision),
+        .init(key: suspensionKey, modRevision: status.suspensionRevision),
+      ],
+      puts: [
+        (Array(name.utf8), try ReservedKeys.encode(record)),
+        (suspensionKey, try ReservedKeys.encode(suspension)),
+      ], deletes: [])
+    for change in changes + marks {
+      if case .encrypted(let secret)? = change.new?.secrecy {
+        transaction.secrets.append((change.key, secret))
+      } else if let item: StoredItem = change.new {
+        transaction.puts.append((change.key, item.value))
+      } else {
+        transaction.deletes.append(change.key)
+      }
+    }
+    return transaction
+  }
+}

@@ -1,0 +1,165 @@
+import Compiler
+import GitSource
+import Reconciler
+import RecordModel
+import Records
+
+extension RollbackPlanner {
+  /// The change in Git that a request means.
+  struct Choice {
+    /// Nil if the request repeats a rollback that still waits.
+    var goal: Rollback.Goal?
+    let commit: CommitID
+    var wasLive: Bool = false
+    var notes: [String] = []
+  }
+
+  /// Asks the timeline what the request means. Git's parents decide only for a commit without a
+  /// revision of its own.
+  func choose(below tip: CommitID) async throws -> Choice {
+    switch request.point {
+    case .name(let name), .commit(let name):
+      let commit: CommitID = try repository.resolve(name)
+      try checkIsKnown(commit, below: tip)
+      let choice: Choice = try await choose(commit, isHead: ["HEAD", "@"].contains(name))
+      guard
+        try choice.wasLive || source == nil || request.isForced
+          || repository.isAncestor(commit, of: tip)
+      else {
+        throw OperationError(
+          .unknown,
+          "\(branchLabel) does not contain commit \(commit.short), which was never live; pick one from 'configsync log'"
+        )
+      }
+      return choice
+    case .revision, .time, nil:
+      guard let source else {
+        throw OperationError(
+          .unknown, "the store has no source for this repository; pass its name with --source")
+      }
+      var revision: Int64?
+      if let point: HistoryPoint = request.point {
+        revision = try await HistoryResolver(records: source.records, source: source.status.name)
+          .sourceRevision(of: point)
+      }
+      let target = try await RollbackTarget(
+        of: request, at: revision, in: source.timeline(through: revision))
+      // A mistyped number must not pass for the live state.
+      if let revision, target.undone == nil, revision != target.restored.revision,
+        try await source.records.entries(at: [revision])[revision]?.correction == nil
+      {
+        throw RollbackTarget.noCommit(at: revision)
+      }
+      let choice: Choice = choice(of: target)
+      try checkIsKnown(choice.commit, below: tip)
+      return choice
+    }
+  }
+
+  private func choose(_ commit: CommitID, isHead: Bool) async throws -> Choice {
+    var own = Choice(
+      goal: request.isRestore ? .restore(LiveFiles(commit)) : .revert(LiveFiles(commit)),
+      commit: commit)
+    guard let source else { return own }
+    if request.isRestore, !request.isForced, try await rejections().contains(commit) {
+      throw OperationError(
+        .refused,
+        "nothing was written, because commit \(commit.short) was rejected and never live. Pick one from 'configsync log', or add --force"
+      )
+    }
+    guard let state: SourceTimeline.State = try await firstState(with: commit, of: source) else {
+      if isHead, !request.isRestore, try await isRollback(commit) { own.goal = nil }
+      return own
+    }
+    own.wasLive = true
+    let reader: TimelineReader = source.timeline(through: state.revision)
+    // Before the first record, only Git knows the history.
+    guard try await reader.state(age: 1) != nil else { return own }
+    let target = try await RollbackTarget(of: request, at: state.revision, in: reader)
+    let whole: Choice = choice(of: target)
+    if request.isRestore || state.commit == commit && (isHead || state.files.isAhead) {
+      return whole
+    }
+    guard let parent: CommitID = try repository.facts(of: commit).parents.first,
+      LiveFiles(parent) != target.restored.files || state.commit != commit
+    else { return whole }
+    if try await onlyRestores(
+      target.restored.files, undoing: commit, after: parent, in: state.files)
+    {
+      if try !repository.changes(from: target.restored.files.commit, to: parent).isEmpty
+        || state.commit != commit
+      {
+        own.notes = [
+          "revision \(state.revision) also has other commits; 'configsync rollback \(state.revision)' undoes all of it"
+        ]
+      }
+      return own
+    }
+    if state.commit == commit { return whole }
+    guard !request.isForced else { return own }
+    throw OperationError(
+      .refused,
+      "nothing was written, because undoing only \(commit.short) would give values that were not live before it. "
+        + "It went live with other commits: to undo all of them, run 'configsync rollback \(state.revision)'"
+    )
+  }
+
+  private func choice(of target: RollbackTarget) -> Choice {
+    let restored: LiveFiles = target.restored.files
+    return Choice(
+      goal: target.undone.map { .revert($0.files, previous: restored) } ?? .restore(restored),
+      commit: (target.undone ?? target.restored).commit, wasLive: true)
+  }
+
+  /// Returns the state with which a commit went live; nil if it has not.
+  private func firstState(with commit: CommitID, of source: Source) async throws -> SourceTimeline
+    .State?
+  {
+    let nearest: CommitID =
+      request.isRestore ? try DirectoryHistory(of: repository).nearest(to: commit) : commit
+    if let revision: Int64 = try await HistoryResolver(
+      records: source.records, source: source.status.name
+    ).ownRevision(ofCommit: nearest.text) {
+      return try await source.timeline(through: revision).state(age: 0)
+    }
+    // Records name only those merged commits whose values went live.
+    var first: SourceTimeline.State?
+    let reader: TimelineReader = source.timeline()
+    for age in 0..<SourceTimeline.limit {
+      guard let state: SourceTimeline.State = try await reader.state(age: age),
+        try repository.isAncestor(nearest, of: state.files.commit)
+      else { return first }
+      first = state
+    }
+    return nil
+  }
+
+  /// Returns true if undoing one commit of a revision only brings back values from before that revision.
+  private func onlyRestores(
+    _ before: LiveFiles, undoing commit: CommitID, after parent: CommitID, in files: LiveFiles
+  ) async throws -> Bool {
+    guard let old: KeySpace = try await history.keys(of: before),
+      let new: KeySpace = try await history.keys(of: files),
+      let without: KeySpace = try await history.keys(
+        of: files.adding(LiveFiles.Rollback(commit: parent, parent: commit)))
+    else { return false }
+    let match = RollbackMatch(from: new, to: without) { _ in true }
+    // The first parent of a `git pull` may differ only in code.
+    let isMerge: Bool = try repository.facts(of: commit).parents.count > 1
+    return match.onlyRestores(old) && !(isMerge && match.isComplete)
+  }
+
+  /// After a force push, the state to restore may no longer be on the branch.
+  private func checkIsKnown(_ commit: CommitID, below tip: CommitID) throws {
+    if try request.isRestore ? repository.holds(commit) : repository.isAncestor(commit, of: tip) {
+      return
+    }
+    let fetch: String =
+      try repository.shallowCommits().isEmpty
+      ? "pull" : "this clone is shallow, so run 'git fetch --unshallow'"
+    throw OperationError(
+      .unknown,
+      "\(branchLabel) does not contain commit \(commit.short); \(fetch), or find the live commit with 'configsync log'"
+    )
+  }
+}

@@ -1,0 +1,137 @@
+import Compiler
+import Daemon
+import GitSource
+import Reconciler
+import RecordModel
+import Records
+
+/// Predicts what the reconciler does with a rollback, with the reconciler's own judge.
+extension RollbackPlanner {
+  /// Adds the prediction. A rollback is delivered even without one: there may be an incident.
+  func forecasting(_ decision: Decision) async -> Decision {
+    var result: Decision = decision
+    do {
+      try await forecast(&result)
+    } catch {
+      result.preview.notes.append(
+        "can't determine whether the reconciler will accept the commit: \(error)")
+    }
+    return result
+  }
+
+  /// Returns true if a waiting commit is a revert, and its values confirm that.
+  func isRollback(_ commit: CommitID) async throws -> Bool {
+    guard let source, let live: LiveFiles = try liveFiles(below: commit),
+      let parent: CommitID = try repository.facts(of: commit).parents.first
+    else { return false }
+    let review = CommitReview(of: GitConfigSource(repository), cache: cache)
+    // It may undo a live change, or one that waits as well.
+    if try await review.isRollback(
+      commit, on: LiveFiles(live.commit), history: LiveHistory(source.timeline()))
+    {
+      return true
+    }
+    return try await review.isRollback(
+      commit, on: LiveFiles(parent), history: LiveHistory(assumingAncestorsOf: parent))
+  }
+
+  private func forecast(_ decision: inout Decision) async throws {
+    let git = GitConfigSource(repository)
+    let commit: CommitID = try await git.resolve(decision.commit.text)
+    let parent: CommitID = decision.isNew ? try await git.resolve(commit.text + "^") : commit
+    var review = CommitReview(of: git, cache: cache, cut: try repository.shallowCommits())
+    review.requiresSignatures = requiresSignatures
+    review.rejected = try await rejections()
+    let known: LiveFiles? = try liveFiles(below: parent)
+    let live: LiveFiles =
+      if let known { known } else { LiveFiles(try await review.liveCommit(at: parent) ?? parent) }
+    let settings: Settings = try await git.settings(of: live.commit)
+    decision.isStaged =
+      settings.rollout != nil || source?.status.registration?.hasOwnRollout == true
+    try await preview(&decision, on: known ?? LiveFiles(parent), parent: parent)
+    guard commit != live.commit else { return }
+    let past: LiveHistory =
+      if let source, known != nil { LiveHistory(source.timeline()) } else {
+        LiveHistory(assumingAncestorsOf: live.commit)
+      }
+    let result: CommitReview.RevertResult = try await review.judge(
+      revert: commit, on: live.committed, history: past)
+    let isRecent: Bool =
+      settings.rollout.map { rollout in
+        result.undoing?.isWithinWindow(of: rollout, now: clock.now()) == true || known == nil
+          || decision.preview.changes?.allSatisfy {
+            rollout.stagedFolder(of: Array($0.key.utf8)) == nil
+          } == true
+      } ?? true
+    decision.undoes = result.undoing?.states ?? []
+    decision.passesAllCommits =
+      settings.rollbacks == .always && result.undoing?.undoesRollback == false && isRecent
+    if result.undoing?.undoesRollback == true, decision.isNew {
+      decision.preview.warnings.append(RollbackPreview.returningValues)
+    }
+    decision.preview.obstacles = try obstacles(to: decision, under: settings)
+    guard decision.isNew, result.inOrder.keySpace == nil else { return }
+    let judged: Compilation =
+      decision.passesAllCommits ? result.alone ?? result.inOrder : result.inOrder
+    let refusal = try await RollbackRefusal(
+      of: judged, alone: result.undoing?.undoesRollback == false ? result.alone : nil,
+      files: git.tree(of: commit), live: git.tree(of: live.commit))
+    // Git has to catch up with an emergency rollback, even while another commit has broken the branch.
+    let isBroken: Bool = try await history.keys(of: LiveFiles(parent)) == nil
+    decision.refusal = live.isAhead && decision.preview.changesNothing && isBroken ? nil : refusal
+  }
+
+  /// Compares the live keys with those that have the rollback, and none of the commits that wait.
+  private func preview(_ decision: inout Decision, on live: LiveFiles, parent: CommitID)
+    async throws
+  {
+    guard let before: SourceTree = try await history.tree(of: live) else { return }
+    var after: SourceTree = try await GitConfigSource(repository).tree(of: decision.commit)
+    if decision.isNew {
+      let rights: [AccessRights] = [try repository.tree(of: parent), after].map {
+        AccessRights(compileValues($0, cache: cache).settings.access)
+      }
+      decision.preview.access = rights[1].differences(from: rights[0])
+    }
+    if let change: LiveFiles.Rollback = decision.change,
+      let alone: SourceTree = try await history.tree(of: live.adding(change)),
+      compileValues(alone, cache: cache).keySpace != nil
+    {
+      after = alone
+    }
+    let result: Compilation = compileValues(after, cache: cache)
+    decision.preview.compare(compileValues(before, cache: cache), with: result)
+    decision.keys = result.keySpace
+  }
+
+  private func obstacles(to decision: Decision, under settings: Settings) throws -> [String] {
+    guard !decision.preview.changesNothing else { return [] }
+    var found: [String] = []
+    let status: SourceStatus? = source?.status
+    if status?.mode == .suspended {
+      found.append(
+        "the source is suspended, so the rollback waits for 'configsync resume'. "
+          + RollbackRefusal.emergencyAdvice)
+    }
+    guard !decision.passesAllCommits else { return found }
+    let advice: String =
+      settings.rollbacks == .always ? RollbackRefusal.emergencyAdvice : RollbackRefusal.alwaysAdvice
+    if let freeze: Freeze = try clock.freeze(by: settings.freezes) {
+      found.append("changes are frozen until \(freeze.endText), so the rollback waits. " + advice)
+    }
+    if let failed: CommitID = status?.rollout?.record.failure?.commit, !request.revertsWaiting,
+      !request.isRestore
+    {
+      found.append(
+        "the rollback waits behind commit \(failed.short), whose rollout has failed; --with-waiting reverts that too. "
+          + advice)
+    }
+    return found
+  }
+}
+
+extension GitConfigSource {
+  fileprivate func settings(of commit: CommitID) async throws -> Settings {
+    readSettings(try await tree(of: commit)) ?? Settings()
+  }
+}

@@ -1,0 +1,198 @@
+package import Compiler
+import Daemon
+package import GitSource
+package import Reconciler
+package import RecordModel
+package import Records
+
+/// Decides what a rollback does, for the CLI and the console. It changes no branch and no key.
+package struct RollbackPlanner {
+  /// The store's knowledge of the source.
+  package struct Source: Sendable {
+    package let status: SourceStatus
+    let records: RecordReader
+
+    package init(status: SourceStatus, records: RecordReader) {
+      self.status = status
+      self.records = records
+    }
+
+    func timeline(through revision: Int64? = nil) -> TimelineReader {
+      TimelineReader(of: status.name, in: records, through: revision ?? .max)
+    }
+  }
+
+  /// A rollback for the branch, to be pushed or proposed.
+  package struct Decision: Sendable {
+    /// The new commit, or the branch's latest if that has the rollback already.
+    package var commit: CommitID
+    package var isNew: Bool = false
+    /// The commit that is reverted or restored.
+    package var target: CommitID
+    package var preview = RollbackPreview()
+    /// The live keys with the rollback; nil if they are unknown.
+    package var keys: KeySpace?
+    /// The reconciler's objections; nil if it has none.
+    package var refusal: RollbackRefusal?
+    /// True if the source stages commits.
+    package var isStaged: Bool = false
+    /// True if the rollback may go ahead of refused, rejected and failed commits.
+    package var passesAllCommits: Bool = false
+    /// The change to the live files; nil if they become those of `commit`.
+    var change: LiveFiles.Rollback?
+    var undoes: [SourceTimeline.State] = []
+  }
+
+  let request: RollbackRequest
+  /// Nil if the cluster does not respond or has no such source. Git's ancestry then stands in.
+  let source: Source?
+  let repository: GitRepository
+  let clock: ReconcilerClock
+  let cache: CompileCache
+  /// The name of the branch in messages.
+  package var branchLabel: String = "this branch"
+  /// True if the reconciler requires signatures, whatever the repository says.
+  package var requiresSignatures: Bool = false
+
+  package init(
+    for request: RollbackRequest, of source: Source?, in repository: GitRepository,
+    clock: ReconcilerClock, cache: CompileCache = CompileCache()
+  ) {
+    self.request = request
+    self.source = source
+    self.repository = repository
+    self.clock = clock
+    self.cache = cache
+  }
+
+  var history: FileHistory { FileHistory(of: GitConfigSource(repository), cache: cache) }
+
+  /// Plans the rollback as a child of the branch's latest commit.
+  ///
+  /// - Parameter write: writes a commit with that parent, without adding it to a branch.
+  /// - Throws: `OperationError` or `GitError` if no commit would do what was asked.
+  package func decide(
+    onto tip: CommitID, write: (_ tree: String, _ message: String) async throws -> CommitID
+  ) async throws -> Decision {
+    let choice: Choice = try await choose(below: tip)
+    var decision = Decision(commit: tip, target: choice.commit)
+    decision.preview.notes = choice.notes
+    guard let goal: Rollback.Goal = choice.goal else {
+      decision.change = try repository.facts(of: tip).parents.first.map {
+        LiveFiles.Rollback(commit: tip, parent: $0)
+      }
+      return await forecasting(decision)
+    }
+    let live: LiveFiles? = try liveFiles(below: tip)
+    let revertsWaiting: Bool = request.revertsWaiting && !request.isRestore
+    if revertsWaiting, live == nil {
+      throw OperationError(
+        .unknown,
+        "\(branchLabel) does not contain a source's live commit; pull, or check --repo and --source"
+      )
+    }
+    // The branch still has the values that an emergency rollback has undone.
+    let inGit: LiveFiles? = live?.committed
+    let rollback = try await Rollback(
+      goal, onto: tip, droppingAllAfter: revertsWaiting ? inGit : nil,
+      verifiedOn: choice.wasLive ? inGit : nil,
+      in: repository, cache: cache)
+    if !request.isForced { try checkOutcome(of: rollback) }
+    if !rollback.untouched.isEmpty {
+      decision.preview.notes.append(
+        "files that were not rolled back: " + Rollback.list(rollback.untouched))
+    }
+    if rollback.changesNothing {
+      try await checkHadEffect(choice)
+      if case .revert = goal {
+        decision.change = LiveFiles.Rollback(
+          commit: choice.wasLive ? rollback.earlier : choice.commit, parent: choice.commit)
+      }
+      return await forecasting(decision)
+    }
+    decision.commit = try await write(rollback.tree, message(of: rollback))
+    decision.isNew = true
+    if !request.isRestore {
+      decision.change = LiveFiles.Rollback(commit: decision.commit, parent: tip)
+    }
+    decision = await forecasting(decision)
+    if request.isForced {
+      decision.refusal = nil
+    } else {
+      try await checkRejections(in: rollback, after: live, decision: decision)
+    }
+    return decision
+  }
+
+  /// Returns nil if the live files are unknown, or not part of this branch.
+  func liveFiles(below tip: CommitID) throws -> LiveFiles? {
+    guard let files: LiveFiles = source?.status.liveFiles,
+      try repository.isAncestor(files.commit, of: tip)
+    else { return nil }
+    return files
+  }
+
+  func rejections() async throws -> Set<CommitID> {
+    guard let source else { return [] }
+    return try await source.records.latestRejections(of: source.status.name)
+  }
+
+  private func message(of rollback: Rollback) -> String {
+    var message: String = rollback.message
+    if let reason: String = request.reason {
+      message += "\nReason: \(oneLine(reason, bytes: CommitFacts.bodyBytes))\n"
+    }
+    if request.allowsPrune || request.allowsPlaintext { message += "\n" }
+    if request.allowsPrune { message += "Configsync-Allow-Prune: true\n" }
+    if request.allowsPlaintext { message += "\(Declassification.trailer): true\n" }
+    return message
+  }
+
+  private func checkOutcome(of rollback: Rollback) throws {
+    guard source != nil || rollback.nestedSources.isEmpty else {
+      throw OperationError(
+        .unknown,
+        "nothing was written: the repository's root has no configsync.yaml. Name the source's "
+          + "directory with --path: \(Rollback.list(rollback.nestedSources))")
+    }
+    guard let mismatch: String = rollback.mismatch else { return }
+    throw OperationError(
+      .refused,
+      "nothing was written, because \(mismatch). To restore all keys instead, use "
+        + "--to \(rollback.earlier.short). To skip this check, add --force")
+  }
+
+  /// Undoing a commit of code must not pass for the rollback of the change before it.
+  private func checkHadEffect(_ choice: Choice) async throws {
+    guard let source, case .revert(let after, let previous) = choice.goal,
+      let before: LiveFiles = try previous
+        ?? repository.facts(of: choice.commit).parents.first.map({ LiveFiles($0) }),
+      try await Rollback(
+        .revert(after, previous: before), onto: choice.commit, in: repository, cache: cache
+      ).changesNothing
+    else { return }
+    let latest: Int64? = try await source.timeline().first(where: \.changesKeys)?.revision
+    throw OperationError(
+      .refused,
+      "nothing was rolled back, because commit \(choice.commit.short) changed no configuration of source \(source.status.name)"
+        + (latest.map { ". Its latest change is revision \($0): see 'configsync show \($0)'" } ?? "")
+    )
+  }
+
+  private func checkRejections(in rollback: Rollback, after live: LiveFiles?, decision: Decision)
+    async throws
+  {
+    // A failed rollout holds later commits, so its commit can't come along.
+    guard !request.isRestore, !decision.passesAllCommits, let live,
+      let status: SourceStatus = source?.status,
+      let rejected: CommitID = try await rollback.carried(
+        of: rejections().filter { $0 != status.rollout?.record.failure?.commit },
+        after: live.commit, in: repository, cache: cache)
+    else { return }
+    throw OperationError(
+      .refused,
+      "nothing was written, because the rollback would make the changes of the rejected commit "
+        + "\(rejected.short) live. To revert those too, add --with-waiting. "
+        + RollbackRefusal.alwaysAdvice)
+  }
+}

@@ -1,0 +1,44 @@
+import Compiler
+package import RecordModel
+
+/// The effect of a rollback on the live keys, as a person may see it.
+package struct RollbackPreview: Sendable {
+  /// A changed key. Its values have a placeholder for each secret.
+  package struct Change: Hashable, Sendable {
+    package let key: String
+    package let old: [UInt8]?
+    package let new: [UInt8]?
+    package var types: TypeChange?
+  }
+
+  static let returningValues: String =
+    "this undoes a rollback: the values that were rolled back would return"
+
+  /// Sorted by key; nil if they are unknown, because the files don't compile.
+  package var changes: [Change]?
+  package var access: [AccessDifference] = []
+  package var notes: [String] = []
+  /// Reasons to think twice.
+  package var warnings: [String] = []
+  /// Reasons why the rollback would not go live now, each with the way around it.
+  package var obstacles: [String] = []
+
+  package var changesNothing: Bool { changes?.isEmpty == true && access.isEmpty }
+
+  mutating func compare(_ old: Compilation, with new: Compilation) {
+    guard let oldKeys: KeySpace = old.keySpace, let newKeys: KeySpace = new.keySpace else { return }
+    let diff = KeySpaceDiff(from: oldKeys, to: newKeys)
+    // A reference may have copied an exposed secret to any key.
+    let exposesSecret: Bool =
+      (old.diagnostics + new.diagnostics).contains { $0.code == .secretPlaintext }
+      || [diff, diff.reversed].contains { !Declassification(in: $0).changes.isEmpty }
+    func shown(_ item: KeySpace.Item?) -> [UInt8]? {
+      item.map { exposesSecret ? Array("(hidden)".utf8) : $0.value }
+    }
+    changes = diff.changes.map {
+      Change(
+        key: $0.key.text, old: shown($0.old), new: shown($0.new),
+        types: exposesSecret ? nil : TypeChange(from: $0.old, to: $0.new))
+    }
+  }
+}

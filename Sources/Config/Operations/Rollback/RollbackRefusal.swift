@@ -1,0 +1,88 @@
+import Compiler
+package import RecordModel
+
+/// The reason why the reconciler would refuse a rollback commit, and the way around it.
+package struct RollbackRefusal: Sendable {
+  private enum Remedy {
+    case allowPrune
+    case allowPlaintext
+    /// Only rules about the change object, and the repository does not exempt rollbacks from them.
+    case exemptRollbacks
+    /// Only `protect` or other commits are in the way.
+    case alwaysRollBack
+    case restoreRecentValues
+    case askOwner
+    case fixErrors
+  }
+
+  static let emergencyAdvice: String =
+    "To restore the values now, add --emergency --reason TEXT, without --push or --pull-request"
+  static let alwaysAdvice: String =
+    "With 'rollbacks: always' in configsync.yaml, that would not stop a rollback. "
+    + emergencyAdvice
+
+  /// Not empty.
+  package let errors: [Diagnostic]
+  private let remedy: Remedy
+
+  /// - Parameter alone: the result without the waiting commits; nil if the commit can't go first.
+  /// - Returns: nil if the commit is valid, apart from the trust in its signature.
+  init?(of judged: Compilation, alone: Compilation?, files: SourceTree, live: SourceTree) {
+    errors = judged.errorsBesideTrust
+    guard !errors.isEmpty else { return nil }
+    let codes = Set(errors.map(\.code))
+    var history = CommitHistory(by: nil) { $0 == 1 ? live : nil }
+    history.isExemptRollback = true
+    let policy: RollbackPolicy = readSettings(live)?.rollbacks ?? .checked
+    if codes.contains(.secretDeclassified) {
+      remedy = .allowPlaintext
+    } else if policy != .always,
+      alone?.errorsBesideTrust.allSatisfy({ $0.code == .pruneProtected }) == true
+    {
+      remedy = .alwaysRollBack
+    } else if codes == [.ownerDenied] {
+      remedy = .askOwner
+    } else if codes.isSubset(of: [.pruneLimit, .pruneEmpty]) {
+      remedy = .allowPrune
+    } else if !errors.allSatisfy(\.mayBeWaivedForRollback)
+      || compile(files, after: history).keySpace == nil
+    {
+      remedy = .fixErrors
+    } else {
+      remedy = policy == .checked ? .exemptRollbacks : .restoreRecentValues
+    }
+  }
+
+  /// - Parameter command: the command line that repeats the rollback.
+  package func advice(repeating command: String) -> String {
+    switch remedy {
+    case .allowPrune: "To delete these keys, add --allow-prune"
+    case .allowPlaintext: "To publish the value in plaintext again, add --allow-plaintext"
+    case .exemptRollbacks:
+      "This rule limits the change, not its result. To exempt rollbacks from such rules, commit and push "
+        + "'rollbacks: exempt' or 'rollbacks: always' to configsync.yaml, then run '\(command)'. "
+        + Self.emergencyAdvice
+    case .alwaysRollBack:
+      (errors[0].code == .pruneProtected
+        ? "" : "If a waiting commit causes this, --with-waiting reverts it too. ")
+        + Self.alwaysAdvice
+    case .restoreRecentValues:
+      "The 'rollbacks' setting only covers values that were live in the last \(RollbackSearch.depth) changes. "
+        + "Make the change in smaller steps, or change the policy in the same commit"
+    case .askOwner:
+      "Only owners and the people in 'onCall' may roll back keys, and only owners may roll back "
+        + "permissions (--to leaves those as they are). " + Self.emergencyAdvice
+    case .fixErrors:
+      "Rollbacks are never exempt from this check. If a waiting commit causes the error, add --with-waiting. "
+        + "Otherwise, fix it in a commit of your own. " + Self.emergencyAdvice
+    }
+  }
+}
+
+extension Compilation {
+  /// The errors that don't depend on the trusted keys, which only the reconciler knows.
+  fileprivate var errorsBesideTrust: [Diagnostic] {
+    let trust: [DiagnosticCode] = [.signatureUntrusted, .signatureInvalid, .signatureUnchecked]
+    return diagnostics.filter { $0.severity == .error && !trust.contains($0.code) }
+  }
+}

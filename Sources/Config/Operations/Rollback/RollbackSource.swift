@@ -1,0 +1,95 @@
+import Compiler
+package import GitSource
+package import RecordModel
+package import Records
+
+/// Selects the source that a rollback works on. Revisions and commits are then resolved within it.
+package struct RollbackSource: Sendable {
+  /// The number of a clone's latest commits that are looked for among the records of a source.
+  private static let searchedCommits: Int = 20
+
+  // What the user has named.
+  package var name: String?
+  package var revision: Int64?
+  package var commit: CommitID?
+  package var directory: SourceDirectory?
+  // Where the user is.
+  package var clone: GitRepository?
+  package var branch: String?
+
+  package init() {}
+
+  /// Returns the sources that fit. A name or revision selects exactly one.
+  ///
+  /// - Throws: `OperationError` if there is no such source or revision.
+  package func candidates(in records: RecordReader) async throws -> [SourceStatus] {
+    if let name {
+      guard let status: SourceStatus = try await records.status(of: name) else {
+        throw OperationError(
+          .unknown, "the store has no source '\(name)'; 'configsync status' lists the sources")
+      }
+      return [status]
+    }
+    if let revision, let owner: String = try await records.entries(at: [revision])[revision]?.source
+    {
+      return try await records.status(of: owner).map { [$0] } ?? []
+    }
+    var found: [SourceStatus] = []
+    var applied: Set<String> = []
+    for status in try await statuses(in: records)
+    where status.head != nil
+      && (directory == nil || status.headRecord?.directory == directory?.path)
+    {
+      if let commit, try await records.commit(commit, of: status.name) != nil {
+        applied.insert(status.name)
+      }
+      if try await isFollowed(by: status, in: records) || clone == nil
+        || applied.contains(status.name)
+      {
+        found.append(status)
+      }
+    }
+    guard let clone else { return found }
+    let preferences: [(SourceStatus) -> Bool] = [
+      { [$0.branch, $0.followedBranch(in: clone)].contains(branch) },
+      { $0.headRecord?.directory == clone.directory.path },
+      { applied.contains($0.name) },
+    ]
+    return preferences.reduce(found) { $0.contains(where: $1) ? $0.filter($1) : $0 }
+  }
+
+  /// Returns true if a source has applied a commit of the clone, which may be behind.
+  package func isFollowed(by source: SourceStatus, in records: RecordReader) async throws -> Bool {
+    guard let clone else { return false }
+    if let head = source.head, try clone.holds(head.commit) { return true }
+    let history = DirectoryHistory(of: try GitRepository(clone.path, directory: source.directory))
+    let names: [String] = ["origin/" + (source.branch ?? "HEAD"), source.branch ?? "HEAD", "HEAD"]
+    // A shallow clone ends early, and another repository may lack the directory.
+    var next: CommitID? = names.lazy.compactMap { try? history.nearest(to: clone.resolve($0)) }
+      .first
+    for _ in 0..<Self.searchedCommits {
+      guard let commit: CommitID = next else { break }
+      if try await records.commit(commit, of: source.name) != nil { return true }
+      next = try? history.facts(of: commit).parents.first
+    }
+    return false
+  }
+
+  private func statuses(in records: RecordReader) async throws -> [SourceStatus] {
+    // A team may be allowed to read only the records of its own source.
+    if let all: [SourceStatus] = try? await records.statuses() { return all }
+    let settings: Settings? = clone.flatMap { try? $0.tree(of: $0.resolve()) }.flatMap(readSettings)
+    return try await records.status(of: (settings ?? Settings()).name).map { [$0] } ?? []
+  }
+}
+
+extension SourceStatus {
+  package var directory: SourceDirectory {
+    headRecord?.directory.flatMap { SourceDirectory($0) } ?? .root
+  }
+
+  /// Returns the branch that the source follows; nil if the clone can't tell without a fetch.
+  package func followedBranch(in repository: GitRepository) -> String? {
+    branch == "HEAD" ? repository.defaultBranch : branch
+  }
+}

@@ -1,0 +1,157 @@
+import Compiler
+import RecordModel
+import Records
+import StoreModel
+
+/// Two different versions of a key.
+struct StoredChange: Sendable {
+  let key: [UInt8]
+  let old: StoredItem?
+  var new: StoredItem?
+
+  /// - Returns: nil if the versions have the same value.
+  init?(key: [UInt8], old: StoredItem?, new: StoredItem?) {
+    self.key = key
+    self.old = old
+    self.new = new
+    if old == nil, new == nil { return nil }
+    // With chains of optionals here, the optimizer of Swift 6.3.1 crashes.
+    guard let before: StoredItem = old, let after: StoredItem = new else { return }
+    if before.modRevision == after.modRevision { return nil }
+    guard before.plaintext != nil, before.secrecy == after.secrecy else { return }
+    if before.value == after.value { return nil }
+  }
+}
+
+/// The past values of a source's keys, as the store has them.
+struct StoredHistory {
+  private typealias Items = [[UInt8]: StoredItem]
+
+  let prefixes: Set<ConfigPath>
+  let delegated: DelegatedPrefixes
+  let read: EmergencyRollback.Reader
+
+  /// Returns the writes that undo some consecutive revisions, sorted by key.
+  ///
+  /// - Parameters:
+  ///   - undone: latest first; not empty.
+  ///   - kept: the revisions after them, latest first, whose changes stay.
+  /// - Throws: `OperationError` if one of those has changed the same value, or a secret can't be read.
+  func changes(undoing undone: [SourceTimeline.State], keeping kept: [SourceTimeline.State])
+    async throws
+    -> (keys: [StoredChange], marks: [StoredChange])
+  {
+    let start: Int64 = undone[undone.count - 1].revision - 1
+    let wanted: Set<[UInt8]> = try await keys(changedBy: undone)
+    let contested: Set<[UInt8]> = try await keys(changedBy: kept).intersection(wanted)
+    let after: Items = contested.isEmpty ? [:] : try await items(at: undone[0].revision)
+    var changes: [StoredChange] = []
+    for change in try await differences(from: 0, to: start) where wanted.contains(change.key) {
+      guard change.new == nil || change.new?.plaintext != nil else {
+        throw OperationError(
+          .refused,
+          "the earlier secret in '\(String(decoding: change.key, as: UTF8.self))' can't be "
+            + "read: the user lacks permission, or its master key is unavailable")
+      }
+      if contested.contains(change.key),
+        StoredChange(key: change.key, old: after[change.key], new: change.old) != nil
+      {
+        changes +=
+          try merged(change, base: after[change.key], revision: start + 1).map { [$0] } ?? []
+      } else {
+        changes.append(change)
+      }
+    }
+    // Type marks may be written just after their revision.
+    let retyped = Set(
+      try await differences(
+        from: start, to: kept.last.map { $0.revision - 1 } ?? 0, below: TypeMark.prefix
+      ).map(\.key))
+    return (
+      changes,
+      try await differences(from: 0, to: start, below: TypeMark.prefix).filter {
+        retyped.contains($0.key)
+      }
+    )
+  }
+
+  /// Returns true if a key of the undone revisions is not as the source last left it.
+  func hasManualWrites(over states: [SourceTimeline.State], undoing hold: EmergencyHold)
+    async throws -> Bool
+  {
+    var open: Set<[UInt8]> = try await keys(
+      changedBy: states.filter { hold.hasUndone(revision: $0.revision) })
+    for state in states where !open.isEmpty {
+
+      let own: Set<[UInt8]> = try await keys(changedBy: [state]).intersection(open)
+      if !own.isEmpty,
+        try await differences(from: state.revision, to: 0).contains(where: { own.contains($0.key) })
+      {
+        return true
+      }
+      open.subtract(own)
+    }
+    return false
+  }
+
+  /// Undoes only the fields, items or lines that the revision changed; nil if that is done already.
+  private func merged(_ change: StoredChange, base: StoredItem?, revision: Int64) throws
+    -> StoredChange?
+  {
+    let versions: [[UInt8]] = [change.new, base, change.old].compactMap { $0?.plaintext?.exposed }
+    guard versions.count == 3, var item: StoredItem = change.new,
+      let value: [UInt8] = ValuePart.undo(from: versions[0], to: versions[1], in: versions[2])
+    else {
+      throw OperationError(
+        .refused,
+        "a later revision has changed '\(String(decoding: change.key, as: UTF8.self))' again. "
+          + "Undo that one first, or undo revision \(revision) and all later ones with --to and the revision before it in 'configsync log'"
+      )
+    }
+    guard value != versions[2] else { return nil }
+    if item.secrecy == .plain, change.old?.secrecy == .plain {
+      item.value = value
+    } else {
+      item.secrecy = .encrypted(Plaintext(value))
+    }
+    var result: StoredChange = change
+    result.new = item
+    return result
+  }
+
+  private func keys(changedBy states: [SourceTimeline.State]) async throws -> Set<[UInt8]> {
+    var keys: Set<[UInt8]> = []
+    for state in states {
+      var written = Set(state.keys.listed.map(\.key))
+      if !state.keys.isComplete {
+        written.formUnion(
+          try await differences(from: state.revision - 1, to: state.revision).map(\.key))
+      }
+      // A revision may also have picked up a rotated secret or corrected drift, which must stay.
+      keys.formUnion(written.subtracting(state.incidentalKeys.map { Array($0.utf8) }))
+    }
+    return keys.filter { !ReservedKeys.contains($0) }
+  }
+
+  private func differences(from first: Int64, to second: Int64, below start: String = "")
+    async throws -> [StoredChange]
+  {
+    let old: Items = try await items(at: first, below: start)
+    let new: Items = try await items(at: second, below: start)
+    return Set(old.keys).union(new.keys).compactMap {
+      StoredChange(key: $0, old: old[$0], new: new[$0])
+    }
+    .sorted { $0.key.lexicographicallyPrecedes($1.key) }
+  }
+
+  private func items(at revision: Int64, below start: String = "") async throws -> Items {
+    var found: Items = [:]
+    for prefix in prefixes.sorted() {
+      for item in try await read(Array((start + prefix.inside).utf8), revision)
+      where !delegated.contains(key: item.key.dropFirst(start.utf8.count)) {
+        found[item.key] = item
+      }
+    }
+    return found
+  }
+}

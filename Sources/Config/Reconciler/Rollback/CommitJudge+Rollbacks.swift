@@ -1,0 +1,91 @@
+import Compiler
+import RecordModel
+
+/// A revert's change, made to the live files without the commits that wait before it.
+struct IsolatedRevert {
+  let claim: RevertClaim
+  let files: LiveFiles
+  let tree: SourceTree
+  let changes: [KeySpaceDiff.Change]
+  let undoing: Undoing
+  let verdict: CommitJudge.Verdict
+
+  /// The resulting keys; nil if the revert may never go first.
+  var keys: KeySpace? { undoing.undoesRollback ? nil : verdict.compilation.keySpace }
+}
+
+extension CommitJudge {
+  var files: FileHistory { FileHistory(of: source, cache: cache) }
+
+  /// Applies a revert's change to the live files, and validates the result under their rules.
+  ///
+  /// - Returns: nil if the values don't confirm the claim.
+  func isolate(_ claim: RevertClaim, on base: LiveFiles) async throws -> IsolatedRevert? {
+    guard base.rollbackCount < LiveFiles.rollbackLimit,
+      let before: SourceTree = try await files.tree(of: base),
+      let old: KeySpace = try files.compile(before).keySpace,
+      let tree: SourceTree = try await files.applying(claim.change, to: before),
+      let new: KeySpace = try files.compile(tree).keySpace,
+      let undoing: Undoing = try await live.undoing(
+        from: old, to: new, claimedBy: claim.origin, in: files)
+    else { return nil }
+    let pending = try await PendingCommits(
+      upTo: claim.facts, after: nil, base: claim.parent, in: source)
+    let checked: SignatureCheck.Answer? = try await signatures(of: pending, after: base.commit)
+    var facts: CommitFacts = claim.facts
+    facts.trailers += claim.origin.trailers
+    var history = CommitHistory(of: facts, signedBy: checked?.signer, afterPublished: true) {
+      $0 == 1 ? before : nil
+    }
+    history.restoresLiveValues = true
+    history.isConfirmedRevert = !undoing.undoesRollback
+    return IsolatedRevert(
+      claim: claim, files: base.adding(claim.change), tree: tree,
+      changes: KeySpaceDiff(from: old, to: new).changes,
+      undoing: undoing,
+      verdict: try Verdict(of: compile(tree, after: history, cache: cache), signatures: checked))
+  }
+
+  /// Returns the files of `head` with the reverts that may pass the refused commits up to `facts`.
+  ///
+  /// The commit that repairs the branch is compared with these, so its author need not answer for a
+  /// rollback. They follow from Git alone, so checks without a store agree with the reconciler.
+  func rolledBackFiles(of head: CommitID, before facts: CommitFacts) async throws -> LiveFiles {
+    var result = LiveFiles(head)
+    guard facts.parents != [head] else { return result }
+    var claims: [RevertClaim] = []
+    for commit in try await source.commits(after: head, to: facts.commit)?.prefix(
+      QueueLimits.lookahead) ?? []
+    {
+      claims += try await RevertClaim.all(in: source.facts(of: commit), after: head, of: source)
+    }
+    claims.removeAll { $0.facts.commit == facts.commit }
+    guard !claims.isEmpty, try await ruling(on: facts, after: head)?.rollbacks == .always,
+      let keys: KeySpace = try await knownKeys(of: facts.commit)
+    else { return result }
+    for claim in claims {
+      guard let revert: IsolatedRevert = try await isolate(claim, on: result), revert.keys != nil
+      else { continue }
+      // A pull request may have tried a revert, and dropped it again.
+      let isMerged: Bool = try await !source.isAncestor(claim.facts.commit, of: facts.parents[0])
+      if !isMerged || !revert.isTakenBack(in: keys) { result = revert.files }
+    }
+    return result
+  }
+
+  /// Returns the keys of a commit, as far as its errors allow.
+  func knownKeys(of commit: CommitID) async throws -> KeySpace? {
+    let compilation: Compilation = compileValues(try await source.tree(of: commit), cache: cache)
+    return compilation.keySpace ?? compilation.partialKeys
+  }
+}
+
+extension IsolatedRevert {
+  /// Returns true if a later commit has a reverted value again. A missing key proves nothing,
+  /// since an error may hide it.
+  func isTakenBack(in keys: KeySpace) -> Bool {
+    changes.contains {
+      keys[$0.key] != nil && ValueEdit($0).isPartlyUndone(in: keys.part(at: $0.key))
+    }
+  }
+}

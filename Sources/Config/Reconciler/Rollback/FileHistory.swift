@@ -1,0 +1,68 @@
+package import Compiler
+import HostSystem
+package import RecordModel
+
+/// Rebuilds the files and keys that `LiveFiles` describe.
+package struct FileHistory: Sendable {
+  let source: any ConfigSource
+  let cache: CompileCache
+
+  package init(of source: any ConfigSource, cache: CompileCache) {
+    self.source = source
+    self.cache = cache
+  }
+
+  /// Returns nil if a commit is gone, or if no files give the result of an emergency rollback.
+  package func tree(of files: LiveFiles) async throws -> SourceTree? {
+    guard try await source.holds(files.commit) else { return nil }
+    var tree: SourceTree = try await source.tree(of: files.commit)
+    for rollback in files.rollbacks {
+      guard let next: SourceTree = try await applying(rollback, to: tree) else { return nil }
+      tree = next
+    }
+    return tree
+  }
+
+  /// Returns nil if a commit is gone or does not compile.
+  ///
+  /// - Throws: `ReconcileError.uncompiled` if a failure of this machine leaves that undecided.
+  package func keys(of files: LiveFiles) async throws -> KeySpace? {
+    if let tree: SourceTree = try await tree(of: files),
+      let keys: KeySpace = try compile(tree).keySpace
+    {
+      return keys
+    }
+    // An emergency rollback works on keys, so it has a result even if its files conflict.
+    guard let last: LiveFiles.Rollback = files.rollbacks.last, last.commit == nil,
+      let undone: KeySpace = try await keys(of: last.from),
+      let restored: KeySpace = try await keys(of: last.to)
+    else { return nil }
+    let earlier: LiveFiles = files.rollbacks.dropLast().reduce(LiveFiles(files.commit)) {
+      $0.adding($1)
+    }
+    return try await keys(of: earlier)?.undoing(KeySpaceDiff(from: restored, to: undone).changes)
+  }
+
+  func applying(_ rollback: LiveFiles.Rollback, to live: SourceTree) async throws -> SourceTree? {
+    guard let from: SourceTree = try await tree(of: rollback.from),
+      let to: SourceTree = try await tree(of: rollback.to)
+    else { return nil }
+    guard rollback.commit == nil else {
+      return try RollbackPlan(revert: to, parent: from, live: live, cache: cache).tree
+    }
+    let plan = try RollbackPlan(before: to, after: from, current: live, rules: .kept, cache: cache)
+    let isExact: Bool =
+      try plan.conflicts.isEmpty && plan.deviations.isEmpty && compile(plan.tree).keySpace != nil
+    return isExact ? plan.tree : nil
+  }
+
+  func compile(_ tree: SourceTree) throws -> Compilation {
+    try Task.checkCancellation()
+    Watchdog.noteProgress()
+    let compilation: Compilation = compileValues(tree, cache: cache)
+    if let failure: Diagnostic = compilation.unknown {
+      throw ReconcileError.uncompiled(failure.message)
+    }
+    return compilation
+  }
+}

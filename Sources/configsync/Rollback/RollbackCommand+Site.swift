@@ -1,0 +1,155 @@
+import Compiler
+import Foundation
+import GitSource
+import Operations
+import RecordModel
+import Records
+
+extension RollbackCommand {
+  /// The source that a rollback is for, and its repository.
+  struct Site {
+    /// Nil if the cluster does not respond, or has no source for the repository.
+    let status: SourceStatus?
+    let repository: GitRepository
+    /// The path or URL of the repository.
+    let location: String
+    let clone: TemporaryClone?
+    /// True if the rollback goes to a remote, and not to the current branch.
+    let publishes: Bool
+  }
+
+  private typealias Match = (sources: [SourceStatus], isCloneFollowed: Bool)
+
+  /// The time that the cluster gets to respond if the rollback can do without it.
+  private static let clusterTimeout: Duration = .seconds(5)
+
+  func locate() async throws -> Site {
+    var location: String = repo
+    var clone: TemporaryClone? = try await temporaryClone(of: repo)
+    var search = RollbackSource()
+    // Without --repo, the current directory need not be a clone.
+    search.clone =
+      try clone?.repository
+      ?? (repo == "." ? try? currentClone() : GitRepository(repo, directory: path ?? .root))
+    search.branch = branch ?? (clone == nil ? search.clone?.upstreamBranch : "HEAD")
+    let match: Match = try await find(search)
+    let status: SourceStatus? = match.sources.count == 1 ? match.sources[0] : nil
+    // A commit for the current branch needs no source, only a directory.
+    guard
+      match.sources.count <= 1
+        || (!prefersRemote || branch != nil)
+          && match.sources.allSatisfy({ $0.directory == search.clone?.directory })
+    else {
+      throw CommandFailure(
+        .unknown,
+        "the sources \(printableLine(Rollback.list(match.sources.map(\.name)))) all match; choose one with --source"
+      )
+    }
+    if let status, let path, path != status.directory {
+      throw CommandFailure(
+        .unknown,
+        printableLine(
+          "source '\(status.name)' is in another directory; pass --path \(status.directory.path ?? "."), or omit it"
+        ))
+    }
+    if repo == ".", !match.isCloneFollowed, let followed: String = status?.repository,
+      search.clone?.remote(at: followed) == nil,
+      search.clone == nil || prefersRemote && name?.hasPrefix("HEAD") != true
+    {
+      location = followed
+      clone = try await temporaryClone(of: followed)
+    }
+    let repository = try GitRepository(
+      clone?.repository.path ?? location,
+      directory: status?.directory ?? search.clone?.directory ?? path ?? .root)
+    return Site(
+      status: status, repository: repository, location: location, clone: clone,
+      publishes: namesDelivery && (location == repo || repository.isBare)
+        || prefersRemote && repository.hasRemote && !repository.isPolled(by: status))
+  }
+
+  /// Opens the clone around the working directory, at the nearest directory with a configsync.yaml.
+  func currentClone() throws -> GitRepository {
+    let root = try GitRepository(repo, directory: path ?? .root)
+    guard path == nil, repo == ".", let top: String = root.workingDirectory else { return root }
+    var names: [Substring] = FileManager.default.currentDirectoryPath.dropFirst(top.count).split(
+      separator: "/")
+    while !names.isEmpty,
+      !FileManager.default.fileExists(
+        atPath: "\(top)/\(names.joined(separator: "/"))/\(Settings.fileName)")
+    {
+      names.removeLast()
+    }
+    return try GitRepository(
+      repo, directory: SourceDirectory(names.joined(separator: "/")) ?? .root)
+  }
+
+  private func temporaryClone(of url: String) async throws -> TemporaryClone? {
+    guard try GitRemote(url) != nil else { return nil }
+    guard prefersRemote else {
+      throw CommandFailure(
+        .unknown, "--push is required without a clone, because the commit would be lost")
+    }
+    return try await TemporaryClone(
+      of: url, with: git.credentials == GitCredentials() ? nil : git.credentials,
+      directory: path ?? .root)
+  }
+
+  /// Asks the cluster. A commit can be rolled back without it, since it may be the reason for the rollback.
+  private func find(_ start: RollbackSource) async throws -> Match {
+    var search: RollbackSource = start
+    search.name = source
+    search.directory = path
+    var needsCluster: Bool = true
+    switch try request(in: search.clone).point {
+    case .revision(let number): search.revision = number
+    case .time, nil: break
+    case .commit(let name), .name(let name):
+      // A clone that is behind gets the commit only with the fetch.
+      search.commit = try? search.clone?.resolve(name)
+      needsCluster = withWaiting || search.clone == nil
+    }
+    let ask: @Sendable () async throws -> Result<Match, OperationError> = { [search] in
+      try await cluster.withReadingClient { client in
+        do {
+          let found: [SourceStatus] = try await search.candidates(in: client.records())
+          guard let first: SourceStatus = found.first else { return .success(([], false)) }
+          return .success((found, try await search.isFollowed(by: first, in: client.records())))
+        } catch let error as OperationError {
+          return .failure(error)
+        }
+      }
+    }
+    if needsCluster { return try await ask().get() }
+    let answer: Result<Match, OperationError>? = await withTaskGroup(
+      of: Result<Match, OperationError>?.self
+    ) { group in
+      group.addTask { try? await ask() }
+      group.addTask {
+        try? await Task.sleep(for: Self.clusterTimeout)
+        return nil
+      }
+      defer { group.cancelAll() }
+      return await group.next().flatMap { $0 }
+    }
+    // Only the cluster knows which branch and directory a source's name stands for.
+    if answer == nil, let source, branch == nil, prefersRemote,
+      (search.clone.flatMap { try? $0.tree(of: $0.resolve()) }.flatMap(readSettings)?.name
+        ?? Settings().name) != source
+    {
+      throw CommandFailure(
+        .unknown,
+        "the cluster does not respond, so the branch of source '\(source)' is unknown; name it with --branch"
+      )
+    }
+    return try answer?.get() ?? ([], false)
+  }
+}
+
+extension GitRepository {
+  /// Returns true if a source's reconciler reads this very clone.
+  func isPolled(by source: SourceStatus?) -> Bool {
+    guard let followed: String = source?.repository, let workingDirectory else { return false }
+    return followed.split(separator: "/") == workingDirectory.split(separator: "/")
+  }
+}

@@ -1,0 +1,59 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// Random lives of a source, with the real reconciler, planner and console. The oracles are plain
+/// `git`, a compilation from scratch, and the table in decision 0073. Invariants:
+///
+/// 1. Unless a rollback is ahead of the branch, the live keys are those of the live commit.
+/// 2. Each live value traces to the commit that wrote it, and to its merger and pull request.
+/// 3. A pull request's checks give the reconciler's verdict and key diff.
+/// 4. A rollback restores what its revision changed, and changes no other value and no code.
+/// 5. It goes first exactly if the settings say so, and a message alone achieves nothing.
+/// 6. No revision has a value that was rolled back, or that the branch took back in time.
+/// 7. The CLI and the console name the same live commit, and plan the same rollback.
+@Suite(.onSeparateThreads) struct SourceModelTests {
+  private static let first: Int = setting("MODEL_FIRST") ?? 1
+  private static let seeds: Int = setting("MODEL_SEEDS") ?? 6
+
+  private static func setting(_ name: String) -> Int? {
+    ProcessInfo.processInfo.environment[name].flatMap { Int($0) }
+  }
+
+  @Test(arguments: first..<(first + seeds)) func theInvariantsHold(seed: Int) async throws {
+    let team = try Team(seed: seed)
+    do {
+      try await team.reconcile()
+      for number in 1...7 {
+        switch team.pick(Array(0..<18)) {
+        case 0: try await team.breakMain()
+        case 1: try await team.rejectCommit()
+        case 2: try await team.drift(key: "/web/" + String(Array("abcde")[number % 5]))
+        case 3: try await team.forcePush()
+        case 4: try await team.abandonDraft()
+        case 5: try await team.mislead()
+        case 6: try await team.changeOtherSource()
+        case 7: try await team.editFormats()
+        case 8...11: try await team.pullRequest(number: number)
+        default: try await Incident(of: team, number: number).run()
+        }
+      }
+    } catch {
+      Issue.record(
+        "seed \(seed), \(team.lastIncident): \(error is ExpectationFailedError ? "see above" : "\(error)")"
+      )
+    }
+  }
+
+  @Test func aForcePushBringsBackAMergedValue() async throws {
+    let team = try Team(seed: 1)
+    try await team.reconcile()
+    try team.git.run("switch", "-qC", "topic")
+    try team.changeKey(in: "db", named: "h")
+    try team.commit("Topic")
+    try team.git.run("switch", "-q", "main")
+    try team.merge(number: 1, by: "merge")
+    try team.changeKey(in: "db", named: "h")
+    try await team.forcePush()
+  }
+}

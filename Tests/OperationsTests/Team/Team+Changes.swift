@@ -1,0 +1,180 @@
+import Compiler
+import Daemon
+import Foundation
+import GitSource
+import Operations
+import Reconciler
+import RecordModel
+import Records
+import TestSupport
+import Testing
+
+/// Ordinary work.
+extension Team {
+  func pullRequest(number: Int) async throws {
+    try git.run("switch", "-qC", "topic")
+    try changeKey(in: "api")
+    if chance(oneIn: 3) { try edit("api") { $0 + Self.typo } }
+    try commit("Start")
+    try changeKey(in: pick(["api", "db"]))
+    if !chance(oneIn: 5) { try edit("api") { $0.replacing(Self.typo, with: "") } }
+    if chance(oneIn: 3) {
+      try edit("old") { String($0.drop { $0 != "\n" }.dropFirst()) + "k\(number): \(newValue())\n" }
+    }
+    try commit("Finish" + (chance(oneIn: 2) ? Self.trailer : ""))
+    try git.run("switch", "-q", "main")
+    if chance(oneIn: 2) {
+      if chance(oneIn: 2) { try changeKey(in: "web") }
+      try git.commit(["src/main.c": "\(number)\n"], "Meanwhile")
+      try await reconcile()
+    }
+    let predicted: [String: String]? = try await predictedValues()
+    try merge(number: number)
+    let report: ReconcileReport = try await reconcile()
+    try #require(predicted == (report.head == report.tip ? values() : nil))
+  }
+
+  /// Returns the live keys with the plan's changes; nil if the checks fail.
+  private func predictedValues() async throws -> [String: String]? {
+    let cache = CompileCache()
+    let merge = try await PredictedMerge(
+      of: "topic", into: "main", in: repository(), trusting: TrustedSigners(), cache: cache)
+    let plan: ReconcilePlan = try await SourceReconciler(
+      source: merge.source, target: VersionedStore(), clock: clock, cache: cache
+    )
+    .plan(ReconcileOptions(), after: merge.live, mergingInto: merge.base)
+    let isValid: Bool =
+      try await JudgedTree(of: "topic", in: repository(), since: "main", cache).compilation.keySpace
+      != nil
+    try #require(isValid == plan.commits.last?.findings.isEmpty)
+    guard isValid else { return nil }
+    return plan.changes.reduce(into: values()) {
+      $0[$1.key] = $1.new.map { String(decoding: $0, as: UTF8.self) }
+    }
+  }
+
+  func merge(number: Int, by method: String? = nil) throws {
+    switch method ?? pick(["merge", "squash", "rebase"]) {
+    case "merge":
+      for id in try git.run("rev-list", "main..topic").split(separator: "\n") {
+        merges[String(id)] = ["Mia", "#\(number)"]
+      }
+      try git.run(
+        "-c", "user.name=Mia", "merge", "-q", "--no-ff", "-m",
+        "Merge pull request #\(number) from topic", "topic")
+    case "squash":
+      let messages: String = try git.run("log", "--reverse", "--format=* %B", "main..topic")
+      try git.run("merge", "-q", "--squash", "topic")
+      merges[
+        try commit("Topic (#\(number))\n\n\(messages)\n\n---------\n\nCo-authored-by: D <d@e>").text
+      ] = ["Ada", "#\(number)"]
+    default: try git.run("cherry-pick", "main..topic")
+    }
+  }
+
+  func breakMain() async throws {
+    try changeKey(in: pick(["api", "db"]))
+    try edit("api") { $0 + Self.typo }
+    try commit("Oops")
+    try await reconcile()
+  }
+
+  /// Commits a change that goes live with everything that was refused before it.
+  func repair() throws {
+    try edit("api") { $0.replacing(Self.typo, with: "") }
+    try changeKey(in: "db")
+    try git.write(["src/main.c": newValue()])
+    try commit("Repair" + Self.trailer)
+  }
+
+  func rejectCommit() async throws {
+    try changeKey(in: "db")
+    try await SourceOperator(store, clock: clock).reject(
+      commit("Doubtful"), of: "default", by: "Ola", reason: "wait")
+    try await reconcile()
+    try repair()
+    try await reconcile()
+  }
+
+  func drift(key: String, mayCommit: Bool = true) async throws {
+    _ = store.commit(
+      StoreTransaction(fences: [], puts: [(Array(key.utf8), Array("manual".utf8))], deletes: []))
+    if mayCommit, chance(oneIn: 2) { try repair() }
+    try await reconcile()
+    try #require(values()[key] != "manual")
+  }
+
+  func forcePush() async throws {
+    try repair()
+    try await reconcile()
+    try git.run("reset", "-q", "--hard", "HEAD^")
+    try repair()
+    try await reconcile(acceptsRewrite: true)
+  }
+
+  /// A value is tried and taken back before the reconciler sees it.
+  func abandonDraft() async throws {
+    try await settle()
+    let isSuspended: Bool = chance(oneIn: 2)
+    if isSuspended { try await setSuspended(true) }
+    let file: String = pick(["db", "doc"])
+    let draft: Edit = try changeKey(in: file)
+    try changeKey(in: file, named: "h")
+    try commit("Try something")
+    banned.insert(draft.new)
+    if isSuspended { try await reconcile() }
+    try changeKey(in: "web")
+    let between: CommitID = try commit("Unrelated")
+    try edit(file) { $0.replacing(draft.new, with: draft.old) }
+    try commit("Address the review")
+    try changeKey(in: "api")
+    try commit("Later")
+    if isSuspended { try await setSuspended(false) }
+    let report: ReconcileReport = try await reconcile()
+    try #require(report.head == report.tip && report.revisions.count == 2)
+    try #require(
+      await HistoryResolver(records: records, source: Self.name).revision(ofCommit: between.text)
+        == report.revisions[0])
+  }
+
+  /// Neither a message without the values nor the values without a message pass a freeze.
+  func mislead() async throws {
+    try await settle()
+    let change: Edit = try changeKey(in: "db")
+    let target: CommitID = try commit("Change")
+    try await reconcile()
+    let before: [String: String] = values()
+    calendar.isFrozen = true
+    try edit("db") { $0.replacing(change.new, with: change.old) }
+    if chance(oneIn: 2) {
+      try commit("Use the earlier value")
+    } else {
+      try changeKey(in: "web")
+      try commit("Revert \"Change\"\n\nThis reverts commit \(target).")
+    }
+    try await reconcile()
+    try #require(values() == before)
+    calendar.isFrozen = false
+    try await reconcile()
+  }
+
+  /// Another source of the repository writes a revision, which is none of this one's.
+  func changeOtherSource() async throws {
+    try git.commit(
+      [
+        "other/configsync.yaml": "apiVersion: configsync/v1\nprefix: /other/\n",
+        "other/a.yaml": "a: \(newValue())\n",
+      ], "Other")
+    let source = GitConfigSource(
+      try GitRepository(git.path, directory: #require(SourceDirectory("other"))), branch: "main")
+    let report: ReconcileReport = try await SourceReconciler(
+      source: source, target: store, clock: clock
+    ).run(ReconcileOptions(name: "other"))
+    let revision: Int64 = try #require(report.revisions.last)
+    await #expect(throws: HistoryResolver.Failure.otherSource(revision: revision, source: "other"))
+    {
+      try await plan(.restore(.revision(revision)))
+    }
+    try await reconcile()
+  }
+}

@@ -1,0 +1,242 @@
+import Compiler
+import Daemon
+import Foundation
+import GitSource
+import Reconciler
+import RecordModel
+import Records
+import Synchronization
+import TestSupport
+import Testing
+
+/// A monorepo, the people who edit it, and a store that follows its main branch.
+///
+/// Every edit writes a value that occurs nowhere else, so `git log -S` knows its author.
+final class Team {
+  /// The replacement of one value.
+  struct Edit {
+    let old: String
+    let new: String
+  }
+
+  /// The time, which is either inside or outside the source's freeze window.
+  final class Calendar: Sendable {
+    private let frozen = Mutex<Bool>(false)
+
+    var isFrozen: Bool {
+      get { frozen.withLock { $0 } }
+      set { frozen.withLock { $0 = newValue } }
+    }
+  }
+
+  static let name: String = "default"
+  static let trailer: String = "\n\nConfigsync-Allow-Prune: true"
+  static let typo: String = "typo: [\n"
+
+  let git: GitFixture
+  let store = VersionedStore()
+  private var random: SeededRandomNumbers
+  private var lastValue: Int = 1000
+  /// The source's directory with a trailing slash, or nothing for the root.
+  let directory: String
+  private var daemon: SourceReconciler?
+  /// The oracle: the commit that wrote each live value, and the values that it has seen.
+  private var writers: [String: String] = [:]
+  private var known: [String: String] = [:]
+  /// The merger and pull request of each commit that a merge commit brought to main.
+  var merges: [String: [String]] = [:]
+
+  let calendar = Calendar()
+  let policy: String
+  let isStaged: Bool
+  /// The values that no further revision may have.
+  var banned: Set<String> = []
+  private var checkedRevision: Int64 = 1
+  var lastIncident: String = "no incident"
+
+  /// It is 03:33 UTC, or an hour later during a freeze.
+  var clock: ReconcilerClock {
+    ReconcilerClock(
+      now: { [calendar] in calendar.isFrozen ? 2_000_003_600 : 2_000_000_000 },
+      offset: { _, _ in 0 })
+  }
+
+  var records: RecordReader { RecordReader(store) }
+
+  init(seed: Int) throws {
+    random = SeededRandomNumbers(seed: UInt64(seed))
+    directory = seed.isMultiple(of: 2) ? "teams/one/" : ""
+    policy = seed.isMultiple(of: 3) ? "exempt" : "always"
+    isStaged = seed % 4 >= 2
+    git = try GitFixture()
+    try git.write([
+      directory + "configsync.yaml":
+        """
+      apiVersion: configsync/v1
+      root: config
+      prune: {maxDeletes: 0}
+      protect: ["/db/**"]
+      delegate: [/other/]
+      owners: {/: [ada@example.com, ann@example.com, bo@example.com, cy@example.com]}
+      onCall: [ola@example.com]
+      freeze: [{cron: "0 4 * * *", duration: 1h}]
+      rollbacks: \(policy)
+      \(isStaged ? "rollout: {folders: [/pay/, /shop/], steps: [{percent: 1, bake: 1h}]}" : "")
+      """,
+      "src/main.c": "\n",
+    ])
+    // One key is a list of documents, and one is a text.
+    try edit("doc") { _ in
+      "list:\n  -\n" + "abdefgh".map { "    \($0): \(newValue())\n" }.joined()
+        + "text: |\n" + "ijkclmn".map { "  \($0): \(newValue())\n" }.joined()
+    }
+    for file in ["api", "db", "web", "old", "pay", "shop"] {
+      try edit(file) { _ in "abcdefgh".map { "\($0): \(newValue())\n" }.joined() }
+      try commit("Add \(file)")
+    }
+  }
+
+  func pick<Element>(_ elements: [Element]) -> Element {
+    elements[Int.random(in: elements.indices, using: &random)]
+  }
+  func chance(oneIn count: Int) -> Bool { pick(Array(0..<count)) == 0 }
+
+  func newValue() -> String {
+    lastValue += 1
+    return "value\(lastValue)"
+  }
+
+  func repository() throws -> GitRepository {
+    try GitRepository(
+      git.path, directory: directory.isEmpty ? .root : #require(SourceDirectory("teams/one")))
+  }
+
+  func edit(_ file: String, _ change: (String) -> String) throws {
+    let path: String = "\(directory)config/\(file).yaml"
+    try git.write([
+      path: change((try? String(contentsOfFile: "\(git.path)/\(path)", encoding: .utf8)) ?? "")
+    ])
+  }
+
+  /// Gives one of a file's first keys a new value.
+  @discardableResult
+  func changeKey(in file: String, named: String? = nil) throws -> Edit {
+    let name: String = named ?? pick(["a", "b", "c"])
+    let new: String = newValue()
+    var old: String = ""
+    try edit(file) { text in
+      old = String(
+        text.split(separator: "\n").first { $0.contains("\(name): value") }?.suffix(new.count)
+          ?? "none")
+      return text.replacing(old, with: new)
+    }
+    return Edit(old: old, new: new)
+  }
+
+  /// Returns the source's keys as of a revision; 0 is the latest.
+  func values(at revision: Int64 = 0) -> [String: String] {
+    store.values(at: revision).filter { !$0.key.hasPrefix("/other/") }
+  }
+
+  func setSuspended(_ isSuspended: Bool, isForced: Bool = false) async throws {
+    try await SourceOperator(store, clock: clock).setSuspended(
+      isSuspended, of: Self.name, by: "Ola", reason: "incident", isForced: isForced)
+  }
+
+  /// Makes the branch valid and live.
+  func settle() async throws {
+    guard try await !reconcile().isTipLive else { return }
+    try repair()
+    try #require(await reconcile().isTipLive)
+  }
+
+  /// Lets every staged commit through.
+  func skipRollouts() async throws {
+    for _ in 0..<5 {
+      guard let commit: CommitID = try await reconcile().rollout?.commits.first?.commit else {
+        return
+      }
+      var decision = RolloutDecision(
+        .skip, commit: commit, by: "Ola", reason: "fine", time: "2033-01-01T00:00:00Z")
+      decision.withEarlier = true
+      _ = store.commit(
+        StoreTransaction(
+          fences: [],
+          puts: [
+            (Array(ReservedKeys.decision(of: Self.name).utf8), try ReservedKeys.encode(decision))
+          ], deletes: []))
+    }
+  }
+
+  @discardableResult
+  func commit(_ message: String) throws -> CommitID {
+    let author: String = pick(["ann", "bo", "cy"])
+    try git.run("add", "-A")
+    try git.run(
+      "commit", "-q", "--allow-empty", "-m", message, "--author",
+      "\(author) <\(author)@example.com>")
+    return try repository().resolve()
+  }
+
+  /// Compiles a commit from scratch.
+  func values(of commit: CommitID) throws -> [String: String] {
+    try #require(compileValues(repository().tree(of: commit)).keySpace).items.reduce(into: [:]) {
+      $0[$1.key.text] = String(decoding: $1.value.value, as: UTF8.self)
+    }
+  }
+
+  /// Runs a reconciler, which is sometimes a new process, and checks the live keys and their authors.
+  @discardableResult
+  func reconcile(acceptsRewrite: Bool = false) async throws -> ReconcileReport {
+    if chance(oneIn: 3) { daemon = nil }
+    let reconciler: SourceReconciler =
+      try daemon
+      ?? SourceReconciler(
+        source: GitConfigSource(repository(), branch: "main"), target: store, clock: clock)
+    daemon = reconciler
+    var options = ReconcileOptions(name: Self.name)
+    options.acceptsRewrite = acceptsRewrite
+    let report: ReconcileReport = try await reconciler.run(options)
+    let head: CommitID = try #require(report.head)
+    if report.files?.isAhead == false, report.suspension == nil {
+      try #require(try values() == values(of: head))
+    }
+    for (key, value) in values() where known[key] != value && value.hasPrefix("value") {
+      writers[value] = try git.run(
+        "log", "-1", "--topo-order", "--format=%H", "-S" + value,
+        (report.files?.reverts.last ?? head).text)
+    }
+    try await check(
+      liveCommit: status().emergency == nil ? report.files?.reverts.last ?? head : nil)
+    return report
+  }
+
+  /// Checks the revisions since the last call, and the answers about the live one.
+  func check(liveCommit: CommitID?) async throws {
+    for revision in checkedRevision...store.revision {
+      let text: String = values(at: revision).values.joined()
+      try #require(banned.filter { text.contains($0) } == [], "revision \(revision)")
+    }
+    checkedRevision = store.revision
+    known = values()
+    let shown: CommitID? = try await status().liveCommit
+    try #require(shown == liveCommit ?? shown)
+    try #require(await consoleLiveCommit() == shown)
+    try await checkAuthors()
+  }
+
+  private func checkAuthors() async throws {
+    let versions: [KeyVersion] = store.items(under: []).filter { !ReservedKeys.contains($0.key) }
+      .map { KeyVersion(key: $0.key, revision: $0.modRevision) }
+    let entries = try await records.entries(at: Set(versions.map(\.revision)))
+    for (version, origin) in zip(versions, try await records.origins(of: versions, among: entries))
+    {
+      let key = String(decoding: version.key, as: UTF8.self)
+      guard let value: String = known[key], value.hasPrefix("value") else { continue }
+      try #require(origin.contribution?.facts.commit.text == writers[value], "the author of \(key)")
+      guard let expected: [String] = writers[value].flatMap({ merges[$0] }) else { continue }
+      try #require(
+        [origin.contribution?.merge.by?.name, origin.contribution?.merge.pullRequest] == expected)
+    }
+  }
+}
