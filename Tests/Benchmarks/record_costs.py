@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Checks that commands and a daemon's start read as much after a long history as after a short one.
 
-The member counts the bytes that it sends. The exit code is 1 if `status`, `log -n 5`, `blame`,
-`wait`, `plan` or a daemon's start reads more than twice as much after the long history.
+The member counts the bytes that it sends. The exit code is 1 if a commit, `status`, `log -n 5`,
+`blame`, `wait`, `plan` or a daemon's start reads more than twice as much after the long history.
 
 Git has every commit. The reconciler applies the first and the last ones, which change scattered
 keys; every 20th is refused. The commits between them change one counter. To save time, the script
@@ -132,11 +132,13 @@ class Trial:
         (value,) = re.findall(r"^etcd_network_client_grpc_sent_bytes_total (\S+)", metrics, re.M)
         return int(float(value))
 
-    def measure(self) -> dict[str, tuple[int, float]]:
-        """Returns the bytes and the seconds of each reader."""
+    def measure(self, last: int) -> dict[str, tuple[int, float]]:
+        """Applies the commits up to one, and returns the bytes and the seconds of each reader."""
+        self.apply(last - 1)
         # A daemon that has stopped makes its source unhealthy, and `status` exits with 1.
         status = [self.program, "status"]
         readers: dict[str, Callable[[], object]] = {
+            "one commit": partial(self.apply, last),
             "a daemon's start": self.start_daemon,
             "status": partial(subprocess.run, status, env=self.environment, capture_output=True),
             "log -n 5": partial(self.run, "log", "-n", "5"),
@@ -170,14 +172,12 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as directory:
         trial = Trial(os.path.abspath(options.program), directory, short, long)
         try:
-            trial.apply(short)
-            young = trial.measure()
+            young = trial.measure(short)
             if not options.apply_all:
                 # The first of these commits adds the counter, and the second is like all others.
                 trial.apply(short + 2)
                 trial.copy_records(short + 2, long - short)
-            trial.apply(long)
-            old = trial.measure()
+            old = trial.measure(long)
             print(trial.run("log", "-n", "1"))
         finally:
             trial.cluster.stop()

@@ -157,6 +157,8 @@ struct MainJobScenarioTests {
 
   @Test func rollbackInATerminal() async throws { try await run("Recovery/terminal") }
 
+  @Test func scopeOfAnEmergency() async throws { try await run("Recovery/emergency-scope") }
+
   @Test func emergency() async throws { try await run("Recovery/emergency") }
 
   @Test func restore() async throws { try await run("Recovery/restore") }

@@ -49,7 +49,8 @@ extension RollbackCommand {
       at: timestamp(secondsSince1970: ReconcilerClock.system.now()))
     report.isLive = true
     guard let outcome, let hold: EmergencyHold = rollback.hold else {
-      return try report.finish("live: the keys already have the values of that rollback")
+      if rollback.preview.hasDrift { report.printPreview(title: nil) }
+      return try report.finishUnchanged("live: the keys already have the values of that rollback")
     }
     // The rollback has succeeded, even if its advice can't be read.
     let fix: String =

@@ -1,7 +1,10 @@
 import Compiler
+import ConfigSyncClient
+import Daemon
 import Foundation
 import GitSource
 import Operations
+import Reconciler
 import RecordModel
 import Records
 
@@ -151,5 +154,14 @@ extension GitRepository {
   func isPolled(by source: SourceStatus?) -> Bool {
     guard let followed: String = source?.repository, let workingDirectory else { return false }
     return followed.split(separator: "/") == workingDirectory.split(separator: "/")
+  }
+}
+
+extension ConfigClient {
+  func rollbackSource(_ status: SourceStatus) -> RollbackPlanner.Source {
+    let store = EtcdConfigTarget(self)
+    return RollbackPlanner.Source(status: status, records: records()) { prefix in
+      try await store.unreservedItems(under: prefix)
+    }
   }
 }

@@ -16,8 +16,7 @@ extension RollbackCommand {
     of status: SourceStatus?, in report: inout RollbackReport
   ) async throws {
     if !decision.isNew, status != nil, decision.preview.changesNothing {
-      report.isLive = true
-      return try report.finish("live: the store has these values already")
+      return try report.finishUnchanged("live: the store has these values already")
     }
     let waits: Bool = wait || isInteractive && pullRequest == nil
     let progress = RollbackProgress(of: decision.commit, at: location, source: status)

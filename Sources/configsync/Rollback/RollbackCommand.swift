@@ -233,7 +233,7 @@ struct RollbackCommand: AsyncParsableCommand {
     let decision: RollbackPlanner.Decision =
       if let status: SourceStatus = site.status {
         try await cluster.withClient {
-          try await plan(RollbackPlanner.Source(status: status, records: $0.records()))
+          try await plan($0.rollbackSource(status))
         }
       } else {
         try await plan(nil)

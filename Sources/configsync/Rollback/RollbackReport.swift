@@ -50,6 +50,18 @@ struct RollbackReport {
     for warning in preview.warnings + preview.obstacles { say("warning: " + warning) }
   }
 
+  /// Ends a rollback that has nothing to write.
+  ///
+  /// - Throws: `CommandFailure` if the store has other values nonetheless.
+  mutating func finishUnchanged(_ message: String) throws {
+    isLive = !preview.hasDrift
+    try finish(
+      isLive
+        ? message
+        : "not live: no commit is left to undo. Undo the manual writes with 'configsync put'")
+    if !isLive { throw CommandFailure(.no, "") }
+  }
+
   func finishDryRun() throws { try finish("dry run: nothing was changed") }
 
   /// - Parameter message: the last line, which says whether the rollback is live.

@@ -36,7 +36,7 @@ says 1 'add --force' configsync resume --reason 'too early'
 restored=$(revision_of /api/port)
 echo 'size: 1' >cache.yaml
 commit
-advised=$(configsync status | grep -o 'rollback [0-9]*' | head -n 1) || true
+advised=$(configsync status | grep -oE 'rollback [0-9]+' | head -n 1) || true
 configsync rollback "${advised#* }" >/dev/null
 eventually has /cache/size 1
 same "$(revision_of /api/port)" "$restored"

@@ -45,7 +45,7 @@ says 0 'catches up' configsync resume --reason checked
 eventually has /app/size 2
 eventually all_report
 same "$(etcdctl get /app/size -w json | jq '.kvs[0].version')" 2
-says 1 'may have gone live with a later commit' configsync show "$(git rev-parse HEAD~2)"
+says 0 "includes $(git rev-parse --short=9 HEAD~2)" configsync show "$(git rev-parse HEAD~2)"
 
 # A single `apply` waits too. With --replay, each commit gets its record again.
 stop run

@@ -17,7 +17,9 @@ final class Incident {
       suspension
   }
 
-  private enum Method: CaseIterable { case gitRevert, pullRequest, gitPull, planner }
+  private enum Method: CaseIterable {
+    case gitRevert, pullRequest, gitPull, planner, afterManualFix
+  }
 
   private let team: Team
   private let number: Int
@@ -148,6 +150,13 @@ final class Incident {
         == (expectingObstacle && !changed.isEmpty))
     // Without `always`, the commit that repairs main needs an owner behind each change.
     let isOnCall: Bool = team.policy == "always" || !events.contains(.brokenMain)
+    if method == .afterManualFix, team.policy == "always", rejected == nil, !changed.isEmpty {
+      try team.edit(file) { $0.replacing(edit.new, with: edit.old) }
+      try team.commit("Back to the earlier value")
+      try await team.git.run(
+        "merge", "-q", "--ff-only", team.plan(.undo(.revision(revision))).commit.text)
+      return
+    }
     if method == .planner, isOnCall {
       try team.git.run("merge", "-q", "--ff-only", decision.commit.text)
       try #require(

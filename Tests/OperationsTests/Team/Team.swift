@@ -201,10 +201,16 @@ final class Team {
     if report.files?.isAhead == false, report.suspension == nil {
       try #require(try values() == values(of: head))
     }
+    // After a manual fix, a revert without changes has made the value live.
+    let empty: CommitID? = try report.files?.reverts.last.flatMap {
+      try git.run("diff", "\($0)^", "\($0)").isEmpty ? $0 : nil
+    }
     for (key, value) in values() where known[key] != value && value.hasPrefix("value") {
-      writers[value] = try git.run(
-        "log", "-1", "--topo-order", "--format=%H", "-S" + value,
-        (report.files?.reverts.last ?? head).text)
+      writers[value] =
+        try empty?.text
+        ?? git.run(
+          "log", "-1", "--topo-order", "--format=%H", "-S" + value,
+          (report.files?.reverts.last ?? head).text)
     }
     try await check(
       liveCommit: status().emergency == nil ? report.files?.reverts.last ?? head : nil)

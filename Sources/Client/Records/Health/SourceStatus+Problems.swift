@@ -29,7 +29,7 @@ extension SourceStatus {
   private func problem(of hold: EmergencyHold) -> HealthProblem {
     HealthProblem(
       cause: .suspended, source: name,
-      message: "source \(name) has an emergency rollback that its branch lacks",
+      message: "source \(name) is held by an emergency rollback",
       detail: state.map { oneLine("\($0.kind.rawValue) since \($0.since) \($0.message)") },
       fix: emergencyFix ?? "")
   }
@@ -42,21 +42,18 @@ extension SourceStatus {
     }
 
     let resume: String = "configsync resume --source \(name) --reason TEXT"
-    // --to would also undo the commits that other teams have pushed since.
-    let revisions: [Int64] = emergency.undoes ?? [emergency.headRevision]
-    var others: String =
-      revisions.count > 1
-      ? ", and likewise for " + revisions.dropFirst().map(String.init).joined(separator: ", ") : ""
-    if emergency.undoes == nil, emergency.revision + 1 < emergency.headRevision {
-      others = ", and likewise the source's earlier revisions back to \(emergency.revision + 1)"
-    }
-    return
-      (openRefusals.isEmpty ? "" : "fix the refused commits, and unless that is done already, ")
-      + "revert the change in Git with 'configsync rollback \(revisions.first ?? emergency.headRevision) --push'\(others); "
-      + (emergency.release == .afterResume
-        ? "then run '\(resume)'"
-        : "the source then resumes automatically, unless a freeze is on or a rejected commit has yet to be reverted")
-      + ". To apply the branch as it is, run '\(resume) --force'"
+    // Undoing several revisions one by one could pass through a state that was rolled back earlier.
+    let revisions: [Int64] =
+      emergency.undoes ?? Set([emergency.revision + 1, emergency.headRevision]).sorted(by: >)
+    let arguments: [String] =
+      revisions.count != 1 && emergency.commit != head?.commit
+      ? ["--to \(emergency.commit.short) --source \(name)"] : revisions.map(String.init)
+    let commands: String = arguments.map { "'configsync rollback \($0) --push'" }.joined(
+      separator: " and ")
+    return "revert the change in Git with \(commands), if that has not happened yet"
+      + (emergency.release == .afterResume ? ", and run '\(resume)'" : "")
+      + ". The source then resumes, once any freeze is over and any refused or rejected commit is fixed. "
+      + "To apply the branch as it is, run '\(resume) --force'"
   }
 
   private func problem(of refusal: RefusedCommit) -> HealthProblem {

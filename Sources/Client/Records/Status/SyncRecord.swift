@@ -39,6 +39,7 @@ package struct SyncRecord: Hashable, Sendable, Codable {
       let latest: String = commit?.short ?? "the latest commit"
       let cause: String = reason.map { ": " + oneLine($0) } ?? ""
       return switch outcome {
+      case .synced where reason != nil: "The latest commit, \(latest), is live\(cause)"
       case .synced where applied == 0: "Already in sync at \(latest)"
       case .synced:
         "Applied \(applied) \(applied == 1 ? "commit" : "commits"); in sync at \(latest)"

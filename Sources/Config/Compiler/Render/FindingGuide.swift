@@ -246,7 +246,7 @@ public struct FindingGuide: Sendable {
     If that is intended, add the trailer `Configsync-Allow-Prune: true` to the commit message.
     prune.protected
     A commit deletes a key that the previous commit's `protect` covers. No trailer overrides \
-    this.
+    this, but with `rollbacks: always`, a revert may delete a key that the undone revision added.
     Keep the key, or remove its pattern from `protect` in an earlier commit.
     signature.missing
     Signatures are required, and a new commit, possibly a merged one, is unsigned. Later commits \

@@ -55,6 +55,18 @@ package struct EmergencyRollback: Sendable {
     (changes, marks) = try await history.changes(
       undoing: target.undone == nil ? later : later.suffix(1),
       keeping: target.undone == nil ? [] : later.dropLast())
+    if target.undone == nil {
+      let written = Set(changes.map(\.key))
+      let manual: [StoredChange] = try await history.manualWrites(
+        since: target.restored.revision, of: source)
+      preview.note(drifted: manual.filter { !written.contains($0.key) }.map(\.name))
+    } else {
+      try await checkScope(
+        of: request, at: planned.revision + 1, in: source.records, commitNamed: commitNamed)
+      if !request.isForced {
+        try await history.checkIndependence(of: changes, from: later.dropLast())
+      }
+    }
     if changes.isEmpty, marks.isEmpty, status.mode != .overridden {
       // Values that were restored manually still need the hold, or the reconciler would correct them.
       guard planned.undoes != status.emergency?.undoes,
@@ -62,6 +74,11 @@ package struct EmergencyRollback: Sendable {
       else { return }
     }
     hold = planned
+    if target.undone != nil, later.dropLast().contains(where: \.changesKeys) {
+      preview.warnings.append(
+        "later revisions stay live. Without Git, this combination is not validated, and values that they copied by reference are not updated"
+      )
+    }
     describe(secrets: try await source.records.lineage(of: [], andHeadsOf: [status.name]))
     if target.undone?.isRollback ?? reader.timeline.isUndone(target.restored) {
       preview.warnings.append(RollbackPreview.returningValues)
@@ -105,6 +122,34 @@ package struct EmergencyRollback: Sendable {
     return Outcome(revision: revision, hasReleasedCanaries: isReleased)
   }
 
+  /// Only Git can take one of several commits out of a revision.
+  private mutating func checkScope(
+    of request: RollbackRequest, at revision: Int64, in records: RecordReader,
+    commitNamed: (String) -> CommitID?
+  ) async throws {
+    var cursor: AuditCursor = records.commits(
+      .older, than: revision + 1, of: status.name, pageSize: 1)
+    guard let record: CommitRecord = try await cursor.next()?.applied,
+      record.contributions.count > 1
+    else { return }
+    let named: String? =
+      switch request.point {
+      case .commit(let prefix): prefix
+      case .name(let name): commitNamed(name)?.text
+      default: nil
+      }
+    guard record.facts.commit.text.hasPrefix(named ?? "") else {
+      throw OperationError(
+        .refused,
+        "that commit went live with others, and an emergency rollback undoes a whole revision. To undo all of them, name revision \(revision)"
+      )
+    }
+    preview.warnings.append(
+      "this undoes all commits of revision \(revision): "
+        + Rollback.list(
+          record.contributions.map { "\($0.facts.commit.short) by \($0.facts.author.name)" }))
+  }
+
   private func makeHold(for target: RollbackTarget, later: [SourceTimeline.State]) throws
     -> EmergencyHold
   {
@@ -120,7 +165,8 @@ package struct EmergencyRollback: Sendable {
         .refused,
         "revision \(first.revision) is a rollback that is ahead of the branch. "
           + (first.origin == .commit
-            ? "Revert its commit in Git" : "To override it, run 'configsync resume --force'"))
+            ? "Revert its commit in Git, or return to a revision before the one that it undid with --to"
+            : "To override it, run 'configsync resume --force'"))
     }
     guard target.undone?.changesKeys != false else {
       throw OperationError(
@@ -158,7 +204,7 @@ package struct EmergencyRollback: Sendable {
         lineage.hasSecret(at: change.key)
         || [change.old, change.new].contains { $0?.secrecy ?? .plain != .plain }
       return RollbackPreview.Change(
-        key: String(decoding: change.key, as: UTF8.self),
+        key: change.name,
         old: change.old.map { isSecret ? redacted : $0.value },
         new: change.new.map { isSecret ? redacted : $0.value })
     }

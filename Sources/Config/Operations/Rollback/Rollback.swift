@@ -162,12 +162,15 @@ package struct Rollback {
   ) -> String {
     "Revert \"\(facts.subject)\"\(live == nil ? "" : " and all waiting commits")\n\n"
       + "This reverts commit \(facts.commit)"
-      + (before == facts.parents.first ? "" : ",\nwith the changes that it carried since \(before)")
+      + (before == facts.parents.first ? "" : ",\n\(CommitFacts.baseMarker)\(before)")
       + (live.map { ",\nand the commits after \($0)" } ?? "") + ".\n"
   }
 }
 
 extension LiveFiles {
   /// The commit that a message names for these files.
-  var latestCommit: CommitID { reverts.last ?? commit }
+  var latestCommit: CommitID {
+    rollbacks.last.map { $0.commit ?? ($0.from == LiveFiles(commit) ? $0.to.latestCommit : commit) }
+      ?? commit
+  }
 }

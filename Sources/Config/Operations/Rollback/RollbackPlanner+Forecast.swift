@@ -49,6 +49,7 @@ extension RollbackPlanner {
     decision.isStaged =
       settings.rollout != nil || source?.status.registration?.hasOwnRollout == true
     try await preview(&decision, on: known ?? LiveFiles(parent), parent: parent)
+    try await noteDrift(in: &decision, from: known, under: settings.prefix)
     guard commit != live.commit else { return }
     let past: LiveHistory =
       if let source, known != nil { LiveHistory(source.timeline()) } else {
@@ -68,6 +69,12 @@ extension RollbackPlanner {
       settings.rollbacks == .always && result.undoing?.undoesRollback == false && isRecent
     if result.undoing?.undoesRollback == true, decision.isNew {
       decision.preview.warnings.append(RollbackPreview.returningValues)
+    }
+    if let alone: Compilation = result.alone, alone.keySpace != nil, known == live.committed,
+      !request.isRestore, let before: SourceTree = try await history.tree(of: live)
+    {
+      decision.preview.compare(compileValues(before, cache: cache), with: alone)
+      decision.keys = alone.keySpace
     }
     decision.preview.obstacles = try obstacles(to: decision, under: settings)
     guard decision.isNew, result.inOrder.keySpace == nil else { return }
@@ -102,6 +109,25 @@ extension RollbackPlanner {
     let result: Compilation = compileValues(after, cache: cache)
     decision.preview.compare(compileValues(before, cache: cache), with: result)
     decision.keys = result.keySpace
+  }
+
+  /// Finds the keys whose stored values are neither those of the live files nor those of the rollback.
+  private func noteDrift(
+    in decision: inout Decision, from files: LiveFiles?, under prefix: ConfigPath
+  ) async throws {
+    // The user may not be allowed to read the keys.
+    guard let files, let wanted: KeySpace = decision.keys,
+      let live: KeySpace = try await history.keys(of: files),
+      let items: [StoredItem] = try? await source?.read?(Array(prefix.inside.utf8))
+    else { return }
+    let stored: [[UInt8]: StoredItem] = Dictionary(items.map { ($0.key, $0) }) { first, _ in first }
+    let masked = Array(Plaintext.redacted.utf8)
+    let drifted: [String] = wanted.items.filter { key, item in
+      guard item.secret == nil, key != prefix, live[key].hasValue(of: item) else { return false }
+      guard let found: StoredItem = stored[Array(key.text.utf8)] else { return true }
+      return found.plaintext != nil && !found.holds(item.value) && found.value != masked
+    }.map(\.key.text)
+    decision.preview.note(drifted: drifted)
   }
 
   private func obstacles(to decision: Decision, under settings: Settings) throws -> [String] {

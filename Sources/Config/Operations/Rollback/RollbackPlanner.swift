@@ -9,10 +9,15 @@ package import Records
 package struct RollbackPlanner {
   /// The store's knowledge of the source.
   package struct Source: Sendable {
+    package typealias Reader = @Sendable (_ prefix: [UInt8]) async throws -> [StoredItem]
+
     package let status: SourceStatus
     let records: RecordReader
+    /// Reads the live keys, to find those that were changed outside Git.
+    let read: Reader?
 
-    package init(status: SourceStatus, records: RecordReader) {
+    package init(status: SourceStatus, records: RecordReader, reading read: Reader? = nil) {
+      self.read = read
       self.status = status
       self.records = records
     }
@@ -106,13 +111,18 @@ package struct RollbackPlanner {
       try await checkHadEffect(choice)
       if case .revert = goal {
         decision.change = LiveFiles.Rollback(
-          commit: choice.wasLive ? rollback.earlier : choice.commit, parent: choice.commit)
+          commit: tip, undoing: choice.commit,
+          since: choice.wasLive ? rollback.earlier : choice.commit)
       }
-      return await forecasting(decision)
+      let unchanged: Decision = await forecasting(decision)
+      guard try lacksRevert(unchanged, after: live) else { return unchanged }
+    }
+    if request.isRestore, let inGit {
+      decision.preview.warnings += try await discarded(by: rollback, after: inGit)
     }
     decision.commit = try await write(rollback.tree, message(of: rollback))
     decision.isNew = true
-    if !request.isRestore {
+    if !request.isRestore, !rollback.changesNothing {
       decision.change = LiveFiles.Rollback(commit: decision.commit, parent: tip)
     }
     decision = await forecasting(decision)
@@ -135,6 +145,41 @@ package struct RollbackPlanner {
   func rejections() async throws -> Set<CommitID> {
     guard let source else { return [] }
     return try await source.records.latestRejections(of: source.status.name)
+  }
+
+  /// Returns true if a manual fix waits on the branch. It takes a commit that calls it a revert to go first.
+  private func lacksRevert(_ decision: Decision, after live: LiveFiles?) throws -> Bool {
+    guard !request.isRestore, let live, decision.preview.changes?.isEmpty == false,
+      try decision.isStaged || readSettings(repository.tree(of: live.commit))?.rollbacks == .always
+    else { return false }
+    return try !waitingCommits(after: live, upTo: decision.commit).contains {
+      $0.claimedReverts.contains(decision.target)
+    }
+  }
+
+  private func waitingCommits(after live: LiveFiles, upTo tip: CommitID) throws -> [CommitFacts] {
+    try DirectoryHistory(of: repository).commits(reachableFrom: tip, butNotFrom: live.commit).map(
+      repository.facts)
+  }
+
+  /// Returns a warning if the rollback also takes changes off the branch that are not live yet.
+  private func discarded(by rollback: Rollback, after live: LiveFiles) async throws -> [String] {
+    if let old: KeySpace = try await history.keys(of: live),
+      let new: KeySpace = try await history.keys(of: LiveFiles(rollback.parent)),
+      KeySpaceDiff(from: old, to: new).changes.isEmpty
+    {
+      return []
+    }
+    let names: [String] = try waitingCommits(after: live, upTo: rollback.parent).filter {
+      !live.reverts.contains($0.commit)
+    }
+    .map { "\($0.commit.short) by \(oneLine($0.author.name))" }
+    return names.isEmpty
+      ? []
+      : [
+        "this also reverts the configuration in commits that are not live yet: "
+          + Rollback.list(names)
+      ]
   }
 
   private func message(of rollback: Rollback) -> String {
@@ -193,6 +238,7 @@ package struct RollbackPlanner {
       .refused,
       "nothing was written, because the rollback would make the changes of the rejected commit "
         + "\(rejected.short) live. To revert those too, add --with-waiting. "
-        + RollbackRefusal.alwaysAdvice)
+        + (readSettings(try repository.tree(of: live.commit))?.rollbacks == .always
+          ? RollbackRefusal.emergencyAdvice : RollbackRefusal.alwaysAdvice))
   }
 }

@@ -23,7 +23,18 @@ package struct RollbackPreview: Sendable {
   /// Reasons why the rollback would not go live now, each with the way around it.
   package var obstacles: [String] = []
 
+  /// True if keys were changed outside Git, and so differ from the rollback's result.
+  package private(set) var hasDrift: Bool = false
+
   package var changesNothing: Bool { changes?.isEmpty == true && access.isEmpty }
+
+  mutating func note(drifted keys: [String]) {
+    guard !keys.isEmpty else { return }
+    hasDrift = true
+    warnings.append(
+      "manual writes have changed \(Rollback.list(keys)). A rollback undoes only commits: these keys get Git's values when "
+        + "the reconciler next corrects drift, which it doesn't during a freeze or suspension")
+  }
 
   mutating func compare(_ old: Compilation, with new: Compilation) {
     guard let oldKeys: KeySpace = old.keySpace, let newKeys: KeySpace = new.keySpace else { return }

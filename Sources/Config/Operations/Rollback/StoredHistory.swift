@@ -9,6 +9,8 @@ struct StoredChange: Sendable {
   let old: StoredItem?
   var new: StoredItem?
 
+  var name: String { String(decoding: key, as: UTF8.self) }
+
   /// - Returns: nil if the versions have the same value.
   init?(key: [UInt8], old: StoredItem?, new: StoredItem?) {
     self.key = key
@@ -26,6 +28,9 @@ struct StoredChange: Sendable {
 /// The past values of a source's keys, as the store has them.
 struct StoredHistory {
   private typealias Items = [[UInt8]: StoredItem]
+
+  /// The length from which a value in another key counts as a copy. Shorter ones, such as `false`, match by chance.
+  private static let distinctiveBytes: Int = 6
 
   let prefixes: Set<ConfigPath>
   let delegated: DelegatedPrefixes
@@ -50,7 +55,7 @@ struct StoredHistory {
       guard change.new == nil || change.new?.plaintext != nil else {
         throw OperationError(
           .refused,
-          "the earlier secret in '\(String(decoding: change.key, as: UTF8.self))' can't be "
+          "the earlier secret in '\(change.name)' can't be "
             + "read: the user lacks permission, or its master key is unavailable")
       }
       if contested.contains(change.key),
@@ -73,6 +78,54 @@ struct StoredHistory {
         retyped.contains($0.key)
       }
     )
+  }
+
+  /// - Throws: `OperationError` if a later revision has visibly built on the values that are undone.
+  func checkIndependence(of changes: [StoredChange], from kept: [SourceTimeline.State]) async throws
+  {
+    let written: Set<[UInt8]> = try await keys(changedBy: kept).subtracting(changes.map(\.key))
+    guard let first: SourceTimeline.State = kept.last, !written.isEmpty else { return }
+    for later in try await differences(from: first.revision - 1, to: 0)
+    where written.contains(later.key) && later.new != nil {
+      for change in changes {
+        let value: [UInt8] = change.old?.plaintext?.exposed ?? []
+        let isCopy: Bool =
+          value.count >= Self.distinctiveBytes
+          && later.new?.plaintext?.exposed.contains(value) == true
+          && later.old?.plaintext?.exposed.contains(value) != true
+        let isNested: Bool =
+          change.new != nil
+          && (later.key.starts(with: change.key + "/".utf8)
+            || change.key.starts(with: later.key + "/".utf8))
+        guard isCopy || isNested else { continue }
+        throw OperationError(
+          .refused,
+          "a later revision wrote '\(later.name)', which \(isCopy ? "contains the value of" : "can't exist beside") '\(change.name)'. "
+            + "Undo that one first, or return to an earlier revision with --to. To skip this check, add --force"
+        )
+      }
+    }
+  }
+
+  /// Returns the changes that other clients have made to the source's keys since a revision.
+  func manualWrites(since revision: Int64, of source: RollbackPlanner.Source) async throws
+    -> [StoredChange]
+  {
+    let changes: [StoredChange]
+    do {
+      changes = try await differences(from: revision, to: 0).filter {
+        !ReservedKeys.contains($0.key)
+      }
+    } catch let failure as StoreFailure where failure.cause == .compacted {
+      // The rollback itself needs only the last revision of that state.
+      return []
+    }
+    let own: Set<Int64> = try await source.records.revisions(
+      of: source.status.name,
+      among: Set(changes.flatMap { [$0.old, $0.new] }.compactMap { $0?.modRevision }))
+    return changes.filter {
+      own.contains($0.old?.modRevision ?? 0) && !own.contains($0.new?.modRevision ?? 0)
+    }
   }
 
   /// Returns true if a key of the undone revisions is not as the source last left it.
@@ -104,7 +157,7 @@ struct StoredHistory {
     else {
       throw OperationError(
         .refused,
-        "a later revision has changed '\(String(decoding: change.key, as: UTF8.self))' again. "
+        "a later revision has changed '\(change.name)' again. "
           + "Undo that one first, or undo revision \(revision) and all later ones with --to and the revision before it in 'configsync log'"
       )
     }

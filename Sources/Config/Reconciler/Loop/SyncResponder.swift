@@ -82,6 +82,9 @@ extension SyncRecord.Result {
     applied = report.applied
     if report.isTipLive {
       outcome = .synced
+      if report.head != report.tip {
+        reason = "it is a rollback, and went ahead of commits that still wait"
+      }
     } else if let record = report.rollout,
       report.tipFindings == nil || record.failure?.commit == report.tip
     {

@@ -21,10 +21,34 @@ extension CommitJudge {
   ///
   /// - Returns: nil if the values don't confirm the claim.
   func isolate(_ claim: RevertClaim, on base: LiveFiles) async throws -> IsolatedRevert? {
+    if let own: IsolatedRevert = try await isolate(claim.change, of: claim, on: base) { return own }
+    // A manual fix that still waits leaves the revert less to change, or nothing. The commit then
+    // has to contain the whole rollback that it names, and add nothing else.
+    guard let undone: CommitID = claim.origin.claimedReverts.first, try await source.holds(undone),
+      case let parent = try await source.facts(of: undone).parents.first,
+      let earlier: CommitID = claim.origin.claimedBase ?? parent,
+      let whole: IsolatedRevert = try await isolate(
+        LiveFiles.Rollback(commit: claim.facts.commit, undoing: undone, since: earlier), of: claim,
+        on: base),
+      let old: KeySpace = try await knownKeys(of: claim.parent),
+      let new: KeySpace = try await knownKeys(of: claim.facts.commit),
+      let result: KeySpace = try files.compile(whole.tree).keySpace
+    else { return nil }
+    let hasAll: Bool = whole.changes.allSatisfy { change in
+      ValueEdit(from: result.part(at: change.key), to: change.old.map { ValuePart($0) }).isUndone(
+        in: new.part(at: change.key))
+    }
+    return hasAll && RollbackMatch(from: old, to: new) { _ in true }.onlyRestores(result)
+      ? whole : nil
+  }
+
+  private func isolate(_ change: LiveFiles.Rollback, of claim: RevertClaim, on base: LiveFiles)
+    async throws -> IsolatedRevert?
+  {
     guard base.rollbackCount < LiveFiles.rollbackLimit,
       let before: SourceTree = try await files.tree(of: base),
       let old: KeySpace = try files.compile(before).keySpace,
-      let tree: SourceTree = try await files.applying(claim.change, to: before),
+      let tree: SourceTree = try await files.applying(change, to: before),
       let new: KeySpace = try files.compile(tree).keySpace,
       let undoing: Undoing = try await live.undoing(
         from: old, to: new, claimedBy: claim.origin, in: files)
@@ -40,7 +64,7 @@ extension CommitJudge {
     history.restoresLiveValues = true
     history.isConfirmedRevert = !undoing.undoesRollback
     return IsolatedRevert(
-      claim: claim, files: base.adding(claim.change), tree: tree,
+      claim: claim, files: base.adding(change), tree: tree,
       changes: KeySpaceDiff(from: old, to: new).changes,
       undoing: undoing,
       verdict: try Verdict(of: compile(tree, after: history, cache: cache), signatures: checked))

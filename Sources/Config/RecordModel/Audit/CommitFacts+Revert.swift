@@ -18,9 +18,16 @@ extension CommitFacts {
   }
 
   /// The commits that the message claims to revert.
-  package var claimedReverts: [CommitID] {
+  package var claimedReverts: [CommitID] { commits(after: "This reverts commit ") }
+
+  /// The commit that a message of `rollback` names as live before the reverted one, unless it is the parent.
+  package var claimedBase: CommitID? { commits(after: Self.baseMarker).first }
+
+  package static let baseMarker: String = "with the changes that it carried since "
+
+  private func commits(after marker: String) -> [CommitID] {
     guard let body else { return [] }
-    return body.ranges(of: "This reverts commit ").compactMap {
+    return body.ranges(of: marker).compactMap {
       CommitID(body[$0.upperBound...].prefix(while: \.isHexDigit))
     }
   }

@@ -14,6 +14,13 @@ package struct LiveFiles: Hashable, Sendable, Codable {
       self.commit = commit
     }
 
+    /// Creates the rollback of a commit whose change, or a part of it, a waiting one has made already.
+    package init(commit: CommitID, undoing undone: CommitID, since earlier: CommitID) {
+      from = LiveFiles(undone)
+      to = LiveFiles(earlier)
+      self.commit = commit
+    }
+
     package init(emergencyFrom from: LiveFiles, to: LiveFiles) {
       self.from = from
       self.to = to
