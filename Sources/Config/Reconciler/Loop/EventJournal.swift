@@ -174,7 +174,7 @@ public final class EventJournal: Sendable {
     default:
       note(
         SourceEvent.Kind(now.kind), now.message,
-        commit: report.tip == report.head ? nil : report.tip)
+        commit: report.isTipLive ? nil : report.tip)
     }
   }
 
