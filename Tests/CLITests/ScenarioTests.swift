@@ -159,6 +159,12 @@ struct MainJobScenarioTests {
 
   @Test func scopeOfAnEmergency() async throws { try await run("Recovery/emergency-scope") }
 
+  @Test func rollbackOfRules() async throws { try await run("Recovery/rules") }
+
+  @Test func rollbackOfSecrets() async throws { try await run("Recovery/secrets") }
+
+  @Test func largeRollback() async throws { try await run("Recovery/large-rollback") }
+
   @Test func emergency() async throws { try await run("Recovery/emergency") }
 
   @Test func restore() async throws { try await run("Recovery/restore") }

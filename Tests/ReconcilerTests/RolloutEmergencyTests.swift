@@ -18,6 +18,24 @@ struct RolloutEmergencyTests {
     #expect(events.count == 2 && events.last?.reason == "urgent")
   }
 
+  @Test func commitsThatShareARevisionFailTogether() async throws {
+    let gate = try await GateFixture(["other.yaml": "v: 0"])
+    let harmful: CommitID = gate.commit(files: [
+      "production/api.yaml": "v: 1", "other.yaml": "v: 1",
+    ])
+    let last: CommitID = gate.commit(files: ["other.yaml": "v: 0"])
+    try await gate.run()
+    #expect(gate.batch == [last])
+    try await gate.fail(last)
+    let later: CommitID = gate.commit(["web": 1])
+    try await gate.run()
+    #expect(gate.candidate.isEmpty)
+    #expect(gate.refused[harmful] == [.rolloutHeld] && gate.refused[later] == [.rolloutHeld])
+    #expect(try await gate.decide(.retry, last).answer == .done)
+    try await gate.pass()
+    #expect(gate.live == "1 1 0" && gate.refused[harmful] == nil)
+  }
+
   @Test func aSkippedFixNeverPublishesTheValueThatItReplaces() async throws {
     let gate = try await GateFixture()
     let bad: CommitID = gate.commit(["api": 1])

@@ -46,6 +46,8 @@ public struct RejectionRecord: Hashable, Sendable, Codable {
   public var time: String
   /// The later commit from which `rollout retry` has lifted this commit's hold; nil if it has not.
   package var retriedFrom: CommitID?
+  /// The earlier commits that were to share its revision, and whose changes have failed with it.
+  package var includes: [CommitID]?
 
   public init(by: String, reason: String, time: String) {
     self.by = by

@@ -49,7 +49,7 @@ extension RollbackCommand {
       at: timestamp(secondsSince1970: ReconcilerClock.system.now()))
     report.isLive = true
     guard let outcome, let hold: EmergencyHold = rollback.hold else {
-      if rollback.preview.hasDrift { report.printPreview(title: nil) }
+      if rollback.preview.manualStep != nil { report.printPreview(title: nil) }
       return try report.finishUnchanged("live: the keys already have the values of that rollback")
     }
     // The rollback has succeeded, even if its advice can't be read.

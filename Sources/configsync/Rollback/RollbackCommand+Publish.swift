@@ -74,7 +74,7 @@ extension RollbackCommand {
       throw CommandFailure(
         .unknown,
         "the rollback is not live: \(error). If '\(printableLine(destination.branch))' is "
-          + "protected, use --pull-request github, gitlab or gitea; otherwise retry"
+          + "protected, replace --push with --pull-request github, gitlab or gitea; otherwise retry"
       )
     }
     guard repository.branchName(of: "HEAD") == destination.branch else { return }

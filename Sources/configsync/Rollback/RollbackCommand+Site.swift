@@ -159,9 +159,6 @@ extension GitRepository {
 
 extension ConfigClient {
   func rollbackSource(_ status: SourceStatus) -> RollbackPlanner.Source {
-    let store = EtcdConfigTarget(self)
-    return RollbackPlanner.Source(status: status, records: records()) { prefix in
-      try await store.unreservedItems(under: prefix)
-    }
+    RollbackPlanner.Source(status: status, records: records(), store: EtcdConfigTarget(self))
   }
 }

@@ -47,7 +47,10 @@ extension RollbackCommand {
     if !report.isLive, status?.emergency != nil, decision.preview.changesNothing, report.pushed {
       report.isLive = true
       return try report.finish(
-        "live: the emergency rollback has restored these values; 'configsync status' shows whether the source has resumed"
+        "live: the emergency rollback has restored these values"
+          + (fate == .refused
+            ? ", but the source stays suspended: 'configsync status' shows what is refused on its branch"
+            : "; 'configsync status' shows whether the source has resumed")
       )
     }
     if status?.mode != .suspended,
@@ -70,9 +73,17 @@ extension RollbackCommand {
     until deadline: ContinuousClock.Instant, asking client: ConfigClient
   ) async throws -> CommitFate {
     // A user who may not ask for a sync waits for the next poll.
-    _ = try? await client.sync(status.name, by: cluster.operatorName, timeout: Self.syncTimeout)
+    let hasSynced: Bool =
+      (try? await client.sync(status.name, by: cluster.operatorName, timeout: Self.syncTimeout))
+      != nil
     while true {
       let fate: CommitFate = try await decision.fate(in: status, records: client.records())
+      if fate == .pending, hasSynced, pullRequest == nil,
+        let state: StateRecord = try await client.records().status(of: status.name)?.state,
+        state.kind == .stopped
+      {
+        return .stopped(reason: state.message)
+      }
       // The person at a terminal must learn of a bake at once.
       let isBaking: Bool = if case .staged = fate { true } else { fate == .queued }
       guard fate == .pending || isBaking && wait, .now < deadline else { return fate }

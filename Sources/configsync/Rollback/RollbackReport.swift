@@ -54,11 +54,8 @@ struct RollbackReport {
   ///
   /// - Throws: `CommandFailure` if the store has other values nonetheless.
   mutating func finishUnchanged(_ message: String) throws {
-    isLive = !preview.hasDrift
-    try finish(
-      isLive
-        ? message
-        : "not live: no commit is left to undo. Undo the manual writes with 'configsync put'")
+    isLive = preview.manualStep == nil
+    try finish(preview.manualStep.map { "not live: no commit is left to undo. " + $0 } ?? message)
     if !isLive { throw CommandFailure(.no, "") }
   }
 

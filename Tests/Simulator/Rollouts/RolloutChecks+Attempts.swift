@@ -122,6 +122,21 @@ extension RolloutChecks {
     attempt.countedUntil = stage.now
   }
 
+  /// Returns true if a later commit returns a key of the candidate to its live value.
+  private func isTakenBack(_ rollout: RolloutRecord) -> Bool {
+    guard let head,
+      let staged: RolloutBranch.Commit = rollout.commits.last.flatMap({
+        stage.branch.commit($0.commit)
+      })
+    else { return false }
+    let changed: Set<String> = Set(head.keys.keys).union(staged.keys.keys).filter {
+      head.keys[$0] != staged.keys[$0]
+    }
+    return stage.branch.commits.dropFirst(staged.number + 1).contains { later in
+      changed.contains { later.keys[$0] == head.keys[$0] }
+    }
+  }
+
   private func checkTransition(from previous: RolloutRecord, headHasMoved: Bool) {
     guard let record, record.attempt == previous.attempt else {
       guard previous.phase != .failed, !headHasMoved, record?.skip == nil else { return }
@@ -131,7 +146,9 @@ extension RolloutChecks {
       let isRejected: Bool = previous.commits.contains {
         previous.skip != nil && ledger.item(rejections + $0.commit.text) != nil
       }
-      if !attempt.isDisturbed, !isRejected { fail(8, "a rollout is withdrawn without a cause") }
+      if !attempt.isDisturbed, !isRejected, !isTakenBack(previous) {
+        fail(8, "a rollout is withdrawn without a cause")
+      }
       return
     }
     if previous.phase == .failed, record.phase != .failed { fail(2, "a failed rollout continues") }

@@ -120,7 +120,7 @@ extension RecordReader {
   }
 
   /// Returns a cursor over the revisions at which one source wrote keys.
-  func writes(_ direction: AuditCursor.Direction, than revision: Int64, of source: String)
+  package func writes(_ direction: AuditCursor.Direction, than revision: Int64, of source: String)
     -> AuditCursor
   {
     AuditCursor(

@@ -17,8 +17,10 @@ extension RecordReader {
   }
 
   /// Returns the refused commits whose ids begin with `prefix`, latest first.
-  package func refusals(startingWith prefix: String) async throws -> [RefusedCommit] {
-    try await records(startingWith: prefix, in: ReservedKeys.refusals)
+  package func refusals(startingWith prefix: String, of source: String? = nil) async throws
+    -> [RefusedCommit]
+  {
+    try await records(startingWith: prefix, of: source, in: ReservedKeys.refusals)
       .compactMap(RefusedCommit.init)
   }
 

@@ -98,6 +98,29 @@ package struct RollbackPlan {
     apply(required: required, optional: optional)
   }
 
+  /// Adds a revert's change to the policies and access.yaml, unless it conflicts with a later one.
+  package mutating func restoreRules(of revert: SourceTree, parent: SourceTree) throws {
+    let rules: [PublishingRules] = [tree, revert].compactMap(readSettings).map {
+      PublishingRules(settings: $0)
+    }
+    for change in parent.changes(since: revert) {
+      if change.path == Settings.fileName {
+        let now: [UInt8] = try tree.file(at: change.path)?.bytes() ?? []
+        let versions: [[UInt8]?] = try [change.old, change.new, tree.file(at: change.path)].map {
+          try RollbackSettings.restoring($0?.bytes() ?? [], in: now, only: ["policies"])
+        }
+        guard let text: [UInt8] = versions[0], text != versions[1], versions[1] == versions[2]
+        else { continue }
+        tree = tree.applying([Self.edit(change.path, to: text)])
+      } else if change.path == Settings.accessFileName
+        || rules.contains(where: { $0.isPolicy(change.path) }),
+        let edit: Edit = try undo(change)
+      {
+        tree = tree.applying([edit])
+      }
+    }
+  }
+
   /// Moves a plan for the live files to a branch that does not compile, and so can't verify one.
   package mutating func rebase(from live: SourceTree, onto branch: SourceTree) throws {
     let changes: [SourceTree.Difference] = Self.followingRenames(

@@ -10,13 +10,15 @@ enum RollbackSettings {
   ]
 
   /// Returns the new configsync.yaml; nil unless both files are maps with one setting per line.
-  static func restoring(_ earlier: [UInt8], in current: [UInt8]) -> [UInt8]? {
+  static func restoring(
+    _ earlier: [UInt8], in current: [UInt8], only names: Set<String> = determiningKeys
+  ) -> [UInt8]? {
     guard let old: [Section] = sections(of: earlier), let new: [Section] = sections(of: current)
     else { return nil }
-    var restored: [Section] = old.filter { determiningKeys.contains($0.name) }
+    var restored: [Section] = old.filter { names.contains($0.name) }
     var text: [UInt8] = []
     for section in new {
-      if !determiningKeys.contains(section.name) {
+      if !names.contains(section.name) {
         text += section.text
       } else if let index: Int = restored.firstIndex(where: { $0.name == section.name }) {
         text += restored.remove(at: index).text

@@ -22,13 +22,12 @@ struct PublishingRules {
   /// Returns whether configsync.yaml uses the file as a policy or a schema, so that it is not
   /// published.
   func isNamed(_ path: String) -> Bool {
-    if JsonnetStage.isJsonnet(path), settings.policies.contains(where: { $0.pattern.matches(path) })
-    {
-      return true
-    }
-    return settings.files.contains { rule in
-      rule.schema?.target == .file(ConfigPath(escaped: path))
-    }
+    isPolicy(path)
+      || settings.files.contains { $0.schema?.target == .file(ConfigPath(escaped: path)) }
+  }
+
+  func isPolicy(_ path: String) -> Bool {
+    JsonnetStage.isJsonnet(path) && settings.policies.contains { $0.pattern.matches(path) }
   }
 
   /// Number of characters in all patterns together. Each path may be compared with all of them.

@@ -46,6 +46,10 @@ package struct EmergencyRollback: Sendable {
     }
     let target = try await RollbackTarget(of: request, at: named, in: reader)
     let later: [SourceTimeline.State] = reader.timeline.states(after: target.restored.revision)
+    if target.undone == nil, let named {
+      preview.note(rotated: try await source.rotatedKeys(after: named))
+      if later.isEmpty, preview.manualStep != nil { return }
+    }
     let planned: EmergencyHold = try makeHold(for: target, later: later)
     let history = StoredHistory(
       prefixes: Set(
@@ -63,9 +67,7 @@ package struct EmergencyRollback: Sendable {
     } else {
       try await checkScope(
         of: request, at: planned.revision + 1, in: source.records, commitNamed: commitNamed)
-      if !request.isForced {
-        try await history.checkIndependence(of: changes, from: later.dropLast())
-      }
+      try await check(keeping: later.dropLast(), in: history, isForced: request.isForced)
     }
     if changes.isEmpty, marks.isEmpty, status.mode != .overridden {
       // Values that were restored manually still need the hold, or the reconciler would correct them.
@@ -74,11 +76,7 @@ package struct EmergencyRollback: Sendable {
       else { return }
     }
     hold = planned
-    if target.undone != nil, later.dropLast().contains(where: \.changesKeys) {
-      preview.warnings.append(
-        "later revisions stay live. Without Git, this combination is not validated, and values that they copied by reference are not updated"
-      )
-    }
+
     describe(secrets: try await source.records.lineage(of: [], andHeadsOf: [status.name]))
     if target.undone?.isRollback ?? reader.timeline.isUndone(target.restored) {
       preview.warnings.append(RollbackPreview.returningValues)
@@ -120,6 +118,17 @@ package struct EmergencyRollback: Sendable {
         .refused, "the source changed concurrently; check 'configsync log', and retry")
     }
     return Outcome(revision: revision, hasReleasedCanaries: isReleased)
+  }
+
+  private mutating func check(
+    keeping kept: [SourceTimeline.State], in history: StoredHistory, isForced: Bool
+  ) async throws {
+    guard !changes.isEmpty, kept.contains(where: \.changesKeys) else { return }
+    let copies: [String] =
+      isForced ? [] : try await history.checkIndependence(of: changes, from: kept)
+    preview.warnings.append(
+      "later revisions stay live. Without Git, this combination is not validated, and values that they copied by reference are not updated"
+        + (copies.isEmpty ? "" : ". That may affect \(Rollback.list(copies)); if so, use --to"))
   }
 
   /// Only Git can take one of several commits out of a revision.

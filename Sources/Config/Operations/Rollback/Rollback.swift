@@ -79,6 +79,7 @@ package struct Rollback {
       if let standIn, plan.conflicts.isEmpty { try plan.rebase(from: standIn, onto: files) }
       guard plan.conflicts.isEmpty else {
         let paths: [String] = plan.conflicts.map { repository.directory.prefix + $0 }
+        try checkSecrets(in: plan.conflicts, undoing: after.latestCommit, cache: cache)
         throw GitError.conflicts(commit: after.latestCommit.short, paths: paths)
       }
       files = plan.tree
@@ -91,6 +92,20 @@ package struct Rollback {
     isUndecided =
       live == nil && changesNothing && !untouched.isEmpty
       && compileValues(files, cache: cache).keySpace == nil
+  }
+
+  /// A key rotation or a SOPS checksum conflicts although no value does, and merging them takes a private key.
+  private func checkSecrets(in conflicts: [String], undoing commit: CommitID, cache: CompileCache)
+    throws
+  {
+    let keys: KeySpace = compileValues(files, cache: cache).keySpace ?? .empty
+    let encrypted = Set(keys.items.filter { $0.value.secret != nil }.map(\.value.origin.file))
+    guard encrypted.isSuperset(of: conflicts) else { return }
+    throw OperationError(
+      .refused,
+      "reverting \(commit.short) conflicts with later changes to \(Rollback.list(conflicts)), whose secrets can't be merged without a key. "
+        + "Use rollback --to to restore an entire earlier state. Or restore only these values with --emergency --reason TEXT, "
+        + "then set them again in Git with 'configsync secret seal' or 'sops set'")
   }
 
   /// The reason why the commit would not have the intended outcome; nil if it would.

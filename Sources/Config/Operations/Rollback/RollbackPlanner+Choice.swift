@@ -12,6 +12,7 @@ extension RollbackPlanner {
     let commit: CommitID
     var wasLive: Bool = false
     var notes: [String] = []
+    var restoredRevision: Int64?
   }
 
   /// Asks the timeline what the request means. Git's parents decide only for a commit without a
@@ -50,7 +51,8 @@ extension RollbackPlanner {
       {
         throw RollbackTarget.noCommit(at: revision)
       }
-      let choice: Choice = choice(of: target)
+      var choice: Choice = choice(of: target)
+      if request.isRestore { choice.restoredRevision = revision }
       try checkIsKnown(choice.commit, below: tip)
       return choice
     }
@@ -108,7 +110,8 @@ extension RollbackPlanner {
     let restored: LiveFiles = target.restored.files
     return Choice(
       goal: target.undone.map { .revert($0.files, previous: restored) } ?? .restore(restored),
-      commit: (target.undone ?? target.restored).commit, wasLive: true)
+      commit: (target.undone ?? target.restored).commit, wasLive: true,
+      restoredRevision: target.undone == nil ? target.restored.revision : nil)
   }
 
   /// Returns the state with which a commit went live; nil if it has not.

@@ -50,6 +50,7 @@ extension RollbackPlanner {
       settings.rollout != nil || source?.status.registration?.hasOwnRollout == true
     try await preview(&decision, on: known ?? LiveFiles(parent), parent: parent)
     try await noteDrift(in: &decision, from: known, under: settings.prefix)
+    try await noteRotations(in: &decision)
     guard commit != live.commit else { return }
     let past: LiveHistory =
       if let source, known != nil { LiveHistory(source.timeline()) } else {
@@ -73,8 +74,11 @@ extension RollbackPlanner {
     if let alone: Compilation = result.alone, alone.keySpace != nil, known == live.committed,
       !request.isRestore, let before: SourceTree = try await history.tree(of: live)
     {
-      decision.preview.compare(compileValues(before, cache: cache), with: alone)
-      decision.keys = alone.keySpace
+      preview(&decision, goingFirst: alone, after: compileValues(before, cache: cache))
+    }
+    // It may be valid only together with the commits before it.
+    if result.inOrder.keySpace != nil, result.alone?.keySpace == nil {
+      decision.passesAllCommits = false
     }
     decision.preview.obstacles = try obstacles(to: decision, under: settings)
     guard decision.isNew, result.inOrder.keySpace == nil else { return }
@@ -111,6 +115,27 @@ extension RollbackPlanner {
     decision.keys = result.keySpace
   }
 
+  private func preview(
+    _ decision: inout Decision, goingFirst result: Compilation, after live: Compilation
+  ) {
+    decision.preview.compare(live, with: result)
+    decision.keys = result.keySpace
+    guard !decision.preview.access.isEmpty, result.settings.access == live.settings.access else {
+      return
+    }
+    decision.preview.warnings.append(
+      "the permissions change only once all commits before the rollback are live")
+  }
+
+  private func noteRotations(in decision: inout Decision) async throws {
+    guard let source, let revision: Int64 = decision.restoredRevision,
+      let keys: KeySpace = decision.keys
+    else { return }
+    let isSecret: (String) -> Bool = { keys[ConfigPath(key: $0)]?.secret != nil }
+    decision.preview.note(
+      rotated: try await source.rotatedKeys(after: revision, isSecret: isSecret).filter(isSecret))
+  }
+
   /// Finds the keys whose stored values are neither those of the live files nor those of the rollback.
   private func noteDrift(
     in decision: inout Decision, from files: LiveFiles?, under prefix: ConfigPath
@@ -118,7 +143,8 @@ extension RollbackPlanner {
     // The user may not be allowed to read the keys.
     guard let files, let wanted: KeySpace = decision.keys,
       let live: KeySpace = try await history.keys(of: files),
-      let items: [StoredItem] = try? await source?.read?(Array(prefix.inside.utf8))
+      let items: [StoredItem] = try? await source?.store?.unreservedItems(
+        under: Array(prefix.inside.utf8))
     else { return }
     let stored: [[UInt8]: StoredItem] = Dictionary(items.map { ($0.key, $0) }) { first, _ in first }
     let masked = Array(Plaintext.redacted.utf8)
@@ -133,15 +159,18 @@ extension RollbackPlanner {
   private func obstacles(to decision: Decision, under settings: Settings) throws -> [String] {
     guard !decision.preview.changesNothing else { return [] }
     var found: [String] = []
+    let bypass: String =
+      decision.preview.changes?.isEmpty == true
+      ? RollbackRefusal.accessAdvice : RollbackRefusal.emergencyAdvice
     let status: SourceStatus? = source?.status
     if status?.mode == .suspended {
       found.append(
-        "the source is suspended, so the rollback waits for 'configsync resume'. "
-          + RollbackRefusal.emergencyAdvice)
+        "the source is suspended, so the rollback waits for 'configsync resume'. " + bypass)
     }
     guard !decision.passesAllCommits else { return found }
     let advice: String =
-      settings.rollbacks == .always ? RollbackRefusal.emergencyAdvice : RollbackRefusal.alwaysAdvice
+      settings.rollbacks == .always || decision.preview.changes?.isEmpty == true
+      ? bypass : RollbackRefusal.alwaysAdvice
     if let freeze: Freeze = try clock.freeze(by: settings.freezes) {
       found.append("changes are frozen until \(freeze.endText), so the rollback waits. " + advice)
     }

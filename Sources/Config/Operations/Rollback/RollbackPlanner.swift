@@ -3,30 +3,10 @@ import Daemon
 package import GitSource
 package import Reconciler
 package import RecordModel
-package import Records
+import Records
 
 /// Decides what a rollback does, for the CLI and the console. It changes no branch and no key.
 package struct RollbackPlanner {
-  /// The store's knowledge of the source.
-  package struct Source: Sendable {
-    package typealias Reader = @Sendable (_ prefix: [UInt8]) async throws -> [StoredItem]
-
-    package let status: SourceStatus
-    let records: RecordReader
-    /// Reads the live keys, to find those that were changed outside Git.
-    let read: Reader?
-
-    package init(status: SourceStatus, records: RecordReader, reading read: Reader? = nil) {
-      self.read = read
-      self.status = status
-      self.records = records
-    }
-
-    func timeline(through revision: Int64? = nil) -> TimelineReader {
-      TimelineReader(of: status.name, in: records, through: revision ?? .max)
-    }
-  }
-
   /// A rollback for the branch, to be pushed or proposed.
   package struct Decision: Sendable {
     /// The new commit, or the branch's latest if that has the rollback already.
@@ -45,6 +25,8 @@ package struct RollbackPlanner {
     package var passesAllCommits: Bool = false
     /// The change to the live files; nil if they become those of `commit`.
     var change: LiveFiles.Rollback?
+    /// The revision whose values `--to` asks for.
+    var restoredRevision: Int64?
     var undoes: [SourceTimeline.State] = []
   }
 
@@ -82,6 +64,7 @@ package struct RollbackPlanner {
     let choice: Choice = try await choose(below: tip)
     var decision = Decision(commit: tip, target: choice.commit)
     decision.preview.notes = choice.notes
+    decision.restoredRevision = choice.restoredRevision
     guard let goal: Rollback.Goal = choice.goal else {
       decision.change = try repository.facts(of: tip).parents.first.map {
         LiveFiles.Rollback(commit: tip, parent: $0)
@@ -89,24 +72,15 @@ package struct RollbackPlanner {
       return await forecasting(decision)
     }
     let live: LiveFiles? = try liveFiles(below: tip)
-    let revertsWaiting: Bool = request.revertsWaiting && !request.isRestore
-    if revertsWaiting, live == nil {
-      throw OperationError(
-        .unknown,
-        "\(branchLabel) does not contain a source's live commit; pull, or check --repo and --source"
-      )
-    }
     // The branch still has the values that an emergency rollback has undone.
     let inGit: LiveFiles? = live?.committed
-    let rollback = try await Rollback(
-      goal, onto: tip, droppingAllAfter: revertsWaiting ? inGit : nil,
-      verifiedOn: choice.wasLive ? inGit : nil,
-      in: repository, cache: cache)
-    if !request.isForced { try checkOutcome(of: rollback) }
+    let rollback: Rollback = try await prepare(
+      goal, onto: tip, after: inGit, wasLive: choice.wasLive)
     if !rollback.untouched.isEmpty {
       decision.preview.notes.append(
         "files that were not rolled back: " + Rollback.list(rollback.untouched))
     }
+    var approvals: [Approval] = []
     if rollback.changesNothing {
       try await checkHadEffect(choice)
       if case .revert = goal {
@@ -115,12 +89,14 @@ package struct RollbackPlanner {
           since: choice.wasLive ? rollback.earlier : choice.commit)
       }
       let unchanged: Decision = await forecasting(decision)
-      guard try lacksRevert(unchanged, after: live) else { return unchanged }
+      guard let refused: [CommitFacts] = try await revertsToReplace(for: unchanged, after: live)
+      else { return unchanged }
+      approvals = try await self.approvals(of: refused, for: goal)
     }
     if request.isRestore, let inGit {
       decision.preview.warnings += try await discarded(by: rollback, after: inGit)
     }
-    decision.commit = try await write(rollback.tree, message(of: rollback))
+    decision.commit = try await write(rollback.tree, message(of: rollback, approving: approvals))
     decision.isNew = true
     if !request.isRestore, !rollback.changesNothing {
       decision.change = LiveFiles.Rollback(commit: decision.commit, parent: tip)
@@ -130,8 +106,26 @@ package struct RollbackPlanner {
       decision.refusal = nil
     } else {
       try await checkRejections(in: rollback, after: live, decision: decision)
+      try await source?.checkTransaction(of: decision.preview.changes?.count ?? 0)
     }
     return decision
+  }
+
+  private func prepare(
+    _ goal: Rollback.Goal, onto tip: CommitID, after live: LiveFiles?, wasLive: Bool
+  ) async throws -> Rollback {
+    let revertsWaiting: Bool = request.revertsWaiting && !request.isRestore
+    if revertsWaiting, live == nil {
+      throw OperationError(
+        .unknown,
+        "\(branchLabel) does not contain a source's live commit; pull, or check --repo and --source"
+      )
+    }
+    let rollback = try await Rollback(
+      goal, onto: tip, droppingAllAfter: revertsWaiting ? live : nil,
+      verifiedOn: wasLive ? live : nil, in: repository, cache: cache)
+    if !request.isForced { try checkOutcome(of: rollback) }
+    return rollback
   }
 
   /// Returns nil if the live files are unknown, or not part of this branch.
@@ -147,14 +141,35 @@ package struct RollbackPlanner {
     return try await source.records.latestRejections(of: source.status.name)
   }
 
-  /// Returns true if a manual fix waits on the branch. It takes a commit that calls it a revert to go first.
-  private func lacksRevert(_ decision: Decision, after live: LiveFiles?) throws -> Bool {
-    guard !request.isRestore, let live, decision.preview.changes?.isEmpty == false,
-      try decision.isStaged || readSettings(repository.tree(of: live.commit))?.rollbacks == .always
-    else { return false }
-    return try !waitingCommits(after: live, upTo: decision.commit).contains {
-      $0.claimedReverts.contains(decision.target)
+  /// Returns nil if a branch that has the rollback's change needs no further commit. It needs one if
+  /// all its reverts are refused, or if it has only a manual fix, which can't go first.
+  private func revertsToReplace(for decision: Decision, after live: LiveFiles?) async throws
+    -> [CommitFacts]?
+  {
+    guard let source, let live,
+      decision.preview.changes?.isEmpty == false || source.status.mode == .rolledBack
+    else { return nil }
+    let reverts: [CommitFacts] = try waitingCommits(after: live, upTo: decision.commit).filter {
+      request.isRestore ? $0.claimsRevert : $0.claimedReverts.contains(decision.target)
     }
+    for revert in reverts where try await !source.hasDenied(revert.commit) { return nil }
+    guard reverts.isEmpty else { return reverts }
+    let mayGoFirst: Bool =
+      try decision.isStaged || readSettings(repository.tree(of: live.commit))?.rollbacks == .always
+    return mayGoFirst && !request.isRestore && decision.preview.changes?.isEmpty == false ? [] : nil
+  }
+
+  /// Takes responsibility for the refused reverts that contain this very rollback and nothing else.
+  private func approvals(of reverts: [CommitFacts], for goal: Rollback.Goal) async throws
+    -> [Approval]
+  {
+    var found: [Approval] = []
+    for revert in reverts where revert.parents.count == 1 {
+      let own: Rollback? = try? await Rollback(
+        goal, onto: revert.parents[0], in: repository, cache: cache)
+      if own?.tree == revert.tree { found.append(.commit(revert.commit)) }
+    }
+    return found
   }
 
   private func waitingCommits(after live: LiveFiles, upTo tip: CommitID) throws -> [CommitFacts] {
@@ -182,12 +197,13 @@ package struct RollbackPlanner {
       ]
   }
 
-  private func message(of rollback: Rollback) -> String {
+  private func message(of rollback: Rollback, approving approvals: [Approval]) -> String {
     var message: String = rollback.message
     if let reason: String = request.reason {
       message += "\nReason: \(oneLine(reason, bytes: CommitFacts.bodyBytes))\n"
     }
-    if request.allowsPrune || request.allowsPlaintext { message += "\n" }
+    if request.allowsPrune || request.allowsPlaintext || !approvals.isEmpty { message += "\n" }
+    if !approvals.isEmpty { message += Approval.line(for: approvals) + "\n" }
     if request.allowsPrune { message += "Configsync-Allow-Prune: true\n" }
     if request.allowsPlaintext { message += "\(Declassification.trailer): true\n" }
     return message

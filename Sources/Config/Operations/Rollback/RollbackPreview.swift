@@ -11,6 +11,8 @@ package struct RollbackPreview: Sendable {
     package var types: TypeChange?
   }
 
+  static let rotationAdvice: String =
+    "To undo a secret refresh, restore the secret in Vault or in its file"
   static let returningValues: String =
     "this undoes a rollback: the values that were rolled back would return"
 
@@ -23,17 +25,25 @@ package struct RollbackPreview: Sendable {
   /// Reasons why the rollback would not go live now, each with the way around it.
   package var obstacles: [String] = []
 
-  /// True if keys were changed outside Git, and so differ from the rollback's result.
-  package private(set) var hasDrift: Bool = false
+  /// The advice about keys that were changed outside Git; nil if there are none.
+  package private(set) var manualStep: String?
 
   package var changesNothing: Bool { changes?.isEmpty == true && access.isEmpty }
 
   mutating func note(drifted keys: [String]) {
     guard !keys.isEmpty else { return }
-    hasDrift = true
+    manualStep = "Undo the manual writes with 'configsync put'"
     warnings.append(
       "manual writes have changed \(Rollback.list(keys)). A rollback undoes only commits: these keys get Git's values when "
         + "the reconciler next corrects drift, which it doesn't during a freeze or suspension")
+  }
+
+  mutating func note(rotated keys: [String]) {
+    guard !keys.isEmpty else { return }
+    manualStep = Self.rotationAdvice
+    warnings.append(
+      "the secrets of \(Rollback.list(keys)) have since been rotated outside Git, and are not rolled back"
+    )
   }
 
   mutating func compare(_ old: Compilation, with new: Compilation) {

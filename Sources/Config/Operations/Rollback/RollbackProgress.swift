@@ -51,6 +51,7 @@ package struct RollbackProgress {
         + "were not live recently or were rolled back themselves. To apply it now, \(skip)"
     case .refused, .rolloutFailed:
       return "not live: 'configsync show \(name)' says why it is refused or held"
+    case .stopped(let reason): return "not live: the source has stopped: \(reason)"
     default: return "\(summary). If it has to bake, \(skip)"
     }
   }
@@ -105,7 +106,7 @@ extension RollbackPlanner.Decision {
     }
     let found: SourceTimeline.State? = try await TimelineReader(of: status.name, in: records).first
     { state in
-      state.revision <= start || undoes.allSatisfy(state.undoes)
+      state.revision <= start || state.origin == .commit && undoes.allSatisfy(state.undoes)
     }
     return found.flatMap { $0.revision > start ? .live(revision: $0.revision) : nil } ?? own
   }

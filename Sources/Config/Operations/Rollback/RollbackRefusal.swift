@@ -17,6 +17,8 @@ package struct RollbackRefusal: Sendable {
 
   static let emergencyAdvice: String =
     "To restore the values now, add --emergency --reason TEXT, without --push or --pull-request"
+  static let accessAdvice: String =
+    "To take a user's access away now, use 'configsync auth user lock'"
   static let alwaysAdvice: String =
     "With 'rollbacks: always' in configsync.yaml, that would not stop a rollback. "
     + emergencyAdvice

@@ -80,11 +80,14 @@ struct StoredHistory {
     )
   }
 
+  /// - Returns: the keys that later got one of those values, if that may be a coincidence.
   /// - Throws: `OperationError` if a later revision has visibly built on the values that are undone.
   func checkIndependence(of changes: [StoredChange], from kept: [SourceTimeline.State]) async throws
+    -> [String]
   {
     let written: Set<[UInt8]> = try await keys(changedBy: kept).subtracting(changes.map(\.key))
-    guard let first: SourceTimeline.State = kept.last, !written.isEmpty else { return }
+    guard let first: SourceTimeline.State = kept.last, !written.isEmpty else { return [] }
+    var suspects: Set<String> = []
     for later in try await differences(from: first.revision - 1, to: 0)
     where written.contains(later.key) && later.new != nil {
       for change in changes {
@@ -97,6 +100,9 @@ struct StoredHistory {
           change.new != nil
           && (later.key.starts(with: change.key + "/".utf8)
             || change.key.starts(with: later.key + "/".utf8))
+        if change.old?.secrecy == .plain, later.new?.secrecy == .plain, later.new?.value == value {
+          suspects.insert(later.name)
+        }
         guard isCopy || isNested else { continue }
         throw OperationError(
           .refused,
@@ -105,6 +111,7 @@ struct StoredHistory {
         )
       }
     }
+    return suspects.sorted()
   }
 
   /// Returns the changes that other clients have made to the source's keys since a revision.

@@ -25,6 +25,11 @@ struct MissingRollback: Sendable {
     changes?.removeAll { ValueEdit($0).isUndone(in: keys.part(at: $0.key)) }
   }
 
+  /// Moves on to a commit that has encrypted some of the restored secrets anew.
+  mutating func note(storedSecrets: Set<ConfigPath>, in keys: KeySpace) {
+    changes?.removeAll { storedSecrets.contains($0.key) && !keys[$0.key].hasValue(of: $0.new) }
+  }
+
   /// Returns the keys that a commit would have if it included the rollbacks.
   func applied(to keys: KeySpace) -> KeySpace { keys.undoing(changes ?? []) }
 }

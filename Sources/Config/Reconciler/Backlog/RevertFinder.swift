@@ -3,6 +3,13 @@ import RecordModel
 
 /// Finds the waiting reverts that could go first. It writes nothing.
 struct RevertFinder {
+  struct Result {
+    /// The valid rollbacks, by the commit that brings each to the branch.
+    var valid: [CommitID: IsolatedRevert] = [:]
+    /// The rollbacks that fail the check of signatures or owners.
+    var unauthorized: [RolloutQueue.Refusal] = []
+  }
+
   let host: any GateHost
   let memory: GateMemory
 
@@ -16,22 +23,22 @@ struct RevertFinder {
     return found
   }
 
-  /// Returns the valid rollbacks that are not live yet, by the commit that brings each to the branch.
+  /// Returns the rollbacks that are not live yet.
   ///
   /// - Parameter settings: a rollback of staged keys must be within their `revertWindow`.
   func reverts(among commits: ArraySlice<CommitID>, under settings: RolloutSettings?) async throws
-    -> [CommitID: IsolatedRevert]
+    -> Result
   {
     guard let files: LiveFiles = host.actual.liveFiles, host.directoryMismatch == nil else {
-      return [:]
+      return Result()
     }
-    var found: [CommitID: IsolatedRevert] = [:]
+    var found = Result()
     for commit in commits
     where host.actual.rejections[commit] == nil && memory.unconfirmed[commit] != files {
       var isConfirmed: Bool = false
       let claims: [RevertClaim] = try await claims(in: commit, after: files.commit)
       for claim in claims
-      where found[commit] == nil && !files.reverts.contains(claim.facts.commit)
+      where found.valid[commit] == nil && !files.reverts.contains(claim.facts.commit)
         && host.actual.rejections[claim.facts.commit] == nil
       {
         let judge: CommitJudge = host.makeJudge()
@@ -39,12 +46,19 @@ struct RevertFinder {
           continue
         }
         isConfirmed = true
+        if claim.facts.commit == commit, claim.facts.parents.count == 1,
+          revert.verdict.isUnauthorized
+        {
+          found.unauthorized.append(
+            RolloutQueue.Refusal(
+              facts: claim.facts, diagnostics: revert.verdict.compilation.diagnostics))
+        }
         guard revert.keys != nil, isRecent(revert, under: settings),
           try await !revert.isTakenBack(
             in: judge.knownKeys(of: commits.last { host.actual.rejections[$0] == nil } ?? commit)
               ?? .empty)
         else { continue }
-        found[commit] = revert
+        found.valid[commit] = revert
       }
       if memory.unconfirmed.count >= QueueLimits.examinations { memory.unconfirmed = [:] }
       if !isConfirmed, !claims.isEmpty { memory.unconfirmed[commit] = files }

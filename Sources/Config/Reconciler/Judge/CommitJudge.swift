@@ -171,6 +171,13 @@ struct CommitJudge {
 }
 
 extension CommitJudge.Verdict {
+  /// True if the commit's author had no right to make it.
+  var isUnauthorized: Bool {
+    compilation.diagnostics.contains {
+      [.ownerDenied, .signatureMissing, .signatureUntrusted, .signatureInvalid].contains($0.code)
+    }
+  }
+
   /// - Throws: `ReconcileError.uncompiled` if the compiler reached no result. That is not the
   ///   commit's fault, and a later run may succeed.
   init(of result: Compilation, signatures checked: SignatureCheck.Answer?) throws {

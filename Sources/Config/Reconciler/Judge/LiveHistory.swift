@@ -8,11 +8,14 @@ package struct LiveHistory {
   struct Change {
     /// The later state; nil if it is only assumed to have been live.
     let state: SourceTimeline.State?
-    let commit: CommitID
+    let files: LiveFiles
+    let earlierFiles: LiveFiles
     let before: KeySpace
     let keys: [KeySpaceDiff.Change]
     /// The earlier commit, if only Git's ancestry says that it was live.
     let assumedParent: CommitID?
+
+    var commit: CommitID { files.commit }
   }
 
   /// The treatment of the time before a source's first record.
@@ -99,7 +102,8 @@ package struct LiveHistory {
         keys = try await files.keys(of: point.files)
         guard let keys else { continue }
         let change = Change(
-          state: after.point.state, commit: after.point.files.commit, before: keys,
+          state: after.point.state, files: after.point.files, earlierFiles: point.files,
+          before: keys,
           keys: KeySpaceDiff(from: keys, to: after.keys).changes,
           assumedParent: point.isAssumed ? point.files.commit : nil)
         if !change.keys.isEmpty {

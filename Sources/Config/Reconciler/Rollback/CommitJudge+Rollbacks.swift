@@ -63,11 +63,24 @@ extension CommitJudge {
     }
     history.restoresLiveValues = true
     history.isConfirmedRevert = !undoing.undoesRollback
-    return IsolatedRevert(
-      claim: claim, files: base.adding(change), tree: tree,
-      changes: KeySpaceDiff(from: old, to: new).changes,
-      undoing: undoing,
-      verdict: try Verdict(of: compile(tree, after: history, cache: cache), signatures: checked))
+    func judge(_ change: LiveFiles.Rollback, giving tree: SourceTree) throws -> IsolatedRevert {
+      IsolatedRevert(
+        claim: claim, files: base.adding(change), tree: tree,
+        changes: KeySpaceDiff(from: old, to: new).changes, undoing: undoing,
+        verdict: try Verdict(of: compile(tree, after: history, cache: cache), signatures: checked))
+    }
+    // Policies and permissions come along only if the undone revisions changed them in just that way.
+    let withRules: SourceTree = try await files.restoringRules(
+      of: [(change.from, change.to)], in: tree)
+    let rules: [String] = withRules.changes(since: tree).map(\.path)
+    guard !rules.isEmpty,
+      try await files.restoringRules(of: undoing.steps, in: tree).changes(since: withRules).isEmpty
+    else { return try judge(change, giving: tree) }
+    var whole: LiveFiles.Rollback = change
+    whole.restoresRules = true
+    let revert: IsolatedRevert = try judge(whole, giving: withRules)
+    return revert.keys != nil || rules.contains(Settings.accessFileName)
+      ? revert : try judge(change, giving: tree)
   }
 
   /// Returns the files of `head` with the reverts that may pass the refused commits up to `facts`.

@@ -40,7 +40,14 @@ package struct FileHistory: Sendable {
     let earlier: LiveFiles = files.rollbacks.dropLast().reduce(LiveFiles(files.commit)) {
       $0.adding($1)
     }
-    return try await keys(of: earlier)?.undoing(KeySpaceDiff(from: restored, to: undone).changes)
+    guard let current: KeySpace = try await keys(of: earlier) else { return nil }
+    let changes: [KeySpaceDiff.Change] = KeySpaceDiff(from: restored, to: undone).changes
+    // It compared plaintexts, so it has also undone the secrets whose ciphertext had changed since.
+    let secrets: [KeySpaceDiff.Change] = changes.filter {
+      [$0.old, $0.new, current[$0.key]].contains { $0?.secret != nil }
+    }
+    return KeySpace(
+      items: current.undoing(changes).items.applying(secrets.map { (key: $0.key, value: $0.old) }))
   }
 
   func applying(_ rollback: LiveFiles.Rollback, to live: SourceTree) async throws -> SourceTree? {
@@ -48,12 +55,28 @@ package struct FileHistory: Sendable {
       let to: SourceTree = try await tree(of: rollback.to)
     else { return nil }
     guard rollback.commit == nil else {
-      return try RollbackPlan(revert: to, parent: from, live: live, cache: cache).tree
+      var plan = try RollbackPlan(revert: to, parent: from, live: live, cache: cache)
+      if rollback.restoresRules == true { try plan.restoreRules(of: to, parent: from) }
+      return plan.tree
     }
     let plan = try RollbackPlan(before: to, after: from, current: live, rules: .kept, cache: cache)
     let isExact: Bool =
       try plan.conflicts.isEmpty && plan.deviations.isEmpty && compile(plan.tree).keySpace != nil
     return isExact ? plan.tree : nil
+  }
+
+  /// Returns the files with the policies and access.yaml as a series of changes leaves them.
+  func restoringRules(of changes: [(from: LiveFiles, to: LiveFiles)], in live: SourceTree)
+    async throws -> SourceTree
+  {
+    var plan = try RollbackPlan(revert: live, parent: live, live: live, cache: cache)
+    for change in changes {
+      guard let from: SourceTree = try await tree(of: change.from),
+        let to: SourceTree = try await tree(of: change.to)
+      else { continue }
+      try plan.restoreRules(of: to, parent: from)
+    }
+    return plan.tree
   }
 
   func compile(_ tree: SourceTree) throws -> Compilation {

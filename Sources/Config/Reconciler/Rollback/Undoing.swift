@@ -6,6 +6,8 @@ package import Records
 package struct Undoing: Sendable {
   /// Latest first. Commits without a record are left out.
   package fileprivate(set) var states: [SourceTimeline.State] = []
+  /// The way back through those revisions, including the ones without a record.
+  fileprivate(set) var steps: [(from: LiveFiles, to: LiveFiles)] = []
   /// True if no record shows that the restored values were live.
   fileprivate(set) var reachesGap: Bool = false
   fileprivate var undoesUnrecordedRevert: Bool = false
@@ -34,11 +36,18 @@ extension LiveHistory {
     guard !match.isComplete else { return nil }
     let named: [CommitID] = revert?.claimedReverts ?? []
     var found = Undoing()
+    // No record lists a secret that was only encrypted again.
+    let hasSecrets: Bool =
+      revert != nil
+      && KeySpaceDiff(from: live, to: desired).changes.contains { $0.old?.secret != nil }
     try await forEachChange(in: files, gap: revert == nil ? .unknown : .fromAncestry) { state in
-      named.contains(state.commit) || state.mayChange(match.concerns)
+      hasSecrets || named.contains(state.commit) || state.mayChange(match.concerns)
     } visit: { change in
       var next: RollbackMatch = match
-      guard next.undo(change.keys) else { return true }
+      let keys: [KeySpaceDiff.Change] = change.keys.filter {
+        !change.onlyReseals($0) || match.concerns($0.key)
+      }
+      guard next.undo(keys) else { return true }
       if !next.isComplete, match.onlyRestores(change.before),
         let part: [KeySpaceDiff.Change] = try await changes(of: named, in: change.commit, files)
       {
@@ -48,6 +57,7 @@ extension LiveHistory {
       if next.isComplete, try await !wasLive(before: change, in: files) { return false }
       match = next
       found.reachesGap = change.assumedParent != nil
+      found.steps.append((change.files, change.earlierFiles))
       found.states += change.state.map { [$0] } ?? []
       if change.state == nil {
         found.undoesUnrecordedRevert = try await files.source.facts(of: change.commit)
@@ -74,5 +84,11 @@ extension LiveHistory {
       let after: KeySpace = try await files.keys(of: LiveFiles(commit))
     else { return nil }
     return KeySpaceDiff(from: before, to: after).changes
+  }
+}
+
+extension LiveHistory.Change {
+  fileprivate func onlyReseals(_ change: KeySpaceDiff.Change) -> Bool {
+    change.new?.secret != nil && state?.mayChange { $0 == change.key } == false
   }
 }

@@ -42,8 +42,11 @@ package struct StoredRollout: Hashable, Sendable {
     _ failure: RolloutRecord.Failure, reason: String, time: String,
     continuingWith rest: RolloutRecord? = nil
   ) throws -> StoreTransaction {
-    let rejection: RejectionRecord = RejectionRecord(
+    var rejection = RejectionRecord(
       by: failure.by ?? RejectionRecord.monitor, reason: reason, time: time)
+    rejection.includes = record.commits.first { $0.commit == failure.commit }?.group?.prefix {
+      $0 != failure.commit
+    }
     let failed: RolloutRecord = record.failed(failure, reason: reason)
     var transaction: StoreTransaction = try replacing(with: rest ?? failed)
     transaction.puts.append(

@@ -7,6 +7,8 @@ package struct LiveFiles: Hashable, Sendable, Codable {
     package let to: LiveFiles
     /// The commit that makes the change; nil for an emergency rollback.
     package let commit: CommitID?
+    /// True if the change includes policies and access.yaml; otherwise nil.
+    package var restoresRules: Bool?
 
     package init(commit: CommitID, parent: CommitID) {
       from = LiveFiles(parent)

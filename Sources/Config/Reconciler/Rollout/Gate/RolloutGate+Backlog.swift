@@ -15,10 +15,10 @@ extension RolloutGate {
   func decide(
     after files: LiveFiles, under settings: RolloutSettings?, reporting finished: Observer
   ) async throws -> Progress {
-    let reverts: [CommitID: IsolatedRevert] = try await finder.reverts(
-      among: commits, under: settings
-    )
-    .filter { !failedAmendments.contains($0.value.claim.facts.commit) }
+    let found: RevertFinder.Result = try await finder.reverts(among: commits, under: settings)
+    let reverts: [CommitID: IsolatedRevert] = found.valid.filter {
+      !failedAmendments.contains($0.value.claim.facts.commit)
+    }
     var backlog: Backlog = try await makeBacklog(after: files, reverts: reverts)
     var queue: RolloutQueue?
     var revisions: [[CommitID]] = []
@@ -26,6 +26,8 @@ extension RolloutGate {
       case .closed(let freeze) = try await freezeState(before: next)
     {
       backlog.isFrozen = true
+      // Their authors expect them to pass the freeze, in which nothing else is validated.
+      if backlog.policy == .always { try await reportRefusals(found.unauthorized, finished) }
       try await records.withdrawRollout(because: "changes are frozen until \(freeze.endText)")
     } else if outage == nil {
       var examined: RolloutQueue = try await builder.makeQueue(
@@ -46,6 +48,7 @@ extension RolloutGate {
       guard let revert: IsolatedRevert = reverts[commit] else {
         preconditionFailure("only reverts have keys")
       }
+      pendingRevert = revert.claim.facts.commit
       return .turn(try await turn(of: revert, in: backlog, under: settings))
     case .reapplyHead:
       return .turn(try await turn(reapplying: files.commit))

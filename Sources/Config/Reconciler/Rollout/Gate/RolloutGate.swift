@@ -28,6 +28,8 @@ final class RolloutGate {
   private var reported: Set<CommitID> = []
   /// The amendments that the store's checks have refused in this run.
   private(set) var failedAmendments: Set<CommitID> = []
+  /// The revert that is being written ahead of the branch.
+  var pendingRevert: CommitID?
   /// The error that keeps the next commit from going live. Only a rollback can pass it.
   var outage: (any Error)?
   /// The writes that were fenced since a commit last went live; nil while no commit is staged.
@@ -83,6 +85,7 @@ final class RolloutGate {
 
   /// Notes the result of a turn.
   func end(_ turn: CommitTurn, with result: CommitResult) async throws {
+    pendingRevert = nil
     let commit: CommitID = turn.facts.commit
     let entry: RolloutQueue.Entry? = release?.entries.popFirst()
     if case .refused(let diagnostics) = result {
@@ -118,6 +121,14 @@ final class RolloutGate {
   /// Continues after an error, or rethrows it.
   func recover(from error: any Error) async throws {
     release = nil
+    if let revert: CommitID = pendingRevert.take(),
+      case .target(let failure)? = error as? ReconcileError, failure.kind == .refused
+    {
+      // A smaller rollback after it may still fit into a transaction.
+      failedAmendments.insert(revert)
+      outage = outage ?? error
+      return
+    }
     switch error as? ReconcileError {
     case .fenced where conflicts.map({ $0 < SourceRun.attempts }) == true:
       // The monitor and operators write the gate's records too.

@@ -2,10 +2,6 @@ import Compiler
 import RecordModel
 
 extension QueueBuilder {
-  /// The errors which say that a commit's author had no right to make it.
-  private static let authorityCodes: Set<DiagnosticCode> = [
-    .ownerDenied, .signatureMissing, .signatureUntrusted, .signatureInvalid,
-  ]
 
   /// Makes sure that this run has validated each commit of an entry, and returns the last verdict.
   ///
@@ -102,6 +98,12 @@ extension QueueBuilder {
       var proposal: RolloutQueue.Proposal = await proposal(
         of: facts, verdict: verdict, keys: keys, in: queue)
       let (base, state) = (queue.baseState, proposal.state)
+      if !missing.isEmpty {
+        proposal.storedSecrets = Set(
+          KeySpaceDiff(from: queue.live.keys, to: keys).changes.filter {
+            $0.new?.secret != nil && writes.values[$0.key] == nil
+          }.map(\.key))
+      }
       // A secret that was only encrypted again changes nothing for consumers.
       proposal.changes.removeAll { subject in
         guard case .key(let path) = subject, keys[path]?.secret != nil, writes.values[path] == nil
@@ -138,7 +140,7 @@ extension QueueBuilder {
     else { return nil }
     let isUnauthorized: Bool =
       facts.parents.contains(base)
-      && verdict.compilation.diagnostics.contains { Self.authorityCodes.contains($0.code) }
+      && verdict.isUnauthorized
     if isUnauthorized, missing.isEmpty { return nil }
     return try await files.keys(
       of: LiveFiles(base).adding(LiveFiles.Rollback(commit: revert.commit, parent: parent)))

@@ -15,6 +15,8 @@ final class QueueBuilder {
   /// The time spent on validation.
   var compileTime: Duration = .zero
   private(set) var missing = MissingRollback()
+  /// For each commit that failed a rollout as part of a later one, that later commit.
+  private var failedWith: [CommitID: CommitID] = [:]
 
   init(host: any GateHost, memory: GateMemory, records: GateRecords) {
     self.host = host
@@ -28,6 +30,12 @@ final class QueueBuilder {
     async throws -> RolloutQueue
   {
     memory.enter(files)
+    failedWith = [:]
+    for commit in backlog.commits {
+      for member in host.actual.rejections[commit.id]?.includes ?? [] {
+        failedWith[member] = commit.id
+      }
+    }
     let live: PublishedState =
       backlog.commits.isEmpty && !files.isAhead
       ? PublishedState(.empty, Settings()) : try await liveState(of: files)
@@ -130,6 +138,15 @@ final class QueueBuilder {
   ) async throws {
     let facts: CommitFacts = try await host.summary(of: commit.id, by: judge).facts
     let rejection: RejectionRecord? = host.actual.rejections[commit.id]
+    if rejection == nil, let lead: CommitID = failedWith[commit.id] {
+      let error = Diagnostic(
+        .rolloutHeld, at: SourceSpan(file: Settings.fileName),
+        "the commit was staged together with \(lead.short), and their rollout has failed",
+        hint: "revert or fix the changes, or run 'configsync rollout retry'")
+      queue.add(invalid: facts, [error])
+      commit.standing = .refused
+      return
+    }
     switch try await examination(of: facts, isRejected: rejection != nil, in: queue, by: judge) {
     case .compiled(let state):
       if let rejection { queue.add(rejected: facts, rejection, state) }
@@ -148,9 +165,23 @@ final class QueueBuilder {
       queue.add(entry)
       commit.standing = queue.base == commit.id ? .valid : .refused
       commit.keys = proposal.keys
+      missing.note(storedSecrets: proposal.storedSecrets, in: proposal.keys)
     }
     if let keys: KeySpace = commit.keys { missing.advance(to: keys) }
-    commit.includesRollbacks = missing.isEmpty || host.actual.mode == .overridden
+    commit.includesRollbacks =
+      try await includesRestoredRules(commit.id) && missing.isEmpty
+      || host.actual.mode == .overridden
+  }
+
+  /// A manual fix before a revert has its keys, but would bring back the permissions that it undid.
+  private func includesRestoredRules(_ commit: CommitID) async throws -> Bool {
+    let reverts: [CommitID] = (host.actual.liveFiles?.rollbacks ?? []).filter {
+      $0.restoresRules == true
+    }.compactMap(\.commit)
+    for revert in reverts where try await !host.source.isAncestor(revert, of: commit) {
+      return false
+    }
+    return true
   }
 
   /// Decrypts the aborted secrets whose ciphertext an entry changes, since their values may be the same.

@@ -38,7 +38,8 @@ struct RolloutQueue: Sendable {
     var revert: CommitFacts?
     /// True if the commit changes configsync.yaml or access.yaml, which govern the commits after it.
     var endsBatch: Bool = false
-
+    /// The keys with another ciphertext than the live one, whose plaintext the store has already.
+    var storedSecrets: Set<ConfigPath> = []
   }
 
   /// A revision to be: valid commits that are neither rejected nor held.
