@@ -56,8 +56,8 @@ sed -i 's/replicas: 3/replicas: 4/' teams/{a,b}/config/production/api.yaml
 commit
 configsync apply "${a[@]}" >/dev/null
 revision=$(revision_of /teams-a/production/api/replicas)
-says 2 'pass --path teams/a' configsync rollback "$revision"
-says 0 Revert configsync rollback --path teams/a "$revision"
+says 0 Revert configsync rollback --path teams/a "$revision" --dry-run
+says 0 Revert configsync rollback "$revision"
 same "$(git diff --name-only "$first" HEAD)$(git status --porcelain)" teams/b/config/production/api.yaml
 
 # Moving a source needs a confirmation.

@@ -55,9 +55,15 @@ final class Incident {
     }
     let before: [String: String] = team.values()
     let attempt: Int64? = try await team.status().rollout?.record.attempt
-    let isBlocked: Bool =
+    var isBlocked: Bool =
       team.policy != "always" && (events.contains(.brokenMain) || events.contains(.freeze))
     try await revert(expectingObstacle: isBlocked || events.contains(.suspension))
+    // `git pull` puts a revert of the live commit before the broken one.
+    if method == .gitPull, !events.contains(.freeze),
+      try await team.status().head?.commit.text == culprit
+    {
+      isBlocked = false
+    }
     if events.contains(.suspension) {
       try await team.reconcile()
       try #require(team.values() == before)

@@ -1,4 +1,5 @@
 import Foundation
+import Operations
 import TestSupport
 import Testing
 
@@ -18,6 +19,21 @@ import Testing
 
   private static func setting(_ name: String) -> Int? {
     ProcessInfo.processInfo.environment[name].flatMap { Int($0) }
+  }
+
+  @Test func aRevertEndsAHoldAlthoughItsDocumentHasChanged() async throws {
+    let team = try Team(seed: 1)
+    try await team.reconcile()
+    let edit: Team.Edit = try team.changeKey(in: "doc", named: "a")
+    try team.commit("Harmful")
+    try await team.reconcile()
+    try await team.rollBackInEmergency(.undoLatest)
+    team.banned.insert(edit.new)
+    let later: Team.Edit = try team.changeKey(in: "doc", named: "h")
+    try team.commit("Unaware of the incident")
+    try team.git.run("revert", "--no-edit", "HEAD~")
+    try await team.reconcile()
+    #expect(team.values()["/doc/list"]?.contains(later.new) == true)
   }
 
   @Test(arguments: first..<(first + seeds)) func theInvariantsHold(seed: Int) async throws {

@@ -201,13 +201,13 @@ final class Team {
     if report.files?.isAhead == false, report.suspension == nil {
       try #require(try values() == values(of: head))
     }
-    // After a manual fix, a revert without changes has made the value live.
-    let empty: CommitID? = try report.files?.reverts.last.flatMap {
-      try git.run("diff", "\($0)^", "\($0)").isEmpty ? $0 : nil
+    // A revert that goes first answers for the value, even if a manual fix has written it before.
+    let revert: CommitID? = try report.files?.reverts.last.flatMap {
+      try repository().facts(of: $0).parents.count == 1 ? $0 : nil
     }
     for (key, value) in values() where known[key] != value && value.hasPrefix("value") {
       writers[value] =
-        try empty?.text
+        try revert?.text
         ?? git.run(
           "log", "-1", "--topo-order", "--format=%H", "-S" + value,
           (report.files?.reverts.last ?? head).text)
