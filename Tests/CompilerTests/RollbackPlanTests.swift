@@ -31,6 +31,15 @@ import Testing
     return try plan.tree.file(at: path).map { String(decoding: try $0.bytes(), as: UTF8.self) }
   }
 
+  @Test func removingTheLastMembersOfAnObjectLeavesNoComma() throws {
+    func object(_ names: String) -> Files {
+      ["a.json": "{\n" + names.map { "  \"\($0)\": 1" }.joined(separator: ",\n") + "\n}\n"]
+    }
+    let plan: RollbackPlan = try plan(
+      from: object("ac"), change: object("abc"), later: object("ab"))
+    #expect(try text(of: "a.json", in: plan) == object("a")["a.json"])
+  }
+
   /// Each case is the file before the change, after it, now, and rolled back.
   @Test(
     arguments: [

@@ -183,7 +183,8 @@ final class Incident {
     if events.contains(.emergency), team.chance(oneIn: 2) {
       try await team.setSuspended(false, isForced: true)
     }
-    try await team.drift(key: "/web/f", mayCommit: false)
+    // The clock stands still, and a key is corrected only five times an hour.
+    try await team.drift(key: number.isMultiple(of: 2) ? "/web/f" : "/pay/f", mayCommit: false)
     if let rejected { try team.git.run("revert", "--no-commit", rejected.text) }
     try team.repair()
     try await team.skipRollouts()

@@ -41,7 +41,9 @@ extension Team {
         expected?[key] = before[key]
         if ![before[key], after[key]].contains(current[key]) { expected = nil }
       }
-      try #require(await result(of: .undo(.revision(revision))) == expected)
+      let undone: [String: String]? = try await result(of: .undo(.revision(revision)))
+      try #require(
+        undone == expected, "undoing the change from \(before) to \(after) in \(current)")
       try #require(await result(of: .restore(.revision(previous))) == before)
     }
   }

@@ -17,18 +17,30 @@ enum ThreeWayMerge {
   static func text(base: [UInt8], ours: [UInt8], theirs: [UInt8], by granularity: Granularity)
     -> [UInt8]?
   {
+    // Stands for the last members of a JSON object, if each side has removed some of them.
+    let removedEnd: [UInt8] = []
     let merged: [[UInt8]]? = merge(
       base: lines(base), ours: lines(ours), theirs: lines(theirs), grouping: .touching
     ) { base, ours, theirs in
       if let byName = AssignmentMerge.merge(base: base, ours: ours, theirs: theirs) {
-        return byName
+        let endsObject: Bool =
+          base.first?.last { $0 > 0x20 } == UInt8(ascii: ",")
+          && base.last?.last { $0 > 0x20 } != UInt8(ascii: ",")
+        return byName.isEmpty && endsObject ? [removedEnd] : byName
       }
       return merge(base: base, ours: ours, theirs: theirs) {
         granularity == .words && !$0.isEmpty
           ? merge(base: words($0), ours: words($1), theirs: words($2)) : nil
       }
     }
-    return merged.map { Array($0.joined()) }
+    return merged?.reduce(into: [UInt8]()) { text, line in
+      text += line
+      if line == removedEnd, let last: Int = text.lastIndex(where: { $0 > 0x20 }),
+        text[last] == UInt8(ascii: ",")
+      {
+        text.remove(at: last)
+      }
+    }
   }
 
   /// - Parameter resolve: gets the three versions of a region that both sides have changed.
