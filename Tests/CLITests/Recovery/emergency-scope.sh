@@ -30,3 +30,12 @@ configsync status >/dev/null
 configsync put /db/size 0 >/dev/null 2>&1
 says 1 'manual writes have changed /db/size' configsync rollback --to "$good"
 says 1 'manual writes have changed /db/size' emergency --to "$good"
+
+apply >/dev/null
+change db.yaml 's/size: 1/size: 2/'
+grown=$(revision_of /db/size)
+echo "pool: \${/db/size}" >web.yaml && publish
+says 0 'That may affect /web/pool' emergency "$grown"
+says 1 suspended apply
+has /web/pool 1
+configsync rollback "$grown" >/dev/null && apply >/dev/null

@@ -127,7 +127,7 @@ package struct EmergencyRollback: Sendable {
     let copies: [String] =
       isForced ? [] : try await history.checkIndependence(of: changes, from: kept)
     preview.warnings.append(
-      "later revisions stay live. Without Git, this combination is not validated, and values that they copied by reference are not updated"
+      "later revisions stay live. Without Git, this combination is not validated, and their references to these values change only when a reconciler corrects drift"
         + (copies.isEmpty ? "" : ". That may affect \(Rollback.list(copies)); if so, use --to"))
   }
 

@@ -108,6 +108,14 @@ package struct Rollback {
         + "then set them again in Git with 'configsync secret seal' or 'sops set'")
   }
 
+  /// Accepts the unintended changes that an emergency rollback has made live already.
+  mutating func accept(_ live: KeySpace, over committed: KeySpace, cache: CompileCache) {
+    guard let result: KeySpace = compileValues(files, cache: cache).keySpace else { return }
+    deviations.removeAll {
+      result[$0].hasValue(of: live[$0]) && !committed[$0].hasValue(of: live[$0])
+    }
+  }
+
   /// The reason why the commit would not have the intended outcome; nil if it would.
   package var mismatch: String? {
     if isUndecided {

@@ -60,8 +60,14 @@ package struct FileHistory: Sendable {
       return plan.tree
     }
     let plan = try RollbackPlan(before: to, after: from, current: live, rules: .kept, cache: cache)
+    guard plan.conflicts.isEmpty, try compile(plan.tree).keySpace != nil else { return nil }
+    // A key that has since come to reference an undone value follows it, as after `git revert`.
     let isExact: Bool =
-      try plan.conflicts.isEmpty && plan.deviations.isEmpty && compile(plan.tree).keySpace != nil
+      try plan.deviations.isEmpty
+      || Set(plan.deviations).isDisjoint(
+        with:
+          KeySpaceDiff(from: compile(to).keySpace ?? .empty, to: compile(from).keySpace ?? .empty)
+          .changes.map(\.key))
     return isExact ? plan.tree : nil
   }
 

@@ -60,7 +60,7 @@ extension RolloutGate {
     async throws
     -> RolloutQueue.Situation
   {
-    var situation: RolloutQueue.Situation = RolloutQueue.Situation(
+    var situation = RolloutQueue.Situation(
       rollout: records.rollout, freshness: freshness, decision: records.request)
     if let rollout = records.rollout {
       situation.isIntact = try await candidates.isIntact(rollout)
