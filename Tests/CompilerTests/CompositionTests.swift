@@ -48,8 +48,8 @@ struct CompositionTests {
     #expect(
       lines(compileValues(tree(Self.spring, files))) == [
         "/default/my-api/a/b=3", "/default/my-api/a/max-size=1", "/default/my-api/l=[1,2]",
-        "/prod/my-api/a/b=4", "/prod/my-api/a/c=2", "/prod/my-api/a/maxSize=5",
-        "/prod/my-api/l[0]=6",
+        "/prod/my-api/a/b=4", "/prod/my-api/a/c=2", "/prod/my-api/a/max-size=5",
+        "/prod/my-api/l[0]=6", "key.respelled",
       ])
   }
 
@@ -92,6 +92,59 @@ struct CompositionTests {
   func aMistakenEntryIsAnError(entry: String) {
     #expect(
       lines(compileValues(tree("compose: [\(entry)]", ["a.yaml": "v: 1"]))) == ["config.invalid"])
+  }
+
+  @Test func aDocumentThatGoesWithItsOverridesIsReported() {
+    let defaults: [String: String] = ["api/values.yaml": "a: 1", "other.yaml": "b: 1"]
+    func removal(under settings: String, keeping files: [String: String], allowsPrune: Bool = false)
+      -> [String]
+    {
+      let old: SourceTree = tree(settings, defaults.merging(["api/values-qa.yaml": "a: 2"]) { $1 })
+      return lines(
+        compile(
+          tree(settings, files),
+          after: CommitHistory(by: ["a@b"], allowsPrune: allowsPrune) { $0 == 1 ? old : nil }))
+    }
+    #expect(removal(under: Self.helm, keeping: defaults) == ["/other/b=1", "compose.removed"])
+    #expect(removal(under: Self.helm, keeping: defaults, allowsPrune: true) == ["/other/b=1"])
+    #expect(removal(under: Self.helm, keeping: ["other.yaml": "b: 1"]) == ["/other/b=1"])
+    let listed: String = Self.helm.dropLast(2) + ", for: [{env: qa}]}]"
+    #expect(removal(under: listed, keeping: defaults) == ["/other/b=1", "/qa/api/a=1"])
+  }
+
+  @Test func onlyALiteralDotMatchesAHiddenLayer() {
+    let settings: String =
+      "compose: [{key: '{env}/{app}', files: ['{app}/.env', '{app}/.env.{env}']}]"
+    let files: [String: String] = [
+      "api/.env": "A=1\nB=1", "api/.env.qa": "B=2", ".old/.env.qa": "C=3",
+    ]
+    #expect(lines(compileValues(tree(settings, files))) == ["/qa/api/A=1", "/qa/api/B=2"])
+  }
+
+  @Test(arguments: [
+    ("{}", "key.misspelled"),
+    (
+      #"{"properties": {"size": {}}, "additionalProperties": false}"#,
+      DiagnosticCode.schemaUnknownKey.rawValue
+    ),
+  ])
+  func aTypoIsReportedOnceWithAnySchema(schema: String, expected: String) {
+    let files: [String: String] = [
+      "api/values.yaml": "size: 1", "api/values-qa.yaml": "szie: 2", "s.json": schema,
+    ]
+    let compilation: Compilation = compileValues(
+      tree(Self.helm + "\nfiles: [{match: 'qa/*', schema: s.json}]", files))
+    #expect(compilation.diagnostics.map(\.code.rawValue) == [expected])
+  }
+
+  /// `-` sorts before `/`, so other keys lie between a value and the keys that conflict with it.
+  @Test func conflictsAreFoundAcrossTheThreadsOfTheMerge() {
+    let many: String = (0..<300).map { "k\($0): 1\n" }.joined()
+    let files: [String: String] = [
+      "a.yaml": "1", "a-b.yaml": many, "a/c.yaml": "2", "d.yaml": many, "d/k99.yaml": "3",
+    ]
+    #expect(
+      compileValues(tree("", files)).diagnostics.map(\.code) == [.keyValueAndFolder, .keyConflict])
   }
 
   @Test func anIncrementalCompilationEqualsAFreshOne() throws {

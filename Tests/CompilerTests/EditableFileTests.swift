@@ -49,10 +49,11 @@ struct EditableFileTests {
     #expect(try text(after.setting(keys, to: sealed(salt: 1))) == row[3].replacing("S", with: "N"))
   }
 
-  @Test func aFileWhoseLinesAreUncertainIsRefused() {
-    #expect(throws: EditableFile.Problem.self) {
-      try file("yaml", "a: \"x\u{2028} y\"\nb: !sealed S\nc: 12345\n")
-    }
+  @Test func aLineSeparatorMovesNoValue() throws {
+    let before: String = "a: \"x\u{2028} y\"\nb: !sealed S\nc: 12345\n"
+    #expect(
+      try text(file("yaml", before).setting(["b"], to: sealed(salt: 1)))
+        == before.replacing("S", with: "N"))
   }
 
   private func edited(_ change: (String) -> String) throws -> String {

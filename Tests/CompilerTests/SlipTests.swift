@@ -16,7 +16,8 @@ struct SlipTests {
     ("db:\n  # host: b", .nullImplicit),
     ("db.host: b", .keyTwin), ("l:\n  -a\n  -b", .textFolded), ("l:\n  - a\n   - b", .textFolded),
     ("timeout2: 1", nil), ("zone-b: 1", nil), ("{timeout: 1, timeouts: 2}", nil), ("db: null", nil),
-    ("db.port: 1", nil), ("t: a - b\n  c", nil),
+    ("db.port: 1", nil), ("xtimeout: 1", nil), ("ttimeout: 1", .keyMisspelled),
+    ("t: a - b\n  c", nil),
   ])
   func inAnOverride(text: String, expected: DiagnosticCode?) {
     let found: [Diagnostic] = warnings(
@@ -43,6 +44,21 @@ struct SlipTests {
       warnings(settings, files).map { "\($0.span.file) \($0.code.rawValue)" } == [
         path + " path.misspelled"
       ])
+  }
+
+  @Test(arguments: [
+    ("api-auth-default.yml", DiagnosticCode?.none), ("api-eu.yml", .pathMisspelled),
+    ("application.yml", .composeUnmapped), ("eu/api-prod.yml", .composeUnmapped),
+    ("old/api.yml", nil),
+  ])
+  func besideSpringsFiles(path: String, expected: DiagnosticCode?) {
+    let settings: String = """
+      compose: [{key: "{profile}/{service}", merge: spring, files: ["{service}.yml", "{service}-{profile}.yml"], for: [{profile: default}]}]
+      files: [{match: "old/*", ignore: true}, {match: "**", ignore: true}]
+      """
+    #expect(
+      warnings(settings, ["api.yml": "a: 1", "old/a.yml": "", path: "b: 1"]).map(\.code)
+        == [expected].compactMap(\.self))
   }
 
   @Test(arguments: [

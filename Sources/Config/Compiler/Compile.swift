@@ -80,6 +80,7 @@ public func compile(
   let findings: [Diagnostic] =
     [history.renaming(tree, to: settings), history.losingSettings(tree, after: last)]
     .compactMap(\.self) + history.declassifications(in: keySpace, of: tree, after: last, cache)
+    + history.removedDocuments(in: tree, settings: settings)
   if !findings.isEmpty {
     compilation.diagnostics = (compilation.diagnostics + findings).sortedByPlace()
   }

@@ -85,6 +85,8 @@ struct TreeCompiler {
       units.flatMap { $0.unit.remarks + $0.unit.checks.flatMap(\.diagnostics) }
       + schemas.diagnostics
     diagnostics += found.uniqueFindings()
+    let unknownKeys = Set(diagnostics.filter { $0.code == .schemaUnknownKey }.map(\.span))
+    diagnostics.removeAll { $0.code == .keyMisspelled && unknownKeys.contains($0.span) }
     // A parser puts a null in the place of a value that it can't read.
     diagnostics.removeAll { $0.code == .nullDropped && !unparsed.isDisjoint(with: $0.files) }
     let isValid = !diagnostics.contains(where: \.hidesKeys)
@@ -227,16 +229,30 @@ struct TreeCompiler {
   }
 
   private mutating func compileCompositions(_ settings: Settings, into merger: inout KeyMerger) {
+    diagnostics += composed.plan.errors.uniqueByPlace()
+    guard merger.count <= settings.maximumKeys, bytes <= keySpaceBytes else { return }
+    let budget = KeySpaceBudget(
+      bytes: keySpaceBytes - bytes, keys: settings.maximumKeys - merger.count)
+    let compile: @Sendable (ComposedDocument) -> (unit: CompiledUnit, errors: [Diagnostic]) = {
+      [composed] document in
+      var errors: [Diagnostic] = []
+      let unit: CompiledUnit = composed.compile(document, settings, &errors)
+      budget.take(unit)
+      return (unit, errors)
+    }
+    let prepared = composed.plan.documents.inParallel { budget.isExceeded ? nil : compile($0) }
     var found: [Diagnostic] = []
-    for document in composed.plan.documents
+    // Timing decides which documents were skipped, so the limits are applied again, in order.
+    for (document, result) in zip(composed.plan.documents, prepared)
     where merger.count <= settings.maximumKeys && bytes <= keySpaceBytes {
-      let unit: CompiledUnit = composed.compile(document, settings, &found)
+      let (unit, errors) = result ?? compile(document)
+      found += errors
       merger.add(unit.items)
       units.append((document.unit, unit))
       bytes += unit.bytes
       if bytes > keySpaceBytes { reportTooManyBytes() }
     }
-    diagnostics += (composed.plan.errors + found).uniqueByPlace()
+    diagnostics += found.uniqueByPlace()
   }
 
   private mutating func reportTooManyBytes() {
@@ -284,12 +300,24 @@ private final class KeySpaceBudget: Sendable {
   private let used = Atomic<Int>(0)
   private let bytes: Int
 
-  init(bytes: Int) { self.bytes = bytes }
+  private let keysLeft: Atomic<Int>
 
-  var isExceeded: Bool { used.load(ordering: .relaxed) > bytes }
+  init(bytes: Int, keys: Int = .max) {
+    self.bytes = bytes
+    keysLeft = Atomic(keys)
+  }
+
+  var isExceeded: Bool {
+    used.load(ordering: .relaxed) > bytes || keysLeft.load(ordering: .relaxed) < 0
+  }
+
+  func take(_ unit: CompiledUnit) {
+    used.add(unit.bytes, ordering: .relaxed)
+    keysLeft.subtract(unit.items.count, ordering: .relaxed)
+  }
 
   func take(_ outcome: UnitCompiler.Outcome) -> UnitCompiler.Outcome {
-    if case .file(let unit, _) = outcome { used.add(unit.bytes, ordering: .relaxed) }
+    if case .file(let unit, _) = outcome { take(unit) }
     return outcome
   }
 }

@@ -64,7 +64,18 @@ public struct ConfigPath: Hashable, Comparable, Sendable, CustomStringConvertibl
 
   /// - Parameter rest: escaped segments, joined by `/`.
   public func appending(escaped rest: String) -> ConfigPath {
-    ConfigPath(escaped: path + "/" + rest)
+    var folder: String = path
+    var rest: String = rest
+    // Concatenation would allocate twice for each key.
+    let joined: String = folder.withUTF8 { first in
+      rest.withUTF8 { second in
+        String(unsafeUninitializedCapacity: first.count + 1 + second.count) { buffer in
+          buffer[buffer.initialize(fromContentsOf: first)] = UInt8(ascii: "/")
+          return buffer[(first.count + 1)...].initialize(fromContentsOf: second)
+        }
+      }
+    }
+    return ConfigPath(escaped: joined)
   }
 
   /// Returns a segment with `%` and `/` escaped as `%25` and `%2F`.

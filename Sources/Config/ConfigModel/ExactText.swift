@@ -21,11 +21,12 @@ public struct ExactText: Hashable, Comparable, Sendable, Codable, ExpressibleByS
   public var isFolder: Bool { description.utf8.last == UInt8(ascii: "/") }
 
   public static func == (left: ExactText, right: ExactText) -> Bool {
-    left.description.utf8.elementsEqual(right.description.utf8)
+    left.description.utf8.count == right.description.utf8.count
+      && ConfigPath(escaped: left.description) == ConfigPath(escaped: right.description)
   }
 
   public func hash(into hasher: inout Hasher) {
-    for byte in description.utf8 { hasher.combine(byte) }
+    ConfigPath(escaped: description).hash(into: &hasher)
   }
 
   public static func < (left: ExactText, right: ExactText) -> Bool {

@@ -46,6 +46,14 @@ public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
     self.init(SortedMap.cut(sorted), count: sorted.count)
   }
 
+  /// Joins maps without copying their elements.
+  ///
+  /// - Precondition: all keys of each map are less than those of the next.
+  @inlinable
+  package init(joining parts: [SortedMap]) {
+    self.init(parts.flatMap(\.chunks), count: parts.reduce(0) { $0 + $1.count })
+  }
+
   @inlinable
   static func isAscending(_ elements: [Element]) -> Bool {
     elements.indices.dropFirst().allSatisfy { elements[$0 - 1].key < elements[$0].key }

@@ -98,7 +98,8 @@ struct DiffCommand: AsyncParsableCommand {
       throw CommandFailure(
         .unknown, "there are no keys under '\(path.inside)'; to compare commits, write A..B")
     }
-    let diff = KeySpaceDiff(from: paths[0], to: paths[1], in: compiled.keySpace)
+    let diff = KeySpaceDiff(
+      from: paths[0], to: paths[1], in: compiled.keySpace, settings: compiled.settings)
     guard prefix.isEmpty else {
       throw ValidationError("instead of --prefix, make the two prefixes longer")
     }

@@ -34,9 +34,8 @@ struct AccessReader {
           .fileSymlink, at: SourceSpan(file: file.path), "access.yaml can't be a symbolic link"))
       return
     }
-    guard let bytes = FileParser.load(file, &reader.diagnostics),
-      let text = SourceText.decode(bytes, file: file.path, &reader.diagnostics),
-      let value = YAMLComposer.parse(text, &reader.diagnostics), !reader.diagnostics.hasErrors
+    guard let (value, _) = FileParser.parse(file, .yaml, &reader.diagnostics),
+      !reader.diagnostics.hasErrors
     else { return }
     reader.read(value)
     (settings.access, settings.accessPlaces) = (reader.policy, reader.places)

@@ -35,7 +35,7 @@ struct ComposedFiles: Sendable {
         layers, by: settings.compositions[composed.entry].convention, &found)
       let compiled: CompiledFile = Flattener.flatten(document, settings)
       found += compiled.diagnostics + compiled.warnings
-      unit.add(compiled.items, document.needsCheck ? CheckedDocument(document) : nil)
+      unit.add(compiled.items.sortedByPath(), document.needsCheck ? CheckedDocument(document) : nil)
     }
     errors += found.filter { $0.severity == .error }
     unit.remarks += found.filter { $0.severity != .error }
@@ -67,6 +67,7 @@ struct ComposedFiles: Sendable {
     case .helm: document.content = .value(HelmValues.merge(values, slips: &document.slips))
     case .hiera: document.content = .value(HieraData.merge(values, slips: &document.slips))
     case .spring:
+      document.hasRelaxedNames = true
       document.content = .value(SpringProperties.merge(values, slips: &document.slips, &found))
     }
     return document

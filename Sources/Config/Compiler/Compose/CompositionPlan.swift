@@ -10,6 +10,9 @@ struct ComposedDocument: Sendable {
   /// Paths relative to `root`, the lowest layer first.
   var files: [String]
 
+  /// The value of the placeholder that `init` uses for environments.
+  var environment: String? { row.values["env"] ?? row.values["profile"] }
+
   /// The name of its unit. No namespace has a slash.
   var unit: ConfigPath { CompiledUnit.name(ofNamespace: "/" + name) }
 
@@ -31,11 +34,15 @@ struct CompositionPlan: Sendable {
   private(set) var errors: [Diagnostic] = []
   private var indices: [ExactText: Int] = [:]
   private var steps: Int = 0
+  private var prefix: ConfigPath = .root
+  private var delegated = DelegatedPrefixes()
 
   init() {}
 
   /// - Parameter names: the published files that `compose` matches, sorted.
   init(_ settings: Settings, names: [String]) {
+    prefix = settings.prefix
+    delegated = settings.delegated
     let existing = Set(names.map { ExactText($0) })
     let paths: [[ArraySlice<UInt8>]] = names.map(PathTemplate.split)
     for (entry, composition) in settings.compositions.enumerated() {
@@ -123,6 +130,15 @@ struct CompositionPlan: Sendable {
       return report(
         "two lists of files have the key '\(name)'", at: row.span,
         hint: "add the placeholder in which they differ to 'key'")
+    }
+    // A list under `for` must not keep a document alive that was handed over with its own files.
+    if delegated.covers(Flattener.path(of: name, encoding: .raw, under: prefix)),
+      !composition.layers.contains(where: { layer in
+        layer.template.placeholders.isSuperset(of: composition.key.placeholders)
+          && existing.contains(ExactText(layer.template.path(with: row.values) ?? ""))
+      })
+    {
+      return
     }
     try spend(composition.layers.count)
     guard documents.count < CompilerLimits.composedDocuments else { throw TooLarge() }

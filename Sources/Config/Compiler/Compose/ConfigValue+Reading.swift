@@ -33,13 +33,21 @@ extension ConfigValue {
   func overlaying(_ low: ConfigValue, combine: (ConfigValue, ConfigValue) -> ConfigValue?)
     -> ConfigValue
   {
-    var own: [ExactText: Member] = membersByName
-    let inherited: [Member] = low.members.compactMap { lower in
-      guard let higher: Member = own.removeValue(forKey: ExactText(lower.key)) else { return lower }
-      return combine(higher.value, lower.value).map {
-        Member(key: higher.key, keySpan: higher.keySpan, value: $0)
+    var table = MemberTable(low.members)
+    var removed = RangeSet<Int>()
+    for higher in members {
+      guard let position: Int = table.position(of: higher.key) else {
+        table.append(higher)
+        continue
+      }
+      if let value: ConfigValue = combine(higher.value, table[position].value) {
+        table[position] = Member(key: higher.key, keySpan: higher.keySpan, value: value)
+      } else {
+        removed.insert(position, within: table.members)
       }
     }
-    return ConfigValue(.map(inherited + members.filter { own[ExactText($0.key)] != nil }), at: span)
+    return ConfigValue(
+      .map(removed.isEmpty ? table.members : Array(table.members.removingSubranges(removed))),
+      at: span)
   }
 }

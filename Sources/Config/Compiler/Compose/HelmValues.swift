@@ -13,7 +13,9 @@ enum HelmValues {
       below = deeply(layer, over: below)
     }
     let defaults: ConfigValue = layers[0]
-    guard ConfigPath.segments(of: defaults.span.file).last == "values.yaml" else { return below }
+    guard ConfigPath.segments(of: defaults.span.file).last == "values.yaml",
+      layers.count > 2 || layers.contains(where: hasNull)
+    else { return below }
     var overrides: ConfigValue = layers.dropFirst().reduce(ConfigValue(.map([]), at: defaults.span))
     { deeply($1, over: $0) }
     overrides.content = .map(
@@ -30,8 +32,12 @@ enum HelmValues {
     return high.isMap && low.isMap ? high.overlaying(low, combine: coalesce) : high
   }
 
+  private static func hasNull(_ value: ConfigValue) -> Bool {
+    value.isNull || value.members.contains { hasNull($0.value) }
+  }
+
   private static func withoutNulls(_ value: ConfigValue) -> ConfigValue {
-    guard value.isMap else { return value }
+    guard value.isMap, hasNull(value) else { return value }
     let members: [ConfigValue.Member] = value.members.filter { !$0.value.isNull }.map {
       ConfigValue.Member(key: $0.key, keySpan: $0.keySpan, value: withoutNulls($0.value))
     }

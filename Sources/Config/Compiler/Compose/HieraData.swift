@@ -32,13 +32,17 @@ enum HieraData {
     return found
   }
 
+  private static func isInterpolated(_ text: String) -> Bool {
+    text.contains(byte: UInt8(ascii: "%")) && text.contains("%{")
+  }
+
   private static func interpolations(in value: ConfigValue) -> [SourceSpan] {
     switch value.content {
-    case .string(let text): text.contains("%{") ? [value.span] : []
+    case .string(let text): isInterpolated(text) ? [value.span] : []
     case .sequence(let items): items.flatMap(interpolations)
     default:
       value.members.flatMap {
-        ($0.key.contains("%{") ? [$0.keySpan] : []) + interpolations(in: $0.value)
+        (isInterpolated($0.key) ? [$0.keySpan] : []) + interpolations(in: $0.value)
       }
     }
   }

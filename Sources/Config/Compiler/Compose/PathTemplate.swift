@@ -1,7 +1,7 @@
 import ConfigModel
 
 /// A relative path with placeholders, such as `apps/{app}/values-{env}.yaml`. A placeholder stands for
-/// at least one character, and never for a slash.
+/// at least one character, and never for a slash or for the dot of a hidden name.
 struct PathTemplate: Hashable, Sendable {
   typealias Values = [String: String]
 
@@ -18,7 +18,9 @@ struct PathTemplate: Hashable, Sendable {
   /// - Returns: nil if the braces don't pair up, or if the path could never be published.
   init?(_ text: String) {
     for segment in ConfigPath.segments(of: text) {
-      guard SettingsReader.isName(segment[...]), !segment.contains("*") else { return nil }
+      guard SettingsReader.isName(segment.trimmingPrefix(".")), !segment.contains("*") else {
+        return nil
+      }
       let parts: [[UInt8]] = segment.utf8.split(
         separator: UInt8(ascii: "{"), omittingEmptySubsequences: false
       ).map(Array.init)
@@ -38,6 +40,9 @@ struct PathTemplate: Hashable, Sendable {
     }
     guard (1...CompilerLimits.pathDepth).contains(segments.count) else { return nil }
   }
+
+  /// The number of segments.
+  var depth: Int { segments.count }
 
   var placeholders: Set<String> {
     Set(segments.joined().compactMap { if case .placeholder(let name) = $0 { name } else { nil } })
@@ -84,7 +89,9 @@ struct PathTemplate: Hashable, Sendable {
     guard path.count == segments.count else { return nil }
     var values: Values = [:]
     for (pieces, name) in zip(segments, path) {
-      guard name.count <= CompilerLimits.nameBytes, Self.match(pieces[...], with: name, &values)
+      guard name.count <= CompilerLimits.nameBytes,
+        name.first != UInt8(ascii: ".") || pieces.first != .text([]),
+        Self.match(pieces[...], with: name, &values)
       else { return nil }
     }
     return values

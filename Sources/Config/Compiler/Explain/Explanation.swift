@@ -138,7 +138,9 @@ struct Explainer {
     let isProperty: Bool =
       (file.published.reading.nestsNames || file.published.reading.convention == .spring)
       && !rest.isEmpty && explanation.value != nil
-    let property: Found? = isProperty ? Explainer.find(property: rest, in: value) : nil
+    let property: Found? =
+      isProperty
+      ? Explainer.find(property: rest, in: value, by: file.published.reading.convention) : nil
     // Only lists have keys below a property.
     let isByName: Bool = isProperty && (property != nil || lists == .whole)
     guard let found = isByName ? property : Explainer.find(rest[...], in: value, lists) else {
@@ -201,11 +203,19 @@ struct Explainer {
   }
 
   /// Returns a property by its name, since other layers may change how the name nests.
-  private static func find(property segments: [String], in value: ConfigValue) -> Found? {
+  private static func find(
+    property segments: [String], in value: ConfigValue, by convention: Composition.Convention?
+  ) -> Found? {
     let name: ExactText = ExactText(segments.compactMap(ConfigPath.unescape).joined(separator: "."))
     var rest: ConfigValue = value
-    return PropertyNames.extract(from: &rest, files: [value.span.file])
-      .first { ExactText($0.key) == name }.map { Found(value: $0.value, place: $0.keySpan) }
+    let all: [PropertyNames.Property] = PropertyNames.extract(from: &rest, files: [value.span.file])
+    let identity: ExactText? =
+      convention == .spring ? PropertyName.identity(of: name.description) : nil
+    return
+      (all.first { ExactText($0.key) == name }
+      ?? all.first { PropertyName.identity(of: $0.key) == identity }).map {
+        Found(value: $0.value, place: $0.keySpan)
+      }
   }
 
   /// Returns the value at a path of segments, or the value that ends the path early because it is

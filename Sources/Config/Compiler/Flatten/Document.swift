@@ -29,6 +29,8 @@ struct Document: Sendable {
   var propertyFiles: Set<String> = []
   /// The warnings of `OverrideSlips` from the merge.
   var slips: [Diagnostic] = []
+  /// True if all spellings of a `PropertyName` mean the same.
+  var hasRelaxedNames: Bool = false
 
   /// The document as it is published: with `${/` for each `$${/`. It must have no references.
   var closed: Document {

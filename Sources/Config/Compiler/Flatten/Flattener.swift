@@ -99,10 +99,7 @@ struct Flattener {
 
   private mutating func flatten() {
     let place = SourceSpan(file: document.file)
-    // A schema is the authority on names.
-    result.warnings = document.slips.filter {
-      document.schemas.isEmpty || $0.code != .keyMisspelled
-    }
+    result.warnings = document.slips
     guard !document.isUnwritten, isWithinLimits(document.path, at: place) else { return }
     guard case .value(let value) = document.content else {
       if case .raw(let bytes) = document.content { publish(document.path, bytes, .text, place) }

@@ -77,11 +77,10 @@ enum LayerMerge {
     guard case .map(let above) = high.content, case .map(let below) = low.content else {
       return high
     }
-    var members = below
-    var places = places(of: below)
+    var members = MemberTable(below)
     var removed: Set<Int> = []
     for member in above {
-      if let place = places[Array(member.key.utf8)] {
+      if let place = members.position(of: member.key) {
         // A null that removes a value is dropped with it. If there is none to remove, the null
         // stays, since schemas check it.
         let isRemoval = member.value.removes(members[place].value, nulls: nulls)
@@ -96,12 +95,11 @@ enum LayerMerge {
         members[place].value = value
         if !isJoined { members[place].keySpan = member.keySpan }
       } else {
-        places[Array(member.key.utf8)] = members.count
         members.append(member)
       }
     }
-    guard !removed.isEmpty else { return ConfigValue(.map(members), at: high.span) }
-    let left = members.enumerated().filter { !removed.contains($0.offset) }.map(\.element)
+    guard !removed.isEmpty else { return ConfigValue(.map(members.members), at: high.span) }
+    let left = members.members.enumerated().filter { !removed.contains($0.offset) }.map(\.element)
     return left.isEmpty ? nil : ConfigValue(.map(left), at: high.span)
   }
 
@@ -118,11 +116,9 @@ enum LayerMerge {
       diagnostics.append(conflict(first.span, second.span, path))
       return first
     }
-    var members = old
-    var places = places(of: old)
+    var members = MemberTable(old)
     for member in new {
-      guard let place = places[Array(member.key.utf8)] else {
-        places[Array(member.key.utf8)] = members.count
+      guard let place = members.position(of: member.key) else {
         members.append(member)
         continue
       }
@@ -134,7 +130,7 @@ enum LayerMerge {
         diagnostics.append(conflict(known.keySpan, member.keySpan, key))
       }
     }
-    return ConfigValue(.map(members), at: first.span)
+    return ConfigValue(.map(members.members), at: first.span)
   }
 
   private static func conflict(
@@ -145,13 +141,6 @@ enum LayerMerge {
       hint: "remove one of them", related: [.init(first, "first defined here")])
   }
 
-  /// Returns the index of each member by the bytes of its key, since Swift's `==` treats
-  /// canonically equivalent keys as equal.
-  private static func places(of members: [ConfigValue.Member]) -> [[UInt8]: Int] {
-    Dictionary(
-      members.enumerated().map { (Array($0.element.key.utf8), $0.offset) },
-      uniquingKeysWith: { first, _ in first })
-  }
 }
 
 extension ConfigValue {

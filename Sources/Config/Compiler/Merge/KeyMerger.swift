@@ -1,98 +1,10 @@
 import ConfigModel
 
-/// The keys of all files together.
-struct MergedKeys: Sendable {
-  /// All keys. A value has no bytes until its references are resolved.
-  var items = SortedMap<ConfigPath, KeySpace.Item>([])
-  /// The full items of documents and of values with references: a reference to one of them needs
-  /// more than its bytes.
-  var special = SortedMap<ConfigPath, CompiledItem>([])
-
-  subscript(_ path: ConfigPath) -> CompiledItem? {
-    special[path] ?? items[path].map { CompiledItem(path: path, published: $0) }
-  }
-
-  /// Returns the value nearest above a key, if there is one.
-  ///
-  /// - Complexity: O(*m* log *n*) in the segments of the key.
-  func valueAbove(_ path: ConfigPath) -> CompiledItem? {
-    var next = path.parent
-    while let folder = next, folder != .root {
-      if let found = self[folder] { return found }
-      next = folder.parent
-    }
-    return nil
-  }
-
-  /// Returns the key under which the value at a path is published: the path itself, or a document
-  /// above it.
-  func holder(of path: ConfigPath) -> ConfigPath? {
-    if items[path] != nil { return path }
-    var next = path.parent
-    while let folder = next {
-      if special[folder]?.form == .document { return folder }
-      next = folder.parent
-    }
-    return nil
-  }
-
-  /// Returns the first key inside a folder, if there is one.
-  func firstBelow(_ folder: ConfigPath) -> ConfigPath? {
-    guard let first = items.first(from: folder.appending("")), first.key.isInside(folder) else {
-      return nil
-    }
-    return first.key
-  }
-
-  /// Maximum number of keys that `near` compares.
-  private static let siblings = 200
-
-  /// Returns a key of the same folder that `key` may be a misspelling of, but never `other`.
-  func near(_ key: ConfigPath, besides other: ConfigPath) -> ConfigPath? {
-    let name = key.lastSegment
-    guard let folder = key.parent, name.utf8.count > 1 else { return nil }
-    var elements = items.elements(from: folder.appending(""))
-    for _ in 0..<MergedKeys.siblings {
-      guard let found = elements.next()?.key, found.isInside(folder) else { break }
-      if found != other, found.parent == folder, Spelling.isNear(name, found.lastSegment) {
-        return found
-      }
-    }
-    return nil
-  }
-}
-
-extension CompiledItem {
-  init(path: ConfigPath, published item: KeySpace.Item) {
-    let form: Form =
-      switch item.form {
-      case .text: .text
-      case .json: .json
-      case .null: .null
-      }
-    self.init(path: path, value: item.value, form: form, origin: item.origin, secret: item.secret)
-    listLevels = item.listLevels
-  }
-
-  var published: KeySpace.Item {
-    let published: KeySpace.Item.Form =
-      switch form {
-      case .text: .text
-      case .null: .null
-      case .json, .document: .json
-      }
-    var item: KeySpace.Item = KeySpace.Item(
-      value: value, origin: origin, form: published, secret: secret)
-    item.listLevels = listLevels
-    return item
-  }
-
-  /// True if a reference to the item needs more than its bytes.
-  var isSpecial: Bool { open != nil || form == .document }
-}
-
 /// A collector of the keys of all files. It reports keys that can't exist together.
 struct KeyMerger {
+  /// The minimum number of keys that one thread merges.
+  private static let groupKeys: Int = 256
+
   /// The items of each file, which share their memory with the cache.
   private var added: [[CompiledItem]] = []
   private(set) var diagnostics: [Diagnostic] = []
@@ -106,13 +18,49 @@ struct KeyMerger {
 
   /// Returns the keys, each with the value that was added first, and reports conflicts.
   mutating func merge() -> MergedKeys {
+    let parts: [(keys: MergedKeys, diagnostics: [Diagnostic])] = partition().inParallel { part in
+      var part: KeyMerger = part
+      return (part.mergeAll(), part.diagnostics)
+    }
+    self = KeyMerger()
+    diagnostics = parts.flatMap(\.diagnostics)
+    return MergedKeys(
+      items: SortedMap(joining: parts.map(\.keys.items)),
+      special: SortedMap(parts.flatMap(\.keys.special)))
+  }
+
+  /// Divides the units into groups whose keys can't conflict, in the order of those keys.
+  private func partition() -> [KeyMerger] {
+    let ranges: [(unit: Int, first: ConfigPath, end: ConfigPath)] = Array(added.indices).inParallel
+    { [added] unit in
+      added[unit].keyRange.map { (unit, $0.first, $0.end) }
+    }.compactMap(\.self).sorted { $0.first < $1.first }
+    var groups: [[Int]] = []
+    var end: ConfigPath?
+    var size: Int = 0
+    for range in ranges {
+      if end.map({ size >= Self.groupKeys && $0 < range.first && !range.first.begins(with: $0) })
+        ?? true
+      {
+        groups.append([])
+        size = 0
+      }
+      groups[groups.count - 1].append(range.unit)
+      size += added[range.unit].count
+      end = ConfigPath.furthest(end ?? range.end, range.end)
+    }
+    return groups.map { units in units.sorted().reduce(into: KeyMerger()) { $0.add(added[$1]) } }
+  }
+
+  private mutating func mergeAll() -> MergedKeys {
     // Items are large, so their positions are sorted.
     var order: [(path: ConfigPath, file: Int32, item: Int32)] = []
     order.reserveCapacity(count)
     for (file, items) in added.enumerated() {
       for item in items.indices { order.append((items[item].path, Int32(file), Int32(item))) }
     }
-    // Swift's sort is stable, so the value that was added first stays the first of its key.
+    // Swift's sort merges the runs that are already sorted. It is stable,
+    // so the value that was added first stays the first of its key.
     order.sort { $0.path < $1.path }
     var items: [(key: ConfigPath, value: KeySpace.Item)] = []
     items.reserveCapacity(count)
@@ -126,9 +74,7 @@ struct KeyMerger {
       items.append((item.path, item.published))
       if item.isSpecial { special.append((item.path, item)) }
     }
-    added = []
     order = []
-    count = 0
     let keys = MergedKeys(items: SortedMap(items), special: SortedMap(special))
     checkFolders(keys)
     return keys
@@ -176,5 +122,27 @@ struct KeyMerger {
           "'\(above)' is a value, so it can't contain '\(path)'",
           hint: "rename one of them", related: [.init(value.origin, "the value is here")]))
     }
+  }
+}
+
+extension [CompiledItem] {
+  /// Sorts one document's items, on the thread that has compiled them.
+  func sortedByPath() -> [CompiledItem] {
+    // Items are expensive to copy, so their positions are sorted.
+    indices.sorted { self[$0].path < self[$1].path }.map { self[$0] }
+  }
+
+  /// The least key, and the one whose extensions reach furthest; nil without items.
+  fileprivate var keyRange: (first: ConfigPath, end: ConfigPath)? {
+    guard let start: ConfigPath = first?.path else { return nil }
+    return reduce((start, start)) { (Swift.min($0.0, $1.path), .furthest($0.1, $1.path)) }
+  }
+}
+
+extension ConfigPath {
+  /// Returns the key whose extensions sort last: the greater one, unless it extends the other.
+  fileprivate static func furthest(_ left: ConfigPath, _ right: ConfigPath) -> ConfigPath {
+    left < right
+      ? (right.begins(with: left) ? left : right) : (left.begins(with: right) ? right : left)
   }
 }

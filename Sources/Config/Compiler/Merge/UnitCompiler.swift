@@ -116,10 +116,7 @@ struct UnitCompiler {
             CheckedDocument(document, key: documents.count == 1 ? key : nil))
         }
       }
-      // Sorted here, because several threads run this code, but only one merges all keys.
-      // Items are expensive to copy, so their positions are sorted.
-      let items: [CompiledItem] = compiled.items
-      compiled.items = items.indices.sorted { items[$0].path < items[$1].path }.map { items[$0] }
+      compiled.items = compiled.items.sortedByPath()
       compiled.diagnostics = parsed.diagnostics + compiled.diagnostics
       return compiled
     }
@@ -183,7 +180,7 @@ struct UnitCompiler {
       let compiled = Flattener.flatten(document, settings)
       diagnostics += compiled.diagnostics
       unit.remarks += compiled.warnings
-      unit.add(compiled.items, document.needsCheck ? CheckedDocument(document) : nil)
+      unit.add(compiled.items.sortedByPath(), document.needsCheck ? CheckedDocument(document) : nil)
       if unit.bytes > keySpaceBytes { break }
     }
     return unit

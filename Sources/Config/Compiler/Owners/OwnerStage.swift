@@ -48,6 +48,12 @@ struct OwnerTable: Sendable {
     byFolder.updateValue(owners, forKey: owners.prefix.folder) == nil
   }
 
+  /// Returns the same entries under other paths.
+  func indexed(by path: (ConfigPath) -> ConfigPath) -> OwnerTable {
+    OwnerTable(
+      byFolder: Dictionary(entries.map { (path($0.folder), $0.owners) }) { first, _ in first })
+  }
+
   /// Returns the entry with the longest prefix that covers a key, or nil if the key has no owners.
   ///
   /// - Complexity: O(*n*) in the segments of the key.
@@ -142,8 +148,18 @@ struct OwnerStage {
       change.new.flatMap { $0.secret == nil ? nil : (change.key, $0, contributors(to: change)) }
     }
     if let last, !uses.isEmpty { checkSecrets(uses, after: last.keySpace) }
+    let ruling: Settings = last?.settings ?? settings
+    let relaxed: OwnerTable = owners.indexed(by: ruling.identity)
     for change in diff.changes where !settings.delegated.contains(change.key) {
-      guard let entry = owners.owners(of: change.key) else { continue }
+      // An entry in another spelling counts if it is more specific.
+      let entries: [Owners] = [
+        owners.owners(of: change.key), relaxed.owners(of: ruling.identity(of: change.key)),
+      ].compactMap(\.self)
+      guard
+        let entry = entries.max(by: {
+          ruling.identity(of: $1.prefix.folder).isInside(ruling.identity(of: $0.prefix.folder))
+        })
+      else { continue }
       guard diagnostics.count < CompilerLimits.ownerFindings else { return }
       // The line of a deleted key may be gone, too, so only its file is named.
       let place = change.new?.origin ?? SourceSpan(file: change.old?.origin.file ?? "")

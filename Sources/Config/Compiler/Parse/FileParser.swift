@@ -52,14 +52,14 @@ enum FileParser {
   /// with its likely cause.
   static func parse(
     _ bytes: [UInt8], of file: String, _ format: Format, lines: LineReading = LineReading(),
-    mergeKeys: YAMLComposer.MergeKeys = .applied, _ diagnostics: inout [Diagnostic]
+    dialect: YAMLDialect = .core, _ diagnostics: inout [Diagnostic]
   ) -> (value: ConfigValue, text: SourceText)? {
     let bytes = format.normalized(bytes)
     guard let text = SourceText.decode(bytes, file: file, &diagnostics) else { return nil }
     var found: [Diagnostic] = []
     let value: ConfigValue? =
       switch format {
-      case .yaml: YAMLComposer.parse(text, mergeKeys: mergeKeys, &found)
+      case .yaml: YAMLComposer.parse(text, dialect: dialect, &found)
       case .json: JSONParser.parse(text, &found)
       case .jsonc: JSONParser.parse(text, as: .withComments, &found)
       case .properties: PropertiesParser.parse(text, lines, &found)
@@ -76,12 +76,13 @@ extension FileParser {
   /// Returns the documents of a YAML file without those that are null. If the file is malformed,
   /// reports why and returns nil.
   static func documents(
-    of bytes: [UInt8], in file: String, mergeKeys: YAMLComposer.MergeKeys = .applied,
+    of bytes: [UInt8], in file: String, dialect: YAMLDialect = .core,
     _ diagnostics: inout [Diagnostic]
   ) -> (values: [ConfigValue], text: SourceText)? {
-    guard let text = SourceText.decode(bytes, file: file, &diagnostics) else { return nil }
+    guard let text = SourceText.decode(Format.yaml.normalized(bytes), file: file, &diagnostics)
+    else { return nil }
     var found: [Diagnostic] = []
-    let values = YAMLComposer.parseAll(text, mergeKeys: mergeKeys, &found)
+    let values = YAMLComposer.parseAll(text, dialect: dialect, &found)
     diagnostics += found.map { SyntaxCause.explained($0, in: text, .yaml) }
     return values.map { values in (values.filter { !$0.isNull }, text) }
   }
@@ -125,4 +126,13 @@ package func readDocuments(of file: SourceTree.File) -> [ConfigValue] {
   var ignored: [Diagnostic] = []
   guard file.kind == .file, let bytes: [UInt8] = FileParser.load(file, &ignored) else { return [] }
   return FileParser.documents(of: bytes, in: file.path, &ignored)?.values ?? []
+}
+
+/// Returns the reason why `readDocuments` finds none.
+package func syntaxErrorsOfDocuments(in file: SourceTree.File) -> [Diagnostic] {
+  var found: [Diagnostic] = []
+  let parsed = FileParser.load(file, &found).flatMap {
+    FileParser.documents(of: $0, in: file.path, &found)
+  }
+  return parsed == nil ? found.filter { $0.severity == .error } : []
 }

@@ -24,15 +24,25 @@ struct FileReading: Hashable, Sendable {
   var lists = Lists.whole
   var lines: LineReading = LineReading()
   var convention: Composition.Convention?
+  /// True if a raw file loses the whitespace around its text.
+  var trims: Bool = false
 
-  /// Helm and Hiera take the last of repeated keys, while Spring refuses them.
-  var mergeKeys: YAMLComposer.MergeKeys {
-    convention == .helm || convention == .hiera ? .repeatable : .applied
-  }
+  var dialect: YAMLDialect { convention.map { .tool($0) } ?? .core }
 
   /// True for a `.properties` file whose names nest at their dots.
   var nestsNames: Bool { syntax == .properties && lines.names == .nested }
 
   /// True if the file's name alone decides how its bytes are read.
   var isByName: Bool { syntax == nil && documents == .one && convention == nil }
+
+  /// Removes what JavaScript's `trim` does, which git2consul uses. A binary file stays as it is.
+  static func trimmed(_ bytes: [UInt8]) -> [UInt8] {
+    func isContent(_ scalar: Unicode.Scalar) -> Bool {
+      scalar == "\u{85}" || !scalar.properties.isWhitespace && scalar != "\u{feff}"
+    }
+    guard let text = String(validating: bytes, as: UTF8.self)?.unicodeScalars else { return bytes }
+    guard let first = text.firstIndex(where: isContent), let last = text.lastIndex(where: isContent)
+    else { return [] }
+    return Array(String(text[first...last]).utf8)
+  }
 }

@@ -87,7 +87,7 @@ struct FileReader {
     } else if SecretReader.hasCiphertext(bytes) {
       result.diagnostics.append(SecretReader.unmarked(at: SourceSpan(file: file.path)))
     } else {
-      result.content = .raw(bytes)
+      result.content = .raw(published.reading.trims ? FileReading.trimmed(bytes) : bytes)
     }
   }
 
@@ -241,16 +241,16 @@ struct FileReader {
       lines.dialect = .python
       lines.hasTripleQuotes = true
     }
-    let mergeKeys: YAMLComposer.MergeKeys = encrypted == nil ? published.reading.mergeKeys : .kept
+    let dialect: YAMLDialect = encrypted == nil ? published.reading.dialect : .sops
     let parsed: (values: [ConfigValue], text: SourceText)? =
       if published.reading.documents != .one {
-        FileParser.documents(of: bytes, in: file.path, mergeKeys: mergeKeys, &result.diagnostics)
+        FileParser.documents(of: bytes, in: file.path, dialect: dialect, &result.diagnostics)
       } else if encrypted != nil, format == .env {
         SourceText.decode(bytes, file: file.path, &result.diagnostics)
           .map { ([SOPSReader.variables(in: $0, &result.diagnostics)], $0) }
       } else {
         FileParser.parse(
-          bytes, of: file.path, format, lines: lines, mergeKeys: mergeKeys, &result.diagnostics
+          bytes, of: file.path, format, lines: lines, dialect: dialect, &result.diagnostics
         )
         .map { ([$0], $1) }
       }
@@ -263,11 +263,12 @@ struct FileReader {
     {
       result.diagnostics.append(found)
     }
-    if encrypted == nil, let (values, text) = parsed, let convention = published.reading.convention
-    {
-      return (
-        ConventionReader.read(values, of: text, format, by: convention, &result.diagnostics), text
-      )
+    if encrypted == nil, let (values, text) = parsed {
+      switch (published.reading.convention, format) {
+      case (.hiera, _): result.diagnostics += values.flatMap(HieraData.unsupportedFeatures)
+      case (.spring, .properties): result.diagnostics += SpringProfiles.separators(in: text)
+      default: break
+      }
     }
     guard let encrypted, let parsed else { return parsed }
     return readSOPS(parsed, format, failure: encrypted)

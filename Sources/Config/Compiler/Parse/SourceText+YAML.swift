@@ -1,6 +1,21 @@
 import ConfigModel
 
 extension SourceText {
+  /// The position at which each of libyaml's lines starts; nil if only line feeds end them, as they do
+  /// the lines of this type.
+  var yamlLineStarts: [SourcePosition]? {
+    guard SourceText.lineEnds.dropFirst().contains(where: { SourceText.contains($0, in: bytes) })
+    else { return nil }
+    var starts: [SourcePosition] = [.start]
+    for offset in bytes.indices where !(0x20..<0xc2).contains(bytes[offset]) {
+      guard !bytes[offset...].starts(with: "\r\n".utf8),
+        let end: [UInt8] = SourceText.lineEnds.first(where: bytes[offset...].starts)
+      else { continue }
+      starts.append(position(offset + end.count))
+    }
+    return starts.last?.line == starts.count ? nil : starts
+  }
+
   /// Returns the place of an event's tag. The event itself begins at its anchor or its tag,
   /// whichever comes first.
   func tagSpan(_ event: YAMLEvent) -> SourceSpan {

@@ -139,7 +139,7 @@ struct SourceText {
   }
 
   /// The line breaks of libyaml: YAML 1.1, section 4.1.4.
-  private static let lineEnds = ["\n", "\r", "\u{85}", "\u{2028}", "\u{2029}"].map {
+  static let lineEnds = ["\n", "\r", "\u{85}", "\u{2028}", "\u{2029}"].map {
     Array($0.utf8)
   }
 

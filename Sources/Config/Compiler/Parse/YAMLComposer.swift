@@ -1,8 +1,8 @@
 import ConfigModel
 
-/// A composer of libyaml's events into values, by the core schema of YAML 1.2.
+/// A composer of libyaml's events into values, by the rules of a `YAMLDialect`.
 struct YAMLComposer {
-  private struct Node {
+  struct Node {
     var value: ConfigValue
     /// The number of values in the node with all aliases expanded; a long text counts as several.
     var size: Int
@@ -17,24 +17,20 @@ struct YAMLComposer {
     var isUnknown = false
   }
 
-  /// The treatment of `<<`. SOPS authenticates it as an ordinary key, so its files are merged later.
-  /// With `repeatable`, duplicates are kept too, for `ConventionReader` to resolve.
-  enum MergeKeys { case applied, kept, repeatable }
-
-  private let text: SourceText
-  private let mergeKeys: MergeKeys
+  let text: SourceText
+  let dialect: YAMLDialect
   private let reader: YAMLEventReader
   private var anchors: [String: Node] = [:]
   private var diagnostics: [Diagnostic] = []
   /// True if a `%TAG` directive of the document has a `%` escape.
-  private var hasEscapedHandles = false
+  private(set) var hasEscapedHandles = false
 
   /// Returns the value of a file as far as it can be read. If it is malformed, reports why and
   /// returns nil. An empty file gives null.
   static func parse(
-    _ text: SourceText, mergeKeys: MergeKeys = .applied, _ diagnostics: inout [Diagnostic]
+    _ text: SourceText, dialect: YAMLDialect = .core, _ diagnostics: inout [Diagnostic]
   ) -> ConfigValue? {
-    var composer = YAMLComposer(text: text, mergeKeys: mergeKeys)
+    var composer = YAMLComposer(text: text, dialect: dialect)
     defer { diagnostics += composer.diagnostics }
     do {
       return try composer.document()
@@ -47,9 +43,9 @@ struct YAMLComposer {
   /// Returns the values of all documents of a file. If it is malformed, reports why and returns
   /// nil.
   static func parseAll(
-    _ text: SourceText, mergeKeys: MergeKeys = .applied, _ diagnostics: inout [Diagnostic]
+    _ text: SourceText, dialect: YAMLDialect = .core, _ diagnostics: inout [Diagnostic]
   ) -> [ConfigValue]? {
-    var composer = YAMLComposer(text: text, mergeKeys: mergeKeys)
+    var composer = YAMLComposer(text: text, dialect: dialect)
     defer { diagnostics += composer.diagnostics }
     do {
       var values: [ConfigValue] = []
@@ -70,8 +66,8 @@ struct YAMLComposer {
     }
   }
 
-  private init(text: SourceText, mergeKeys: MergeKeys) {
-    self.mergeKeys = mergeKeys
+  private init(text: SourceText, dialect: YAMLDialect) {
+    self.dialect = dialect
     self.text = text
     self.reader = YAMLEventReader(text)
   }
@@ -80,7 +76,7 @@ struct YAMLComposer {
   private mutating func value(
     after start: YAMLEvent, _ version: (major: Int, minor: Int)?
   ) throws(YAMLProblem) -> ConfigValue {
-    if let version, version != (1, 2) { throw .version(at: start.start) }
+    if let version, !dialect.accepts(version: version) { throw .version(at: start.start) }
     hasEscapedHandles = text.hasEscapedDirective(before: start.end)
     // Anchors are valid only in their own document.
     anchors = [:]
@@ -92,18 +88,22 @@ struct YAMLComposer {
     diagnostics.append(Diagnostic(problem.code, at: span, problem.message, hint: problem.hint))
   }
 
-  private mutating func report(
+  mutating func report(
     _ code: DiagnosticCode, _ span: SourceSpan, _ message: String, hint: String? = nil
   ) {
     report(Diagnostic(code, at: span, message, hint: hint))
   }
 
-  private mutating func report(_ finding: Diagnostic) {
-    guard diagnostics.count < CompilerLimits.diagnosticsPerFile else { return }
+  mutating func report(_ finding: Diagnostic) {
+    // Warnings must not crowd out the first error.
+    guard
+      diagnostics.count < CompilerLimits.diagnosticsPerFile
+        || finding.severity == .error && !diagnostics.hasErrors
+    else { return }
     diagnostics.append(finding)
   }
 
-  private func span(_ event: YAMLEvent) -> SourceSpan {
+  func span(_ event: YAMLEvent) -> SourceSpan {
     SourceSpan(file: text.file, start: event.start, end: event.end)
   }
 
@@ -116,7 +116,7 @@ struct YAMLComposer {
       case .streamEnd: return value ?? ConfigValue(.null, at: text.span(0, 0))
       case .documentStart(let version):
         guard value == nil else {
-          if let version, version != (1, 2) { throw .version(at: event.start) }
+          if let version, !dialect.accepts(version: version) { throw .version(at: event.start) }
           throw YAMLProblem(
             code: .yamlDocuments, position: event.start,
             message: "a second document starts here, but the file may only contain one",
@@ -134,7 +134,7 @@ struct YAMLComposer {
     YAMLProblem(code: .yamlSyntax, position: event.start, message: "unexpected content")
   }
 
-  private mutating func node(_ event: YAMLEvent, depth: Int) throws(YAMLProblem) -> Node {
+  mutating func node(_ event: YAMLEvent, depth: Int) throws(YAMLProblem) -> Node {
     guard depth <= CompilerLimits.depth + 1 else {
       throw YAMLProblem(
         code: .limitDepth, position: event.start,
@@ -205,34 +205,44 @@ struct YAMLComposer {
   // MARK: - Maps
 
   private mutating func map(_ start: YAMLEvent, depth: Int) throws(YAMLProblem) -> Node {
-    var members: [ConfigValue.Member] = []
-    var places: [[UInt8]: SourceSpan] = [:]
-    var merged: [ConfigValue] = []
+    var table = MemberTable()
+    // The positions of members that come from `<<`, which a key may replace without a warning.
+    var inherited: Set<Int> = []
+    var merged: [ConfigValue.Member] = []
     var mergePlace: SourceSpan?
     var size = 1
     while true {
       let event = try reader.next()
       if case .mapEnd = event.kind {
-        for map in merged { add(map, to: &members, &places) }
+        // The map's own members win, and then those that were merged first.
+        for member in merged where table.position(of: member.key) == nil { table.append(member) }
         let span = SourceSpan(file: text.file, start: start.start, end: event.end)
-        return Node(value: ConfigValue(.map(members), at: span), size: size)
+        return Node(value: ConfigValue(.map(table.members), at: span), size: size)
       }
       let key = try node(event, depth: depth + 1)
       let keySpan = span(event)
       let valueEvent = try reader.next()
       let value = try valueNode(valueEvent, depth: depth + 1)
       size = try grown(size + key.size - 1, by: value, valueEvent)
-      if key.isPlainUntagged || key.hasMergeTag, key.text == "<<", mergeKeys == .applied {
+      if key.isPlainUntagged || key.hasMergeTag, key.text == "<<", dialect != .sops {
+        let maps: [ConfigValue] =
+          value.isUnknown ? [] : maps(toMerge: value.value, at: span(valueEvent))
+        if dialect.keepsLastKey {
+          for member in maps.reversed().flatMap(\.members) {
+            inherited.insert(table.update(member))
+          }
+          continue
+        }
         if let first = mergePlace {
           var finding = Diagnostic.duplicateKey("<<", at: keySpan, first: first)
           finding.hint = "to merge several maps, use a single '<<': '<<: [*first, *second]'"
           report(finding)
         }
         mergePlace = keySpan
-        if !value.isUnknown { merged += maps(toMerge: value.value, at: span(valueEvent)) }
+        merged += maps.flatMap(\.members)
         continue
       }
-      guard let name = key.text else {
+      guard let name = key.text.map({ dialect.name(of: key.value, written: $0) }) else {
         let place = key.isUnknown ? nil : isAlias(event) ? keySpan : key.value.span
         guard let place else { continue }
         report(
@@ -240,14 +250,25 @@ struct YAMLComposer {
           hint: "only strings, numbers, booleans and null can be keys")
         continue
       }
-      if let first = places[Array(name.utf8)], mergeKeys != .repeatable {
-        report(.duplicateKey(name, at: keySpan, first: first))
-        continue
-      }
-      places[Array(name.utf8)] = keySpan
-      if let found = SyntaxCause.ofKey(name, value.value, at: keySpan) { report(found) }
-      members.append(ConfigValue.Member(key: name, keySpan: keySpan, value: value.value))
+      add(.init(key: name, keySpan: keySpan, value: value.value), to: &table, inherited: &inherited)
     }
+  }
+
+  private mutating func add(
+    _ member: ConfigValue.Member, to table: inout MemberTable, inherited: inout Set<Int>
+  ) {
+    guard let position: Int = table.position(of: member.key) else {
+      if let found = SyntaxCause.ofKey(member.key, member.value, at: member.keySpan) {
+        report(found)
+      }
+      return table.append(member)
+    }
+    var duplicate: Diagnostic = .duplicateKey(
+      member.key, at: member.keySpan, first: table[position].keySpan)
+    guard dialect.keepsLastKey else { return report(duplicate) }
+    duplicate.severity = .warning
+    if inherited.remove(position) == nil { report(duplicate) }
+    table[position] = member
   }
 
   private func isAlias(_ event: YAMLEvent) -> Bool {
@@ -272,124 +293,5 @@ struct YAMLComposer {
       .yamlMerge, span, "the value of '<<' must be a map or a list of maps",
       hint: "quote the key to use '<<' as a literal name")
     return []
-  }
-
-  /// Adds the members of a merged map whose keys are not there yet. So the map's own members win,
-  /// and then those that were merged first.
-  private func add(
-    _ map: ConfigValue, to members: inout [ConfigValue.Member],
-    _ places: inout [[UInt8]: SourceSpan]
-  ) {
-    guard case .map(let additions) = map.content else { return }
-    for member in additions where places[Array(member.key.utf8)] == nil {
-      places[Array(member.key.utf8)] = member.keySpan
-      members.append(member)
-    }
-  }
-
-  // MARK: - Scalars and tags
-
-  private static let coreTags = "tag:yaml.org,2002:"
-
-  private mutating func checkTag(_ tag: String?, is name: String, _ event: YAMLEvent) {
-    guard let tag else { return }
-    if isEscaped(tag, event) || tag != "!" && tag != YAMLComposer.coreTags + name {
-      reportTag(tag, event)
-    }
-  }
-
-  /// Returns whether a tag, or the prefix that its handle stands for, has a `%` escape. Such a tag
-  /// can't be trusted: libyaml's texts end at the first NUL, so that `!!str%00x` would look like
-  /// `!!str`.
-  private func isEscaped(_ tag: String, _ event: YAMLEvent) -> Bool {
-    hasEscapedHandles || text.slice(text.tagSpan(event)).utf8.contains(UInt8(ascii: "%"))
-  }
-
-  private mutating func reportTag(_ tag: String, _ event: YAMLEvent) {
-    let place = text.tagSpan(event)
-    let written =
-      isEscaped(tag, event)
-      ? text.slice(place)
-      : tag.hasPrefix(YAMLComposer.coreTags)
-        ? "!!" + tag.dropFirst(YAMLComposer.coreTags.count) : tag
-    if let mark = SecretMark(tag: written == "!secret" ? "!sealed" : written) {
-      report(mark.malformed(at: place))
-    } else {
-      report(
-        .yamlTag, place, "the tag '\(written)' is not valid here",
-        hint: "only !sealed, !from and the tags of the YAML core schema are supported")
-    }
-  }
-
-  private mutating func scalar(
-    _ value: String, isPlain: Bool, tag: String?, _ event: YAMLEvent
-  ) -> Node {
-    if value.contains(byte: 0) {
-      report(.textNUL, span(event), "a NUL character can't be published")
-    }
-    var node = Node(
-      value: ConfigValue(.string(value), at: span(event)),
-      size: 1 + value.utf8.count / CompilerLimits.expandedBytes, text: value)
-    node.isPlainUntagged = isPlain && tag == nil
-    if isPlain, let found = SyntaxCause.ofPlain(value, at: span(event)) { report(found) }
-    if isPlain, let found = FoldedList.warning(about: value, at: span(event), in: text) {
-      report(found)
-    }
-    let type: String
-    if let tag {
-      guard !isEscaped(tag, event) else {
-        reportTag(tag, event)
-        return node
-      }
-      guard tag != "!" else { return node }
-      if let mark = SecretMark(tag: tag), mark.claims(value) {
-        return Node(value: mark.map(of: value, at: span(event)), size: node.size)
-      }
-      guard tag.hasPrefix(YAMLComposer.coreTags) else {
-        reportTag(tag, event)
-        return node
-      }
-      type = String(tag.dropFirst(YAMLComposer.coreTags.count))
-    } else {
-      type = isPlain ? "" : "str"
-    }
-    node.hasMergeTag = type == "merge" && value == "<<"
-    if type == "str" || node.hasMergeTag { return node }
-    switch (CoreSchema.resolve(value), type) {
-    case (.null, ""), (.null, "null"): node.value.content = .null
-    case (.boolean(let flag), ""), (.boolean(let flag), "bool"):
-      node.value.content = .boolean(flag)
-    case (.number(let digits), ""), (.number(let digits), "float"):
-      node.value.content = .number(digits)
-    case (.number(let digits), "int") where !digits.contains(where: { ".eE".contains($0) }):
-      node.value.content = .number(digits)
-    case (.notFinite, ""), (.notFinite, "float"):
-      node.isNotFinite = true
-      node.value.content = .null
-    case (.string, ""): break
-    default: reportTag(tag ?? "", event)
-    }
-    return node
-  }
-
-  /// Composes a node that is a value, not a key. Reports `.inf` and `.nan`, and warns of numbers
-  /// that lose a leading zero.
-  private mutating func valueNode(_ event: YAMLEvent, depth: Int) throws(YAMLProblem) -> Node {
-    let node = try node(event, depth: depth)
-    if node.isNotFinite {
-      report(
-        .numberNotFinite, span(event), "this number can't be represented in JSON",
-        hint: "quote it if it is a string")
-    }
-    if node.isPlainUntagged, case .number(let digits) = node.value.content, let text = node.text,
-      text.losesZero
-    {
-      report(
-        Diagnostic(
-          .numberZero, .warning, at: span(event),
-          "'\(text)' is a number, and published as \(digits): the leading zero is dropped",
-          hint: "quote it if it is a string, such as a postal code or a file mode"))
-    }
-    return node
   }
 }

@@ -33,6 +33,8 @@ struct YAMLProblem: Error {
 final class YAMLEventReader {
   private let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
   private let text: SourceText
+  /// See `SourceText.yamlLineStarts`.
+  private let lineStarts: [SourcePosition]?
   // libyaml reads from this copy as long as the parser lives.
   private let input: UnsafeMutableBufferPointer<UInt8>
   /// The last quoted scalar that spans lines. If its closing quote is missing, libyaml reads on to
@@ -43,6 +45,7 @@ final class YAMLEventReader {
 
   init(_ text: SourceText) {
     self.text = text
+    lineStarts = text.yamlLineStarts
     input = .allocate(capacity: text.bytes.count)
     _ = input.initialize(from: text.bytes)
     yaml_parser_initialize(parser)
@@ -60,8 +63,8 @@ final class YAMLEventReader {
     var event = yaml_event_t()
     guard yaml_parser_parse(parser, &event) == 1 else { throw problem() }
     defer { yaml_event_delete(&event) }
-    let start = YAMLEventReader.position(event.start_mark)
-    let end = YAMLEventReader.position(event.end_mark)
+    let start = self.position(event.start_mark)
+    let end = self.position(event.end_mark)
     let kind = try kind(of: event)
     if event.type == YAML_SCALAR_EVENT, end.line > start.line {
       let style = event.data.scalar.style
@@ -118,8 +121,13 @@ final class YAMLEventReader {
     }
   }
 
-  private static func position(_ mark: yaml_mark_t) -> SourcePosition {
-    SourcePosition(line: mark.line + 1, column: mark.column + 1)
+  private func position(_ mark: yaml_mark_t) -> SourcePosition {
+    guard let lineStarts else {
+      return SourcePosition(line: mark.line + 1, column: mark.column + 1)
+    }
+    guard mark.line < lineStarts.count else { return text.position(text.bytes.count) }
+    let start: SourcePosition = lineStarts[mark.line]
+    return SourcePosition(line: start.line, column: start.column + mark.column)
   }
 
   private static func string(_ text: UnsafeMutablePointer<yaml_char_t>?) -> String? {
@@ -131,7 +139,7 @@ final class YAMLEventReader {
   private func problem() -> YAMLProblem {
     let problem = parser.pointee.problem.map { String(cString: $0) } ?? "unknown problem"
     let context = parser.pointee.context.map { String(cString: $0) }
-    var position = YAMLEventReader.position(parser.pointee.problem_mark)
+    var position = self.position(parser.pointee.problem_mark)
     if parser.pointee.error == YAML_READER_ERROR {
       position = text.position(parser.pointee.problem_offset)
     }
@@ -140,7 +148,7 @@ final class YAMLEventReader {
     }
     if context == "while scanning a quoted scalar", problem.hasPrefix("found unexpected") {
       return YAMLProblem(
-        code: .yamlSyntax, position: YAMLEventReader.position(parser.pointee.context_mark),
+        code: .yamlSyntax, position: self.position(parser.pointee.context_mark),
         message: "unterminated quote", hint: "add the closing quote")
     }
     if problem == "found invalid Unicode character escape code", isSurrogate(line: position.line) {

@@ -28,6 +28,24 @@ extension ReferenceResolver {
     keys[path] != nil || valueInDocument(path)?.1.isNull == false
   }
 
+  /// Returns the key under which a Spring property is published; otherwise the path itself.
+  mutating func spelling(of path: ConfigPath) -> ConfigPath {
+    guard let document: ConfigPath = settings.springDocument(of: path), !isDefined(path) else {
+      return path
+    }
+    if spellings[document] == nil {
+      let paths: [ConfigPath] =
+        keys[document].map { values(of: $0).keys.sorted() }
+        ?? IteratorSequence(keys.items.elements(from: document.appending(""))).prefix {
+          $0.key.isInside(document)
+        }.map(\.key)
+      spellings[document] = Dictionary(paths.map { (settings.identity(of: $0), $0) }) { first, _ in
+        first
+      }
+    }
+    return spellings[document]?[settings.identity(of: path)] ?? path
+  }
+
   mutating func remember(_ outcome: Outcome, _ path: ConfigPath) -> Outcome {
     outcomes[path] = outcome
     return outcome

@@ -20,7 +20,7 @@ struct ReferenceResolver {
   }
 
   let keys: MergedKeys
-  private let settings: Settings
+  let settings: Settings
   /// The keys and folders that files with errors may define. A reference to them is not reported as
   /// unknown.
   private let gaps: [ConfigPath]
@@ -30,6 +30,8 @@ struct ReferenceResolver {
   /// The values in each document that references lead into, by the keys that they would have as
   /// leaves.
   var documents: [ConfigPath: [ConfigPath: ConfigValue]] = [:]
+  /// The keys of each Spring document that a reference has missed, by their identities.
+  var spellings: [ConfigPath: [ConfigPath: ConfigPath]] = [:]
   /// The number of unknown references that still get a suggestion. Looking for a similar key is
   /// expensive.
   private var suggestionsLeft = CompilerLimits.suggestions
@@ -248,7 +250,7 @@ struct ReferenceResolver {
       case .reference(let written):
         let reference: Reference = written.applyingFilters(from: trail.key) { target in
           noteRead(of: target)
-          return isDefined(target)
+          return isDefined(spelling(of: target))
         }
         let span = places.popFirst() ?? value.span
         guard let (found, place) = target(of: reference, at: span) else {
@@ -292,13 +294,15 @@ struct ReferenceResolver {
   private mutating func target(
     of reference: Reference, at span: SourceSpan
   ) -> (ConfigValue, SourceSpan)? {
-    guard let target = reference.target(from: trail.key) else {
+    guard let written = reference.target(from: trail.key) else {
       report(
         .referenceUnknown, span, "'\(reference.text)' is not a valid key reference",
         hint: "use '${/a/b}' for an absolute key, '${./b}' for the same map, or '${../b}' for "
           + "the parent map")
       return nil
     }
+    let target: ConfigPath = spelling(of: written)
+    if target != written { noteRead(of: written) }
     noteRead(of: target)
     if let cycle = trail.follow(target, at: span) {
       reportCycle(cycle)

@@ -82,10 +82,15 @@ public struct FindingGuide: Sendable {
     flat` in the rule, no name nests.
     key.misspelled
     A warning: a name overrides nothing, but a lower layer has one that is spelled almost the same.
-    Correct the name. If both are intended, set both in this file, or give the document a schema.
+    Correct the name. If both are intended, set both in this file.
     key.twin
     A warning: a dotted name and a nested one spell the same path, and are published as two keys.
     Nest the dotted name. For Spring's files, use `merge: spring` under `compose`.
+    key.respelled
+    With `merge: spring`, a name overrides one that is spelled differently. If both have the same \
+    words, the key keeps the lower layer's spelling, and this is a note. Otherwise it is a warning, \
+    and the new name replaces the old one.
+    Use one spelling. If they are two properties, set both in this file.
     key.delegated
     A file defines a key under a prefix that this source has delegated to another.
     Move the file to the other source, or ignore it under `files`.
@@ -102,6 +107,14 @@ public struct FindingGuide: Sendable {
     A file uses a feature of Spring or Hiera that `compose` doesn't apply, so that tool may \
     compute other values.
     Write the values out, or use a reference.
+    compose.unmapped
+    A warning of `validate`: a file looks like a layer, but no document uses it as one.
+    Add it to an entry of `compose`, or ignore it by name under `files`.
+    compose.removed
+    A warning: a document was discovered from a file's name, so removing or renaming that file \
+    also deletes the keys that it inherited.
+    Leave the file empty, or list the document under `for`. To delete the keys, add the trailer \
+    `Configsync-Allow-Prune: true`.
     key.complex
     A YAML key is a map or a sequence.
     Use a string, number, boolean or null as the key.

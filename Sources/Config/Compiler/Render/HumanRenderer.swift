@@ -28,7 +28,8 @@ public struct HumanRenderer {
         return nil
       }
       let text = String(decoding: bytes, as: UTF8.self)
-      let lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" }
+      let lineFeed: Character = bytes.contains(0x0a) ? "\n" : "\r"
+      let lines = text.split(omittingEmptySubsequences: false) { $0 == lineFeed || $0 == "\r\n" }
       known[file] = lines
       return lines
     }
@@ -55,14 +56,14 @@ public struct HumanRenderer {
     // The line of a malformed secret may hold it in clear text, and so may a `!from file:` that
     // names no file.
     text +=
-      [.secretMalformed, .secretUnopened].contains(diagnostic.code)
+      [.secretMalformed, .secretUnopened, .keyRespelled].contains(diagnostic.code)
         || diagnostic.code.isExposedSecret
       ? alone(diagnostic.hint) : excerpt(span, note: diagnostic.hint, diagnostic.severity)
     for related in diagnostic.related {
       let place = related.span
       text += "  \(HumanRenderer.visible(place.file)):\(place.start.line):\(place.start.column): "
       text += "\(HumanRenderer.visible(related.message))\n"
-      text += excerpt(place, note: nil, .note)
+      if diagnostic.code != .keyRespelled { text += excerpt(place, note: nil, .note) }
     }
     return text
   }

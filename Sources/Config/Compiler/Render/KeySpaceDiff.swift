@@ -28,7 +28,10 @@ public struct KeySpaceDiff: Sendable {
   }
 
   /// Compares the keys under two prefixes by their relative names. The changes have the keys of the second.
-  package init(from first: ConfigPath, to second: ConfigPath, in keys: KeySpace) {
+  package init(from first: ConfigPath, to second: ConfigPath, in keys: KeySpace, settings: Settings)
+  {
+    let spellings: [ConfigPath: [ConfigPath]] = Dictionary(
+      grouping: keys.items.map(\.key).filter { $0.isInside(second) }, by: settings.identity)
     func part(under prefix: ConfigPath) -> KeySpace {
       KeySpace(
         keys.items.filter { $0.key == prefix || $0.key.isInside(prefix) }.map { key, item in
@@ -39,7 +42,15 @@ public struct KeySpaceDiff: Sendable {
           )
         })
     }
-    self.init(from: part(under: first), to: part(under: second))
+    let old: KeySpace = part(under: first)
+    var taken = Set(old.items.map(\.key))
+    let respelled: [(ConfigPath, KeySpace.Item)] = old.items.map { key, item in
+      let other: ConfigPath? =
+        keys[key] == nil
+        ? spellings[settings.identity(of: key)]?.first { taken.insert($0).inserted } : nil
+      return (other ?? key, item)
+    }
+    self.init(from: KeySpace(respelled), to: part(under: second))
   }
 
   public func count(of kind: Change.Kind) -> Int { changes.count { $0.kind == kind } }

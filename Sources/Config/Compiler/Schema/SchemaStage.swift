@@ -142,6 +142,8 @@ struct SchemaStage {
   static func check(
     _ program: SchemaProgram, _ value: ConfigValue, _ document: Document
   ) -> CompileCache.CheckResult {
+    let value: ConfigValue =
+      document.hasRelaxedNames ? value.spelled(like: SchemaOutline(of: program)) : value
     var verdict = program.check(value)
     var (found, steps) = (verdict.findings, verdict.steps)
     if !found.isEmpty, let member = document.schemaMember, case .map(let members) = value.content {

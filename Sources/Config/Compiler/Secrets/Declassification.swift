@@ -3,7 +3,8 @@ import Jsonnet
 
 /// The check that no secret turns into plaintext between two key spaces.
 ///
-/// Values are compared by their paths, also inside documents. Items of a list can shift, so they share one path,
+/// Values are compared by their paths in any spelling, also inside documents.
+/// Items of a list can shift, so they share one path,
 /// and a list is reported only if it loses a secret and gains a new plaintext value in the same field.
 public struct Declassification {
   /// The trailer with which a commit declassifies secrets on purpose.
@@ -74,9 +75,9 @@ public struct Declassification {
   )] {
     guard let item else { return [] }
     let names: [String] = ConfigPath.segments(of: key.text)
-    let path: Path = names.enumerated().map { index, name in
+    let path: Path = names.enumerated().flatMap { (index, name) -> Path in
       let isListItem: Bool = (item.listLevels >> (names.count - 1 - index)) & 1 == 1
-      return isListItem ? nil : comparable(ConfigPath.unescape(name) ?? name)
+      return isListItem ? [nil] : comparable(ConfigPath.unescape(name) ?? name)
     }
     var value: ConfigValue? = item.secret?.value
     if value == nil, item.form == .json {
@@ -96,15 +97,18 @@ public struct Declassification {
     case .string, .number, .boolean: [(path, value.published(as: .text))]
     case .sequence(let items): items.flatMap { scalars(of: $0, at: path + [nil]) }
     case .map(let members):
-      members.flatMap { scalars(of: $0.value, at: path + [comparable($0.key)]) }
+      members.flatMap { scalars(of: $0.value, at: path + comparable($0.key)) }
     }
   }
 
-  private static func comparable(_ name: String) -> ExactText {
-    guard name.utf8.contains(UInt8(ascii: ".")) else { return ExactText(name) }
-    let parts: [Substring] = name.split(separator: ".", omittingEmptySubsequences: false)
-    let kept: [Substring] = parts.dropFirst().filter { !copySuffixes.contains("." + $0) }
-    return ExactText((parts.prefix(1) + kept).joined(separator: "."))
+  /// Returns the path for a name, which may have dots and indices, as in `users[0].password`.
+  private static func comparable(_ name: String) -> Path {
+    name.split(separator: ".").enumerated().filter { $0 == 0 || !copySuffixes.contains("." + $1) }
+      .flatMap { $1.split(separator: "[") }.map { part in
+        guard part.last == "]" else { return PropertyName.identity(of: String(part)) }
+        return Int(part.dropLast()) == nil
+          ? PropertyName.identity(of: String(part.dropLast())) : nil
+      }
   }
 }
 

@@ -85,6 +85,10 @@ public enum ConfigurationSchema {
                 "description": "Publishes each document of a YAML file: under its position with 'index', or under the value of a field such as 'metadata.name'.",
                 "type": "string", "pattern": "^[^.]+(\\.[^.]+)*$"
               },
+              "trim": {
+                "description": "Removes the whitespace around the text of a raw file.",
+                "type": "boolean", "default": false
+              },
               "checkFlags": {
                 "description": "'false' publishes a flag file even if a flag in it can't be evaluated.",
                 "type": "boolean"

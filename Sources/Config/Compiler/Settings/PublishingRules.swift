@@ -15,6 +15,7 @@ struct PublishingRules {
     }
     guard path != Settings.fileName, path != Settings.accessFileName, !isNamed(path),
       !ConfigPath.segments(of: name).contains(where: { $0.utf8.first == UInt8(ascii: ".") })
+        || settings.composition(of: name) != nil
     else { return nil }
     return name
   }
@@ -90,6 +91,11 @@ extension Settings.FileRule {
 extension FileReading {
   fileprivate mutating func follow(_ convention: Composition.Convention?, for name: String) {
     self.convention = convention
+    if syntax == nil, let last = ConfigPath.segments(of: name).last,
+      last == ".env" || last.hasPrefix(".env.")
+    {
+      syntax = .env
+    }
     guard convention == .spring else { return }
     if syntax == nil, name.hasSuffix(".properties") {
       syntax = .properties

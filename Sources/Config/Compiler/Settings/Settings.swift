@@ -128,9 +128,8 @@ struct SettingsReader {
       return Settings()
     }
     defer { diagnostics += reader.diagnostics }
-    guard let bytes = FileParser.load(file, &reader.diagnostics),
-      let text = SourceText.decode(bytes, file: file.path, &reader.diagnostics),
-      let value = YAMLComposer.parse(text, &reader.diagnostics), !reader.diagnostics.hasErrors
+    guard let (value, _) = FileParser.parse(file, .yaml, &reader.diagnostics),
+      !reader.diagnostics.hasErrors
     else { return Settings() }
     reader.read(value)
     return reader.settings
@@ -301,9 +300,10 @@ struct SettingsReader {
       case ("match", _): invalid(member.value.span, "match must be a string with a glob pattern")
       case ("encode", _): encoding = self.encoding(member.value)
       case ("ignore", .boolean(let flag)): isIgnored = flag
-      case ("ignore", _): invalid(member.value.span, "ignore must be true or false")
-      case ("checkFlags", .boolean): break
-      case ("checkFlags", _): invalid(member.value.span, "checkFlags must be true or false")
+
+      case ("checkFlags", .boolean), ("trim", .boolean): break
+      case ("ignore", _), ("checkFlags", _), ("trim", _):
+        invalid(member.value.span, "\(member.key) must be true or false")
       case ("nulls", _): nulls = self.nulls(member.value)
       case ("schema", _): schema = namedSchema(member.value)
       case _ where SettingsReader.readingKeys.contains(member.key): read(member, into: &reading)
@@ -312,7 +312,7 @@ struct SettingsReader {
           member,
           among: SettingsReader.readingKeys.union([
             "match", "encode", "ignore", "schema", "nulls",
-            "checkFlags",
+            "checkFlags", "trim",
           ]))
       }
     }
@@ -324,6 +324,7 @@ struct SettingsReader {
     }
     check(reading, encoding, at: value.span)
     if encoding == nil { warnOfDefault(reading, schema, at: value.span) }
+    reading.trims = trims(value, encoding: encoding)
     if let match {
       settings.files.append(
         Settings.FileRule(

@@ -56,7 +56,7 @@ extension SettingsReader {
         value.span,
         "expected a relative path in quotes, with placeholders such as {env} instead of wildcards",
         hint:
-          "a name can't be empty or start with a dot, and has at most \(PathTemplate.segmentPlaceholders) placeholders"
+          "a name can't be empty or '..', and has at most \(PathTemplate.segmentPlaceholders) placeholders"
       )
       return nil
     }

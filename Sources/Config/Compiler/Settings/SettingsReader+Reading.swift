@@ -64,6 +64,13 @@ extension SettingsReader {
       hint: "add 'encode: leaf' to the rule")
   }
 
+  /// Returns the `trim` setting of a rule.
+  mutating func trims(_ rule: ConfigValue, encoding: Settings.Encoding?) -> Bool {
+    guard let trim: ConfigValue = rule["trim"], trim.content == .boolean(true) else { return false }
+    if encoding ?? settings.encoding != .raw { invalid(trim.span, "trim requires 'encode: raw'") }
+    return true
+  }
+
   /// Reports settings of a rule that contradict each other.
   mutating func check(
     _ reading: FileReading, _ encoding: Settings.Encoding?, at span: SourceSpan

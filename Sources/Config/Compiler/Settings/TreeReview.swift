@@ -6,6 +6,10 @@ public struct TreeReview: Sendable {
   public var warnings: [Diagnostic] = []
   /// Files under `root` that are not published, counted by extension, the most frequent first.
   public var unpublished: [(kind: String, count: Int)] = []
+  /// The paths of the files that look like layers, but aren't used as such. Each has a warning.
+  package private(set) var unmappedLayers: [String] = []
+  /// The documents that are merged by another tool's rules.
+  package private(set) var documents: [(name: String, environment: String?)] = []
 
   /// - Parameter keySpace: the published keys; nil if the tree has errors.
   /// - Complexity: O(*n* × *m*) in files and rules.
@@ -13,25 +17,36 @@ public struct TreeReview: Sendable {
     let rules = PublishingRules(settings: settings)
     var unused = Set(settings.files.indices)
     var counts: [String: Int] = [:]
-    for file in tree.files where file.kind == .file {
-      guard let name = rules.name(of: file) else {
+    let plan = CompositionPlan(settings, in: tree)
+    for file in tree.files {
+      guard file.kind == .file, let name = rules.name(of: file) else {
+        let name = String(file.path.trimmingPrefix(settings.path(ofName: "")))
+        unused = unused.filter {
+          !(settings.files[$0].isIgnored && settings.files[$0].match.matches(name))
+        }
         if let kind = TreeReview.hidden(file.path, in: settings.root) {
           counts[kind, default: 0] += 1
         }
         continue
       }
       unused = unused.filter { !settings.files[$0].match.matches(name) }
-      if rules.encoding(of: name) == nil, rules.rule(for: name) == nil, TreeReview.isData(name) {
+      if plan.users[ExactText(name)] == nil, rules.encoding(of: name) == nil,
+        rules.rule(for: name) == nil, TreeReview.isData(name)
+      {
         counts[TreeReview.kind(of: name), default: 0] += 1
       }
     }
-    let plan = CompositionPlan(settings, in: tree)
     unused = unused.filter { index in
       settings.files[index].schema == nil
         || !plan.documents.contains { settings.files[index].match.matches($0.rulePath) }
     }
     warnings = unused.sorted().map { TreeReview.warning(of: settings.files[$0], settings.root) }
-    warnings += PathSlips(in: tree, settings, plan).warnings
+    let slips = PathSlips(in: tree, settings, plan)
+    warnings += slips.warnings
+    unmappedLayers = slips.unmapped.sorted().map(settings.path)
+    documents = plan.documents.filter { settings.compositions[$0.entry].convention != nil }.map {
+      ($0.name, $0.environment)
+    }
     warnings += keySpace.map { AccessReview.warnings(settings, $0) } ?? []
     warnings += keySpace.map { TreeReview.unusedStagedPatterns(settings, $0) } ?? []
     warnings += tree.files.compactMap { AccessReview.misplaced($0, in: tree, by: rules) }
@@ -48,7 +63,7 @@ public struct TreeReview: Sendable {
     return Diagnostic(
       .configUnused, .warning, at: rule.place, "no file matches '\(pattern)'",
       hint: isHidden
-        ? "files and directories whose names start with a dot are never published: rename them"
+        ? "files and directories whose names start with a dot are published only as layers of 'compose'"
         : inner.map { "paths are relative to the root, '\(root)': write '\($0)'" }
           ?? (root.isEmpty
             ? "'*' does not match a slash: use '**/*.yaml' to match files in every directory"

@@ -5,24 +5,23 @@ enum OverrideSlips {
   /// The most pairs of names that are compared in one map. Beyond that, its names are data.
   static let comparisons: Int = 100_000
 
-  /// - Parameters:
-  ///   - depth: the levels of maps that are merged.
-  ///   - isEquivalent: returns true for two spellings of one name.
-  static func find(
-    in high: ConfigValue, over low: ConfigValue, depth: Int = .max,
-    isEquivalent: (String, String) -> Bool = { _, _ in false }
-  ) -> [Diagnostic] {
+  typealias Name = (text: String, span: SourceSpan)
+
+  /// - Parameter depth: the levels of maps that are merged.
+  static func find(in high: ConfigValue, over low: ConfigValue, depth: Int = .max) -> [Diagnostic] {
     guard depth > 0, high.isMap, low.isMap else { return [] }
-    var unset: [ExactText: ConfigValue.Member] = low.membersByName
-    var added: [ConfigValue.Member] = []
+    var inherited = MemberTable(low.members)
+    var unset = [Bool](repeating: true, count: inherited.members.count)
+    var added: [Name] = []
     var found: [Diagnostic] = []
     for member in high.members {
-      guard let lower = unset.removeValue(forKey: ExactText(member.key)) else {
-        added.append(member)
+      guard let position: Int = inherited.position(of: member.key) else {
+        added.append((member.key, member.keySpan))
         continue
       }
-      found += find(
-        in: member.value, over: lower.value, depth: depth - 1, isEquivalent: isEquivalent)
+      unset[position] = false
+      let lower: ConfigValue.Member = inherited[position]
+      if member.value.isMap { found += find(in: member.value, over: lower.value, depth: depth - 1) }
       guard member.value.isImplicitNull, !lower.value.isNothing,
         ![.map([]), .sequence([]), .string("")].contains(lower.value.content)
       else { continue }
@@ -33,19 +32,29 @@ enum OverrideSlips {
           hint: "remove the line to inherit, or write 'null' if this is intended",
           related: [.init(lower.keySpan, "inherited from here")]))
     }
-    for member in added where added.count * low.members.count <= comparisons {
-      guard
-        let meant = low.members.first(where: {
-          Spelling.isSlip(member.key, for: $0.key) && unset[ExactText($0.key)] != nil
-        }), !isEquivalent(member.key, meant.key)
-      else { continue }
-      found.append(
-        Diagnostic(
-          .keyMisspelled, .warning, at: member.keySpan, "'\(member.key)' overrides nothing",
-          hint: "did you mean '\(meant.key)'?",
-          related: [.init(meant.keySpan, "'\(meant.key)' is defined here")]))
+    if !added.isEmpty {
+      found += misspellings(
+        among: added,
+        of: unset.indices.filter { unset[$0] }.map { (inherited[$0].key, inherited[$0].keySpan) })
     }
     return Array(found.prefix(CompilerLimits.lineWarnings))
+  }
+
+  /// Returns a warning for each new name that resembles an inherited one which its layer doesn't set.
+  static func misspellings(among added: [Name], of unset: [Name]) -> [Diagnostic] {
+    guard added.count * unset.count <= comparisons else { return [] }
+    return added.compactMap { name in
+      guard let meant: Name = unset.first(where: { Spelling.isSlip(name.text, for: $0.text) })
+      else { return nil }
+      // Letters are dropped more often than they are added.
+      let doubt: String =
+        name.text.count(where: \.isLetter) > meant.text.count(where: \.isLetter)
+        ? ", or is that the misspelled name" : ""
+      return Diagnostic(
+        .keyMisspelled, .warning, at: name.span, "'\(name.text)' overrides nothing",
+        hint: "did you mean '\(meant.text)'\(doubt)?",
+        related: [.init(meant.span, "'\(meant.text)' is defined here")])
+    }
   }
 
   /// Returns a warning for each name such as `server.port` beside `server: {port: 80}`.
@@ -81,11 +90,19 @@ extension Spelling {
     guard abs(name.utf8.count - meant.utf8.count) <= 3, max(name.utf8.count, meant.utf8.count) >= 4,
       name != meant
     else { return false }
-    func letters(_ text: String) -> ArraySlice<UInt8> {
-      text.utf8.filter { !"-_".utf8.contains($0) }.map { $0.isLetter ? $0 | 0x20 : $0 }[...]
+    var first: String = PropertyName.identity(of: name).description
+    var second: String = PropertyName.identity(of: meant).description
+    return first.withUTF8 { left in
+      second.withUTF8 { right in isSlip(name, for: meant, folded: (left, right)) }
     }
-    var left: ArraySlice<UInt8> = letters(name)
-    var right: ArraySlice<UInt8> = letters(meant)
+  }
+
+  private static func isSlip(
+    _ name: String, for meant: String,
+    folded: (UnsafeBufferPointer<UInt8>, UnsafeBufferPointer<UInt8>)
+  ) -> Bool {
+    var left: Slice<UnsafeBufferPointer<UInt8>> = folded.0[...]
+    var right: Slice<UnsafeBufferPointer<UInt8>> = folded.1[...]
     while !left.isEmpty, left.first == right.first {
       left.removeFirst()
       right.removeFirst()
@@ -95,6 +112,8 @@ extension Spelling {
       right.removeLast()
     }
     guard left.allSatisfy(\.isLetter), right.allSatisfy(\.isLetter) else { return false }
+    // A letter in front makes another word, as in `mtls` and `email`.
+    if left.indices == 0..<1, right.isEmpty { return false }
     guard left.count == 1, right.count == 1 else {
       return left.count + right.count <= 1
         || left.count == 2 && left.elementsEqual(right.reversed())

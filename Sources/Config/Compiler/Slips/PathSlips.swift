@@ -3,8 +3,10 @@ import ConfigModel
 /// Warnings about files and directories whose names keep them from being the layers that they were meant to be.
 struct PathSlips {
   private(set) var warnings: [Diagnostic] = []
+  /// The files that look like layers, but aren't used as such, relative to `root`.
+  private(set) var unmapped: Set<String> = []
   private let settings: Settings
-  /// The paths of all files under `root`, relative to it.
+  /// The paths of the files under `root` that no document of `compose` uses, relative to it.
   private let names: [String]
 
   init(in tree: SourceTree, _ settings: Settings, _ plan: CompositionPlan) {
@@ -12,7 +14,7 @@ struct PathSlips {
     self.settings = settings
     names =
       settings.layers.isEmpty && settings.compositions.isEmpty
-      ? [] : tree.files.compactMap(rules.name)
+      ? [] : tree.files.compactMap(rules.name).filter { plan.users[ExactText($0)] == nil }
     let published: [String] = names.filter { rules.encoding(of: $0) != nil }
     if !settings.layers.isEmpty {
       checkDirectories(of: published.filter { settings.composition(of: $0) == nil })
@@ -22,8 +24,19 @@ struct PathSlips {
     }) {
       checkValues(of: documents, in: settings.compositions[entry])
     }
-    for name in published where plan.users[ExactText(name)] == nil { checkUnused(name) }
+    let assigned = Set(plan.documents.flatMap(\.row.values.keys))
+    for name in published { checkUnused(name, assigned: assigned) }
     if !settings.compositions.isEmpty { checkNearMisses() }
+    for name in UnmappedLayers.names(in: tree, settings: settings, plan: plan)
+    where unmapped.insert(name).inserted {
+      warnings.append(
+        Diagnostic(
+          .composeUnmapped, .warning, at: place(of: name),
+          "the file looks like a layer, but is not published",
+          hint: settings.composition(of: name) == nil
+            ? "add it under 'compose', or ignore it by name under 'files'"
+            : "set its 'syntax' under 'files'"))
+    }
   }
 
   private func place(of name: String) -> SourceSpan {
@@ -103,32 +116,19 @@ struct PathSlips {
         ).sorted()
       }
       for (value, own) in files.sorted(by: { $0.key < $1.key }) {
-        if own.isEmpty, composition.convention != .spring, let row = uses[value]?.first?.row {
+        // A listed environment outlives its overrides.
+        let mayInherit: Bool =
+          composition.convention == .spring
+          || composition.convention == .helm && composition.key.placeholders.contains(placeholder)
+        if own.isEmpty, !mayInherit, let row = uses[value]?.first?.row {
           warnings.append(
             Diagnostic(
               .configUnused, .warning, at: row.span,
               "no file has '\(value)' as its {\(placeholder)}",
               hint: "correct the name, or add an empty file"))
         }
-        guard own.count == 1, !listed.contains(placeholder),
-          files.count * files.count <= 10 * OverrideSlips.comparisons
-        else { continue }
-        let isProfile: (String) -> Bool = {
-          composition.convention == .spring && value.hasPrefix($0 + "-")
-        }
-        if (["application"] + files.keys).contains(where: isProfile) {
-          warnings.append(
-            Diagnostic(
-              .pathMisspelled, .warning, at: place(of: own[0]),
-              "'\(value)' is taken for a service, since it ends in no known profile",
-              hint: "correct the name, or list the profile or the service under 'for'",
-              related: [.init(composition.rows[0].span, "the profiles are listed here")]))
-        } else if let meant = files.filter({ Spelling.isSlip(value, for: $0.key) }).min(by: {
-          $0.key < $1.key
-        }), let other: String = meant.value.first {
-          warn(
-            of: own[0], "no other file has '\(value)' as its {\(placeholder)}", meaning: meant.key,
-            at: place(of: other))
+        if !listed.contains(placeholder) {
+          checkDiscovered(value, of: placeholder, in: composition, files: files)
         }
       }
     }
@@ -143,12 +143,61 @@ struct PathSlips {
         hint: "set the values under 'for', or remove those layers"))
   }
 
+  /// - Parameter files: the files that have each value of the placeholder.
+  private mutating func checkDiscovered(
+    _ value: String, of placeholder: String, in composition: Composition, files: [String: [String]]
+  ) {
+    let own: [String] = files[value] ?? []
+    let isSpring: Bool = composition.convention == .spring
+    if isSpring
+      ? value == "application" && files.count > 1
+      : placeholder == "env" && LayerNames.shared.contains(value)
+    {
+      for name in own where unmapped.insert(name).inserted {
+        warnings.append(
+          Diagnostic(
+            .composeUnmapped, .warning, at: place(of: name),
+            "'\(value)' is taken for a value of {\(placeholder)}, so no other document inherits this file",
+            hint: "add it to the layers under 'compose', or list '\(value)' under 'for'"))
+      }
+      return
+    }
+    guard own.count == 1, files.count * files.count <= 10 * OverrideSlips.comparisons else {
+      return
+    }
+    if isSpring, ConfigPath.stem(of: own[0]).hasSuffix(value),
+      (["application"] + files.keys).contains(where: { value.hasPrefix($0 + "-") })
+    {
+      warnings.append(
+        Diagnostic(
+          .pathMisspelled, .warning, at: place(of: own[0]),
+          "'\(value)' is taken for a service, since it ends in no known profile",
+          hint: "correct the name, or list the profile or the service under 'for'",
+          related: [.init(composition.rows[0].span, "the profiles are listed here")]))
+    } else if let meant = files.filter({ Spelling.isSlip(value, for: $0.key) }).min(by: {
+      $0.key < $1.key
+    }), let other: String = meant.value.first {
+      warn(
+        of: own[0], "no other file has '\(value)' as its {\(placeholder)}", meaning: meant.key,
+        at: place(of: other))
+    }
+  }
+
   /// A hierarchy has data for nodes that are not published, and a chart may be deployed nowhere.
-  private mutating func checkUnused(_ name: String) {
-    guard let composition: Composition = settings.composition(of: name),
-      composition.convention != .hiera,
-      composition.convention != .helm || !name.hasSuffix("/values.yaml")
-    else { return }
+  ///
+  /// - Parameter assigned: the placeholders that have a value in some document.
+  private mutating func checkUnused(_ name: String, assigned: Set<String>) {
+    guard let composition: Composition = settings.composition(of: name) else { return }
+    let open = Set(
+      composition.layers.compactMap { $0.template.values(matching: PathTemplate.split(name)) }
+        .flatMap(\.keys))
+    switch composition.convention {
+    case .hiera where open.isSubset(of: assigned): return
+    case .helm
+    where name.hasSuffix("/values.yaml") && !open.isSuperset(of: composition.key.placeholders):
+      return
+    default: unmapped.insert(name)
+    }
     warnings.append(
       Diagnostic(
         .configUnused, .warning, at: place(of: name),
@@ -182,6 +231,7 @@ struct PathSlips {
         let meant: String = variants.first(where: { settings.composition(of: $0) != nil }),
         let composition = settings.composition(of: meant)
       else { continue }
+      unmapped.insert(name)
       warn(
         of: name, "the file is no layer, but nearly matches one", meaning: meant,
         at: composition.span)

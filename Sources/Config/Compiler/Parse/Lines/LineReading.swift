@@ -88,7 +88,7 @@ extension FileParser.Format {
   /// end the lines of a file without line feeds. A `.properties` file that is not UTF-8 is
   /// ISO 8859-1, as in Java's resource bundles.
   func normalized(_ bytes: [UInt8]) -> [UInt8] {
-    guard hasOnlyTexts, !SourceText.isWide(bytes) else { return bytes }
+    guard hasOnlyTexts || self == .yaml, !SourceText.isWide(bytes) else { return bytes }
     let lines: [UInt8] = bytes.contains(0x0a) ? bytes : bytes.map { $0 == 0x0d ? 0x0a : $0 }
     guard self == .properties, String(validating: lines, as: UTF8.self) == nil else { return lines }
     return lines.trimmingPrefix([0xef, 0xbb, 0xbf]).flatMap { (byte: UInt8) -> [UInt8] in

@@ -38,9 +38,7 @@ struct NestedMap {
     guard names.count <= CompilerLimits.depth else { return NestedMap.tooDeep(at: keySpan) }
     guard nodes.count <= CompilerLimits.lineNames else {
       isFull = true
-      return Diagnostic(
-        .limitKeys, at: keySpan, "the file has more than \(CompilerLimits.lineNames) names",
-        hint: "split the file")
+      return NestedMap.tooMany(at: keySpan)
     }
     var folder = 0
     for (index, name) in names.enumerated() {
@@ -60,6 +58,12 @@ struct NestedMap {
       folder = nodes.count - 1
     }
     return nil
+  }
+
+  static func tooMany(at span: SourceSpan) -> Diagnostic {
+    Diagnostic(
+      .limitKeys, at: span, "the file has more than \(CompilerLimits.lineNames) names",
+      hint: "split the file")
   }
 
   static func tooDeep(at span: SourceSpan) -> Diagnostic {

@@ -12,9 +12,10 @@ enum PropertyNames {
   /// Returns the parts between the dots of a name. A name with an empty part, such as `.level`, is
   /// one part.
   static func parts(of name: String) -> [String] {
-    let parts: [Substring] = name.split(
-      separator: ".", maxSplits: CompilerLimits.depth, omittingEmptySubsequences: false)
-    return parts.contains(where: \.isEmpty) ? [name] : parts.map(String.init)
+    let parts: [Substring.UTF8View] = name.utf8.split(
+      separator: UInt8(ascii: "."), maxSplits: CompilerLimits.depth,
+      omittingEmptySubsequences: false)
+    return parts.contains(where: \.isEmpty) ? [name] : parts.map { String(Substring($0)) }
   }
 
   /// Returns the properties as nested maps. The keys don't depend on the order of the properties.

@@ -92,7 +92,7 @@ package struct EditableFile {
     }
     collect(root, at: [])
     paths = Dictionary(grouping: leaves, by: \.range).mapValues { $0.map(\.path) }
-    // libyaml takes U+2028 and its like for line breaks, and then counts other lines than `SourceText`.
+    // An escape or a folded line can hide a sealed value from the search that replaces it.
     for leaf in leaves
     where leaf.sealed.map({ !text.bytes[leaf.range].contains(Array($0.text.utf8)) }) == true {
       throw Problem(

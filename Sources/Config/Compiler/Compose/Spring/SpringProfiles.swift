@@ -2,9 +2,10 @@ package import ConfigModel
 
 /// The active profiles of a document: the values of the placeholders whose names start with `profile`.
 package struct SpringProfiles {
-  private static let conditions: [[UInt8]] = [
-    "spring.config.activate.on-profile", "spring.profiles",
-  ].map(SpringProperties.identity)
+  /// The identities of the properties that restrict a document to some profiles.
+  static let conditions: [[ExactText]] = [
+    ["spring", "config", "activate", "onprofile"], ["spring", "profiles"],
+  ]
   private static let platform: String = "spring.config.activate.on-cloud-platform"
   /// The starts of properties that would activate or load further sources.
   private static let unfollowed: [String] = [
@@ -25,19 +26,42 @@ package struct SpringProfiles {
 
   /// Returns the profiles that the condition of a YAML document mentions.
   package static func names(in document: ConfigValue) -> [String] {
-    SpringProperties.all(in: document).filter(isCondition).flatMap(tokens).filter {
+    properties(in: document).filter(isCondition).flatMap(tokens).filter {
       !operators.contains($0)
     }
   }
 
-  static func isCondition(_ property: SpringProperties.Property) -> Bool {
-    property.key.hasPrefix("spring.")
-      && conditions.contains(SpringProperties.identity(of: property.key))
+  /// Returns an error if a `.properties` file has several documents.
+  static func separators(in text: SourceText) -> [Diagnostic] {
+    guard SourceText.contains(Array("---".utf8), in: text.bytes),
+      text.bytes.split(whereSeparator: "\r\n".utf8.contains).contains(where: {
+        $0.elementsEqual("#---".utf8) || $0.elementsEqual("!---".utf8)
+      })
+    else { return [] }
+    return [
+      Diagnostic(
+        .composeUnsupported, at: SourceSpan(file: text.file),
+        "a .properties file can't have several documents ('#---')",
+        hint: "move each profile to a file of its own")
+    ]
+  }
+
+  /// Returns the properties that may concern profiles.
+  private static func properties(in document: ConfigValue) -> [SpringProperties.Property] {
+    SpringProperties.all(in: document) {
+      $0 == "spring" || $0.hasPrefix("spring.config") || $0.hasPrefix("spring.profiles")
+    }
+  }
+
+  private static func isCondition(_ property: SpringProperties.Property) -> Bool {
+    conditions.contains(
+      PropertyNames.parts(of: PropertyName.list(of: property.key) ?? property.key).map(
+        PropertyName.identity))
   }
 
   /// Returns true if a document of a file applies.
   func activates(_ document: ConfigValue, _ found: inout [Diagnostic]) -> Bool {
-    let properties: [SpringProperties.Property] = SpringProperties.all(in: document)
+    let properties: [SpringProperties.Property] = Self.properties(in: document)
     for property in properties where Self.unfollowed.contains(where: property.key.hasPrefix) {
       found.append(
         Diagnostic(

@@ -1,0 +1,47 @@
+/// The names that a schema declares at one place of a document, in any of its branches.
+package struct SchemaOutline {
+  private let program: SchemaProgram
+  private var objects: [PropertyRules] = []
+  private var itemNodes: [Int] = []
+  /// The names under `properties` and `required`.
+  package private(set) var names: [String] = []
+
+  package init(of program: SchemaProgram) { self.init(of: program, nodes: [0]) }
+
+  private init(of program: SchemaProgram, nodes: [Int]) {
+    self.program = program
+    var open: [Int] = nodes
+    var seen: Set<Int> = []
+    while let node: Int = open.popLast() {
+      guard seen.insert(node).inserted else { continue }
+      for check in program.nodes[node].checks {
+        switch check.rule {
+        case .properties(let rules):
+          objects.append(rules)
+          names += rules.names
+        case .required(let required): names += required
+        case .items(let rules): itemNodes += rules.prefix + [rules.rest].compactMap(\.self)
+        case .contains(let rule): itemNodes.append(rule.node)
+        case .all(let branches), .any(let branches), .one(let branches): open += branches
+        case .not(let next), .reference(let next), .dynamicReference(let next, _): open.append(next)
+        case .condition(let test, let then, let otherwise):
+          open += [test, then, otherwise].compactMap(\.self)
+        case .dependentSchemas(let schemas): open += schemas.map(\.node)
+        default: break
+        }
+      }
+    }
+  }
+
+  package var items: SchemaOutline { SchemaOutline(of: program, nodes: itemNodes) }
+
+  /// Returns the outline of a member. Every pattern counts as matching an undeclared name.
+  package func member(named name: String) -> SchemaOutline {
+    SchemaOutline(
+      of: program,
+      nodes: objects.flatMap { rules in
+        rules.properties[Array(name.utf8)].map { [$0] } ?? rules.patterns.map(\.node)
+          + [rules.additional].compactMap(\.self)
+      })
+  }
+}
