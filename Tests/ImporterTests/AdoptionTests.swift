@@ -24,6 +24,26 @@ struct AdoptionTests {
     #expect(try adopt(files) == ["/qa/api/a=1", "/qa/api/b=2"])
   }
 
+  @Test(arguments: [
+    "charts/api/eu/values-prod.yaml", "charts/api/values-common.yaml",
+    "charts/api/redis-values.yaml",
+    "charts/api/blue.yaml", "envs/blue/api.yaml", "deploy/prod.yaml", "config/application.yml",
+  ])
+  func aFileThatIsLeftOutIsReported(path: String) throws {
+    var contents: [String: [UInt8]] = [
+      "charts/api/values.yaml": "a: 1", "charts/api/values-qa.yaml": "a: 2", path: "a: 3",
+      "charts/api/Chart.yaml": "name: api", "k8s/prod.yaml": "apiVersion: v1\nkind: Pod",
+    ].mapValues { Array($0.utf8) }
+    let settings: String = try #require(Adoption.recognize(SourceTree(contents: contents)))
+      .settings(name: nil)
+    contents[Settings.fileName] = Array(settings.utf8)
+    let report = AdoptionReport(of: SourceTree(contents: contents))
+    #expect(report.found.map(\.names) == [["api"], ["qa"]] && report.unmappedLayers == [path])
+    contents[Settings.fileName] = Array(
+      settings.replacing("\nfiles:", with: "\nfiles:\n  - {match: \(path), ignore: true}").utf8)
+    #expect(AdoptionReport(of: SourceTree(contents: contents)).unmappedLayers == [])
+  }
+
   @Test func anApplicationSet() throws {
     let manifest: String = """
       spec:
@@ -66,6 +86,7 @@ struct AdoptionTests {
     #expect(try adopt(files) == [#"/kv/api/a={"v":1}"#, "/kv/api/b=text"])
     files["sync.sh"] = "# gonsul --repo-base-path=old\n./gonsul --expand-json --repo-base-path kv"
     #expect(try adopt(files) == ["/api/a/v=1", "/api/b=text"])
+    files["kv/api/b.txt"] = "\u{feff} text\r\n"
     files["config.json"] =
       #"{"repos": [{"name": "acme", "branches": ["main"], "source_root": "kv", "expand_keys": true}]}"#
     #expect(try adopt(files) == ["/acme/main/api/a.json/v=1", "/acme/main/api/b.txt=text"])

@@ -6,6 +6,9 @@ import GitSource
 import Importer
 
 extension InitCommand {
+  private static let recipes: String =
+    "Documentation/migrating.md#other-layouts has recipes for .NET, node-config and .env files, and for mapping layers manually"
+
   private var settingsPath: String { "\(directory)/\(path.prefix)\(Settings.fileName)" }
 
   func adoptRepository() throws {
@@ -13,11 +16,18 @@ extension InitCommand {
       throw CommandFailure(
         .unknown, "\(path.prefix)\(Settings.fileName) already exists: remove it to start again")
     }
-    guard let adoption = Adoption.recognize(try workingTree()) else {
+    let tree: SourceTree = try workingTree()
+    if let error: Diagnostic = Adoption.syntaxErrors(in: tree).first {
+      throw CommandFailure(
+        .no,
+        printableLine("\(path.prefix)\(error.span.file):\(error.span.start.line): \(error.message)")
+      )
+    }
+    guard let adoption = Adoption.recognize(tree) else {
       throw CommandFailure(
         .no,
         "found no layout of Helm, Spring Cloud Config, Hiera, git2consul or gonsul. "
-          + "'configsync build' shows the keys that the files give as they are; 'compose' in \(Settings.fileName) describes other layouts"
+          + "'configsync build' shows the keys that the files give as they are. \(Self.recipes)"
       )
     }
     let text: String = adoption.settings(name: NestedStarter(in: path)?.name)
@@ -31,13 +41,26 @@ extension InitCommand {
       throw CommandFailure(.unknown, "can't write '\(settingsPath)': \(error.localizedDescription)")
     }
     print("created  \(path.prefix)\(Settings.fileName), for the layout of \(adoption.layout)")
-    for note in adoption.notes { print(printableLine("note: \(note)")) }
-    let compilation: Compilation = compileValues(try workingTree())
+    try show(AdoptionReport(of: workingTree()), notes: adoption.notes)
+  }
+
+  private func show(_ report: AdoptionReport, notes: [String]) throws {
+    for (label, names) in report.found {
+      print(printableLine("\(label): " + names.joined(separator: ", ")))
+    }
+    for note in notes { print(printableLine("note: \(note)")) }
+    for file in report.unmappedLayers { print(printableLine("not mapped: \(path.prefix)\(file)")) }
     let flag: String = path.path.map { " --path \($0)" } ?? ""
-    guard let keys: KeySpace = compilation.keySpace, !compilation.diagnostics.hasErrors else {
+    guard let count: Int = report.keyCount else {
       throw CommandFailure(.no, "the files have errors: 'configsync validate\(flag)' lists them")
     }
-    print("\nKeys: \(keys.count). Next: configsync validate\(flag) && configsync build\(flag)")
+    guard report.unmappedLayers.isEmpty else {
+      throw CommandFailure(
+        .no,
+        "the adoption is incomplete: add each file that is not mapped under 'compose' in \(path.prefix)\(Settings.fileName), "
+          + "or ignore it by name under 'files'. \(Self.recipes)")
+    }
+    print("\nKeys: \(count). Next: configsync validate\(flag) && configsync build\(flag)")
   }
 
   /// Refuses a source that could never be applied, and points out a repository that can be adopted.

@@ -36,6 +36,16 @@ package struct Adoption: Sendable {
     return adoption
   }
 
+  /// Returns the syntax errors in the settings of Hiera and git2consul, which hide their layouts.
+  package static func syntaxErrors(in tree: SourceTree) -> [Diagnostic] {
+    let survey = Survey(of: tree)
+    return survey.paths.filter { path in
+      ["hiera.yaml", "git2consul.json"].contains(path.fileName)
+        || path.hasSuffix(".json")
+          && survey.text(at: path, mentioning: "\"repos\"")?.contains("\"branches\"") == true
+    }.compactMap(tree.file).flatMap(syntaxErrorsOfDocuments)
+  }
+
   /// Returns the text of configsync.yaml.
   ///
   /// - Parameter name: the name and the default prefix of a source in a subdirectory.
@@ -83,10 +93,7 @@ package struct Adoption: Sendable {
 
 /// The files of a tree in which a layout is recognized.
 struct Survey {
-  /// Directories with samples or with other projects' files.
-  private static let skipped: Set<String> = [
-    "tests", "testdata", "fixtures", "spec", "node_modules", "vendor", "templates",
-  ]
+
   /// The largest file that is searched for a word.
   private static let searchedBytes: Int = 1 << 20
 
@@ -97,7 +104,9 @@ struct Survey {
   init(of tree: SourceTree) {
     self.tree = tree
     paths = tree.files.filter { $0.kind == .file }.map(\.path).filter { path in
-      !ConfigPath.segments(of: path).contains { $0.hasPrefix(".") || Survey.skipped.contains($0) }
+      !ConfigPath.segments(of: path).contains {
+        $0.hasPrefix(".") || LayerNames.skippedDirectories.contains($0)
+      }
     }
   }
 

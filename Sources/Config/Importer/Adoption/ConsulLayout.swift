@@ -81,7 +81,7 @@ struct ConsulLayout {
     }
     if text("ignore_file_extension") == "true" { layout.dropped = layout.expanded }
     layout.adoption.notes = [
-      "unlike with git2consul, lists are published, hidden files are not, and a whole file keeps its surrounding whitespace"
+      "unlike with git2consul, lists are published, and hidden files are not"
     ]
     layout.adoption.note(
       "each further branch needs a source of its own", listing: Array(branches.dropFirst()))
@@ -134,7 +134,9 @@ struct ConsulLayout {
           Adoption.Entry(key: dropped.contains(end) ? stem : stem + end, files: [stem + end]))
       }
     }
-    if published == nil { result.rules.append(Adoption.rule(for: "**/*", "encode: raw")) }
+    if published == nil {
+      result.rules.append(Adoption.rule(for: "**/*", "encode: raw, trim: true"))
+    }
     if !result.entries.isEmpty {
       result.notes.append(
         "files in deeper directories than today's need another entry under 'compose'")

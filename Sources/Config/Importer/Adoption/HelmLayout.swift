@@ -4,6 +4,15 @@ import Foundation
 
 /// Recognizes Helm's values files: by the lists in manifests, or else by their names beside a chart.
 enum HelmLayout {
+  private typealias Chart = (directory: String, overrides: [Override])
+
+  private struct Override {
+    var path: String
+    /// The index in `shapes`.
+    var shape: Int
+    var environment: String
+  }
+
   /// The text before and after the environment, in the path from a chart to its overrides.
   private static let shapes: [(before: String, after: String)] =
     [
@@ -18,15 +27,17 @@ enum HelmLayout {
     let listed = ValuesLists(in: survey)
     adoption.entries = listed.entries
     var mapped: Set<String> = listed.files
-    var charts: [(directory: String, templates: Set<String>)] = []
+    var charts: [Chart] = []
+    var claimed: Set<String> = listed.files
     for directory in Set(
       survey.paths.filter { ["Chart.yaml", "values.yaml"].contains($0.fileName) }.map(
         \.directoryPart)
     ).sorted() {
-      let found: [String: String] = overrides(of: directory, in: survey)
-      guard !found.isEmpty, mapped.isDisjoint(with: found.keys) else { continue }
-      charts.append((directory, Set(found.values)))
-      mapped.formUnion(Array(found.keys) + [directory + "values.yaml"])
+      let found: [Override] = overrides(of: directory, in: survey)
+      guard !found.isEmpty, claimed.isDisjoint(with: found.map(\.path)) else { continue }
+      charts.append((directory, found))
+      claimed.formUnion(found.map(\.path))
+      mapped.insert(directory + "values.yaml")
     }
     var taken: Set<String> = []
     let families = Dictionary(grouping: charts) {
@@ -44,21 +55,36 @@ enum HelmLayout {
       taken.formUnion(names)
       let isGeneral: Bool = listed.entries.isEmpty && (family.count > 1 || parent.hasSuffix("/"))
       for (name, chart) in isGeneral
-        ? [("{app}", (directory: parent + "{app}/", templates: Set(family.flatMap(\.templates))))]
+        ? [("{app}", (directory: parent + "{app}/", overrides: family.flatMap(\.overrides)))]
         : Array(zip(names, family))
       {
         let defaults: [String] =
           isGeneral || survey.has(chart.directory + "values.yaml") ? ["values.yaml"] : []
-        adoption.entries.append(
-          Adoption.Entry(
-            key: key + name,
-            files: (defaults + chart.templates.sorted()).map { chart.directory + $0 }, merge: "helm"
-          ))
+        adoption.entries.append(entry(key: key + name, for: chart, defaults: defaults))
       }
     }
     guard !adoption.entries.isEmpty else { return nil }
     noteGaps(in: &adoption, listed, mapped: mapped, survey)
     return adoption
+  }
+
+  /// Lists the environments, so that removing one takes a change of the settings. Only the most common
+  /// form of name counts: beside `values-qa.yaml`, `redis-values.yaml` is no environment.
+  private static func entry(key: String, for chart: Chart, defaults: [String]) -> Adoption.Entry {
+    let usual: [Override] =
+      Dictionary(grouping: chart.overrides, by: \.shape).max {
+        ($0.value.count, $1.key) < ($1.value.count, $0.key)
+      }?.value ?? []
+    let environments = Set(
+      usual.map(\.environment)
+        + chart.overrides.map(\.environment).filter(LayerNames.environments.contains))
+    let templates = Set(
+      chart.overrides.filter { environments.contains($0.environment) }.map {
+        shapes[$0.shape].before + "{env}" + shapes[$0.shape].after + $0.path.fileExtension
+      })
+    return Adoption.Entry(
+      key: key, files: (defaults + templates.sorted()).map { chart.directory + $0 }, merge: "helm",
+      rows: [["env": environments.sorted()]])
   }
 
   private static func noteGaps(
@@ -78,27 +104,27 @@ enum HelmLayout {
           && (survey.documents(at: path).first?["dependencies"] != nil
             || survey.tree.hasFiles(below: path.directoryPart + "charts/"))
       })
-    adoption.note(
-      "values files that belong to no environment",
-      listing: survey.tree.files.map(\.path).filter {
-        $0.isYAMLPath && $0.fileName.contains("values") && !mapped.contains($0)
-      })
+
   }
 
-  /// Returns the template of each override of a chart, by the override's path.
-  private static func overrides(of directory: String, in survey: Survey) -> [String: String] {
-    var found: [String: String] = [:]
+  private static func overrides(of directory: String, in survey: Survey) -> [Override] {
+    var found: [Override] = []
     for path in survey.tree.files(below: directory).map(\.path) where path.isYAMLPath {
       let stem: Substring = path.dropFirst(directory.count).dropLast(path.fileExtension.count)
       guard path.directoryPart == directory || !survey.has(path.directoryPart + "Chart.yaml") else {
         continue
       }
-      let shape = shapes.first { before, after in
-        let name: Substring = stem.dropFirst(before.count).dropLast(after.count)
-        return stem.hasPrefix(before) && stem.hasSuffix(after) && !name.contains("/")
-          && !["", "schema", "ci", "tests"].contains(name)
+      for (shape, (before, after)) in shapes.enumerated()
+      where stem.hasPrefix(before) && stem.hasSuffix(after) {
+        let name = String(stem.dropFirst(before.count).dropLast(after.count))
+        guard !name.contains("/"), !name.hasPrefix("."),
+          !["", "schema", "ci", "tests"].contains(name)
+        else { continue }
+        if !LayerNames.shared.contains(name) {
+          found.append(Override(path: path, shape: shape, environment: name))
+        }
+        break
       }
-      found[path] = shape.map { $0.before + "{env}" + $0.after + path.fileExtension }
     }
     return found
   }

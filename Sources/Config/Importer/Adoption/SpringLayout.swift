@@ -6,15 +6,6 @@ import Foundation
 enum SpringLayout {
   /// In the order of rising precedence.
   private static let extensions: [String] = [".yaml", ".yml", ".properties"]
-  /// Names that are taken for profiles even if the service has no file without them.
-  private static let usualProfiles: [String] = [
-    "dev", "development", "local", "test", "qa", "uat", "stage", "staging", "prod", "production",
-    "docker",
-  ]
-  private static let otherTools: [String] = [
-    "docker-compose", "compose.", "mkdocs.", "azure-pipelines", "bitbucket-pipelines", "gradle.",
-    "sonar-project.",
-  ]
 
   static func adoption(of survey: Survey) -> Adoption? {
     let all: [String] = survey.paths.filter { extensions.contains($0.fileExtension) }
@@ -37,7 +28,7 @@ enum SpringLayout {
     let inside: [String] = all.filter { $0.hasPrefix(root) }.map {
       String($0.dropFirst(root.count))
     }
-    let others: [String] = inside.filter { otherTools.contains(where: $0.hasPrefix) }
+    let others: [String] = inside.filter { LayerNames.otherTools.contains(where: $0.hasPrefix) }
     let files: [String] = inside.filter {
       !others.contains($0) && (!$0.contains("/") || isInServiceDirectory($0))
     }
@@ -58,12 +49,13 @@ enum SpringLayout {
       }
     }
     var adoption = Adoption(layout: "Spring Cloud Config")
-    adoption.root = root.normalizedPath
-    adoption.rules = others.map { Adoption.rule(for: $0, "ignore: true") }
+    // With `root`, nothing would report the files outside of it.
+    adoption.rules = others.map { Adoption.rule(for: root + $0, "ignore: true") }
     adoption.entries = [
       Adoption.Entry(
         key: hasServices ? "{profile}/{service}" : "{profile}/application",
-        files: layers.filter { $0.contains("{") || files.contains($0) }, merge: "spring",
+        files: layers.filter { $0.contains("{") || files.contains($0) }.map { root + $0 },
+        merge: "spring",
         rows: [["profile": profiles]])
     ]
     adoption.notes = [
@@ -72,8 +64,7 @@ enum SpringLayout {
     adoption.note(
       "placeholders such as ${server.port} are left for the service to resolve",
       listing: files.filter { survey.text(at: root + $0, mentioning: "${") != nil })
-    adoption.note(
-      "files that are not mapped", listing: Set(all).subtracting(files.map { root + $0 }).sorted())
+
     return adoption
   }
 
@@ -91,7 +82,7 @@ enum SpringLayout {
         + files.map { String($0.directoryPart.dropLast()) } + ["application"])
     var found = Set(documents.flatMap(SpringProfiles.names))
     found.formUnion(
-      usualProfiles.filter { profile in stems.contains { $0.hasSuffix("-" + profile) } })
+      LayerNames.environments.filter { profile in stems.contains { $0.hasSuffix("-" + profile) } })
     // With `order-service-dev`, `order-service` is a service, and no profile of `order`.
     let certain: Set<String> = found
     for stem in stems
