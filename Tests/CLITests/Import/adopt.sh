@@ -11,7 +11,8 @@ for app in api pay; do
   echo 'retries: 4' >charts/$app/values-staging.yaml
   echo 'retries: 5' >charts/$app/values-production.yaml
 done
-says 0 'layout of Helm' configsync init --adopt
+echo 'legacy: true' >>charts/pay/values-production.yaml
+says 0 'environments: production, staging' configsync init --adopt
 says 0 valid configsync validate --strict
 says 1 '/production/api/retries: 4 → 5' configsync diff /staging/ /production/
 says 2 'no keys' configsync diff /staging/ /prodution/
@@ -40,7 +41,20 @@ git rm -q charts/pay/values-production.yaml
 echo 'delegate: [/production/pay/]' >>configsync.yaml
 publish
 has /production/pay/retries 5
+says 1 'no source has taken over' configsync check
+# The new source deletes the keys that it lacks, within its limits, but not those of other clients.
+configsync put /production/pay/manual 1 >/dev/null
+echo 'prune: {maxDeletes: 0}' >>pay/configsync.yaml
+commit
+says 1 /production/pay/legacy apply --path pay --source pay
+has /production/pay/legacy true
+sed -i /^prune/d pay/configsync.yaml
+commit
 says 0 '' apply --path pay --source pay
+says 1 '' configsync get /production/pay/legacy
+has /production/pay/manual 1
+configsync del /production/pay/manual >/dev/null
+says 0 '' configsync check
 change charts/api/values.yaml s/1.11/1.12/
 says 0 '' configsync rollback --emergency --to "$(revision_of /production/api/retries)" --source default --reason test
 same "$(configsync render --prefix /production/pay/ --format json --once 2>/dev/null | jq -c .)" '{"retries":6,"version":"1.10"}'

@@ -35,6 +35,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     case frozen = "source_frozen"
     case rolloutStalled = "rollout_stalled"
     case rolloutFailed = "rollout_failed"
+    case keysUnclaimed = "keys_unclaimed"
 
     /// The causes without a source that a member can observe. The others take a client that probes
     /// every member.
@@ -48,7 +49,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     package static let ofSources: [Cause] = [
       .reconcilerLost, .reconcilerStalled, .reconcilerFailing, .reconcilerCertificate,
       .commitRefused, .stale, .stopped, .drifted, .suspended, .frozen, .rolloutStalled,
-      .rolloutFailed,
+      .rolloutFailed, .keysUnclaimed,
     ]
   }
 

@@ -13,7 +13,17 @@ extension SourceStatus {
     if let found = state?.problem(of: name), emergency == nil || found.cause != .suspended {
       problems.append(found)
     }
-    return problems + reconcilers.flatMap { $0.problems(of: name, in: state?.kind, now: now) }
+    problems += reconcilers.flatMap { $0.problems(of: name, in: state?.kind, now: now) }
+    if !unclaimed.isEmpty {
+      problems.append(
+        HealthProblem(
+          cause: .keysUnclaimed, source: name,
+          message: "source \(name) has delegated keys that no source has taken over",
+          detail: oneLine(
+            "for example " + unclaimed.prefix(StateRecord.namedKeys).joined(separator: ", ")),
+          fix: "apply a source with that prefix, or remove the keys with 'configsync del'"))
+    }
+    return problems
   }
 
   private var lostReconciler: HealthProblem {

@@ -4,7 +4,43 @@ import StoreModel
 extension RecordReader {
   /// Returns the status of every source that has one, sorted by name.
   package func statuses() async throws -> [SourceStatus] {
-    try await collectFromSources { source in try await status(of: source).map { [$0] } ?? [] }
+    var all: [SourceStatus] = try await collectFromSources { source in
+      try await status(of: source).map { [$0] } ?? []
+    }
+    for index in all.indices {
+      all[index].unclaimed = await unclaimedKeys(of: all[index], among: all)
+    }
+    return all
+  }
+
+  /// Returns the first keys that a source has written and then delegated, and that no other source covers.
+  package func unclaimedKeys(of source: SourceStatus, among all: [SourceStatus]) async -> [String] {
+    // A monitoring user may read the records, but not the keys. The members' metrics still have the problem.
+    (try? await readUnclaimedKeys(of: source, among: all)) ?? []
+  }
+
+  private func readUnclaimedKeys(of source: SourceStatus, among all: [SourceStatus]) async throws
+    -> [String]
+  {
+    let prefixes: [ConfigPath] = all.compactMap(\.headRecord?.path)
+    var keys: [StoredRecord] = []
+    for delegated in source.headRecord?.delegated.all ?? [] {
+      let taken: [KeySpan] = prefixes.map(\.inside).filter { $0.utf8.starts(with: delegated.utf8) }
+        .map { KeySpan(prefix: $0.utf8) }
+      for span in KeySpan(prefix: delegated.utf8).gaps(between: taken) {
+        var query = RecordQuery(prefix: delegated)
+        query.span = span
+        query.content = .keys
+        query.limit = RecordLimits.namePage
+        query.maxCreateRevision = source.head?.revision
+        keys += try await store.records(matching: query).records
+      }
+    }
+    guard !keys.isEmpty else { return [] }
+    let own: Set<Int64> = try await revisions(of: source.name, among: Set(keys.map(\.modRevision)))
+    return keys.filter { own.contains($0.modRevision) }.map {
+      String(decoding: $0.key, as: UTF8.self)
+    }
   }
 
   /// Returns the status of a source; nil if it has no applied commit, refusal, state or reconciler.
@@ -58,5 +94,20 @@ extension RecordReader {
     return try await latest(limit, under: ReservedKeys.sources, pageSize: limit + 4) { record in
       record.name?.kind == .access ? nil : decode(record).flatMap(RecordedEvent.init)
     }.values
+  }
+}
+
+extension KeySpan {
+  /// Returns the parts of the range that none of some ranges inside it cover.
+  fileprivate func gaps(between inner: [KeySpan]) -> [KeySpan] {
+    var gaps: [KeySpan] = []
+    var next: [UInt8] = start
+    for span in inner.sorted() {
+      if next.lexicographicallyPrecedes(span.start) {
+        gaps.append(KeySpan(from: next, to: span.start))
+      }
+      if let end: [UInt8] = span.end, next.lexicographicallyPrecedes(end) { next = end }
+    }
+    return next == end ? gaps : gaps + [KeySpan(from: next, to: end)]
   }
 }

@@ -20,6 +20,8 @@ package struct SourceStatus: Sendable {
   package private(set) var registration: RegistrationRecord?
   /// The reconciler's missing permission for type marks; nil if none is missing.
   package internal(set) var markDenial: MarkDenialRecord?
+  /// The first keys that the source has delegated, and that no other source has taken over.
+  package var unclaimed: [String] = []
   package private(set) var rollouts: SourceRollouts
   /// The hold of an emergency restore, while the live keys are not those of `head`.
   package private(set) var emergency: EmergencyHold?

@@ -181,7 +181,10 @@ extension ActualState {
   /// Updates the state to the store's content after the plan was applied.
   mutating func take(_ plan: Plan, recordedAs record: CommitRecord, revision: Int64) {
     take(plan.puts, revision: revision)
-    for path in plan.deletes { items[path] = nil }
+    for path in plan.deletes {
+      items[path] = nil
+      ownership.markOwned(Array(path.text.utf8))
+    }
     ownership.add(commitAt: revision, keeping: items.values)
     headRevision = revision
     amendment = record.files == nil ? nil : record

@@ -16,6 +16,8 @@ struct CommitJudge {
     var signatures: [(commit: CommitID, verdict: SignatureVerdict)]
     /// The commit whose message calls this one a revert; nil if there is none.
     var revert: CommitFacts?
+    /// Returns the trailers of the commit, and of those that it merges.
+    var trailers: @Sendable () async throws -> [CommitFacts.Trailer] = { [] }
   }
 
   let source: any ConfigSource
@@ -74,6 +76,7 @@ struct CommitJudge {
     }
     var verdict = try Verdict(of: compilation, signatures: checked)
     verdict.revert = revert
+    verdict.trailers = { try await pending.commits(of: pending.latest).flatMap(\.trailers) }
     return verdict
   }
 

@@ -131,5 +131,7 @@ extension StoreTransaction {
 
 extension ActualState {
   /// Returns true if a key exists and belongs to another client.
-  func isForeign(_ path: ConfigPath) -> Bool { items[path].map { !isOwned($0) } ?? false }
+  func isForeign(_ path: ConfigPath) -> Bool {
+    items[path].map { !isOwned($0) && !ownership.inherited.contains(path) } ?? false
+  }
 }

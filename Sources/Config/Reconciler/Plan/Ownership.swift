@@ -13,6 +13,8 @@ struct Ownership: Sendable {
   /// The revision of the head when the reconciler first read it. Later changes are always looked up.
   var baseline: Int64 = 0
   private(set) var foreign: Set<[UInt8]> = []
+  /// The foreign keys that another source has handed over. The next commit writes or deletes each of them.
+  var inherited: Set<ConfigPath> = []
   /// For each cached revision, whether the source made it. None is later than the head: after a restore from
   /// a backup, such a revision could be another client's.
   private var verdicts: [Int64: Bool] = [:]
@@ -51,12 +53,14 @@ struct Ownership: Sendable {
   /// - Complexity: amortized O(1).
   mutating func add(commitAt revision: Int64, keeping items: some Collection<StoredItem>) {
     verdicts[revision] = true
+    inherited = []
     if verdicts.count > 3 * items.count + Ownership.spareRevisions { keepRevisions(of: items) }
   }
 
   /// Drops the keys, and keeps the revisions that they will probably have when they are read again.
   mutating func forgetKeys(_ items: some Collection<StoredItem>) {
     foreign = []
+    inherited = []
     if verdicts.count > Ownership.spareRevisions { keepRevisions(of: items) }
   }
 

@@ -39,7 +39,7 @@ public func plan(
   // The commit's record moves to the new revision. So all of its keys are written at that revision,
   // too.
   let isAppliedAgain = application == .again
-  if let published = actual.published, !isAppliedAgain {
+  if let published = actual.published, !isAppliedAgain, actual.ownership.inherited.isEmpty {
     return plan(desired, after: published, for: commit, on: actual)
   }
   var puts: [Plan.Put] = []
@@ -51,7 +51,8 @@ public func plan(
     puts.append(Plan.Put(path: path, value: item.value, isNew: current == nil))
   }
   let deletes = actual.items.filter { path, item in
-    desired.items[path] == nil && actual.isOwned(item)
+    desired.items[path] == nil
+      && (actual.isOwned(item) || actual.ownership.inherited.contains(path))
   }.keys.sorted()
   return Plan(commit: commit, puts: puts, deletes: deletes, keyCount: desired.count)
 }

@@ -52,7 +52,7 @@ struct Ledger: Sendable {
     revision = reader.revision
     let records: RecordReader = RecordReader(reader)
     let changed: Set<String>? = try await changedSources(by: reader)
-    if changed?.isEmpty == true { return await markAbandonedRollouts(by: reader) }
+    if changed?.isEmpty == true { return await checkUnrecordedState(by: reader) }
     var names: [String]? = changed?.sorted()
     if names == nil { names = try await records.sources() }
     var updated: [Source] = sources.filter { changed?.contains($0.name) == false }
@@ -64,7 +64,20 @@ struct Ledger: Sendable {
     }
     sources = updated.sorted { $0.name < $1.name }
     changedAt = revision
+    await checkUnrecordedState(by: reader)
+  }
+
+  private mutating func checkUnrecordedState(by reader: any StoreReader) async {
     await markAbandonedRollouts(by: reader)
+    for (index, source) in sources.enumerated()
+    where source.status.headRecord?.delegated.stored != nil {
+      var status: SourceStatus = source.status
+      status.unclaimed = await RecordReader(reader).unclaimedKeys(
+        of: status, among: sources.map(\.status))
+      guard status.unclaimed != source.status.unclaimed else { continue }
+      sources[index] = Source(status)
+      changedAt = revision
+    }
   }
 
   /// Checks the leases of rollouts. An expiry deletes the selections, but changes no record.
