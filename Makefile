@@ -181,6 +181,9 @@ rollout-fleet: setup ## Roll out 220 commits to 200 instances while processes ar
 round-trip: setup build ## Render random documents, or FILES=DIRECTORY, in every format and read them back.
 	@DOCUMENTS=$(or $(DOCUMENTS),300) SEED=$(or $(SEED),1) FILES='$(abspath $(FILES))' Scripts/scenario.sh Consumers/round-trip
 
+spellings: setup build ## Compare 500 random charts in odd YAML spellings with clean ones, and with Helm.
+	@SEEDS=500 Scripts/scenario.sh Import/spellings
+
 readers: setup release ## Run 32 library clients under the thread sanitizer while leaders are killed.
 	swift build --sanitize thread --scratch-path .build-threads --product reload-bench
 	@Tests/Benchmarks/reload.py --kill-leaders 60 --clients-program .build-threads/debug/reload-bench

@@ -66,7 +66,7 @@ def validation(options: argparse.Namespace) -> Iterator[Row]:
     script = os.path.join(ROOT, "Tests", "Benchmarks", "python_validator.py")
     peers = [
         ("cue vet", [CUE, "vet", "jsonschema:", SCHEMA, "yaml:"], 20, 2),
-        ("Sourcemeta", [sourcemeta(), "validate", SCHEMA], 2000, 0.8),
+        ("Sourcemeta", [sourcemeta(), "validate", SCHEMA], 2000, 1),
         ("PyYAML", [peer_program("python"), script, SCHEMA], 2000, 5),
     ]
     for name, peer, count, bar in peers:

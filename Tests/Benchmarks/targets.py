@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator
 
 import command_targets
 import commit_targets
+import layer_targets
 import store_targets
 from bars import HEADER, Row
 from cluster import ROOT
@@ -27,6 +28,7 @@ PARTS: dict[str, Callable[[argparse.Namespace], Iterator[Row]]] = {
     "history": commit_targets.history,
     "startup": command_targets.startup,
     "validate": command_targets.validation,
+    "layers": layer_targets.layers,
     "compile": commit_targets.compilation,
     "memory": store_targets.memory,
 }
@@ -41,6 +43,7 @@ def parsed_options() -> argparse.Namespace:
     parser.add_argument("--long-rounds", type=int, default=3, help="for work that takes long")
     parser.add_argument("--seconds", type=float, default=1.5, help="length of a round of requests")
     parser.add_argument("--former", help=f"a build of {commit_targets.FORMER}; built if omitted")
+    parser.add_argument("--former-layers", help=f"the same for {layer_targets.FORMER}")
     parser.add_argument("--repository", help="the output of repository.py; generated if omitted")
     parser.add_argument("--bundle", default=os.path.join(suites, "kubernetes-org.bundle"))
     options = parser.parse_args()

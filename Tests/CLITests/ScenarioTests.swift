@@ -221,6 +221,8 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
 struct ImportScenarioTests {
   @Test func fromFilesAndAMember() async throws { try await run("Import/files") }
 
+  @Test func yamlSpellings() async throws { try await run("Import/spellings") }
+
   @Test(.enabled(if: pythonOfClient("etcd3") != nil)) func fromADeadEtcd() async throws {
     try await run("Import/dead-etcd")
   }
