@@ -69,6 +69,13 @@ struct SpringIdentityTests {
     #expect(summary(of: compileValues(tree(low: "", high: high, schema: schema))) == "schema.range")
   }
 
+  @Test func sealingFindsAPropertyInAnySpelling() throws {
+    let file = try EditableFile(
+      "low.yml", bytes: Array("db.apiKey: old".utf8),
+      settings: #require(readSettings(tree(low: "", high: ""))))
+    #expect(file.keys(named: "db/api-key") == ["db.apiKey"])
+  }
+
   @Test func noSpellingEscapesAnOwner() {
     let owners: String = "owners: {/s/: [dev@b], /s/rate-limit/: [sre@b]}"
     for (author, expected) in [("dev@b", "owner.denied"), ("sre@b", "a=1 rateLimit/burst=9")] {

@@ -64,6 +64,29 @@ struct AdoptionTests {
     #expect(try adopt(["helmfile.yaml": manifest, "v.yaml": "v: 1"]) == ["/a/v=1", "/b/v=1"])
   }
 
+  @Test func aPinnedReleaseIsReported() {
+    let manifest: String =
+      "{metadata: {name: a}, spec: {source: {path: c, targetRevision: v1, helm: {valueFiles: [values.yaml]}}}}"
+    let tree = SourceTree(contents: ["app.yaml": Array(manifest.utf8), "c/values.yaml": []])
+    #expect(Adoption.recognize(tree)?.pinned == ["a in app.yaml follows 'v1'"])
+  }
+
+  @Test func git2consulsLaterFilesAreExpandedOrReported() throws {
+    var contents: [String: [UInt8]] = [
+      "c.json": Array(#"{"repos": [{"branches": [], "expand_keys": true}]}"#.utf8)
+    ]
+    contents[Settings.fileName] = Array(
+      try #require(Adoption.recognize(SourceTree(contents: contents))).settings(name: nil).utf8)
+    contents["p.properties"] = Array("x=1".utf8)
+    contents["deep/b.json"] = Array("{}".utf8)
+    let tree = SourceTree(contents: contents)
+    #expect(compileValues(tree).keySpace?[ConfigPath(key: "/p.properties/x")] != nil)
+    #expect(
+      TreeReview(of: tree, compileValues(tree).settings).warnings.map(\.span.file) == [
+        "deep/b.json"
+      ])
+  }
+
   @Test func spring() throws {
     #expect(
       try adopt(["application.yml": "a: 1", "my-api.yml": "", "my-api-eu.yml": "a: 2"]) == [

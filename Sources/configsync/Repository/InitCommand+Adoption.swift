@@ -41,15 +41,16 @@ extension InitCommand {
       throw CommandFailure(.unknown, "can't write '\(settingsPath)': \(error.localizedDescription)")
     }
     print("created  \(path.prefix)\(Settings.fileName), for the layout of \(adoption.layout)")
-    try show(AdoptionReport(of: workingTree()), notes: adoption.notes)
+    try show(AdoptionReport(of: workingTree()), of: adoption)
   }
 
-  private func show(_ report: AdoptionReport, notes: [String]) throws {
+  private func show(_ report: AdoptionReport, of adoption: Adoption) throws {
     for (label, names) in report.found {
       print(printableLine("\(label): " + names.joined(separator: ", ")))
     }
-    for note in notes { print(printableLine("note: \(note)")) }
+    for note in adoption.notes { print(printableLine("note: \(note)")) }
     for file in report.unmappedLayers { print(printableLine("not mapped: \(path.prefix)\(file)")) }
+    for release in adoption.pinned { print(printableLine("pinned: \(release)")) }
     let flag: String = path.path.map { " --path \($0)" } ?? ""
     guard let count: Int = report.keyCount else {
       throw CommandFailure(.no, "the files have errors: 'configsync validate\(flag)' lists them")
@@ -59,6 +60,12 @@ extension InitCommand {
         .no,
         "the adoption is incomplete: add each file that is not mapped under 'compose' in \(path.prefix)\(Settings.fileName), "
           + "or ignore it by name under 'files'. \(Self.recipes)")
+    }
+    guard adoption.pinned.isEmpty else {
+      throw CommandFailure(
+        .no,
+        "the adoption is incomplete: a source follows one branch or tag, so a release that is pinned to another needs its own source"
+      )
     }
     print("\nKeys: \(count). Next: configsync validate\(flag) && configsync build\(flag)")
   }

@@ -56,7 +56,10 @@ extension RollbackCommand {
     let fix: String =
       (try? await client.records().status(of: status.name))?.emergencyFix
       ?? "see 'configsync status'"
-    report.say("source \(status.name) is suspended until its branch has this rollback: \(fix)")
+    report.say(
+      rollback.undoesTakeover
+        ? "source \(status.name) is suspended: commit these values, and then run 'configsync resume --source \(status.name) --reason TEXT'"
+        : "source \(status.name) is suspended until its branch has this rollback: \(fix)")
     report.revision = outcome.revision
     try report.finish(
       "live: revision \(outcome.revision) restores these keys as of revision \(hold.revision)")

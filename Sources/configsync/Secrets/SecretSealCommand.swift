@@ -63,6 +63,11 @@ struct SecretSealCommand: ParsableCommand {
       sealing: value(of: type, folder.settings), as: type, for: binding, to: recipients)
     guard let target else { return print(sealed.text) }
     try folder.write(target.setting(keys, to: sealed).bytes, to: target.path)
+    if let tool: String = target.otherReader, former == nil {
+      printError(
+        "configsync: warning: \(tool) can't decrypt this value. If it still reads this file, undo the edit, and seal the value in a layer that only 'compose' lists"
+      )
+    }
     print(printableLine("sealed for \(binding), to \(counted(recipients.count, "key"))"))
   }
 

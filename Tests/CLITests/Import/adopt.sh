@@ -30,6 +30,15 @@ git checkout -q charts
 GIT_AUTHOR_NAME=Grace change charts/api/values.yaml s/1.10/1.11/
 says 0 Grace configsync blame /production/api/version
 
+# A renamed chart moves back as a whole.
+echo 'name: api' >charts/api/Chart.yaml
+publish
+git mv charts/api charts/web
+publish
+says 0 '' configsync rollback HEAD
+same "$(git diff --name-only HEAD~2)" ''
+says 0 '' apply
+
 # The keys and their types stay in place between the two sources' commits.
 says 2 "delegate: [/pay/]" configsync init --path pay
 mkdir pay
@@ -55,6 +64,15 @@ says 1 '' configsync get /production/pay/legacy
 has /production/pay/manual 1
 configsync del /production/pay/manual >/dev/null
 says 0 '' configsync check
+# A takeover can be undone from the store's history.
+says 0 'commit these values' configsync rollback --emergency --source pay --reason test
+has /production/pay/retries 5
+has /production/pay/legacy true
+says 1 suspended apply --path pay --source pay
+echo '# reviewed' >>pay/_.yaml
+commit
+says 0 '' configsync resume --source pay --reason test
+says 0 '' apply --path pay --source pay
 change charts/api/values.yaml s/1.11/1.12/
 says 0 '' configsync rollback --emergency --to "$(revision_of /production/api/retries)" --source default --reason test
 same "$(configsync render --prefix /production/pay/ --format json --once 2>/dev/null | jq -c .)" '{"retries":6,"version":"1.10"}'

@@ -1,4 +1,4 @@
-package import ConfigModel
+import ConfigModel
 
 /// The limits for the number of keys that one commit may delete.
 struct PruneLimits: Sendable {
@@ -16,7 +16,7 @@ struct PruneLimits: Sendable {
 enum PruneStage {
   static let trailer = "Configsync-Allow-Prune"
   /// Number of deleted keys that a finding shows.
-  private static let examples = 5
+  static let examples = 5
 
   /// Returns whether the trailers of a message allow any number of deletions.
   static func isAllowed(by trailers: [CommitFacts.Trailer]) -> Bool { isSet(trailer, in: trailers) }
@@ -50,27 +50,6 @@ enum PruneStage {
       history.allowsPrune || deleted.isEmpty
       ? nil : limitFinding(deleted, keySpace, last, history, settings)
     return [limit].compactMap(\.self) + protectedFindings(removed, last.settings.protected)
-  }
-
-  /// Returns the errors of a commit that takes over a delegated prefix, and would delete some of its keys.
-  /// The commit's own limits apply, since the source had none for these keys before.
-  static func findings(
-    inheriting keys: [ConfigPath], in compilation: Compilation, trailers: [CommitFacts.Trailer]
-  ) -> [Diagnostic] {
-    guard let keySpace: KeySpace = compilation.keySpace, !keys.isEmpty else { return [] }
-    let unknown = KeySpace.Item(value: [], origin: SourceSpan(file: Settings.fileName))
-    let last = CommitHistory.Published(
-      settings: compilation.settings, keySpace: KeySpace(keys.map { ($0, unknown) }),
-      tree: SourceTree([]), carried: [])
-    let history = CommitHistory(by: [], allowsPrune: isAllowed(by: trailers)) { _ in nil }
-    return findings(keySpace, after: last, history, compilation.settings).map { found in
-      var error: Diagnostic = found
-      let missing: [String] = keys.filter { keySpace[$0] == nil }.sorted().prefix(examples).map(
-        \.text)
-      error.message += "; the handover includes " + missing.joined(separator: ", ")
-      error.related = []
-      return error
-    }
   }
 
   private static func limitFinding(
@@ -138,14 +117,5 @@ extension PruneLimits {
       return "prune.maxDeletePercent: \(maximumPercent)"
     }
     return nil
-  }
-}
-
-extension Compilation {
-  /// See `PruneStage.findings(inheriting:in:trailers:)`.
-  package func errors(inheriting keys: [ConfigPath], trailers: [CommitFacts.Trailer])
-    -> [Diagnostic]
-  {
-    PruneStage.findings(inheriting: keys, in: self, trailers: trailers)
   }
 }

@@ -63,6 +63,11 @@ package struct RollbackPlan {
       }
     }
     guard conflicts.isEmpty else { return }
+    let moved: Set<String> = DirectoryMoves.paths(
+      movingWith: Set(required.map { $0.path }), among: changes, to: after)
+    required += optional.filter { moved.contains($0.path) }
+    required.sort { ExactText($0.path) < ExactText($1.path) }
+    optional.removeAll { moved.contains($0.path) }
     let needed: [Edit] = apply(required: required, optional: optional)
     let edited = Set((required + needed).map { $0.path })
     untouched = changes.map(\.path).filter { !edited.contains($0) }

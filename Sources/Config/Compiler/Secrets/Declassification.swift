@@ -59,14 +59,15 @@ public struct Declassification {
   /// An error for each changed key. None of them quotes a value.
   public var errors: [Diagnostic] {
     changes.prefix(CompilerLimits.diagnosticsPerFile).compactMap { change in
-      change.new.map { item in
-        Diagnostic(
-          .secretDeclassified, at: item.origin, key: change.key,
-          "'\(change.key)' had a secret, which is now plaintext",
-          hint: "encrypt it again, and rotate it if it was pushed. To declassify it on purpose, "
-            + "commit with the trailer '\(Declassification.trailer): true'")
-      }
+      change.new.map { Self.error(about: change.key, at: $0.origin) }
     }
+  }
+
+  static func error(about key: ConfigPath, at origin: SourceSpan) -> Diagnostic {
+    Diagnostic(
+      .secretDeclassified, at: origin, key: key, "'\(key)' had a secret, which is now plaintext",
+      hint: "encrypt it again, and rotate it if it was pushed. To declassify it on purpose, "
+        + "commit with the trailer '\(trailer): true'")
   }
 
   /// Returns the scalars of a key's value. A secret has no plaintext.

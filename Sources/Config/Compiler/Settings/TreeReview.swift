@@ -40,6 +40,12 @@ public struct TreeReview: Sendable {
       settings.files[index].schema == nil
         || !plan.documents.contains { settings.files[index].match.matches($0.rulePath) }
     }
+    // Above a rule that publishes everything, a rule for an extension provides for later files.
+    if settings.files.contains(where: { $0.match.pattern == "**/*" && !$0.isIgnored }) {
+      unused = unused.filter {
+        !settings.files[$0].match.pattern.hasPrefix("**/*.") || settings.files[$0].schema != nil
+      }
+    }
     warnings = unused.sorted().map { TreeReview.warning(of: settings.files[$0], settings.root) }
     let slips = PathSlips(in: tree, settings, plan)
     warnings += slips.warnings

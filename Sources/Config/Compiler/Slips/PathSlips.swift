@@ -187,7 +187,9 @@ struct PathSlips {
   ///
   /// - Parameter assigned: the placeholders that have a value in some document.
   private mutating func checkUnused(_ name: String, assigned: Set<String>) {
-    guard let composition: Composition = settings.composition(of: name) else { return }
+    guard let composition: Composition = settings.composition(of: name) else {
+      return checkDepth(of: name)
+    }
     let open = Set(
       composition.layers.compactMap { $0.template.values(matching: PathTemplate.split(name)) }
         .flatMap(\.keys))
@@ -204,6 +206,21 @@ struct PathSlips {
         "no document has this file as a layer, so it is not published",
         hint: "correct its name, or add a row under 'for'",
         related: [.init(composition.span, "it matches this entry")]))
+  }
+
+  /// An entry with one layer only renames files, and can't reach those in deeper directories.
+  private mutating func checkDepth(of name: String) {
+    guard
+      let renaming: Composition = settings.composition(of: ConfigPath(escaped: name).lastSegment),
+      renaming.layers.count == 1, renaming.key.placeholders == ["name"]
+    else { return }
+    unmapped.insert(name)
+    warnings.append(
+      Diagnostic(
+        .composeUnmapped, .warning, at: place(of: name),
+        "the file's key is not named like those of the files above it",
+        hint: "add an entry for its depth under 'compose'",
+        related: [.init(renaming.span, "like this one")]))
   }
 
   /// Finds files that would be layers with another extension, or with one word corrected.

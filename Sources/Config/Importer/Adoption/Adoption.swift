@@ -16,6 +16,8 @@ package struct Adoption: Sendable {
   package let layout: String
   /// The differences from that tool, and the work that is left.
   package var notes: [String] = []
+  /// Releases whose values differ from those of their files on this branch.
+  package var pinned: [String] = []
   var root: String = ""
   var prefix: String = ""
   var entries: [Entry] = []
@@ -58,6 +60,7 @@ package struct Adoption: Sendable {
     if let name { lines.append("name: \(Quoting.yamlWord(name))") }
     if !root.isEmpty { lines.append("root: \(Quoting.yamlWord(root))") }
     if !prefix.isEmpty { lines.append("prefix: \(Quoting.double("/\(prefix)/"))") }
+    lines.append("rollbacks: always")
     if !entries.isEmpty { lines.append("compose:") }
     for entry in entries {
       lines.append("  - key: \(Quoting.yamlWord(entry.key))")

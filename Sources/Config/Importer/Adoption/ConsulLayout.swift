@@ -120,9 +120,10 @@ struct ConsulLayout {
     let names: [String] = survey.tree.files(below: root).map {
       String($0.path.dropFirst(root.count))
     }.filter { !("/" + $0).contains("/.") }
-    for (end, files) in Dictionary(grouping: names, by: \.fileExtension).sorted(by: {
-      $0.key < $1.key
-    }) where (published ?? expanded).contains(end) {
+    let present: [String: [String]] = Dictionary(grouping: names, by: \.fileExtension)
+    // git2consul publishes every file, so a later one of another kind must find its rule.
+    for end in (published?.intersection(present.keys) ?? expanded).sorted() {
+      let files: [String] = present[end] ?? []
       let reading: String =
         end == ".properties" ? "syntax: properties, names: flat" : "encode: leaf"
       result.rules.append(

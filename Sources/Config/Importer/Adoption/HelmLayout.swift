@@ -26,6 +26,7 @@ enum HelmLayout {
     var adoption = Adoption(layout: "Helm")
     let listed = ValuesLists(in: survey)
     adoption.entries = listed.entries
+    adoption.pinned = listed.pinned
     var mapped: Set<String> = listed.files
     var charts: [Chart] = []
     var claimed: Set<String> = listed.files

@@ -23,6 +23,7 @@ struct ValuesLists {
   private(set) var unmapped: [String] = []
   private(set) var withInlineValues: [String] = []
   private(set) var remoteCharts: Set<String> = []
+  private(set) var pinned: [String] = []
   private var releases: [Release] = []
   private let survey: Survey
 
@@ -86,6 +87,11 @@ struct ValuesLists {
     let rows: [Row] = manifest["spec"]?["generators"]?.asList.flatMap(rows) ?? [[:]]
     for source in (application["spec"]?["sources"] ?? application["spec"]?["source"])?.asList ?? []
     {
+      if source["chart"] == nil, let revision: String = source["targetRevision"]?.scalarText,
+        !["", "HEAD", "main", "master"].contains(revision)
+      {
+        pinned.append("\(name) in \(path) follows '\(revision)'")
+      }
       guard let helm: ConfigValue = source["helm"], let listed: ConfigValue = helm["valueFiles"]
       else {
         if source["ref"] == nil { unmapped.append("\(name) in \(path)") }

@@ -19,6 +19,9 @@ package struct EmergencyRollback: Sendable {
   package private(set) var preview = RollbackPreview(changes: [])
   /// Nil if an earlier rollback has had the same result.
   package private(set) var hold: EmergencyHold?
+  /// True if the source's first revision is undone. No commit of the source has the restored values, so
+  /// only an operator can resume it.
+  package private(set) var undoesTakeover: Bool = false
   private var changes: [StoredChange] = []
   private var marks: [StoredChange] = []
   private let status: SourceStatus
@@ -41,6 +44,10 @@ package struct EmergencyRollback: Sendable {
     let reader: TimelineReader = source.timeline()
     if named == nil, try await reader.first(where: \.changesKeys)?.origin == .emergency,
       status.mode != .overridden
+    {
+      return
+    }
+    if !request.isRestore, try await planTakeover(at: named, of: source, in: reader, reading: read)
     {
       return
     }
@@ -69,6 +76,9 @@ package struct EmergencyRollback: Sendable {
         of: request, at: planned.revision + 1, in: source.records, commitNamed: commitNamed)
       try await check(keeping: later.dropLast(), in: history, isForced: request.isForced)
     }
+    preview.note(
+      delegated: (target.undone == nil ? later : later.suffix(1)).flatMap(\.keys.listed).map(\.key)
+        .filter(history.delegated.contains).map { String(decoding: $0, as: UTF8.self) })
     if changes.isEmpty, marks.isEmpty, status.mode != .overridden {
       // Values that were restored manually still need the hold, or the reconciler would correct them.
       guard planned.undoes != status.emergency?.undoes,
@@ -118,6 +128,31 @@ package struct EmergencyRollback: Sendable {
         .refused, "the source changed concurrently; check 'configsync log', and retry")
     }
     return Outcome(revision: revision, hasReleasedCanaries: isReleased)
+  }
+
+  /// Plans to undo a source's only change, if it has replaced existing keys, as in a handover.
+  private mutating func planTakeover(
+    at revision: Int64?, of source: RollbackPlanner.Source, in reader: TimelineReader,
+    reading read: @escaping Reader
+  ) async throws -> Bool {
+    guard let first: SourceTimeline.State = try await reader.first(where: \.changesKeys),
+      first.revision == revision ?? first.revision,
+      try await reader.state(at: first.revision - 1) == nil, let head = status.head,
+      let record: CommitRecord = status.headRecord,
+      first.keys.listed.contains(where: { $0.kind != .added })
+    else { return false }
+    (changes, marks) = try await StoredHistory(
+      prefixes: [record.path], delegated: record.delegated, read: read
+    ).changes(undoing: [first], keeping: [])
+    guard !changes.isEmpty else { return true }
+    hold = EmergencyHold(
+      commit: head.commit, revision: first.revision - 1, headRevision: head.revision,
+      release: .afterResume)
+    hold?.undoes = [first.revision]
+    undoesTakeover = true
+    describe(
+      secrets: try await source.records.lineage(of: [], andHeadsOf: source.records.sources()))
+    return true
   }
 
   private mutating func check(
@@ -239,7 +274,7 @@ package struct EmergencyRollback: Sendable {
     record.emergency?.undoes = hold.undoes
     record.files = hold.files
     var suspension = SuspensionRecord(isSuspended: true, by: user, reason: reason, time: time)
-    suspension.emergency = hold
+    suspension.emergency = undoesTakeover ? nil : hold
     let name: String =
       ReservedKeys.corrections(of: status.name)
       + "\(time)-\(max(hold.headRevision, status.suspensionRevision))-emergency"

@@ -38,6 +38,14 @@ package struct RollbackPreview: Sendable {
         + "the reconciler next corrects drift, which it doesn't during a freeze or suspension")
   }
 
+  mutating func note(delegated keys: [String]) {
+    guard !keys.isEmpty else { return }
+    manualStep = "Change the delegated keys in the source that has them now"
+    warnings.append(
+      "not rolled back, since they were delegated to another source: \(Rollback.list(Set(keys).sorted()))"
+    )
+  }
+
   mutating func note(rotated keys: [String]) {
     guard !keys.isEmpty else { return }
     manualStep = Self.rotationAdvice

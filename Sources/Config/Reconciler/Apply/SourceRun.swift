@@ -242,12 +242,8 @@ final class SourceRun {
     if let finding = try await overlap(of: settings) {
       return .invalid([finding], given: [.overlap(settings, finding)])
     }
-    actual.ownership.inherited = try await reader.inheritance(
-      under: settings.prefix, except: settings.delegated, in: actual)
-    if !actual.ownership.inherited.isEmpty {
-      let errors: [Diagnostic] = verdict.compilation.errors(
-        inheriting: actual.ownership.inherited.sorted(), trailers: try await verdict.trailers())
-      guard errors.isEmpty else { return .invalid(errors, given: []) }
+    if case let errors = try await takeOver(with: verdict), !errors.isEmpty {
+      return .invalid(errors, given: [])
     }
     if let finding = await undefinedCheck(in: settings) { return .invalid([finding], given: []) }
     let access = try await planAccess(settings.access)

@@ -148,7 +148,7 @@ struct StateReader {
     try await record(of: commit, in: source)
   }
 
-  private func record(of commit: CommitID, in source: String) async throws -> CommitRecord? {
+  func record(of commit: CommitID, in source: String) async throws -> CommitRecord? {
     let key: String = ReservedKeys.commits(of: source) + commit.text
     guard case .commit(let record)? = try await content(at: key) else { return nil }
     return record
@@ -184,30 +184,6 @@ struct StateReader {
       heads[name] = try await records.head(of: name)?.commit
     }
     return heads
-  }
-
-  /// Returns the keys that a source takes over with a new prefix: those that a delegating source has written.
-  func inheritance(
-    under prefix: ConfigPath, except delegated: DelegatedPrefixes, in actual: ActualState
-  ) async throws -> Set<ConfigPath> {
-    guard actual.headRecord?.path != prefix, !actual.ownership.foreign.isEmpty else { return [] }
-    var keys: Set<ConfigPath> = []
-    for (name, commit) in try await heads() where name != source {
-      guard let given: DelegatedPrefixes = try await record(of: commit, in: name)?.delegated else {
-        continue
-      }
-      let items: [ConfigPath: StoredItem] = actual.items.filter { path, item in
-        given.contains(path) && path.isInside(prefix) && !delegated.contains(path)
-          && !actual.isOwned(item)
-      }
-      guard !items.isEmpty else { continue }
-      let written: Set<Int64> = try await records.revisions(
-        of: name, among: Set(items.values.flatMap { [$0.createRevision, $0.modRevision] }))
-      keys.formUnion(
-        items.filter { written.contains($1.createRevision) || written.contains($1.modRevision) }
-          .keys)
-    }
-    return keys
   }
 
   /// Checks that no other source publishes under the prefix.

@@ -32,6 +32,7 @@ package struct EditableFile {
   let text: SourceText
   private let start: [UInt8]
   private let names: LineReading.Names
+  private let convention: Composition.Convention?
   /// The file's value; a map by name if it has several documents.
   let root: ConfigValue
   package private(set) var leaves: [Leaf] = []
@@ -61,6 +62,7 @@ package struct EditableFile {
     }
     (self.settings, self.format) = (settings, format)
     names = reading.lines.names
+    convention = reading.convention
     start = bytes.starts(with: Self.byteOrderMark) ? Self.byteOrderMark : []
     let rest = Array(bytes.dropFirst(start.count))
     text = SourceText(
@@ -112,6 +114,9 @@ package struct EditableFile {
     throw Problem("\(path) is not published: \(reason)")
   }
 
+  /// The other tool that the file was written for, if any.
+  package var otherReader: String? { convention?.rawValue }
+
   package var path: String { text.file }
   package var bytes: [UInt8] { start + text.bytes }
 
@@ -134,6 +139,16 @@ package struct EditableFile {
   /// Returns the keys that a person means by `a/b`. `a.b` means the same if the file has a map `a` and no key `a.b`.
   package func keys(named name: String) -> [String] {
     let keys = name.split(separator: "/").map { ConfigPath.unescape(String($0)) ?? String($0) }
+    if convention == .spring, !leaves.contains(where: { $0.path == keys }) {
+      let identity: ExactText = PropertyName.identity(of: keys.joined(separator: "."))
+      let same: [Leaf] = leaves.filter { leaf in
+        // In a file with several documents, a path starts with a number.
+        [leaf.path[...], leaf.path.drop { Int($0) != nil }].contains {
+          PropertyName.identity(of: $0.joined(separator: ".")) == identity
+        }
+      }
+      if same.count == 1 { return same[0].path }
+    }
     if format == .properties { return self.keys(ofProperty: keys.joined(separator: ".")) }
     let dotted = keys.flatMap { $0.split(separator: ".").map(String.init) }
     guard let first = keys.first, let map = dotted.first else { return keys }

@@ -1,0 +1,33 @@
+package import ConfigModel
+
+extension Compilation {
+  /// Returns the errors of a commit that takes over a delegated prefix. Its own limits apply, since
+  /// the source had none for these keys before.
+  ///
+  /// - Parameters:
+  ///   - keys: the keys that another source has left there, sorted.
+  ///   - secrets: those of them that have secrets.
+  package func errors(
+    inheriting keys: [ConfigPath], secrets: Set<ConfigPath>, trailers: [CommitFacts.Trailer]
+  ) -> [Diagnostic] {
+    guard let keySpace else { return [] }
+    let unknown = KeySpace.Item(value: [], origin: SourceSpan(file: Settings.fileName))
+    let last = CommitHistory.Published(
+      settings: settings, keySpace: KeySpace(keys.map { ($0, unknown) }), tree: SourceTree([]),
+      carried: [])
+    let history = CommitHistory(by: [], allowsPrune: PruneStage.isAllowed(by: trailers)) { _ in nil
+    }
+    let missing: [String] = keys.filter { keySpace[$0] == nil }.prefix(PruneStage.examples).map(
+      \.text)
+    var errors: [Diagnostic] = PruneStage.findings(keySpace, after: last, history, settings)
+    for index in errors.indices {
+      errors[index].message += "; the handover includes " + missing.joined(separator: ", ")
+      errors[index].related = []
+    }
+    for key in keys where secrets.contains(key) && !Declassification.isAllowed(by: trailers) {
+      guard let item: KeySpace.Item = keySpace[key], item.secret == nil else { continue }
+      errors.append(Declassification.error(about: key, at: item.origin))
+    }
+    return errors
+  }
+}

@@ -1,0 +1,45 @@
+import Compiler
+import RecordModel
+import Records
+
+extension SourceRun {
+  /// Notes the keys that a commit inherits with a new prefix: those that a delegating source has written.
+  ///
+  /// - Returns: the errors if the commit may not delete or declassify them.
+  func takeOver(with verdict: CommitJudge.Verdict) async throws -> [Diagnostic] {
+    let settings: Settings = verdict.compilation.settings
+    actual.ownership.inherited = []
+    guard actual.headRecord?.path != settings.prefix, !actual.ownership.foreign.isEmpty else {
+      return []
+    }
+    var secrets: Set<ConfigPath> = []
+    for (name, commit) in try await reader.heads() where name != actual.source {
+      guard let outer: CommitRecord = try await reader.record(of: commit, in: name) else {
+        continue
+      }
+      let items: [ConfigPath: StoredItem] = actual.items.filter { path, item in
+        outer.delegated.contains(path) && path.isInside(settings.prefix)
+          && !settings.delegated.contains(path) && !actual.isOwned(item)
+      }
+      let entries: [Int64: AuditEntry] = try await reader.records.entries(
+        at: Set(items.values.flatMap { [$0.createRevision, $0.modRevision] })
+      ).filter { $1.source == name }
+      for (path, item) in items {
+        guard let entry: AuditEntry = entries[item.modRevision] ?? entries[item.createRevision]
+        else { continue }
+        actual.ownership.inherited.insert(path)
+        // A store may also encrypt keys that Git has in plaintext.
+        guard entry.applied?.secrets ?? entry.correction?.secrets != nil else { continue }
+        if item.secrecy != .plain
+          || entry.applied?.changes?.clearSecrets?.contains(path.text) == true
+        {
+          secrets.insert(path)
+        }
+      }
+    }
+    guard !actual.ownership.inherited.isEmpty else { return [] }
+    return verdict.compilation.errors(
+      inheriting: actual.ownership.inherited.sorted(), secrets: secrets,
+      trailers: try await verdict.trailers())
+  }
+}
