@@ -143,6 +143,12 @@ struct MainJobScenarioTests {
 @Suite(.serialized) struct AuditScenarioTests {
   @Test func questions() async throws { try await run("Audit/questions") }
 
+  @Test func decisions() async throws { try await run("Audit/decisions") }
+
+  @Test func people() async throws { try await run("Audit/people") }
+
+  @Test func sealedLater() async throws { try await run("Audit/sealed-later") }
+
   @Test func predictions() async throws { try await run("Daemon/predictions") }
 
   @Test func costs() async throws { try await run("Audit/costs") }

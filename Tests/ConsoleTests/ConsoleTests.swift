@@ -76,7 +76,7 @@ struct ConsoleTests {
   @Test func aLongValueIsCut() throws {
     let values = [
       ShownValue(.bytes(Array("0123456789-old-0123456789".utf8)), limit: 8),
-      ShownValue(.bytes([255])), ShownValue(.sealed), ShownValue(.absent),
+      ShownValue(.bytes([255])), ShownValue(.of(.sealed)), ShownValue(.of(.absent)),
     ]
     #expect(
       try ReservedKeys.encode(values).text
@@ -103,4 +103,12 @@ struct ConsoleTests {
     #expect(ValueDiff(from: .sealed, to: .bytes([49]), limits: .page) == nil)
     #expect(ValueDiff(from: .bytes([49]), to: .sealed, limits: .page) == nil)
   }
+}
+
+extension VisibleContent {
+  fileprivate static func of(_ content: StoredItem.Content) -> VisibleContent {
+    all([([], [content])], by: Redactor())[0][0]
+  }
+
+  fileprivate static func bytes(_ bytes: [UInt8]) -> VisibleContent { of(.bytes(bytes)) }
 }

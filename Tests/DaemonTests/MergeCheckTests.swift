@@ -56,7 +56,41 @@ struct MergeCheckTests {
     try git.commit(["a.yaml": "x: 2\n"], "Change")
     #expect(try await status(live: live).hasPrefix("failure: "))
     try setAuthor("owner@example.com")
+    #expect(try await status(live: live).hasPrefix("failure: configsync.yaml"))
+    try git.run(
+      "rebase", "-q", "main", "--exec",
+      "git commit -q --amend --no-edit --author 'O <owner@example.com>'")
     #expect(try await status(live: live) == "success: valid if merged")
+  }
+
+  @Test func aMethodThatLosesAnAuthorOrAConsentIsNamed() async throws {
+    let live: String = try start([
+      "configsync.yaml": Self.owned + "prune: {maxDeletes: 0}\n", "a.yaml": "x: 1\n",
+      "b.yaml": "y: 1\n",
+    ])
+    try git.commit(["b.yaml": "z: 1\n"], "Rename\n\nConfigsync-Allow-Prune: true")
+    #expect(
+      try await status(live: live)
+        == "success: valid if merged with [allow-prune] in the title if squashed")
+    try git.run("commit", "-q", "--amend", "-m", "Rename [allow-prune]")
+    #expect(try await status(live: live) == "success: valid if merged")
+    try git.commit(["a.yaml": "x: 2\n"], "Change")
+    try setAuthor("owner@example.com")
+    #expect(try await status(live: live) == "success: valid if merged but not squashed")
+  }
+
+  @Test func aMergeCannotHideAnEditBehindAnOwnersCommit() async throws {
+    let live: String = try start(["configsync.yaml": Self.owned, "a.yaml": "x: 1\n"])
+    try git.commit(["a.yaml": "x: 2\n"], "Change")
+    try setAuthor("owner@example.com")
+    try git.run("checkout", "-q", "main")
+    try git.commit(["b.yaml": "y: 1\n"], "Meanwhile")
+    try git.run("checkout", "-q", "topic")
+    try git.run("merge", "-q", "--no-edit", "main")
+    #expect(try await status(live: live) == "success: valid if merged")
+    try git.write(["a.yaml": "x: 3\n"])
+    try git.run("commit", "-qa", "--amend", "--no-edit")
+    #expect(try await status(live: live).hasPrefix("failure: a.yaml"))
   }
 
   @Test func aRefusedCommitOnTheBranchDoesNotSetTheRules() async throws {
@@ -72,7 +106,7 @@ struct MergeCheckTests {
     try setAuthor("console@configsync.invalid")
     #expect(
       try await status(live: live)
-        == "success: valid if merged by an owner, with the trailer 'Configsync-Allow-Prune: true'")
+        == "success: valid if merged by an owner")
   }
 
   @Test func aMissingSignatureIsAConditionButHidesNoError() async throws {

@@ -1,3 +1,4 @@
+import Compiler
 import Foundation
 import RecordModel
 import Testing
@@ -7,7 +8,8 @@ import Testing
 /// Tests of plans, and of runs that apply exactly what a plan shows.
 struct PlanTests {
   private func change(_ key: String, _ old: String?, _ new: String?) -> ReconcilePlan.Change {
-    ReconcilePlan.Change(key: key, old: old.map { Array($0.utf8) }, new: new.map { Array($0.utf8) })
+    let values = Redactor().redact([([], [old, new].map { $0.map { .masked(Array($0.utf8)) } })])[0]
+    return ReconcilePlan.Change(key: key, old: values[0], new: values[1])
   }
 
   private func started() async throws -> (ScriptedSource, ModelTarget) {

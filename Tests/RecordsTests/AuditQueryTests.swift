@@ -10,6 +10,8 @@ private final class LongHistory: RecordStore {
 
   init(commits: Int64) { self.commits = commits }
 
+  func author(of key: [UInt8], at revision: Int64) -> String? { nil }
+
   func records(matching query: RecordQuery) throws -> RecordPage {
     let first: Int64 = max(1, ((query.minModRevision ?? 0) + 2) / 3)
     let last: Int64 = min(

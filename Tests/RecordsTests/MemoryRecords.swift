@@ -21,6 +21,8 @@ final class MemoryRecords: RecordStore {
 
   var reader: RecordReader { RecordReader(self) }
 
+  func author(of key: [UInt8], at revision: Int64) -> String? { nil }
+
   func records(matching query: RecordQuery) -> RecordPage {
     state.withLock { state in
       let page: RecordPage = query.page(of: Array(state.records.values))

@@ -54,7 +54,16 @@ public func compile(
 ) -> Compilation {
   let deadline = JsonnetDeadline()
   var compilation = compileValues(tree, cache, by: deadline)
-  guard let keySpace = compilation.keySpace else { return compilation }
+  guard let keySpace = compilation.keySpace else {
+    // An error about a value must not quote one that was a secret until now.
+    if let keys: KeySpace = compilation.partialKeys {
+      let exposed: [Diagnostic] = history.declassifications(
+        in: keys, of: tree, after: .nothing, cache)
+      compilation.diagnostics =
+        (compilation.diagnostics + exposed).sortedByPlace().withoutQuotedSecrets
+    }
+    return compilation
+  }
   let settings = compilation.settings
   // The previous keys are needed even if no setting asks for them: an empty key space must not
   // delete them all, and a large one may change more than a transaction holds.
@@ -145,8 +154,10 @@ extension Compilation {
     // tree has no author.
     if let authors = history.authors {
       let author: Contributor = Contributor(authors, of: history.commit)
-      var owners: OwnerStage = OwnerStage(settings, tree, by: author, after: last, cache: cache)
-      let isOnCall: Bool = last?.settings.onCall.isDisjoint(with: author.addresses) == false
+      var owners: OwnerStage = OwnerStage(
+        settings, tree, by: author, merging: history.authorship, after: last, cache: cache)
+      let isOnCall: Bool = author.merging(history.authorship.all).isAmong(
+        last?.settings.onCall ?? [])
       owners.checkRules()
       if !(isOnCall && history.restoresLiveValues) { owners.check(keySpace) }
       if let last, isOnCall, !owners.diagnostics.isEmpty {

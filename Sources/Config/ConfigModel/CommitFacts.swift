@@ -51,11 +51,14 @@ public struct CommitFacts: Hashable, Sendable, Codable {
   public var author: Person
   public var committer: Person
   public var subject: String
-  /// The first `bodyBytes` of the message below the subject; nil if there is none.
+  /// At most `bodyBytes` of the message below the subject; nil if there is none.
   public var body: String?
   public static let bodyBytes = 4 << 10
   /// The trailers of the commit message. They are not encoded, so the store does not keep them.
   public var trailers: [Trailer] = []
+  /// For a merge commit: the author of the change that it brings, once a reconciler has traced it. It is no
+  /// part of the commit, so equality ignores it.
+  package var mergedAuthor: Person?
 
   /// A line `Key: value` at the end of a commit message.
   public struct Trailer: Hashable, Sendable {
@@ -69,8 +72,19 @@ public struct CommitFacts: Hashable, Sendable, Codable {
   }
 
   private enum CodingKeys: String, CodingKey {
-    case commit, parents, tree, author, committer, subject, body
+    case commit, parents, tree, author, committer, subject, body, mergedAuthor
   }
+
+  public static func == (left: CommitFacts, right: CommitFacts) -> Bool {
+    (left.commit, left.parents, left.tree, left.author) == (
+      right.commit, right.parents, right.tree, right.author
+    )
+      && (left.committer, left.subject, left.body, left.trailers) == (
+        right.committer, right.subject, right.body, right.trailers
+      )
+  }
+
+  public func hash(into hasher: inout Hasher) { hasher.combine(commit) }
 
   public init(
     commit: CommitID, parents: [CommitID], tree: String, author: Person, committer: Person,
@@ -82,7 +96,15 @@ public struct CommitFacts: Hashable, Sendable, Codable {
     self.author = author
     self.committer = committer
     self.subject = subject
-    self.body = body.map { String(decoding: $0.utf8.prefix(CommitFacts.bodyBytes), as: UTF8.self) }
+    self.body = body.map(CommitFacts.shortened)
     self.trailers = trailers
+  }
+
+  /// Keeps a short last paragraph, in which providers name the pull request and co-authors.
+  private static func shortened(_ body: String) -> String {
+    guard body.utf8.count > bodyBytes else { return body }
+    let last: Substring = body.ranges(of: "\n\n").last.map { body[$0.lowerBound...] } ?? ""
+    let end: Substring = last.utf8.count <= bodyBytes / 4 ? last : ""
+    return String(decoding: body.utf8.prefix(bodyBytes - end.utf8.count), as: UTF8.self) + end
   }
 }

@@ -106,6 +106,7 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
   case ownerDenied = "owner.denied"
   case pruneLimit = "prune.limit"
   case pruneEmpty = "prune.empty"
+  case mergeMethod = "merge.method"
   case pruneProtected = "prune.protected"
   case signatureMissing = "signature.missing"
   case signatureUntrusted = "signature.untrusted"

@@ -65,6 +65,10 @@ public struct FollowedSource: Sendable {
       loop.monitoringFailed = {
         logger.warning("failed to monitor the rollout; retrying", metadata: ["error": "\($0)"])
       }
+      loop.authorSearchFailed = {
+        logger.warning(
+          "failed to trace the authors of the first sync", metadata: ["error": "\($0)"])
+      }
       loop.willRun = { await presence.activate(source: $0, branch: source.branch) }
       await loop.run(
         logger: logger, announcer: announcer, figures: figures,

@@ -132,11 +132,11 @@ extension Logger {
     case .applied:
       facts["puts"] = "\(event.puts)"
       facts["deletes"] = "\(event.deletes)"
-      facts["author"] = event.facts.map { "\($0.author.name)" }
+      facts["author"] = event.facts.map { "\($0.changeAuthor.name)" }
       notice("applied a commit", metadata: facts)
     case .refused:
       facts["finding"] = "\(event.message)"
-      facts["author"] = event.facts.map { "\($0.author.name)" }
+      facts["author"] = event.facts.map { "\($0.changeAuthor.name)" }
       error("refused a commit", metadata: facts)
     case .superseded: notice("skipped a superseded commit", metadata: facts)
     case .corrected:

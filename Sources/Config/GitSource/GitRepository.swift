@@ -181,7 +181,7 @@ public final class GitRepository: Sendable {
           GitRepository.id(git_commit_parent_id(commit, $0))
         }
         let encoding = git_commit_message_encoding(commit).map { String(cString: $0) }
-        return CommitFacts(
+        var facts = CommitFacts(
           commit: id, parents: parents,
           tree: GitRepository.hexadecimal(git_commit_tree_id(commit)),
           author: GitRepository.person(git_commit_author(commit), encoding),
@@ -189,6 +189,8 @@ public final class GitRepository: Sendable {
           subject: git_commit_summary(commit).map { GitRepository.text($0, encoding) } ?? "",
           body: git_commit_body(commit).map { GitRepository.text($0, encoding) },
           trailers: try GitRepository.trailers(of: commit))
+        facts.trailers = facts.consentsInTitle + facts.trailers
+        return facts
       }
     }
   }

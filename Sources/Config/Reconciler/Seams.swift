@@ -38,6 +38,10 @@ public protocol ConfigSource: Sendable {
   func signature(of commit: CommitID) async throws -> SignatureVerdict
   /// Returns the commit that a revision names, such as a branch, a tag or an id.
   func resolve(_ revision: String) async throws -> CommitID
+  /// Returns true if a merge commit has exactly the files that Git gives it without help.
+  func isCleanMerge(_ facts: CommitFacts) async throws -> Bool
+  /// Runs `body` with a source that has all history available, and that shares no locks with this one.
+  func withWholeHistory(_ body: @Sendable (any ConfigSource) async throws -> Void) async throws
 }
 
 /// A store that receives configuration: any that speaks the etcd API.
@@ -61,6 +65,8 @@ public protocol ConfigTarget: Sendable {
   func access(ofRoles roles: [String], users: [ExactText]) async throws -> StoredAccess
   /// Returns true unless every client is known to have access to every key. The default is false.
   func restrictsAccess() async -> Bool
+  /// Returns the authenticated user who wrote a key at a revision; nil if the store doesn't know.
+  func author(of key: [UInt8], at revision: Int64) async throws -> String?
   /// Returns the revision at which the store began after a restore; nil if it knows of none.
   func restoredRevision() async throws -> Int64?
   /// Reports the revision and the keys of each change under a prefix, until the watch fails or is
@@ -79,6 +85,8 @@ extension ConfigTarget {
   }
 
   public func restrictsAccess() async -> Bool { false }
+
+  public func author(of key: [UInt8], at revision: Int64) async throws -> String? { nil }
 
   public func grantLease(seconds: Int64) async throws -> Int64 {
     throw StoreFailure.refused("the store has no leases", cause: .unsupported)
@@ -99,6 +107,12 @@ extension ConfigSource {
   public var withoutFetching: any ConfigSource { self }
 
   public func closeFiles() {}
+
+  public func isCleanMerge(_ facts: CommitFacts) async throws -> Bool { false }
+
+  public func withWholeHistory(_ body: @Sendable (any ConfigSource) async throws -> Void)
+    async throws
+  { try await body(self) }
 
   public func hasFetched(_ commit: CommitID) async throws -> Bool { try await holds(commit) }
 

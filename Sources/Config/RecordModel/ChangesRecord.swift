@@ -22,7 +22,8 @@ public struct ChangesRecord: Hashable, Sendable, Codable {
   public var folder: String
   /// The line of each written key, by file and key.
   public var places: [String: [String: Int]] = [:]
-  /// The keys with secrets, if the store may have them in clear text. Past `namedBytes`, their folder.
+  /// The keys with secrets, if the store or its history may have them in clear text.
+  /// Past `namedBytes`, their folder.
   public var clearSecrets: [String]?
   /// All changed keys, in the encoding of `ChangedKeys`; nil if `places` and `added` say the same.
   public var keys: [String]?

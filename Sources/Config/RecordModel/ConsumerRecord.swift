@@ -45,6 +45,8 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   package var relay: String?
   /// The number of instances that a summary has counted without naming them; nil for a named instance.
   package var instances: Int?
+  /// The commits behind the revisions. Readers set it, whatever is stored.
+  package var commits: ConsumerCommits?
 
   public init(instance: String, prefix: String) {
     (self.instance, self.prefix) = (instance, prefix)
@@ -83,9 +85,10 @@ extension ConsumerRecord {
     -> [(id: Int64, record: ConsumerRecord)]
   {
     // A service may write into its own folder. Anything but a record of that folder's prefix is no consumer.
-    guard lease != 0, let record: ConsumerRecord = try? ReservedKeys.decode(from: value),
+    guard lease != 0, var record: ConsumerRecord = try? ReservedKeys.decode(from: value),
       key.elementsEqual(ReservedKeys.consumer(of: record.prefix, lease: lease).utf8)
     else { return [] }
+    record.commits = nil
     return record.expanded(lease: lease)
   }
 }

@@ -114,6 +114,7 @@ type KeyPage = {
   files?: string;
 };
 type Matches = { total: number; isWhole: boolean; keys: KeyRow[]; commits: Commit[] };
+type ConsumerCommit = { revision: number; commit: string; author: string; title: string };
 type Consumer = {
   instance: string;
   prefix: string;
@@ -121,6 +122,8 @@ type Consumer = {
   accepted?: { revision: number; since: string };
   rejected?: number;
   rejectedCommit?: number;
+  commits?: { running?: ConsumerCommit; suspects: ConsumerCommit[]; hasMore: boolean };
+  canary?: string;
   reason?: string;
 };
 type Relay = {

@@ -23,6 +23,7 @@ struct FilteredLog: Sendable {
 
   /// Latest first.
   private(set) var entries: [AuditEntry] = []
+  private(set) var decisions: [Decision] = []
   /// True if an older entry meets the conditions, too.
   private(set) var hasMore: Bool = false
   /// Revisions of commits whose history was compacted, and whose records list only some of their keys.
@@ -37,7 +38,30 @@ struct FilteredLog: Sendable {
       _ = try await client.range(.prefix(prefix), limit: 1, secrets: .hidden)
       if sources == nil { sources = try await records.sources(publishing: KeySpan(prefix: prefix)) }
     }
-    var cursor: AuditCursor = records.entries(
+    try await readEntries(filter, of: sources, limit: limit, from: client)
+    guard filter.includesCorrections, filter.first <= filter.last else { return }
+    if sources == nil { sources = try await records.sources() }
+    decisions = try await records.decisions(
+      of: sources ?? [], in: filter.first...filter.last,
+      limit: filter.author == nil ? max(0, min(limit, .max - 1)) + 1 : .max
+    )
+    .filter { decision in
+      filter.author.map { decision.record.by.lowercased().contains($0.lowercased()) } ?? true
+    }
+    while entries.count + decisions.count > max(0, limit) {
+      hasMore = true
+      if decisions.last?.revision ?? .max <= entries.last?.revision ?? .max {
+        decisions.removeLast()
+      } else {
+        entries.removeLast()
+      }
+    }
+  }
+
+  private mutating func readEntries(
+    _ filter: Filter, of sources: [String]?, limit: Int, from client: ConfigClient
+  ) async throws {
+    var cursor: AuditCursor = client.records().entries(
       .older, than: min(filter.last, .max - 1) + 1, of: sources, pageSize: min(limit, .max - 1) + 1)
     var isRetained: Bool = true
     while let entry = try await cursor.next(), entry.revision >= filter.first {

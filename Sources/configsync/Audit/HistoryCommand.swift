@@ -3,12 +3,13 @@ import Compiler
 import ConfigSyncClient
 import RecordModel
 import Records
+import StoreModel
 
 struct HistoryCommand: AsyncParsableCommand {
   private struct Row: Encodable {
     var change: PrintedCommit
     /// New value; nil for a deletion.
-    var value: PastValue?
+    var value: PrintedPastValue?
     /// True if the store has compacted the value, and it was read from Git; otherwise nil.
     var fromGit: Bool?
   }
@@ -29,23 +30,24 @@ struct HistoryCommand: AsyncParsableCommand {
 
   func run() async throws {
     let bytes = Array(key.utf8)
-    var (history, changes, types) = try await cluster.withReadingClient { client in
-      var history: KeyHistory = try await KeyHistory(of: bytes, in: client)
+    var (history, lineage, changes, types) = try await cluster.withReadingClient { client in
+      let history: KeyHistory = try await KeyHistory(of: bytes, in: client)
       let revisions: [Int64] = history.versions.map(\.revision)
       let commits = try await client.records().commits(at: Set(revisions))
-      if try await client.records().lineage(of: commits.values).hasSecret(at: bytes) {
-        history.seal()
-      }
+      let lineage: SourceLineage = try await client.records().lineage(
+        of: commits.values, andHeadsOf: client.records().sources(publishing: KeySpan(key: bytes)))
       let entries: [Int64: AuditEntry] = try await client.records().entries(at: Set(revisions))
       let changes: [PrintedCommit] = try await client.changes(
         behind: revisions.map { KeyVersion(key: bytes, revision: $0) }, among: entries)
-      return (history, changes, revisions.map { entries[$0]?.typeChange(of: bytes) })
+      return (history, lineage, changes, revisions.map { entries[$0]?.typeChange(of: bytes) })
     }
     if history.compacted > 0 { await history.recover(bytes, from: try CommitValues(repository)) }
-    let values: [PastValue] = history.versions.map(\.value)
+    let values: [PrintedPastValue] = history.visibleValues(of: bytes, given: lineage)
     if !values.isEmpty {
-      let rows: [Row] = zip(changes, values).map {
-        Row(change: $0, value: $1.ifPresent, fromGit: $1.isFromGit ? true : nil)
+      let rows: [Row] = values.indices.map {
+        Row(
+          change: changes[$0], value: values[$0].ifPresent,
+          fromGit: history.versions[$0].value.isFromGit ? true : nil)
       }
       try form.show(rows) { printVersions(values, types: types, by: changes) }
     }
@@ -53,15 +55,15 @@ struct HistoryCommand: AsyncParsableCommand {
   }
 
   private func printVersions(
-    _ values: [PastValue], types: [TypeChange?], by commits: [PrintedCommit]
+    _ values: [PrintedPastValue], types: [TypeChange?], by commits: [PrintedCommit]
   ) {
-    let changes: [ValueChange] = ValueChange.history(newestFirst: values.map(\.bytes), types: types)
+    let changes: [ValueChange] = ValueChange.history(newestFirst: values.map(\.value), types: types)
     printTable(
       headers: PrintedCommit.headers + ["VALUE", "MESSAGE"],
       rows: values.indices.map { index in
         commits[index].cells
           + [
-            values[index] == .compacted ? values[index].excerpt : changes[index].version,
+            values[index].isCompacted ? values[index].excerpt : changes[index].version,
             commits[index].summary,
           ]
       }, details: zip(commits, changes).map { $0.bodyLines + $1.details(.plain) })
@@ -77,6 +79,11 @@ struct HistoryCommand: AsyncParsableCommand {
     } else if history.compacted > 0 {
       printError(
         "configsync: the history up to revision \(history.compacted) was compacted, so earlier manual writes may be missing"
+      )
+    }
+    if history.versions.count == KeyHistory.limit {
+      printError(
+        "configsync: the list is cut short at \(KeyHistory.limit) versions: 'configsync log' has older commits"
       )
     }
     noteOrigin(of: history.versions.map(\.value))

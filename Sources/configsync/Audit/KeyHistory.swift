@@ -1,3 +1,4 @@
+import Compiler
 import ConfigSyncClient
 import RecordModel
 import Records
@@ -40,18 +41,23 @@ struct KeyHistory: Sendable {
     versions = Array(versions.prefix(KeyHistory.limit))
   }
 
-  /// Redacts all values, for a key whose secrets the store holds unencrypted.
-  mutating func seal() {
-    for index in versions.indices { versions[index].value = versions[index].value.sealed }
+  /// Returns the values of `versions` for output.
+  func visibleValues(of key: [UInt8], given lineage: SourceLineage) -> [PrintedPastValue] {
+    // A store may encrypt a key that Git has in plaintext.
+    let isEncrypted: Bool =
+      versions.contains { $0.value.isFromGit }
+      && versions.contains { $0.value == .stored(PastValue.redacted) }
+    let shown = Redactor { isEncrypted || lineage.hasSecret(at: $0) }.redact([
+      (key, versions.reversed().map(\.value.redactable))
+    ])[0]
+    return zip(versions, shown.reversed()).map { PrintedPastValue($0.value, shownAs: $1) }
   }
 
   /// Replaces compacted values with those in Git.
   mutating func recover(_ key: [UInt8], from git: CommitValues) async {
-    // A store may encrypt a key that Git has in plaintext.
-    let isSecret: Bool = versions.contains { $0.value == .stored(PastValue.redacted) }
     for (index, version) in versions.enumerated() where version.value == .compacted {
       guard let files = version.files, let keys = await git.keys(of: files) else { continue }
-      versions[index].value = PastValue(of: key, in: keys, isSecret: isSecret)
+      versions[index].value = PastValue(of: key, in: keys)
     }
   }
 

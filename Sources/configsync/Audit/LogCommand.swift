@@ -29,7 +29,9 @@ struct LogCommand: AsyncParsableCommand {
   @Option(help: "Only list changes whose author or merger has this in their name or address.")
   var author: String?
   @Flag(
-    help: "Also list drift corrections, the manual writes that they undid, and secret refreshes.")
+    help:
+      "Also list operators' decisions, drift corrections, the manual writes that they undid, and secret refreshes."
+  )
   var all: Bool = false
   @Option(name: [.long, .customShort("n")], help: "The maximum number of commits to list.")
   var limit = 50
@@ -58,6 +60,9 @@ struct LogCommand: AsyncParsableCommand {
         style: color.style(), details: details)
       if let rest { print(rest) }
     }
+    if rest != nil, form.output == .json {
+      printError("configsync: the list is cut short at \(limit) entries: raise --limit for more")
+    }
   }
 
   private func filter(in client: ConfigClient) async throws -> FilteredLog.Filter {
@@ -83,7 +88,11 @@ struct LogCommand: AsyncParsableCommand {
       }
     }
     let writes: [PrintedCommit] = try await client.changes(behind: Array(manual.values), among: [:])
-    return (log.entries.map { (PrintedCommit($0), Self.counts(of: $0)) } + writes.map { ($0, "-") })
+    return
+      (log.entries.map { (PrintedCommit($0), Self.counts(of: $0)) }
+      + (writes + log.decisions.map { PrintedCommit(revision: $0.revision, decision: $0) }).map {
+        ($0, "-")
+      })
       .sorted { $0.0.revision > $1.0.revision }
   }
 

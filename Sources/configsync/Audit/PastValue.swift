@@ -5,8 +5,8 @@ import GitSource
 import Reconciler
 import RecordModel
 
-/// The value that a key had at some revision. In JSON, a compacted one is `{"compacted": true}`.
-enum PastValue: Hashable, Sendable, Encodable {
+/// The value that a key had at some revision, before redaction.
+enum PastValue: Hashable, Sendable {
   /// The key did not exist.
   case absent
   case stored([UInt8])
@@ -17,12 +17,10 @@ enum PastValue: Hashable, Sendable, Encodable {
   static let redacted: [UInt8] = Array(Plaintext.redacted.utf8)
 
   /// Creates the value of a key in a commit. It stays compacted if the commit lacks the key.
-  ///
-  /// - Parameter isSecret: true if the store encrypts the key, whatever Git has.
-  init(of key: [UInt8], in keys: KeySpace, isSecret: Bool) {
+  init(of key: [UInt8], in keys: KeySpace) {
     let item: KeySpace.Item? = keys[ConfigPath(key: String(decoding: key, as: UTF8.self))]
     self =
-      item.map { .fromGit(isSecret || $0.secret != nil ? Self.redacted : $0.value) } ?? .compacted
+      item.map { .fromGit($0.secret != nil ? Self.redacted : $0.value) } ?? .compacted
   }
 
   var bytes: [UInt8]? {
@@ -32,29 +30,33 @@ enum PastValue: Hashable, Sendable, Encodable {
     }
   }
 
-  /// The value for an optional field of JSON output; nil if the key did not exist.
-  var ifPresent: PastValue? { self == .absent ? nil : self }
-
-  /// The same value as a secret.
-  var sealed: PastValue {
-    switch self {
-    case .stored: .stored(Self.redacted)
-    case .fromGit: .fromGit(Self.redacted)
-    case .absent, .compacted: self
-    }
-  }
+  var redactable: Redactor.Value? { bytes.map(Redactor.Value.init(stored:)) }
 
   var isFromGit: Bool { if case .fromGit = self { true } else { false } }
 
+}
+
+/// A `PastValue` for output. In JSON, a compacted one is `{"compacted": true}`.
+struct PrintedPastValue: Encodable {
+  let value: VisibleValue?
+  let isCompacted: Bool
+
+  init(_ past: PastValue, shownAs value: VisibleValue?) {
+    self.value = value
+    isCompacted = past == .compacted
+  }
+
+  /// The value for an optional field of JSON output; nil if the key did not exist.
+  var ifPresent: PrintedPastValue? { value == nil && !isCompacted ? nil : self }
+
   /// The beginning of the value, for a line of text.
   var excerpt: String {
-    self == .compacted
-      ? "(compacted)" : ValueDiff.visible(ValueChange(old: nil, new: bytes).excerpt)
+    isCompacted ? "(compacted)" : ValueDiff.visible(ValueChange(old: nil, new: value).excerpt)
   }
 
   func encode(to encoder: any Encoder) throws {
-    guard let bytes else { return try ["compacted": true].encode(to: encoder) }
-    try PrintedValue(bytes).encode(to: encoder)
+    guard let value else { return try ["compacted": true].encode(to: encoder) }
+    try PrintedValue(value).encode(to: encoder)
   }
 }
 

@@ -23,6 +23,8 @@ struct PrintedCommit: Encodable {
   /// The interval in which a manual write happened.
   var written: TimeBounds?
   var subject: String?
+  /// The title of the pull request, if it is not the subject.
+  var title: String?
   var body: String?
   var mergedBy: String?
   var mergerEmail: String?
@@ -30,6 +32,9 @@ struct PrintedCommit: Encodable {
   /// The user behind a manual write or an emergency restore, and the reason for the restore.
   var user: String?
   var reason: String?
+  var decision: DecisionRecord.Action?
+  /// For a decision or an emergency rollback: true if the cluster has authenticated `user`.
+  var verified: Bool?
   /// The information that the records lack.
   var note: String?
   /// The way in which a staged commit went live; nil for other commits.
@@ -49,8 +54,8 @@ struct PrintedCommit: Encodable {
     source = origin.entry?.source
     commit = (facts?.commit ?? origin.entry?.writtenCommit)?.text
     appliedCommit = applied?.text == commit ? nil : applied?.text
-    author = facts?.author.name
-    email = facts?.author.email
+    author = facts?.changeAuthor.name
+    email = facts?.changeAuthor.email
     time = facts?.author.time
     authoredAt = time.map(utc)
     appliedAt = origin.entry?.time.map(utc)
@@ -62,6 +67,7 @@ struct PrintedCommit: Encodable {
     user = origin.entry?.correction?.emergency?.by
     reason = origin.entry?.correction?.emergency?.reason
     note = origin.gap
+    verified = origin.entry?.correction?.emergency?.isVerified
     rollback = origin.entry?.applied?.rollbackNote
     undoes = (origin.entry?.applied?.undoes ?? origin.entry?.correction?.emergency?.undoes).flatMap
     { $0.isEmpty ? nil : $0 }
@@ -76,6 +82,7 @@ struct PrintedCommit: Encodable {
     commit = record.facts.commit.text
     appliedCommit = nil
     subject = record.facts.subject
+    title = record.facts.title == subject ? nil : record.facts.title
     body = record.facts.body
     let others: [PrintedCommit] = record.contributions.filter { $0.facts != record.facts }.map {
       origin.contribution = $0
@@ -84,9 +91,24 @@ struct PrintedCommit: Encodable {
     includes = others.isEmpty ? nil : others
   }
 
+  /// Describes a revision that changed no key.
+  init(revision: Int64, decision made: Decision?) {
+    self.init(revision: revision, origin: ChangeOrigin(of: nil))
+    kind = made == nil ? .bookkeeping : .decision
+    source = made?.source
+    commit = made?.record.commit?.text
+    appliedAt = made.map { utc($0.record.time) }
+    decision = made?.record.action
+    user = made?.record.by
+    reason = made?.record.reason
+    verified = made?.isVerified
+  }
+
   /// The cells below `headers`.
   var cells: [String] {
-    let process: String = kind == .commit ? "unknown" : kind.label + (user.map { ", \($0)" } ?? "")
+    let process: String =
+      kind == .commit
+      ? "unknown" : (decision?.rawValue ?? kind.label) + (user.map { ", \($0)" } ?? "")
     return [
       String(revision), commit.map { String($0.prefix(9)) } ?? "-",
       printableLine(author ?? process),
@@ -98,11 +120,17 @@ struct PrintedCommit: Encodable {
   var summary: String {
     let cause: String? =
       author == nil || kind == .commit ? nil : kind.label + (user.map { " by \($0)" } ?? "")
-    let request: String? = pullRequest.flatMap { subject?.contains($0) == true ? nil : $0 }
-    let remarks: [String] = [request, mergedBy.map { "merged by \($0)" }, rollback, note]
-      .compactMap(\.self)
+    let request: String? = pullRequest.flatMap {
+      (title ?? subject)?.contains($0) == true ? nil : $0
+    }
+    let remarks: [String] = [
+      request, mergedBy.map { "merged by \($0)" }, rollback, note,
+      verified == false ? "unverified name" : nil,
+    ]
+    .compactMap(\.self)
     let parts: [String?] = [
-      cause.map { "[\($0)\(reason.map { ": \($0)" } ?? "")]" } ?? reason, written?.text, subject,
+      cause.map { "[\($0)\(reason.map { ": \($0)" } ?? "")]" } ?? reason, written?.text,
+      title ?? subject,
       remarks.isEmpty ? nil : "(\(remarks.joined(separator: ", ")))",
     ]
     return printableLine(parts.compactMap(\.self).joined(separator: " "))
@@ -110,7 +138,9 @@ struct PrintedCommit: Encodable {
 
   /// The lines of the message's body, indented.
   var bodyLines: [String] {
-    (body ?? "").split(whereSeparator: \.isNewline).map { "    | " + printableLine(String($0)) }
+    (body ?? "").split(whereSeparator: \.isNewline).drop { String($0) == title }.map {
+      "    | " + printableLine(String($0))
+    }
   }
 
   /// Returns the lines about the first commits of `includes`.

@@ -14,6 +14,9 @@ struct RevisionChanges: Sendable {
     /// True if it is unknown whether the key existed before.
     var mayBeNew: Bool = false
     var types: TypeChange?
+    /// The values for output, which `redact` sets.
+    fileprivate(set) var shownOld = PrintedPastValue(.absent, shownAs: nil)
+    fileprivate(set) var shownNew = PrintedPastValue(.absent, shownAs: nil)
   }
 
   /// Ascending by key if the revision was compacted.
@@ -135,17 +138,12 @@ struct RevisionChanges: Sendable {
     {
       before = await git.keys(of: previous)
     }
-    // A store may encrypt a key that Git has in plaintext.
-    var live: [ClientItem] = []
-    for span in ranges { live += try await Self.items(in: span, at: 0, of: client) }
-    let secrets: Set<[UInt8]> = Set(live.filter { $0.value == PastValue.redacted }.map(\.key))
     for (index, change) in changes.enumerated() {
-      let isSecret: Bool = secrets.contains(change.key) || change.new.bytes == PastValue.redacted
       if change.new == .compacted {
-        changes[index].new = PastValue(of: change.key, in: after, isSecret: isSecret)
+        changes[index].new = PastValue(of: change.key, in: after)
       }
       if change.old == .compacted, let before {
-        changes[index].old = PastValue(of: change.key, in: before, isSecret: isSecret)
+        changes[index].old = PastValue(of: change.key, in: before)
       }
     }
   }
@@ -157,11 +155,22 @@ struct RevisionChanges: Sendable {
     }
   }
 
-  /// Redacts the values of keys whose secrets the store holds unencrypted.
-  mutating func seal(by lineage: SourceLineage) {
-    for (index, change) in changes.enumerated() where lineage.hasSecret(at: change.key) {
-      changes[index].old = change.old.sealed
-      changes[index].new = change.new.sealed
+  /// Sets the values for output. A key that the store encrypts now may still have the same value.
+  mutating func redact(given lineage: SourceLineage, in client: ConfigClient) async throws {
+    let keys: [[UInt8]] = changes.map(\.key).sorted { $0.lexicographicallyPrecedes($1) }
+    guard let first = keys.first, let last = keys.last else { return }
+    let span = KeySpan(from: first, to: last + [0])
+    var encrypted: Set<[UInt8]> = []
+    for part in isRestricted ? ranges.compactMap(span.within) : [span] {
+      encrypted.formUnion(
+        try await Self.items(in: part, at: 0, of: client).filter { $0.value == PastValue.redacted }
+          .map(\.key))
+    }
+    let shown: [[VisibleValue?]] = Redactor { encrypted.contains($0) || lineage.hasSecret(at: $0) }
+      .redact(changes.map { ($0.key, [$0.old.redactable, $0.new.redactable]) })
+    for (index, change) in changes.enumerated() {
+      changes[index].shownOld = PrintedPastValue(change.old, shownAs: shown[index][0])
+      changes[index].shownNew = PrintedPastValue(change.new, shownAs: shown[index][1])
     }
   }
 
@@ -188,11 +197,12 @@ extension RevisionChanges.Change {
   var lines: [String] {
     let name: String = printableLine(key)
     guard old == .compacted || new == .compacted else {
-      return ValueChange(old: old.bytes, new: new.bytes, types: types).lines(key: name, .plain)
+      return ValueChange(old: shownOld.value, new: shownNew.value, types: types).lines(
+        key: name, .plain)
     }
-    if old == .absent { return ["+ \(name) = \(new.excerpt)"] }
-    if new == .absent { return ["- \(name) = \(old.excerpt)"] }
-    if mayBeNew, old == .compacted { return ["~ \(name) = \(new.excerpt) (added or changed)"] }
-    return ["~ \(name): \(old.excerpt) → \(new.excerpt)"]
+    if old == .absent { return ["+ \(name) = \(shownNew.excerpt)"] }
+    if new == .absent { return ["- \(name) = \(shownOld.excerpt)"] }
+    if mayBeNew, old == .compacted { return ["~ \(name) = \(shownNew.excerpt) (added or changed)"] }
+    return ["~ \(name): \(shownOld.excerpt) → \(shownNew.excerpt)"]
   }
 }

@@ -9,8 +9,8 @@ struct ShowCommand: AsyncParsableCommand {
   private struct Change: Encodable {
     var key: String
     var kind: String
-    var value: PastValue?
-    var previous: PastValue?
+    var value: PrintedPastValue?
+    var previous: PrintedPastValue?
     var diff: ValueDiff?
     /// True if the store has compacted one of the values, and it was read from Git; otherwise nil.
     var fromGit: Bool?
@@ -58,7 +58,7 @@ struct ShowCommand: AsyncParsableCommand {
       try await read(from: client)
     }
     try form.show(shown) {
-      if let event = shown.event {
+      if let event = shown.event, shown.change.decision == nil {
         let (commit, by) = (
           event.commit.map { " " + $0.prefix(9) } ?? "", event.by ?? "the reconciler"
         )
@@ -132,14 +132,20 @@ struct ShowCommand: AsyncParsableCommand {
     }
     // A manual write may have replaced a secret of any source.
     let sources: [String] = entry == nil ? try await records.sources() : []
-    found.seal(by: try await records.lineage(of: commits.values, andHeadsOf: sources))
+    try await found.redact(
+      given: records.lineage(of: commits.values, andHeadsOf: entry.map { [$0.source] } ?? sources),
+      in: client)
     found.addTypes(from: entry)
     let commit: AppliedCommit? = commits[revision]
     let origins: [PrintedCommit] = try await client.changes(
       behind: found.changes.map { KeyVersion(key: $0.key, revision: revision) },
       among: entry.map { [revision: $0] } ?? [:])
+    let decisions: [Decision] =
+      entry == nil && origins.isEmpty
+      ? try await records.decisions(of: sources, in: revision...revision, limit: 1) : []
     let unrecorded: PrintedCommit =
-      origins.first ?? PrintedCommit(revision: revision, origin: ChangeOrigin(of: nil))
+      origins.first ?? entry.map(PrintedCommit.init)
+      ?? PrintedCommit(revision: revision, decision: decisions.first)
     let shown: Shown = Shown(
       change: commit == nil ? unrecorded : entry.map(PrintedCommit.init) ?? unrecorded,
       keys: zip(found.changes, origins).map(Self.change),
@@ -171,9 +177,9 @@ struct ShowCommand: AsyncParsableCommand {
   private static func change(_ change: RevisionChanges.Change, by origin: PrintedCommit) -> Change {
     Change(
       key: String(decoding: change.key, as: UTF8.self),
-      kind: change.new == .absent ? "delete" : "put", value: change.new.ifPresent,
-      previous: change.old.ifPresent,
-      diff: ValueChange.report(old: change.old.bytes, new: change.new.bytes),
+      kind: change.new == .absent ? "delete" : "put", value: change.shownNew.ifPresent,
+      previous: change.shownOld.ifPresent,
+      diff: ValueChange.report(old: change.shownOld.value, new: change.shownNew.value),
       fromGit: change.old.isFromGit || change.new.isFromGit ? true : nil, types: change.types,
       cause: origin.kind, commit: origin.commit, author: origin.author)
   }

@@ -11,28 +11,50 @@ func printConsumers(
   let shown = (records.filter { $0.rejected != nil } + records.filter { $0.rejected == nil })
     .prefix(mostConsumers)
   let rows = shown.map { record -> [String] in
-    let revision = record.accepted.map { $0.revision > 0 ? String($0.revision) : "older" }
+    let revision: String? = record.accepted.map {
+      $0.revision > 0 ? "revision \($0.revision)" : "older"
+    }
+    let canary: String? = record.candidate.flatMap {
+      $0.verdict == .accepted ? "\($0.commit.short) (canary)" : nil
+    }
+    let running: String =
+      (record.commits?.running?.commit.short ?? revision ?? "none")
+      + (record.candidate.map { " (canary, \($0.commit.short) \($0.verdict.rawValue))" } ?? "")
     return [
-      record.instance, record.prefix, revision ?? "none",
+      record.instance, record.prefix, canary ?? running,
       record.accepted.map { ago($0.since) } ?? "-",
-      record.rejected.map { "\($0.revision), \(ago($0.since))" } ?? "-",
+      record.rejected.map { "\(record.rejectedChange), \(ago($0.since))" } ?? "-",
     ]
   }
   print()
   printTable(
-    [["CONSUMER", "PREFIX", "REVISION", "SINCE", "REJECTED"]] + rows.map { $0.map(printableLine) })
+    [["CONSUMER", "PREFIX", "COMMIT", "SINCE", "REJECTED"]] + rows.map { $0.map(printableLine) })
   if records.count > shown.count {
     let hidden: Int = records.map(\.weight).reduce(0, +) - shown.map(\.weight).reduce(0, +)
     print("and \(hidden) more: use -o json to list all")
   }
   var told: Set<String> = []
   for record in shown {
-    guard let reason = record.reason, let rejected = record.rejected, told.insert(reason).inserted
+    guard let reason = record.reason, record.rejected != nil, told.insert(reason).inserted
     else { continue }
     let others = records.filter { $0.reason == reason }.map(\.weight).reduce(0, +) - record.weight
     let who = printableLine(record.instance) + (others > 0 ? " and \(others) more" : "")
     print()
-    print(style.red("\(who) rejected revision \(rejected.revision):"))
+    print(style.red("\(who) rejected \(record.rejectedChange):"))
     print("  \(printableLine(reason))")
+    for commit in record.commits?.suspects ?? [] {
+      print("  changed by " + printableLine(commit.text))
+    }
+    if record.commits?.hasMore == true { print("  and possibly by earlier commits") }
+  }
+}
+
+extension ConsumerRecord {
+  fileprivate var rejectedChange: String {
+    guard let commits, let latest = commits.suspects.first else {
+      return "revision \(rejected?.revision ?? 0)"
+    }
+    return latest.commit.short
+      + (commits.suspects.count > 1 || commits.hasMore ? " or earlier" : "")
   }
 }

@@ -52,6 +52,8 @@ struct WaitCommand: AsyncParsableCommand {
     let obstacle = Mutex("the cluster has not responded")
     /// The last state of the commit's rollout that was printed.
     let stage: Mutex<String?> = Mutex(nil)
+    /// The commit of the revision, and the consumers that are not ready, with their commits.
+    let names: Mutex<(commit: CommitID?, consumers: [ConsumerRecord]?)> = Mutex((nil, nil))
     private let looks = Mutex<Int>(0)
 
     /// A commit that stays unknown may have shared a revision long ago, so one look searches far back.
@@ -87,7 +89,7 @@ struct WaitCommand: AsyncParsableCommand {
   func run() async throws {
     let progress = Progress()
     let isDecided = try await cluster.withClient { [self] client in
-      try await withThrowingTaskGroup(of: Bool.self) { group in
+      let isDecided: Bool = try await withThrowingTaskGroup(of: Bool.self) { group in
         group.addTask {
           while try await !look(client, progress) {
             try await Task.sleep(for: SidecarLimits.lookPause)
@@ -101,9 +103,19 @@ struct WaitCommand: AsyncParsableCommand {
         defer { group.cancelAll() }
         return try await group.next() ?? false
       }
+      if let rollout = progress.rollout.withLock({ $0 }), form.output == .text {
+        // The outcome is known, even if the names can't be read.
+        let entry: AuditEntry? = try? await client.records(.serializable).entries(at: [
+          rollout.revision
+        ])[rollout.revision]
+        let others: [ConsumerRecord]? = try? await client.addingCommits(
+          to: rollout.rejecting + rollout.behind, consistency: .serializable)
+        progress.names.withLock { $0 = (entry?.applied?.facts.commit, others) }
+      }
+      return isDecided
     }
     let rollout = progress.rollout.withLock { $0 }
-    if let rollout { try form.show(rollout) { show(rollout) } }
+    if let rollout { try form.show(rollout) { show(rollout, progress) } }
     guard isDecided else {
       throw CommandFailure(
         .unknown, "timed out after \(timeout): \(printableLine(progress.obstacle.withLock { $0 }))")
@@ -219,11 +231,15 @@ struct WaitCommand: AsyncParsableCommand {
     if isNew { printError("configsync: \(printableLine(stage))") }
   }
 
-  private func show(_ rollout: Adoption) {
-    guard consumers != nil else { return print("the store has revision \(rollout.revision)") }
-    let others = rollout.rejecting + rollout.behind
+  private func show(_ rollout: Adoption, _ progress: Progress) {
+    let (commit, named) = progress.names.withLock { $0 }
+    let start: String = commit.map { "commit \($0.short): " } ?? ""
+    guard consumers != nil else {
+      return print("\(start)the store has revision \(rollout.revision)")
+    }
+    let others: [ConsumerRecord] = named ?? rollout.rejecting + rollout.behind
     let all = counted(rollout.progress.total, "consumer")
-    print("revision \(rollout.revision) is in use by \(rollout.progress.done) of \(all)")
+    print("\(start)revision \(rollout.revision) is in use by \(rollout.progress.done) of \(all)")
     printConsumers(others, .plain)
   }
 }

@@ -8,6 +8,7 @@ import KeyServices
 import OpenID
 import Operations
 import Reconciler
+import RecordModel
 import Records
 import StoreModel
 
@@ -131,7 +132,7 @@ struct ClusterOptions: ParsableArguments {
   /// Returns the name for the audit trail. `--by` can't hide the user who has signed in.
   func operatorName(given name: String?) -> String {
     guard let name, !name.isEmpty, name != operatorName else { return operatorName }
-    return signedInName.map { "\(name) (signed in as \($0))" } ?? name
+    return signature(claiming: name, by: signedInName)
   }
 
   private var signedInName: String? {

@@ -6,9 +6,9 @@ struct ChangeTable {
   struct Row {
     var key: String
     /// Old value; nil for an added key.
-    var old: [UInt8]?
+    var old: VisibleValue?
     /// New value; nil for a removed key.
-    var new: [UInt8]?
+    var new: VisibleValue?
     /// File and line that the value comes from.
     var place: String?
     /// The result of comparing secrets, such as "other value".

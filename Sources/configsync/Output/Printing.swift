@@ -21,7 +21,10 @@ struct PrintedValue: Encodable {
   private enum CodingKeys: String, CodingKey { case base64 }
   let bytes: [UInt8]
 
-  init(_ bytes: [UInt8]) { self.bytes = bytes }
+  init(_ value: VisibleValue) { bytes = value.bytes }
+
+  /// Creates the answer to a read of the store, whose permissions decide what it contains.
+  init(read bytes: [UInt8]) { self.bytes = bytes }
 
   func encode(to encoder: any Encoder) throws {
     if let text = String(validating: bytes, as: UTF8.self) {

@@ -2,8 +2,6 @@ import Compiler
 import ConfigModel
 
 /// A change of one value, as `diff`, `plan`, `show` and `history` print it.
-///
-/// Secrets must be redacted before they get here.
 struct ValueChange {
   private static let indent: String = "    "
 
@@ -16,9 +14,11 @@ struct ValueChange {
   /// The change of type, such as ` (number → string)`; empty if the values show it.
   let typeRemark: String
 
-  init(old: [UInt8]?, new: [UInt8]?, types: TypeChange? = nil, limits: DiffLimits = .terminal) {
-    let old: [UInt8]? = old.map { ValueChange.spelling($0, as: types?.old) }
-    let new: [UInt8]? = new.map { ValueChange.spelling($0, as: types?.new) }
+  init(
+    old: VisibleValue?, new: VisibleValue?, types: TypeChange? = nil, limits: DiffLimits = .terminal
+  ) {
+    let old: [UInt8]? = old.map { ValueChange.spelling($0.bytes, as: types?.old) }
+    let new: [UInt8]? = new.map { ValueChange.spelling($0.bytes, as: types?.new) }
     self.old = old
     self.new = new
     typeRemark = types?.text.map { " (\($0))" } ?? ""
@@ -26,7 +26,8 @@ struct ValueChange {
   }
 
   /// Returns the change that led to each version of a key. A deletion is nil.
-  static func history(newestFirst versions: [[UInt8]?], types: [TypeChange?]) -> [ValueChange] {
+  static func history(newestFirst versions: [VisibleValue?], types: [TypeChange?]) -> [ValueChange]
+  {
     zip(zip(versions, versions.dropFirst() + [nil]), types).map { pair, types in
       ValueChange(old: pair.1, new: pair.0, types: types, limits: .brief)
     }
@@ -35,14 +36,15 @@ struct ValueChange {
   /// Returns a null as `null`, and a string on one line in quotes.
   private static func spelling(_ value: [UInt8], as type: TypeMark?) -> [UInt8] {
     if type == .null, value.isEmpty { return Array("null".utf8) }
-    guard type == .string, value != PastValue.redacted, !value.contains(UInt8(ascii: "\n")),
+    guard type == .string, Redactor.Value(stored: value) != .encrypted,
+      !value.contains(UInt8(ascii: "\n")),
       let text = String(validating: value, as: UTF8.self)
     else { return value }
     return Array(Quoting.double(text).utf8)
   }
 
   /// Returns the diff for JSON output; nil unless the values are compared by line or by item.
-  static func report(old: [UInt8]?, new: [UInt8]?) -> ValueDiff? {
+  static func report(old: VisibleValue?, new: VisibleValue?) -> ValueDiff? {
     ValueChange(old: old, new: new, limits: .page).diff.flatMap { $0.pair == nil ? $0 : nil }
   }
 

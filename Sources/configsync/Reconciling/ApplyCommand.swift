@@ -84,6 +84,7 @@ struct ApplyCommand: AsyncParsableCommand {
             try await reconciler.run(chosen, began: progress.begin, finished: finished)
           }
         progress.clear()
+        await Self.completeAuthors(after: first, by: reconciler)
         return try await reconciler.finishRollouts(
           after: first, chosen, on: ContinuousClock(), progress: printer.note(rolloutOf:_:),
           finished: printer.note(_:_:))
@@ -97,6 +98,18 @@ struct ApplyCommand: AsyncParsableCommand {
       printError("configsync: " + missingMarkGrant(on: prefix, of: report.source))
     }
     try check(report)
+  }
+
+  /// Without a daemon, the search for authors follows the first sync, whose keys are live by then.
+  private static func completeAuthors(
+    after report: ReconcileReport, by reconciler: SourceReconciler
+  ) async {
+    guard report.isFirstSync else { return }
+    do {
+      try await reconciler.completeAuthors(of: report.source)
+    } catch {
+      printError("configsync: warning: can't trace all authors: \(printableLine("\(error)"))")
+    }
   }
 
   private func show(_ report: ReconcileReport) {
@@ -161,7 +174,7 @@ struct ApplyAnswer: Encodable {
 
     init(_ facts: CommitFacts, _ result: CommitResult) {
       commit = facts.commit.text
-      author = facts.author.name
+      author = facts.changeAuthor.name
       subject = facts.subject
       switch result {
       case .applied(let revision, _): self.revision = revision

@@ -41,8 +41,8 @@ final class CommitPrinter: Sendable {
       return
     }
     if isSilent { return collected.withLock { $0.append(ApplyAnswer.Commit(facts, result)) } }
-    let (commit, author) = (facts.commit.short, printableLine(facts.author.name))
-    let subject = printableLine(facts.subject)
+    let (commit, author) = (facts.commit.short, printableLine(facts.changeAuthor.name))
+    let subject = printableLine(facts.title)
     switch result {
     case .applied(let revision, let plan):
       print(

@@ -61,7 +61,9 @@ struct PlanCommand: AsyncParsableCommand {
 
   func run() async throws {
     let cache: CompileCache = try cache.makeCache()
-    let (plan, source) = try await make(cache: cache)
+    let (plan, source, merge) = try await make(cache: cache)
+    let warnings: [Diagnostic] =
+      plan.commits.last?.findings.isEmpty == true ? try await merge?.warnings() ?? [] : []
     if let problem = plan.secretProblem {
       printError("configsync: note: \(printableLine(problem))")
     }
@@ -82,6 +84,13 @@ struct PlanCommand: AsyncParsableCommand {
     case .json: try printJSON(PrintedPlan(plan))
     case .markdown: showMarkdown(plan, places: await places(of: plan, in: source, cache: cache))
     }
+    for text in warnings.map({ printableLine("\($0.message); \($0.hint ?? "")") }) {
+      if output == .markdown {
+        print("\n⚠️ " + ChangeTable.code(text))
+      } else {
+        printError("configsync: warning: " + text)
+      }
+    }
     noteUncommittedChanges()
     if plan.isEmpty { return }
     let isRefused = plan.commits.contains { !$0.findings.isEmpty }
@@ -96,7 +105,9 @@ struct PlanCommand: AsyncParsableCommand {
     printError("configsync: note: uncommitted changes are not part of the plan")
   }
 
-  private func make(cache: CompileCache) async throws -> (ReconcilePlan, GitConfigSource) {
+  private func make(cache: CompileCache) async throws -> (
+    ReconcilePlan, GitConfigSource, PredictedMerge?
+  ) {
     // A URL has no local repository.
     let local: GitRepository? = try? GitRepository(repository.repo, directory: repository.path)
     let rev: String = try await local?.gitName(of: rev, in: cluster) ?? rev
@@ -119,7 +130,7 @@ struct PlanCommand: AsyncParsableCommand {
           }
         }
       }
-      return (plan, source)
+      return (plan, source, nil)
     }
     do {
       var merge: PredictedMerge?
@@ -140,7 +151,7 @@ struct PlanCommand: AsyncParsableCommand {
           return try await reconciler.plan(options, after: merge.live, mergingInto: merge.base)
         }
       }
-      return (plan, source)
+      return (plan, source, merge)
     } catch let error as ReconcileError {
       throw CommandFailure(error.isRefusal ? .no : .unknown, "\(error)")
     } catch let error as GitError {
@@ -180,7 +191,7 @@ struct PlanCommand: AsyncParsableCommand {
       let facts = commit.facts
       let verdict = commit.findings.isEmpty ? "apply " : "refuse"
       print(
-        "\(verdict)  \(facts.commit.short)  \(printableLine(facts.author.name))  \(printableLine(facts.subject))"
+        "\(verdict)  \(facts.commit.short)  \(printableLine(facts.changeAuthor.name))  \(printableLine(facts.title))"
       )
       for finding in commit.findings { print("        \(Self.line(finding))") }
     }
@@ -316,7 +327,7 @@ private struct PrintedPlan: Encodable {
     removed = plan.count(of: .removed)
     commits = plan.commits.map { commit in
       Commit(
-        commit: commit.facts.commit.text, author: commit.facts.author.name,
+        commit: commit.facts.commit.text, author: commit.facts.changeAuthor.name,
         subject: commit.facts.subject, ok: commit.findings.isEmpty, findings: commit.findings)
     }
     changes = plan.changes.map { change in

@@ -106,10 +106,9 @@ struct StatusPrinter {
         })
   }
 
-  /// Prints the open refusals before the latest one, which is among the problems. The first of them
-  /// usually introduced the error.
+  /// Prints the open refusals other than the one among the problems.
   private func printEarlierRefusals(of source: ClusterStatus.Source) {
-    for refusal in source.refused.dropFirst() {
+    for refusal in source.refused where refusal.commit != source.brokenBy {
       let line: String =
         "\(source.name) also refused \(refusal.commit.prefix(9)) by \(refusal.author): \(refusal.subject)"
       print()

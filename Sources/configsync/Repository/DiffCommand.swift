@@ -58,7 +58,7 @@ struct DiffCommand: AsyncParsableCommand {
       )
     }
     // References may have copied such a value to any key.
-    guard exposedFiles(new.diagnostics).isEmpty else {
+    guard !new.diagnostics.hasPlaintextInSOPS else {
       printError(
         HumanRenderer(color.style(of: STDERR_FILENO)) { _ in nil }.render(
           new.diagnostics.map(repository.directory.qualified)))
@@ -67,29 +67,32 @@ struct DiffCommand: AsyncParsableCommand {
     }
     var diff = KeySpaceDiff(from: old.keySpace, to: new.keySpace)
     diff.changes.removeAll { new.settings.delegated.contains($0.key) }
-    let declassified: [Diagnostic] = try redact(
-      &diff, isAllowed: isPlaintextAllowed(at: to, in: repository), old: old.diagnostics)
+    let check: Declassification? =
+      try isPlaintextAllowed(at: to, in: repository) ? nil : Declassification(in: diff)
+    let declassified: [Diagnostic] = check?.errors ?? []
+    var changes: [VisibleChange] = diff.visible(
+      given: (old.diagnostics, new.diagnostics), declassified: check)
     var access = AccessRights(new.settings.access).differences(
       from: AccessRights(old.settings.access))
     if !prefix.isEmpty {
-      diff.changes.removeAll { !$0.key.text.utf8.starts(with: prefix.utf8) }
+      changes.removeAll { !$0.key.text.utf8.starts(with: prefix.utf8) }
       access.removeAll { !$0.prefix.bytes.starts(with: prefix.utf8) }
     }
-    try show(diff, access)
+    try show(changes, access)
     if !declassified.isEmpty {
       printError(
         HumanRenderer(color.style(of: STDERR_FILENO)) { _ in nil }.render(
           declassified.map(repository.directory.qualified)))
       throw CommandFailure(.no, "")
     }
-    if !diff.changes.isEmpty || !access.isEmpty { throw CommandFailure(.no, "") }
+    if !changes.isEmpty || !access.isEmpty { throw CommandFailure(.no, "") }
   }
 
   private func compare(
     _ first: String, with second: String, in repository: GitRepository, _ cache: CompileCache
   ) async throws {
     let compiled = try await compile(nil, of: repository, cache)
-    guard exposedFiles(compiled.diagnostics).isEmpty else {
+    guard !compiled.diagnostics.hasPlaintextInSOPS else {
       throw CommandFailure(.no, "a SOPS file has plaintext: see 'configsync validate'")
     }
     let paths: [ConfigPath] = [first, second].map { ConfigPath(key: $0).folder }
@@ -103,11 +106,11 @@ struct DiffCommand: AsyncParsableCommand {
     guard prefix.isEmpty else {
       throw ValidationError("instead of --prefix, make the two prefixes longer")
     }
-    try show(diff, [])
+    try show(diff.visible(given: ([], []), declassified: Declassification(in: diff)), [])
     if !diff.changes.isEmpty { throw CommandFailure(.no, "") }
   }
 
-  private func show(_ diff: KeySpaceDiff, _ access: [AccessDifference]) throws {
+  private func show(_ diff: [VisibleChange], _ access: [AccessDifference]) throws {
     switch output {
     case .text: table(diff, access).printText(color.style())
     case .json: try printJSON(DiffReport(diff, access))
@@ -139,33 +142,6 @@ struct DiffCommand: AsyncParsableCommand {
       by: try repository.facts(of: repository.resolve(revision)).trailers)
   }
 
-  /// Hides the plaintext of values that are secret on the other side, or that SOPS should have encrypted.
-  ///
-  /// - Returns: the errors for secrets that are plaintext on the new side.
-  private func redact(
-    _ diff: inout KeySpaceDiff, isAllowed: Bool, old: [Diagnostic]
-  ) -> [Diagnostic] {
-    let hidden: [UInt8] = Array("(plaintext, hidden)".utf8)
-    let forward: Declassification? = isAllowed ? nil : Declassification(in: diff)
-    let declassified: Set<ConfigPath> = Set(forward?.changes.map(\.key) ?? [])
-    let sealed: Set<ConfigPath> = Set(Declassification(in: diff.reversed).changes.map(\.key))
-    let oldFiles: Set<String> = exposedFiles(old)
-    for (index, change) in diff.changes.enumerated() {
-      if declassified.contains(change.key) {
-        diff.changes[index].new?.value = hidden
-      }
-      if sealed.contains(change.key) || oldFiles.contains(change.old?.origin.file ?? "") {
-        diff.changes[index].old?.value = hidden
-      }
-    }
-    return forward?.errors ?? []
-  }
-
-  private func exposedFiles(_ diagnostics: [Diagnostic]) -> Set<String> {
-    Set(
-      diagnostics.filter { $0.code == .secretPlaintext && $0.severity == .error }.map(\.span.file))
-  }
-
   private func compile(
     _ revision: String?, of repository: GitRepository, _ cache: CompileCache
   ) async throws -> (keySpace: KeySpace, settings: Settings, diagnostics: [Diagnostic]) {
@@ -181,16 +157,16 @@ struct DiffCommand: AsyncParsableCommand {
     return (keySpace, compilation.settings, compilation.diagnostics)
   }
 
-  private func table(_ diff: KeySpaceDiff, _ access: [AccessDifference]) -> ChangeTable {
+  private func table(_ diff: [VisibleChange], _ access: [AccessDifference]) -> ChangeTable {
     ChangeTable(
-      rows: diff.changes.map { change in
+      rows: diff.map { change in
         ChangeTable.Row(
           key: change.key.text, old: change.old?.value, new: change.new?.value,
           place: (change.new ?? change.old).map { item in
             let origin = item.origin
             return
               "\(repository.path.prefix)\(origin.file):\(origin.start.line):\(origin.start.column)"
-          }, types: TypeChange(from: change.old, to: change.new))
+          }, types: change.types)
       }, access: access)
   }
 }
@@ -221,25 +197,25 @@ private struct DiffReport: Encodable {
   /// Changes of what users may do.
   var access: [AccessDifference]
 
-  init(_ diff: KeySpaceDiff, _ access: [AccessDifference]) {
+  init(_ diff: [VisibleChange], _ access: [AccessDifference]) {
     self.access = access
-    added = diff.count(of: .added)
-    changed = diff.count(of: .changed)
-    removed = diff.count(of: .removed)
-    func place(_ item: KeySpace.Item?) -> Place? {
+    added = diff.count { $0.kind == .added }
+    changed = diff.count { $0.kind == .changed }
+    removed = diff.count { $0.kind == .removed }
+    func place(_ item: (value: VisibleValue, origin: SourceSpan)?) -> Place? {
       item.map {
         Place(
           file: $0.origin.file, line: $0.origin.start.line, column: $0.origin.start.column)
       }
     }
-    changes = diff.changes.map { change in
+    changes = diff.map { change in
       Change(
         key: change.key.text, change: change.kind.rawValue,
         old: change.old.map { PrintedValue($0.value) },
         new: change.new.map { PrintedValue($0.value) },
         diff: ValueChange.report(old: change.old?.value, new: change.new?.value),
         oldSource: place(change.old),
-        source: place(change.new), types: TypeChange(from: change.old, to: change.new))
+        source: place(change.new), types: change.types)
     }
   }
 }

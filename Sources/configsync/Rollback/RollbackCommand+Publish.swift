@@ -99,13 +99,18 @@ extension RollbackCommand {
       var address = try StatusAddress(
         provider, api: forgeApi, repository: nil, ofRepositoryAt: destination.url)
       address.settings = "--forge-api"
+      // Providers limit the title, which must keep its consents.
+      let end: String.Index =
+        facts.subject.firstRange(of: " [allow-")?.lowerBound ?? facts.subject.endIndex
       let sender = try RequestSender(
         authorities: git.gitCacert.isEmpty
           ? destination.repository.caFile(for: forgeApi ?? destination.url) : git.gitCacert)
       return try await ForgeClient(
         address, token: token.trimmingCharacters(in: .whitespacesAndNewlines), by: sender
       ).openPullRequest(
-        from: branch, into: destination.branch, title: oneLine(facts.subject, bytes: 240),
+        from: branch, into: destination.branch,
+        title: oneLine(String(facts.subject[..<end]), bytes: 200)
+          + facts.subject[end...].prefix(40),
         text: facts.body ?? "")
     } catch {
       throw CommandFailure(

@@ -39,7 +39,7 @@ struct TxnCommand: AsyncParsableCommand {
         case .items(let found):
           items = found.map { item in
             Item(
-              key: String(decoding: item.key, as: UTF8.self), value: PrintedValue(item.value),
+              key: String(decoding: item.key, as: UTF8.self), value: PrintedValue(read: item.value),
               modRevision: item.modRevision)
           }
         }

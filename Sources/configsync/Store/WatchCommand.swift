@@ -182,7 +182,7 @@ struct WatchCommand: AsyncParsableCommand {
       changes: events.map { event in
         Shown.Change(
           key: String(decoding: event.key, as: UTF8.self),
-          value: event.kind == .delete ? nil : PrintedValue(event.value))
+          value: event.kind == .delete ? nil : PrintedValue(read: event.value))
       })
     switch form.output {
     case _ where !program.isEmpty: try await runProgram(on: shown)

@@ -8,11 +8,13 @@ import Testing
 ///
 /// 1. Unless a rollback is ahead of the branch, the live keys are those of the live commit.
 /// 2. Each live value traces to the commit that wrote it, and to its merger and pull request.
-/// 3. A pull request's checks give the reconciler's verdict and key diff.
+/// 3. A pull request's checks give the reconciler's verdict and key diff, for each merger, and
+///    for each merge method that they don't warn of.
 /// 4. A rollback restores what its revision changed, and changes no other value and no code.
 /// 5. It goes first exactly if the settings say so, and a message alone achieves nothing.
 /// 6. No revision has a value that was rolled back, or that the branch took back in time.
 /// 7. The CLI and the console name the same live commit, and plan the same rollback.
+/// 8. No diff, plan, preview, diagnostic, record or history has a secret.
 @Suite(.onSeparateThreads) struct SourceModelTests {
   private static let first: Int = setting("MODEL_FIRST") ?? 1
   private static let seeds: Int = setting("MODEL_SEEDS") ?? 6
@@ -41,7 +43,7 @@ import Testing
     do {
       try await team.reconcile()
       for number in 1...7 {
-        switch team.pick(Array(0..<18)) {
+        switch team.pick(Array(0..<20)) {
         case 0: try await team.breakMain()
         case 1: try await team.rejectCommit()
         case 2: try await team.drift(key: "/web/" + String(Array("abcde")[number % 5]))
@@ -51,6 +53,8 @@ import Testing
         case 6: try await team.changeOtherSource()
         case 7: try await team.editFormats()
         case 8...11: try await team.pullRequest(number: number)
+        case 18: try await team.sealLater(number: number)
+        case 19: try await team.exposeInSOPS()
         default: try await Incident(of: team, number: number).run()
         }
       }
@@ -59,6 +63,12 @@ import Testing
         "seed \(seed), \(team.lastIncident): \(error is ExpectationFailedError ? "see above" : "\(error)")"
       )
     }
+  }
+
+  @Test func secretsStayHidden() async throws {
+    let team = try Team(seed: 1)
+    try await team.sealLater(number: 1)
+    try await team.exposeInSOPS()
   }
 
   @Test func aForcePushBringsBackAMergedValue() async throws {

@@ -15,7 +15,9 @@ extension Team {
     try git.run("switch", "-qC", "topic")
     try changeKey(in: "api")
     if chance(oneIn: 3) { try edit("api") { $0 + Self.typo } }
-    try commit("Start")
+    // Dan owns nothing, so a key passes only if an owner changes it after him.
+    let opener: String = pick(["ann", "ann", "bo", "dan"])
+    try commit("Start" + (chance(oneIn: 3) ? " [allow-prune]" : ""), by: opener)
     try changeKey(in: pick(["api", "db"]))
     if !chance(oneIn: 5) { try edit("api") { $0.replacing(Self.typo, with: "") } }
     if chance(oneIn: 3) {
@@ -28,14 +30,23 @@ extension Team {
       try git.commit(["src/main.c": "\(number)\n"], "Meanwhile")
       try await reconcile()
     }
-    let predicted: [String: String]? = try await predictedValues()
-    try merge(number: number)
+    let (predicted, warnings) = try await prediction()
+    let method: String = pick(
+      ["merge"] + ["squash", "rebase"].filter { !warnings.contains("it is " + $0) })
+    // Only a merge commit has the verdict of a failed check, and only if the merger owns nothing.
+    try merge(
+      number: number, by: predicted == nil ? "merge" : method,
+      as: predicted == nil ? "mia" : pick(["mia", "ada"]))
     let report: ReconcileReport = try await reconcile()
     try #require(predicted == (report.head == report.tip ? values() : nil))
+    guard predicted == nil, opener == "dan" else { return }
+    try git.run("revert", "--no-commit", "-m", "1", "HEAD")
+    try commit("Take it out again")
+    try await reconcile()
   }
 
   /// Returns the live keys with the plan's changes; nil if the checks fail.
-  private func predictedValues() async throws -> [String: String]? {
+  private func prediction() async throws -> (values: [String: String]?, warnings: String) {
     let cache = CompileCache()
     let merge = try await PredictedMerge(
       of: "topic", into: "main", in: repository(), trusting: TrustedSigners(), cache: cache)
@@ -47,28 +58,37 @@ extension Team {
       try await JudgedTree(of: "topic", in: repository(), since: "main", cache).compilation.keySpace
       != nil
     try #require(isValid == plan.commits.last?.findings.isEmpty)
-    guard isValid else { return nil }
-    return plan.changes.reduce(into: values()) {
-      $0[$1.key] = $1.new.map { String(decoding: $0, as: UTF8.self) }
+    guard isValid else { return (nil, "") }
+    let planned: [String: String] = plan.changes.reduce(into: values()) {
+      $0[$1.key] = $1.new.map { String(decoding: $0.bytes, as: UTF8.self) }
     }
+    return (planned, try await merge.warnings().map(\.message).joined())
   }
 
-  func merge(number: Int, by method: String? = nil) throws {
+  func merge(number: Int, by method: String? = nil, as merger: String = "mia") throws {
     switch method ?? pick(["merge", "squash", "rebase"]) {
     case "merge":
       for id in try git.run("rev-list", "main..topic").split(separator: "\n") {
         merges[String(id)] = ["Mia", "#\(number)"]
       }
       try git.run(
-        "-c", "user.name=Mia", "merge", "-q", "--no-ff", "-m",
+        "-c", "user.name=Mia", "-c", "user.email=\(merger)@example.com", "merge", "-q", "--no-ff",
+        "-m",
         "Merge pull request #\(number) from topic", "topic")
     case "squash":
       let messages: String = try git.run("log", "--reverse", "--format=* %B", "main..topic")
+      let first: [Substring] = try git.run(
+        "log", "--reverse", "--format=%an <%ae>%n%s", "main..topic"
+      ).split(separator: "\n")
       try git.run("merge", "-q", "--squash", "topic")
-      merges[
-        try commit("Topic (#\(number))\n\n\(messages)\n\n---------\n\nCo-authored-by: D <d@e>").text
-      ] = ["Ada", "#\(number)"]
-    default: try git.run("cherry-pick", "main..topic")
+      // GitHub keeps the commits' messages, and GitLab only the title.
+      let body: String =
+        chance(oneIn: 2) ? "\n\n\(messages)\n\n---------\n\nCo-authored-by: D <d@e>" : ""
+      try git.run(
+        "-c", "user.name=Mia", "-c", "user.email=\(merger)@example.com", "commit", "-q",
+        "--allow-empty", "--author", String(first[0]), "-m", "\(first[1]) (#\(number))" + body)
+      merges[try repository().resolve().text] = ["Mia", "#\(number)"]
+    default: try git.run("-c", "user.email=\(merger)@example.com", "cherry-pick", "main..topic")
     }
   }
 

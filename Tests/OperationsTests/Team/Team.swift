@@ -169,8 +169,8 @@ final class Team {
   }
 
   @discardableResult
-  func commit(_ message: String) throws -> CommitID {
-    let author: String = pick(["ann", "bo", "cy"])
+  func commit(_ message: String, by name: String? = nil) throws -> CommitID {
+    let author: String = name ?? pick(["ann", "bo", "cy"])
     try git.run("add", "-A")
     try git.run(
       "commit", "-q", "--allow-empty", "-m", message, "--author",
@@ -192,7 +192,8 @@ final class Team {
     let reconciler: SourceReconciler =
       try daemon
       ?? SourceReconciler(
-        source: GitConfigSource(repository(), branch: "main"), target: store, clock: clock)
+        source: GitConfigSource(repository(), branch: "main"), target: store, clock: clock,
+        secrets: Self.secrets)
     daemon = reconciler
     var options = ReconcileOptions(name: Self.name)
     options.acceptsRewrite = acceptsRewrite

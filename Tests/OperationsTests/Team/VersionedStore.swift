@@ -23,6 +23,7 @@ final class VersionedStore: ConfigTarget, RecordStore {
 
   func items(under prefix: [UInt8]) -> [StoredItem] { items(under: prefix, at: 0) }
   func item(_ key: [UInt8]) -> StoredItem? { revisions.withLock { $0.last?[key] } }
+  func author(of key: [UInt8], at revision: Int64) -> String? { nil }
   func access(unlessAt revision: UInt64?) -> StoredAccess? { StoredAccess() }
   func watch(under prefix: String, _ changed: @escaping @Sendable (Int64, [[UInt8]]) -> Void) {}
 
@@ -38,6 +39,11 @@ final class VersionedStore: ConfigTarget, RecordStore {
         items[key] = StoredItem(
           key: key, value: value, createRevision: items[key]?.createRevision ?? next,
           modRevision: next)
+      }
+      for (key, secret) in transaction.secrets {
+        items[key] = StoredItem(
+          key: key, value: [], createRevision: items[key]?.createRevision ?? next,
+          modRevision: next, .encrypted(secret))
       }
       revisions.append(items)
       return .applied(revision: next)

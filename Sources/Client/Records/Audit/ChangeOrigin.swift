@@ -6,6 +6,8 @@ package struct ChangeOrigin: Sendable {
     case commit, correction, refresh, emergency, manual
     /// A commit's revision wrote the key although Git had not changed it.
     case rewrite
+    /// Revisions that changed no key.
+    case refusal, decision, bookkeeping
 
     /// The name for people.
     package var label: String {
@@ -15,6 +17,9 @@ package struct ChangeOrigin: Sendable {
       case .refresh: "secret refresh"
       case .emergency: "emergency rollback"
       case .manual: "manual write"
+      case .refusal: "refused commit"
+      case .decision: "operator's decision"
+      case .bookkeeping: "internal record"
       case .rewrite: "drift correction or secret refresh"
       }
     }
@@ -34,12 +39,15 @@ package struct ChangeOrigin: Sendable {
     switch entry?.event {
     case .applied(let record):
       kind = .commit
-      contribution = record.contributions.first
+      contribution = record.mainContribution
       gap = record.gap
     case .restored(let record):
       kind =
         record.emergency != nil ? .emergency : record.isRefresh == true ? .refresh : .correction
-    case .refused, nil: kind = .manual
+    case .refused(let record):
+      kind = .refusal
+      contribution = Contribution(record.facts)
+    case nil: kind = .manual
     }
   }
 
@@ -73,6 +81,14 @@ extension CommitRecord {
       + others.filter { !merged.contains($0.facts.commit) }
   }
 
+  /// The contribution whose author stands for the whole revision.
+  package var mainContribution: Contribution {
+    // Earlier releases recorded no `mergedAuthor`.
+    contributions.first {
+      facts.mergedAuthor == nil || $0.facts.changeAuthor.email == facts.changeAuthor.email
+    } ?? Contribution(facts)
+  }
+
   /// The revisions that this one rolled back and the safeguards that it passed, for people.
   package var rollbackNote: String? {
     guard let undoes, !undoes.isEmpty else {
@@ -100,7 +116,7 @@ extension AuditEntry {
   package func involves(_ person: String) -> Bool {
     var names: [String] = correction?.emergency.map { [$0.by] } ?? []
     for contribution in (applied?.contributions ?? []) + (facts.map { [Contribution($0)] } ?? []) {
-      names += [contribution.facts.author, contribution.merge.by].compactMap(\.self).map {
+      names += [contribution.facts.changeAuthor, contribution.merge.by].compactMap(\.self).map {
         "\($0.name) <\($0.email)>"
       }
       names += (contribution.facts.body ?? "").lowercased().split(whereSeparator: \.isNewline)

@@ -19,7 +19,8 @@ private struct OriginIndex {
   private var listed: [[UInt8]: ChangeOrigin] = [:]
   private var rest: ChangeOrigin
 
-  init(of entry: AuditEntry?) {
+  /// - Parameter later: the credits that were found after the revision was written.
+  init(of entry: AuditEntry?, adding later: [CommitRecord.Credit]) {
     let whole = ChangeOrigin(of: entry)
     rest = whole
     guard let entry, let record: CommitRecord = entry.applied else { return }
@@ -30,16 +31,20 @@ private struct OriginIndex {
       return origin
     }
     switch record.provenance?.rest {
-    case nil: rest = origin(Contribution(record.facts))
+    case nil:
+      var own: CommitFacts = record.facts
+      own.mergedAuthor = nil
+      rest = origin(Contribution(own))
     case .unchanged: rest = ChangeOrigin(rewriteAt: entry)
     case .unknown, .credited: rest = origin(nil)
     }
-    for credit in record.credits ?? [] {
+    for key in record.provenance?.unknown ?? [] { listed[Array(key.utf8)] = origin(nil) }
+    // Of two authors whose edits Git has merged, the first is named.
+    for credit in ((record.credits ?? []) + later).reversed() {
       let credited: ChangeOrigin = origin(Contribution(credit.facts, merge: credit.merge))
       if credit.keys.isEmpty { rest = credited }
       for key in credit.keys { listed[Array(key.utf8)] = credited }
     }
-    for key in record.provenance?.unknown ?? [] { listed[Array(key.utf8)] = origin(nil) }
     for key in record.provenance?.unchanged ?? [] {
       listed[Array(key.utf8)] = ChangeOrigin(rewriteAt: entry)
     }
@@ -58,7 +63,8 @@ extension RecordReader {
   package func origins(
     of versions: [KeyVersion], among entries: [Int64: AuditEntry], scanLimit: Int = .max
   ) async throws -> [ChangeOrigin] {
-    let indexes: [Int64: OriginIndex] = entries.mapValues(OriginIndex.init)
+    var indexes: [Int64: OriginIndex] = [:]
+    for (revision, entry) in entries { indexes[revision] = try await index(of: entry) }
     var origins: [ChangeOrigin] = versions.map {
       indexes[$0.revision]?[$0.key] ?? ChangeOrigin(of: nil)
     }
@@ -100,6 +106,19 @@ extension RecordReader {
     return nil
   }
 
+  private func index(of entry: AuditEntry) async throws -> OriginIndex {
+    guard entry.applied?.provenance?.hasUnknown == true else {
+      return OriginIndex(of: entry, adding: [])
+    }
+    var later: [CommitRecord.Credit] = []
+    for page in try await all(
+      matching: RecordQuery(prefix: ReservedKeys.credits(at: entry.revision, of: entry.source)))
+    {
+      later += decode(page, as: [CommitRecord.Credit].self) ?? []
+    }
+    return OriginIndex(of: entry, adding: later)
+  }
+
   private func firstOrigins(of versions: [Int: KeyVersion], in source: String, scanLimit: Int)
     async throws -> [Int: ChangeOrigin]
   {
@@ -111,9 +130,10 @@ extension RecordReader {
       guard !open.isEmpty, let entry: AuditEntry = try await cursor.next() else { break }
       let changes: ChangedKeys = entry.changedKeys
       let listed = Set(changes.listed.map(\.key))
-      lazy var index = OriginIndex(of: entry)
+      let index: OriginIndex? =
+        open.values.contains { listed.contains($0.key) } ? try await index(of: entry) : nil
       for (position, version) in open where entry.revision <= version.revision {
-        if listed.contains(version.key) {
+        if let index, listed.contains(version.key) {
           let origin: ChangeOrigin = index[version.key]
           if origin.kind == .commit { found[position] = origin }
           open[position] = origin.kind == .commit ? nil : entry.original(of: version.key)

@@ -95,7 +95,9 @@ package struct HealthReport: Sendable {
     case .reconcilerLost: return "no reconciler"
     case .reconcilerStalled: return "stalled"
     case .reconcilerFailing: return "failing"
-    case .commitRefused: return "refused \(source.openRefusals[0].record.facts.commit.short)"
+    case .commitRefused:
+      return
+        "refused \((source.breakingRefusal ?? source.openRefusals[0]).record.facts.commit.short)"
     case .rolloutStalled: return "rollout stalled"
     case .rolloutFailed: return "rollout failed"
     case .some: return (source.state?.kind ?? .stale).rawValue
@@ -138,7 +140,7 @@ package struct HealthReport: Sendable {
       problems.append(
         HealthProblem(
           cause: .consumerRejected, message: "\(label(of: rejecting)) rejected the latest keys",
-          fix: "push a commit that fixes the keys, or run 'configsync rollback'"))
+          fix: ConsumerCommits.advice(for: rejecting)))
     }
     let expiring: [ConsumerRecord] = consumers.filter { consumer in
       consumer.certificateExpiry.map { CertificateExpiry.isNear($0, now: now) } ?? false

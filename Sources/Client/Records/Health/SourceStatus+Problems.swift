@@ -8,7 +8,7 @@ extension SourceStatus {
     var problems: [HealthProblem] = []
     if hasLostReconciler { problems.append(lostReconciler) }
     problems += rollouts.problems
-    if let refusal = openRefusals.first { problems.append(problem(of: refusal)) }
+    if let refusal = breakingRefusal { problems.append(problem(of: refusal)) }
     if let emergency { problems.append(problem(of: emergency)) }
     if let found = state?.problem(of: name), emergency == nil || found.cause != .suspended {
       problems.append(found)
@@ -24,6 +24,18 @@ extension SourceStatus {
           fix: "apply a source with that prefix, or remove the keys with 'configsync del'"))
     }
     return problems
+  }
+
+  /// The refused commit that introduced the latest one's first error. Later commits only inherit it.
+  package var breakingRefusal: RefusedCommit? {
+    guard let error: RefusalRecord.Finding = openRefusals.first?.record.findings.first else {
+      return openRefusals.first
+    }
+    return openRefusals.prefix { refusal in
+      refusal.record.findings.contains {
+        ($0.code, $0.file, $0.message) == (error.code, error.file, error.message)
+      }
+    }.last
   }
 
   private var lostReconciler: HealthProblem {
@@ -71,8 +83,8 @@ extension SourceStatus {
     return HealthProblem(
       cause: .commitRefused, source: name,
       message: "source \(name) refused \(facts.commit.short) by "
-        + "\(oneLine(facts.author.name, bytes: HealthLimits.nameBytes)): \(oneLine(facts.subject))",
-      detail: refusal.firstFinding.map { oneLine($0) },
+        + "\(oneLine(facts.changeAuthor.name, bytes: HealthLimits.nameBytes)): \(oneLine(facts.title))",
+      detail: (openRefusals.first ?? refusal).firstFinding.map { oneLine($0) },
       fix:
         "push a commit that fixes or reverts it; 'configsync show \(facts.commit.short)' lists the errors"
     )

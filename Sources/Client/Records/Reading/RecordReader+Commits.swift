@@ -89,7 +89,7 @@ extension RecordReader {
 
   /// Returns the commits that were rejected most recently, at most `RecordLimits.page`.
   package func latestRejections(of source: String) async throws -> Set<CommitID> {
-    var query = RecordQuery(prefix: ReservedKeys.rejections(of: source))
+    var query = RecordQuery(rejectionsOf: source)
     query.content = .keys
     query.order = .newestFirst
     query.limit = RecordLimits.page
@@ -102,7 +102,7 @@ extension RecordReader {
     var query: RecordQuery = RecordQuery(prefix: ReservedKeys.sources)
     query.minModRevision = revision
     query.maxModRevision = revision
-    return decode(try await all(matching: query))
+    return try await decodeSigned(all(matching: query))
   }
 
   private func records(

@@ -14,7 +14,7 @@ extension RecordReader {
 
   /// Returns the records of commits, refusals and corrections that explain one of `revisions`.
   func records(explaining revisions: Set<Int64>) async throws -> [SourceRecord] {
-    decode(try await withValues(try await keys(explaining: revisions, under: ReservedKeys.sources)))
+    try await decodeSigned(withValues(keys(explaining: revisions, under: ReservedKeys.sources)))
   }
 
   /// Returns the records that may explain a revision of the range.
@@ -29,7 +29,7 @@ extension RecordReader {
     let found: [StoredRecord] =
       try await all(matching: inside).filter(\.isAudited)
       + withValues(all(matching: reapplied).filter { $0.name?.kind == .commits })
-    return decode(found.uniqued(by: \.key))
+    return try await decodeSigned(found.uniqued(by: \.key))
   }
 
   /// Returns the records that explain one of `revisions`. Only those of reapplied commits have a value.

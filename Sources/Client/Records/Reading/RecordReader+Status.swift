@@ -52,7 +52,7 @@ extension RecordReader {
     var back: RecordQuery = RecordQuery(prefix: ReservedKeys.source(source))
     back.advance(to: Array(ReservedKeys.rollout(of: source).utf8))
     let stored: [StoredRecord] = try await all(matching: front) + all(matching: back)
-    var records: [SourceRecord] = decode(stored)
+    var records: [SourceRecord] = try await decodeSigned(stored)
     var refusals: RecordQuery = RecordQuery(prefix: ReservedKeys.refusals(of: source))
     var amendment: CommitRecord?
     if let head = SourceStatus(name: source, records: records)?.head {
@@ -68,7 +68,7 @@ extension RecordReader {
     }
     let refused: [SourceRecord] = decode(try await all(matching: refusals))
     if !refused.isEmpty {
-      let rejections: RecordQuery = RecordQuery(prefix: ReservedKeys.rejections(of: source))
+      let rejections = RecordQuery(rejectionsOf: source)
       records += refused + decode(try await all(matching: rejections))
     }
     var status: SourceStatus? = SourceStatus(name: source, records: records, amendment: amendment)
@@ -91,9 +91,13 @@ extension RecordReader {
   package func events(atMost limit: Int) async throws -> [RecordedEvent] {
     guard limit > 0 else { return [] }
     // Heads and leases are among the latest records, but are not events.
-    return try await latest(limit, under: ReservedKeys.sources, pageSize: limit + 4) { record in
-      record.name?.kind == .access ? nil : decode(record).flatMap(RecordedEvent.init)
+    let found: [StoredRecord] = try await latest(
+      limit, under: ReservedKeys.sources, pageSize: limit + 4
+    ) { record in
+      record.name?.kind == .access
+        ? nil : decode(record).flatMap(RecordedEvent.init).map { _ in record }
     }.values
+    return try await decodeSigned(found).compactMap(RecordedEvent.init)
   }
 }
 

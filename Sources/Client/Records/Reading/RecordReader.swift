@@ -128,6 +128,13 @@ package struct RecordReader: Sendable {
 
   func decode(_ records: [StoredRecord]) -> [SourceRecord] { records.compactMap(decode) }
 
+  /// Decodes a record that has no `RecordKey`; nil if it is corrupt, which is reported.
+  func decode<Value: Decodable>(_ record: StoredRecord, as type: Value.Type) -> Value? {
+    let value: Value? = try? ReservedKeys.decode(from: record.value)
+    if value == nil { reportCorrupt(String(decoding: record.key, as: UTF8.self)) }
+    return value
+  }
+
   func decode(_ record: StoredRecord) -> SourceRecord? {
     guard record.name != nil else { return nil }
     do {

@@ -1,8 +1,11 @@
+import RecordModel
 package import StoreModel
 
 /// A store from which records are read.
 package protocol RecordStore: Sendable {
   func records(matching query: RecordQuery) async throws -> RecordPage
+  /// Returns the authenticated user who wrote a key at a revision; nil if the store doesn't know.
+  func author(of key: [UInt8], at revision: Int64) async throws -> String?
 }
 
 /// A read of one key or of a page of a range. It maps to one range request of the etcd API.
@@ -23,6 +26,13 @@ public struct RecordQuery: Hashable, Sendable {
   package init(key: String) { span = KeySpan(key: Array(key.utf8)) }
 
   package init(prefix: String) { span = KeySpan(prefix: prefix.utf8) }
+
+  /// Creates a query for a source's rejections, without the trail that follows them.
+  package init(rejectionsOf source: String) {
+    span = KeySpan(
+      from: Array(ReservedKeys.rejections(of: source).utf8),
+      to: Array(ReservedKeys.trail(of: source).utf8))
+  }
 
   /// Moves the start of the range, and keeps its end.
   package mutating func advance(to start: [UInt8]) { span = KeySpan(from: start, to: span.end) }

@@ -24,11 +24,14 @@ extension RecordedEvent {
     switch stored.content {
     case .commit(let record):
       let facts = record.facts
-      set("applied", facts.commit, facts.author.name, record.appliedAt ?? facts.committer.time)
-      message = oneLine(facts.subject)
+      set(
+        "applied", facts.commit, record.mainContribution.facts.changeAuthor.name,
+        record.appliedAt ?? facts.committer.time)
+      message = oneLine(facts.title)
     case .refusal(let record):
       let facts = record.facts
-      set("refused", facts.commit, facts.author.name, record.refusedAt ?? facts.committer.time)
+      set(
+        "refused", facts.commit, facts.changeAuthor.name, record.refusedAt ?? facts.committer.time)
       message = record.findings.first.map { oneLine("\($0.file):\($0.line): \($0.message)") } ?? ""
     case .rejection(let commit, let record):
       set("rejected", commit, record.by, record.time)

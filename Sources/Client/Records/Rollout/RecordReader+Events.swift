@@ -20,11 +20,16 @@ extension RecordReader {
       events.append((revision, event))
     }
     // A rejection gets its event only when a retry deletes it.
-    if let stored = try await record(at: ReservedKeys.rejections(of: source) + commit.text),
+    if let stored = try await decodeSigned(
+      all(matching: RecordQuery(key: ReservedKeys.rejections(of: source) + commit.text))
+    ).first,
       case .rejection(_, let rejection) = stored.content
     {
       events.append((stored.createRevision, RolloutEvent(rejection)))
     }
-    return events.sorted { $0.revision < $1.revision }.map(\.event)
+    // An abort through the reconciler has both a rejection and an event of its own.
+    return events.sorted { $0.revision < $1.revision }.map(\.event).filter {
+      $0.kind != .aborted || $0.isVerified == nil
+    }
   }
 }

@@ -43,6 +43,8 @@ package struct ClusterStatus: Sendable, Encodable {
     package var appliedAt: String?
     /// Refused commits that are newer than the applied one.
     package var refused: [Refusal]
+    /// The one of them that introduced the error.
+    package var brokenBy: String?
     /// The state for people, such as `in sync` or `no reconciler`.
     package var summary: String
     package var repository: String?
@@ -123,12 +125,13 @@ extension ClusterStatus.Source {
       name: status.name, commit: status.liveCommit?.text ?? "none",
       revision: status.head?.revision ?? 0, state: report.state(of: status).rawValue,
       message: status.state?.message, since: status.state?.since, daemon: status.reconciler,
-      author: status.live?.record.contributions.first?.facts.author.name,
-      subject: status.live?.record.facts.subject,
+      author: status.live?.record.mainContribution.facts.changeAuthor.name,
+      subject: status.live?.record.facts.title,
       appliedAt: status.live?.record.appliedAt,
       refused: status.openRefusals.map(ClusterStatus.Refusal.init),
       summary: report.summary(of: status), repository: status.repository, branch: status.branch,
       lastPoll: lastPoll, missingGrant: status.markDenial?.prefix, rollout: status.rollout)
+    brokenBy = status.breakingRefusal?.record.facts.commit.text
     if let reverts: [CommitID] = status.liveFiles?.reverts, !reverts.isEmpty { rollbacks = reverts }
   }
 }
@@ -137,7 +140,7 @@ extension ClusterStatus.Refusal {
   fileprivate init(_ refusal: RefusedCommit) {
     let facts: CommitFacts = refusal.record.facts
     self.init(
-      commit: facts.commit.text, author: facts.author.name, subject: facts.subject,
+      commit: facts.commit.text, author: facts.changeAuthor.name, subject: facts.title,
       finding: refusal.firstFinding ?? "")
   }
 }

@@ -8,6 +8,8 @@ struct Contributor: Sendable {
   var name: String
   /// The approval that diagnostics suggest; nil if the commit is unknown.
   var approval: Approval?
+  /// For a merger: the authors of the change in question.
+  private var authors: [Contributor] = []
 
   init(_ addresses: [String], of commit: CommitID?) {
     self.addresses = Set(addresses.map(MailAddress.init))
@@ -16,7 +18,24 @@ struct Contributor: Sendable {
     name = names.isEmpty ? "an author without an email address" : names.joined(separator: ", ")
   }
 
-  func isAmong(_ owners: Owners) -> Bool { !owners.people.isDisjoint(with: addresses) }
+  func merging(_ authors: [[String]]?) -> Contributor {
+    guard let authors, !authors.isEmpty else { return self }
+    var merger: Contributor = self
+    merger.authors = authors.map { Contributor($0, of: nil) }
+    return merger
+  }
+
+  func isAmong(_ owners: Owners) -> Bool { isAmong(owners.people) }
+
+  func isAmong(_ people: Set<MailAddress>) -> Bool {
+    !people.isDisjoint(with: addresses)
+      || !authors.isEmpty && authors.allSatisfy { $0.isAmong(people) }
+  }
+
+  /// Returns the name for an error: that of an author who is no owner, rather than the merger's.
+  func name(outside owners: Owners) -> String {
+    authors.first { !$0.isAmong(owners) && !$0.addresses.isEmpty }?.name ?? name
+  }
 }
 
 /// Finds who is responsible for a change since the live commit, when refused commits are in between.
@@ -27,6 +46,7 @@ final class Attribution {
   /// The compiled commit, then the refused commits, latest first.
   private let commits: [(contributor: Contributor, tree: SourceTree)]
   private let live: SourceTree?
+  var authorship = Authorship()
   private let settings: Settings
   private let cache: CompileCache
   private var compilations: [Int: Compilation] = [:]
@@ -52,7 +72,9 @@ final class Attribution {
   func contributors(
     to file: String, hasNewValue: (Int, Settings, KeySpace) -> Bool
   ) -> [Contributor] {
-    guard commits.count > 1 else { return [commits[0].contributor] }
+    guard commits.count > 1 else {
+      return [commits[0].contributor.merging(authorship.byFile[file])]
+    }
     // The value appeared in `earliest`, or in the commits before it that don't compile.
     var earliest: Int = 0
     var end: Int = 1
@@ -73,7 +95,9 @@ final class Attribution {
     } else {
       responsible.formUnion(suspects)
     }
-    return responsible.sorted(by: >).map { commits[$0].contributor }
+    return responsible.sorted(by: >).map {
+      commits[$0].contributor.merging(authorship.byFile[file])
+    }
   }
 
   private func compilation(at index: Int) -> Compilation {

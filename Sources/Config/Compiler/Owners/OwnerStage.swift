@@ -84,12 +84,14 @@ struct OwnerStage {
   /// - Parameter author: the author or signer of the compiled commit.
   init(
     _ settings: Settings, _ tree: SourceTree, by author: Contributor,
+    merging authorship: Authorship,
     after last: CommitHistory.Published?, cache: CompileCache
   ) {
     self.settings = settings
     self.last = last
     owners = last?.settings.owners ?? settings.owners
     attribution = Attribution(of: tree, settings, by: author, after: last, cache: cache)
+    attribution.authorship = authorship
   }
 
   /// Reports the changes of `owners`, `onCall` and access.yaml that their authors may not make.
@@ -173,7 +175,7 @@ struct OwnerStage {
   private func contributors(to change: KeySpaceDiff.Change) -> [Contributor] {
     attribution.contributors(to: (change.new ?? change.old)?.origin.file ?? "") { _, _, keySpace in
       keySpace[change.key].hasValue(of: change.new)
-    }
+    }.map { $0.merging(attribution.authorship.byKey[change.key]) }
   }
 
   /// Reports each secret that an author brings to another key without owning any key that has it. Otherwise a
@@ -291,6 +293,7 @@ struct OwnerStage {
         + "with the trailer '\(Approval.line(for: approvals))'"
     }
     diagnostics.append(
-      Diagnostic(.ownerDenied, at: place, key: key, message(author.name), hint: hint))
+      Diagnostic(
+        .ownerDenied, at: place, key: key, message(author.name(outside: entry)), hint: hint))
   }
 }

@@ -25,7 +25,8 @@ public struct CommitHistory {
   private static let limit = 50
   /// The mail addresses of the people who answer for the change: those of the signer, or else of
   /// the author. For changes that are not committed yet they are nil, and owners are not checked.
-  let authors: [String]?
+  package var authors: [String]?
+  package var authorship = Authorship()
   /// The compiled commit; nil if it is unknown.
   private(set) var commit: CommitID?
   /// Returns the tree of the commit that is the given number of commits back; nil if there is none.

@@ -57,7 +57,8 @@ enum PruneStage {
     _ history: CommitHistory, _ settings: Settings
   ) -> Diagnostic? {
     let severity: Diagnostic.Severity = history.authors == nil ? .warning : .error
-    let hint = "if this is intended, add the trailer '\(trailer): true' to the commit message"
+    let hint =
+      "if this is intended, add the trailer '\(trailer): true' to the commit message, or '[allow-prune]' to its title"
     let related = removed.prefix(examples).compactMap { change in
       change.old.map {
         Diagnostic.Related(SourceSpan(file: $0.origin.file), "'\(change.key)' was defined here")

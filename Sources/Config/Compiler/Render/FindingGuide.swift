@@ -110,6 +110,10 @@ public struct FindingGuide: Sendable {
     compose.unmapped
     A warning of `validate`: a file looks like a layer, but no document uses it as one.
     Add it to an entry of `compose`, or ignore it by name under `files`.
+    merge.method
+    A warning of `--base`: the pull request is valid as a merge commit, but a squash or a rebase \
+    would lose an author, a trailer or a signature that it needs, or would apply its commits one by one.
+    Use a merge commit. For a deletion, you can instead add `[allow-prune]` to the pull request's title.
     compose.removed
     A warning: a document was discovered from a file's name, so removing or renaming that file \
     also deletes the keys that it inherited.

@@ -172,8 +172,9 @@ extension [Diagnostic] {
     }
     return filter { diagnostic in
       if diagnostic.code.isExposedSecret || diagnostic.code == .ownerDenied { return true }
-      // A policy can put any value into its message.
+      // A policy can put any value into its message, and a schema's error can quote a reference's copy.
       return ![.policyViolation, .policyInvalid].contains(diagnostic.code)
+        && !diagnostic.code.rawValue.hasPrefix("schema.")
         && lines[diagnostic.span.file]?.contains(diagnostic.span.start.line) != true
     }
   }

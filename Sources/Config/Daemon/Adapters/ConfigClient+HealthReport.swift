@@ -1,6 +1,6 @@
 package import ConfigSyncClient
 import Reconciler
-import RecordModel
+package import RecordModel
 package import Records
 package import StoreModel
 
@@ -21,14 +21,28 @@ extension ConfigClient {
     // The request needs a quorum, whose loss is a problem of its own.
     if cluster.hasLeader, !sources.isEmpty { restored = try await restoredRevision() }
     let now: Int64 = ReconcilerClock.system.now()
+    var consumers: [ConsumerRecord]? = reports.consumers
+    if let known = consumers {
+      consumers = try await addingCommits(to: known, consistency: consistency)
+    }
     var report = HealthReport(
       cluster: cluster,
       records: .read(
         sources: sources.map { $0.afterRestore(at: restored, now: now) },
-        consumers: reports.consumers, relays: reports.relays, backup: backup ?? nil),
+        consumers: consumers, relays: reports.relays, backup: backup ?? nil),
       now: now)
     for part in unchecked { report.noteUnchecked(part) }
     return report
+  }
+
+  /// Returns the consumers with their commits, if this user may read the records of sources.
+  package func addingCommits(
+    to consumers: [ConsumerRecord], consistency: ClientConsistency = .linearizable
+  ) async throws -> [ConsumerRecord] {
+    try await unlessDenied {
+      try await RecordReader(EtcdRecordStore(self, reading: consistency)).addingCommits(
+        to: consumers)
+    } ?? consumers
   }
 
   /// Reads as many of the consumers' and relays' records as this user may.

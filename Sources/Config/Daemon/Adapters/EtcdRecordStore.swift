@@ -14,6 +14,12 @@ package struct EtcdRecordStore: RecordStore {
     self.consistency = consistency
   }
 
+  package func author(of key: [UInt8], at revision: Int64) async throws -> String? {
+    // The request needs a leader.
+    consistency == .linearizable
+      ? try await client.authors(of: [(key, revision)]).first ?? nil : nil
+  }
+
   package func records(matching query: RecordQuery) async throws -> RecordPage {
     RecordPage(try await ClientFilteredRange(query).read(by: client, consistency: consistency))
   }
@@ -88,6 +94,12 @@ extension EtcdConfigTarget {
           StoredItem.init)
       }
       return items
+    }
+  }
+
+  public func author(of key: [UInt8], at revision: Int64) async throws -> String? {
+    try await EtcdConfigTarget.translating {
+      try await EtcdRecordStore(client, reading: .linearizable).author(of: key, at: revision)
     }
   }
 

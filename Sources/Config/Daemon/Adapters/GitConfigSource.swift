@@ -12,8 +12,8 @@ public struct GitConfigSource: ConfigSource {
   private let verifier: SignatureVerifier
   private let history: DirectoryHistory
   private var fetchesHistory: Bool = true
-  /// A merge commit that only predicts a real one, and the commit whose signature counts for it.
-  package var trialMerge: (commit: CommitID, head: CommitID)?
+  /// Commits that only predict real ones. They count as signed by someone who owns nothing.
+  package var trialCommits: Set<CommitID> = []
   /// True if the branch counts as the default branch in a clone that doesn't know which one that is.
   package var presumesDefaultBranch: Bool = false
 
@@ -203,9 +203,26 @@ public struct GitConfigSource: ConfigSource {
   }
 
   public func signature(of commit: CommitID) async throws -> SignatureVerdict {
-    guard let trialMerge, trialMerge.commit == commit else {
-      return try await verifier.verdict(of: commit)
+    guard trialCommits.contains(commit) else { return try await verifier.verdict(of: commit) }
+    return .trusted(Signer(key: "the merger's key", addresses: ["merger@configsync.invalid"]))
+  }
+
+  public func isCleanMerge(_ facts: CommitFacts) async throws -> Bool {
+    // For a source in a directory, `facts` may skip the first parent.
+    let parents: [CommitID] = try repository.facts(of: facts.commit).parents
+    return try parents.count == 2
+      && repository.mergedTree(of: parents[0], and: parents[1]) == facts.tree
+  }
+
+  public func withWholeHistory(_ body: @Sendable (any ConfigSource) async throws -> Void)
+    async throws
+  {
+    guard let mirror, try !repository.shallowCommits().isEmpty else {
+      return try await body(
+        GitConfigSource(GitRepository(repository.path, directory: repository.directory)))
     }
-    return try await verifier.verdict(of: trialMerge.head)
+    try await mirror.withCompleteCopy {
+      try await body(GitConfigSource($0, trusting: TrustedSigners()))
+    }
   }
 }

@@ -67,7 +67,7 @@ package struct JudgedTree {
           of: revision, into: base, in: repository, trusting: signers, cache: cache)
       }
       let source: GitConfigSource = merge?.source ?? GitConfigSource(repository, trusting: signers)
-      let tip: CommitID = try await source.resolve(source.trialMerge?.commit.text ?? revision)
+      let tip: CommitID = try await source.resolve(merge?.tip.text ?? revision)
       try await repository.fill([tip])
       let tree = try repository.tree(of: tip)
       try repository.requireSettings(in: tree)
@@ -95,6 +95,9 @@ package struct JudgedTree {
       let review = CommitReview(of: source, cache: cache, cut: cut)
       try self.init(tree, try await review.judge(tip, after: live))
       baseNote = merge?.note
+      if let merge, compilation.keySpace != nil {
+        compilation.diagnostics += try await merge.warnings()
+      }
     } catch let error as GitError {
       guard case .unknownRevision = error, (try? repository.shallowCommits().isEmpty) == false
       else { throw CheckoutError(.unknown, "\(error)") }

@@ -6,10 +6,14 @@ package import RecordModel
 /// The state of the base branch after a pull request is merged, as `validate --base` and
 /// `plan --base` predict it without a cluster.
 package struct PredictedMerge: Sendable {
-  /// A source whose tip is the pull request's head or, if that is behind the base, a trial merge.
+  /// A source whose tip is the pull request's head or, unless that directly follows the base, a trial merge.
   package let source: GitConfigSource
   /// The source's latest commit on the base branch.
   package let base: CommitID
+  /// The source's latest commit after the merge.
+  package let tip: CommitID
+  /// Nil if the revision is judged as it is.
+  let methods: MergeMethods?
   /// The commit that is live before the merge; nil if the base branch has no valid one.
   package let live: CommitID?
 
@@ -20,36 +24,53 @@ package struct PredictedMerge: Sendable {
     of revision: String, into base: String, in repository: GitRepository,
     trusting signers: TrustedSigners, cache: CompileCache
   ) async throws {
-    let head: CommitID = try repository.resolve(revision)
+    var head: CommitID = try repository.resolve(revision)
     let target: CommitID = try repository.resolve(base)
+    let isCommitID: Bool = target.text.hasPrefix(base.lowercased())
     var source = GitConfigSource(repository, branch: revision, trusting: signers)
-    if let fork: CommitID = try repository.mergeBase(of: head, and: target), fork != head,
-      fork != target
-    {
+    let facts: CommitFacts = try repository.facts(of: head)
+    // GitHub checks out a trial merge of its own, in the name of whoever opened the pull request.
+    let isProvidersTrial: Bool =
+      facts.parents.count == 2
+      && facts.subject == "Merge \(facts.parents[1]) into \(facts.parents[0])"
+    if isProvidersTrial { head = facts.parents[1] }
+    let fork: CommitID = try repository.mergeBase(of: head, and: target) ?? head
+    let isMerged: Bool =
+      !isProvidersTrial && fork == target && (isCommitID || facts.parents.first == target)
+    var result: CommitID = facts.commit
+    if fork != head, !isMerged {
       try await repository.fill([fork, head, target])
-      let facts: CommitFacts = try repository.facts(of: head)
-      guard
-        let merge = try repository.trialMerge(
-          of: facts, into: target, message: "Trial merge of \(head.short) into \(target.short)")
-      else {
+      guard let merge: CommitID = try repository.trialMerge(of: head, into: target) else {
         throw CheckoutError(
           .invalid, "\(oneLine(revision)) conflicts with \(oneLine(base)): merge or rebase first")
       }
+      result = merge
       source = GitConfigSource(repository, branch: merge.text, trusting: signers)
-      source.trialMerge = (merge, head)
+      source.trialCommits = [merge]
     }
+    let isPullRequest: Bool =
+      result != facts.commit
+      || facts.parents == [target] && !isCommitID && !base.contains { "~^".contains($0) }
+    methods =
+      isPullRequest ? MergeMethods(source: source, head: head, target: target, cache: cache) : nil
     self.source = source
     self.base = try await source.resolve(target.text)
-    let tip: CommitID = try await source.resolve(source.trialMerge?.commit.text ?? head.text)
+    tip = try await source.resolve(result.text)
     let tree: SourceTree = try await source.tree(of: self.base)
     // Without a new commit, nothing goes live that a refused one has left behind.
-    let isStated: Bool = target.text.hasPrefix(base.lowercased()) || tip == self.base
+    let isStated: Bool = tip == self.base || isCommitID
     if isStated, compileValues(tree, cache: cache).keySpace != nil {
       live = self.base
     } else {
       live = try await CommitReview(of: source, cache: cache, cut: repository.shallowCommits())
         .liveCommit(at: self.base)
     }
+  }
+
+  /// Returns a warning for each merge method after which a valid pull request would be refused.
+  package func warnings() async throws -> [Diagnostic] {
+    guard let live, tip != base else { return [] }
+    return try await methods?.failures(after: live).map(\.warning) ?? []
   }
 
   /// An explanation for the user if the base is not live; otherwise nil.

@@ -108,15 +108,17 @@ extension SourceEvent {
       return record
     }
     let author = facts.map { facts in
-      var author = facts.author
-      (author.name, author.email) = (oneLine(facts.author.name), oneLine(facts.author.email))
+      var author = facts.changeAuthor
+      (author.name, author.email) = (
+        oneLine(facts.changeAuthor.name), oneLine(facts.changeAuthor.email)
+      )
       return author
     }
     let staged: RolloutRecord.Commit? = rollout?.record.commits.first { $0.commit == commit }
     return try ReservedKeys.encode(
       WebhookBody(
         event: kind.rawValue, source: source, time: time, delivery: delivery, message: message,
-        commit: commit?.text, subject: (facts?.subject ?? staged?.subject).map { oneLine($0) },
+        commit: commit?.text, subject: (facts?.title ?? staged?.subject).map { oneLine($0) },
         author: author,
         revision: revision,
         puts: kind == .applied ? puts : nil, deletes: kind == .applied ? deletes : nil,

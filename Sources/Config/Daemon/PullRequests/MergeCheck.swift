@@ -5,12 +5,11 @@ import RecordModel
 
 /// A prediction of whether the reconciler would accept a pull request once it is merged.
 ///
-/// The pull request is validated as one merge commit by the author of its head, so its earlier
+/// The pull request is validated as one merge commit by someone who owns nothing, so its earlier
 /// commits can't change the rules for its later ones. The check has neither keys nor a store: it
 /// opens no secret and writes nothing.
 struct MergeCheck: Sendable {
-  /// Number of the head's trailers that the merge commit gets. Further ones are ignored.
-  private static let trailerLimit: Int = 16
+
   private static let signatureCodes: Set<DiagnosticCode> = [
     .signatureMissing, .signatureUntrusted, .signatureInvalid,
   ]
@@ -31,20 +30,19 @@ struct MergeCheck: Sendable {
   /// - Throws: an error if the result can't be determined.
   func status(of head: CommitID, into tip: CommitID, live: CommitID?) async throws -> CommitStatus {
     let facts: CommitFacts = try clone.repository.facts(of: head)
-    let trailers: Set<String> = Set(
-      facts.trailers.filter { $0.key.lowercased().hasPrefix("configsync-") }
-        .prefix(MergeCheck.trailerLimit)
-        .map { oneLine("\($0.key): \($0.value)") })
-    let message: String = "Merge\n\n" + trailers.sorted().joined(separator: "\n")
-    guard let merge = try clone.repository.trialMerge(of: facts, into: tip, message: message) else {
+    guard let merge = try clone.repository.trialMerge(of: head, into: tip) else {
       return CommitStatus(.failure, context: context, description: "conflicts with the base branch")
     }
-    let source: GitConfigSource = GitConfigSource(clone.repository, trusting: signers)
+    var source = GitConfigSource(clone.repository, trusting: signers)
+    source.trialCommits = [merge]
     if let directory: String = source.directory {
       let isSkipped: Bool = try await source.resolve(merge.text) != merge
       let isUnchanged: Bool = try clone.repository.changes(from: tip, to: merge).isEmpty
       // A required check must pass, or it would block the pull requests of other directories.
-      if isSkipped || (isUnchanged && trailers.isEmpty) {
+      if isSkipped
+        || (isUnchanged
+          && !facts.trailers.contains { $0.key.lowercased().hasPrefix("configsync-") })
+      {
         return CommitStatus(.success, context: context, description: "no changes in \(directory)")
       }
       guard try clone.repository.tree(of: merge).file(at: Settings.fileName) != nil else {
@@ -52,10 +50,16 @@ struct MergeCheck: Sendable {
           .failure, context: context, description: "\(directory)/configsync.yaml is missing")
       }
     }
-    let review = CommitReview(of: source, cache: cache)
+    var review = CommitReview(of: source, cache: cache)
+    review.requiresSignatures = requiresSignatures
     let diagnostics: [Diagnostic] = try await review.judge(merge, after: live).diagnostics
     var errors: [Diagnostic] = diagnostics.filter { $0.severity == .error }
       .map(clone.repository.directory.qualified)
+    var failures: [MergeMethods.Failure] = []
+    if errors.isEmpty, let live {
+      failures = try await MergeMethods(source: source, head: head, target: tip, cache: cache)
+        .failures(after: live)
+    }
     // These requirements depend on the real merge commit, which doesn't exist yet.
     var conditions: [String] = []
     // The console's commits have no owner; the person who merges them takes responsibility.
@@ -65,11 +69,17 @@ struct MergeCheck: Sendable {
       errors.removeAll { $0.code == .ownerDenied }
       conditions.append("by an owner")
     }
-    if requiresSignatures || errors.contains(where: { Self.signatureCodes.contains($0.code) }) {
+    let ruling: Settings? = readSettings(try clone.repository.tree(of: live ?? tip))
+    if requiresSignatures || ruling?.requiresSignatures == true
+      || errors.contains(where: { Self.signatureCodes.contains($0.code) })
+    {
       errors.removeAll { Self.signatureCodes.contains($0.code) }
       conditions.append("with a trusted signature")
     }
-    conditions += trailers.sorted().map { "with the trailer '\($0)'" }
+    conditions += failures.map { failure in
+      failure.consent.map { "with \($0) in the title if squashed" }
+        ?? "but not \(failure.method.rawValue)"
+    }
     return status(errors: errors, conditions: conditions)
   }
 

@@ -1,7 +1,20 @@
+import ConfigModel
 import Foundation
 
 /// The upkeep of a mirror's files: repacking, leftovers of killed processes, and corruption.
 extension GitMirror {
+  /// Runs `body` with a temporary mirror that has the whole history. This one stays free to fetch.
+  package func withCompleteCopy(_ body: @Sendable (GitMirror) async throws -> Void) async throws {
+    ScratchFolder.removeAbandoned(in: folder)
+    let scratch = try ScratchFolder(in: folder)
+    defer { withExtendedLifetime(scratch) {} }
+    let copy = try GitMirror(
+      of: remote, following: try branch ?? tip()?.text ?? "HEAD", with: credentials,
+      in: scratch.path, directory: repository.directory, limits: limits)
+    _ = try await copy.fetch()
+    try await body(copy)
+  }
+
   /// Number of packs from which the mirror is repacked at the next quiet moment. Each fetch that
   /// brings a commit adds one.
   static let packsBeforeRepacking: Int = 16

@@ -6,7 +6,8 @@ extension GitRepository {
   package enum Step: Sendable {
     /// A root tree that `writeTree` has written.
     case tree(String)
-    case merge(CommitID)
+    /// Without a tree, libgit2 merges the files.
+    case merge(CommitID, giving: String? = nil)
     case write([UInt8], to: String)
   }
 
@@ -33,9 +34,15 @@ extension GitRepository {
           return try write(
             GitRepository.tree(of: first, with: bytes, at: directory.prefix + path, in: repository),
             [first])
-        case .merge(let other):
+        case .merge(let other, let given):
           return try GitRepository.withCommit(other, in: repository) { second throws(GitError) in
-            try write(GitRepository.merged(first, second, in: repository), [first, second])
+            var tree = git_oid()
+            if let given {
+              git_oid_fromstr(&tree, given)
+            } else {
+              tree = try GitRepository.merged(first, second, in: repository)
+            }
+            return try write(tree, [first, second])
           }
         case .tree(let id):
           var tree = git_oid()
@@ -46,22 +53,35 @@ extension GitRepository {
     }
   }
 
-  /// Writes the commit that results if the author of `head` merges it into `tip`. No branch has it.
-  ///
-  /// - Returns: nil if the merge has conflicts.
-  package func trialMerge(of head: CommitFacts, into tip: CommitID, message: String)
-    throws(GitError) -> CommitID?
-  {
-    let email: String = oneLine(head.author.email).filter { !"<>".contains($0) }
+  /// Returns the root tree of a merge as Git would make it; nil if it has conflicts.
+  package func mergedTree(of first: CommitID, and second: CommitID) throws(GitError) -> String? {
+    let arguments: [String] = [
+      "merge-tree", "--write-tree", "--no-messages", first.text, second.text,
+    ]
+    // Before Git 2.38, libgit2 has to do, although it detects other renames.
+    if let outcome = try? GitRepository.runGit(place + arguments, to: "merge"),
+      let tree = CommitID(String(decoding: outcome.output.prefix(40), as: UTF8.self))
+    {
+      return outcome.code == 0 ? tree.text : nil
+    }
     do {
-      return try commit(
-        .merge(head.commit), onto: tip, by: "configsync", email: email.isEmpty ? "unknown" : email,
-        message: message)
+      return try facts(of: commit(.merge(second), onto: first, by: "configsync", message: "Merge"))
+        .tree
     } catch {
       guard case .failed("merge", let reason) = error, reason.hasPrefix("both branches change")
       else { throw error }
       return nil
     }
+  }
+
+  /// Writes a merge commit by someone who owns nothing. No branch has it.
+  ///
+  /// - Returns: nil if the merge has conflicts.
+  package func trialMerge(of head: CommitID, into tip: CommitID) throws(GitError) -> CommitID? {
+    guard let tree: String = try mergedTree(of: tip, and: head) else { return nil }
+    return try commit(
+      .merge(head, giving: tree), onto: tip, by: "configsync", email: "merger@configsync.invalid",
+      message: "Trial merge of \(head.short) into \(tip.short)")
   }
 
   /// Returns the latest common ancestor; nil if there is none, or if a shallow clone lacks it.

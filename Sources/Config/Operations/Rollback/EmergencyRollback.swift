@@ -191,7 +191,7 @@ package struct EmergencyRollback: Sendable {
     preview.warnings.append(
       "this undoes all commits of revision \(revision): "
         + Rollback.list(
-          record.contributions.map { "\($0.facts.commit.short) by \($0.facts.author.name)" }))
+          record.contributions.map { "\($0.facts.commit.short) by \($0.facts.changeAuthor.name)" }))
   }
 
   private func makeHold(for target: RollbackTarget, later: [SourceTimeline.State]) throws
@@ -243,21 +243,19 @@ package struct EmergencyRollback: Sendable {
 
   private mutating func describe(secrets lineage: SourceLineage) {
     let redacted = Array(Plaintext.redacted.utf8)
-    preview.changes = changes.map { change in
-      let isSecret: Bool =
-        lineage.hasSecret(at: change.key)
-        || [change.old, change.new].contains { $0?.secrecy ?? .plain != .plain }
-      return RollbackPreview.Change(
-        key: change.name,
-        old: change.old.map { isSecret ? redacted : $0.value },
-        new: change.new.map { isSecret ? redacted : $0.value })
+    let encrypted = Set(changes.filter { $0.old?.secrecy ?? .plain != .plain }.map(\.key))
+    let values: [[VisibleValue?]] = Redactor { lineage.hasSecret(at: $0) || encrypted.contains($0) }
+      .redact(
+        changes.map { ($0.key, [$0.old, $0.new].map { $0.map { .init(stored: $0.value) } }) })
+    preview.changes = zip(changes, values).map {
+      RollbackPreview.Change(key: $0.name, old: $1[0], new: $1[1])
     }
     let changed = Set(changes.map(\.key))
     preview.notes = marks.map { Array($0.key.dropFirst(TypeMark.prefix.utf8.count)) }.filter {
       !changed.contains($0)
     }
     .map { "restores the type of " + String(decoding: $0, as: UTF8.self) }
-    if let hold, preview.changes?.contains(where: { $0.new == redacted }) == true {
+    if let hold, preview.changes?.contains(where: { $0.new?.bytes == redacted }) == true {
       preview.warnings.append(
         "the restored secrets lack any rotation after revision \(hold.revision)")
     }

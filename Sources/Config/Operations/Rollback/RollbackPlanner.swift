@@ -194,7 +194,7 @@ package struct RollbackPlanner {
     let names: [String] = try waitingCommits(after: live, upTo: rollback.parent).filter {
       !live.reverts.contains($0.commit)
     }
-    .map { "\($0.commit.short) by \(oneLine($0.author.name))" }
+    .map { "\($0.commit.short) by \(oneLine($0.changeAuthor.name))" }
     return names.isEmpty
       ? []
       : [
@@ -205,6 +205,11 @@ package struct RollbackPlanner {
 
   private func message(of rollback: Rollback, approving approvals: [Approval]) -> String {
     var message: String = rollback.message
+    // A squash may keep only the title.
+    let consents: String =
+      (request.allowsPrune ? " [allow-prune]" : "")
+      + (request.allowsPlaintext ? " [allow-plaintext]" : "")
+    message.insert(contentsOf: consents, at: message.firstIndex(of: "\n") ?? message.endIndex)
     if let reason: String = request.reason {
       message += "\nReason: \(oneLine(reason, bytes: CommitFacts.bodyBytes))\n"
     }

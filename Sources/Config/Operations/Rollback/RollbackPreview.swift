@@ -1,4 +1,4 @@
-import Compiler
+package import Compiler
 package import RecordModel
 
 /// The effect of a rollback on the live keys, as a person may see it.
@@ -6,8 +6,8 @@ package struct RollbackPreview: Sendable {
   /// A changed key. Its values have a placeholder for each secret.
   package struct Change: Hashable, Sendable {
     package let key: String
-    package let old: [UInt8]?
-    package let new: [UInt8]?
+    package let old: VisibleValue?
+    package let new: VisibleValue?
     package var types: TypeChange?
   }
 
@@ -57,17 +57,10 @@ package struct RollbackPreview: Sendable {
   mutating func compare(_ old: Compilation, with new: Compilation) {
     guard let oldKeys: KeySpace = old.keySpace, let newKeys: KeySpace = new.keySpace else { return }
     let diff = KeySpaceDiff(from: oldKeys, to: newKeys)
-    // A reference may have copied an exposed secret to any key.
-    let exposesSecret: Bool =
-      (old.diagnostics + new.diagnostics).contains { $0.code == .secretPlaintext }
-      || [diff, diff.reversed].contains { !Declassification(in: $0).changes.isEmpty }
-    func shown(_ item: KeySpace.Item?) -> [UInt8]? {
-      item.map { exposesSecret ? Array("(hidden)".utf8) : $0.value }
-    }
-    changes = diff.changes.map {
-      Change(
-        key: $0.key.text, old: shown($0.old), new: shown($0.new),
-        types: exposesSecret ? nil : TypeChange(from: $0.old, to: $0.new))
+    changes = diff.visible(
+      given: (old.diagnostics, new.diagnostics), declassified: Declassification(in: diff)
+    ).map {
+      Change(key: $0.key.text, old: $0.old?.value, new: $0.new?.value, types: $0.types)
     }
   }
 }

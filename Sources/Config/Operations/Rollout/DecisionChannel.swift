@@ -111,7 +111,9 @@ extension DecisionChannel {
       ofCommit: request.commit.text, in: source, searching: CommitFate.recentEntries)
     {
     case .live, .superseded: return true
-    case .staged(let rollout): return rollout.record.skip == request
+    case .staged(let rollout):
+      return rollout.record.skip.map { ($0.commit, $0.time) == (request.commit, request.time) }
+        == true
     default: return false
     }
   }

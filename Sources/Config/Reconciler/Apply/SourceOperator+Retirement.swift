@@ -21,7 +21,11 @@ extension SourceOperator {
       let outcome: CommitOutcome = try await target.commit(
         StoreTransaction(
           fences: [.init(key: key, modRevision: revision)],
-          puts: [(key, try ReservedKeys.encode(record))], deletes: []))
+          puts: [
+            (key, try ReservedKeys.encode(record)),
+            try DecisionRecord(.retire, by: by, reason: reason, time: now).put(
+              in: name, after: revision),
+          ], deletes: []))
       if outcome == .fenced { throw ReconcileError.fenced(source: name) }
     } catch let error as StoreFailure {
       throw ReconcileError.target(error)

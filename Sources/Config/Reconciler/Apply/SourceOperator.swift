@@ -34,7 +34,10 @@ public struct SourceOperator: Sendable {
     if catchUp == .byReplay, !isSuspended { record.isReplay = true }
     let status: SourceStatus? = try await StateReader(target: target, source: name).records.status(
       of: name)
-    try await write(to: ReservedKeys.suspension(of: name)) { stored in
+    let decision = DecisionRecord(
+      isSuspended ? .suspend : isForced ? .forceResume : .resume, by: by, reason: reason,
+      time: record.time)
+    try await write(decision, of: name, to: ReservedKeys.suspension(of: name)) { stored in
       // A corrupt record is replaced.
       let last: SuspensionRecord? = stored.flatMap { try? ReservedKeys.decode(from: $0.value) }
       record.emergency = last?.hold(since: status?.baseRevision ?? 0)
@@ -106,18 +109,23 @@ public struct SourceOperator: Sendable {
     let key = ReservedKeys.rejections(of: name) + commit.text
     // Applying the commit requires that this record is absent, and this write requires that the
     // commit's record is absent. So only one of them succeeds.
-    guard try await write(to: key, unless: applied, record: { _ in record }) else {
+    guard
+      try await write(
+        DecisionRecord(.reject, of: commit, by: by, reason: reason, time: record.time), of: name,
+        to: key, unless: applied, record: { _ in record })
+    else {
       throw ReconcileError.alreadyApplied(commit)
     }
     return false
   }
 
-  /// Writes a record, unless the key `absent` exists.
+  /// Writes a record and appends its decision to the trail, unless the key `absent` exists.
   ///
   /// - Returns: false if `absent` exists.
   @discardableResult
   private func write(
-    to key: String, unless absent: [UInt8]? = nil, record: (_ stored: StoredItem?) -> some Encodable
+    _ decision: DecisionRecord, of name: String, to key: String, unless absent: [UInt8]? = nil,
+    record: (_ stored: StoredItem?) -> some Encodable
   ) async throws -> Bool {
     let bytes = Array(key.utf8)
     do {
@@ -127,8 +135,17 @@ public struct SourceOperator: Sendable {
         let value: [UInt8] = try ReservedKeys.encode(record(stored))
         var fences = [StoreTransaction.Fence(key: bytes, modRevision: revision)]
         if let absent { fences.append(.init(key: absent, modRevision: 0)) }
-        let outcome = try await target.commit(
-          StoreTransaction(fences: fences, puts: [(bytes, value)], deletes: []))
+        var transaction = StoreTransaction(
+          fences: fences, puts: [(bytes, value), try decision.put(in: name, after: revision)],
+          deletes: [])
+        let outcome: CommitOutcome
+        do {
+          outcome = try await target.commit(transaction)
+        } catch let failure as StoreFailure where failure.cause == .permissionDenied {
+          // A handmade role may write only this key, and must still be able to stop a source.
+          transaction.puts.removeLast()
+          outcome = try await target.commit(transaction)
+        }
         if case .applied = outcome { return true }
         if let absent, try await target.item(absent) != nil { return false }
       }

@@ -18,7 +18,7 @@ extension SourceRun {
     plan.deletes.removeAll(where: verdict.compilation.settings.delegated.contains)
     plan.add(secrets, on: actual)
     plan.add(marks, from: desired)
-    plan.addPlaces(in: desired, self.secrets.access)
+    plan.addPlaces(in: desired, self.secrets.access, on: actual)
     plan.changes?.list(marks.types)
     plan.access = access?.differences ?? []
     var record: CommitRecord = plan.record(

@@ -57,11 +57,16 @@ struct StateReader {
     actual.rejections = [:]
     actual.rejectionRevisions = [:]
     actual.correctionRevision = try await latestCorrection()
-    var items = try await target.items(under: Array(ReservedKeys.rejections(of: source).utf8))
+    var items: [StoredRecord] = try await records.all(matching: RecordQuery(rejectionsOf: source))
     if let item = try await target.item(Array(ReservedKeys.suspension(of: source).utf8)) {
-      items.append(item)
+      items.append(StoredRecord(item))
     }
-    for item in items { try StateReader.take(StoredRecord(item), &actual) }
+    for item in items { try StateReader.take(item, &actual) }
+    if let last: StoredRecord = items.last, let suspension = actual.suspension,
+      suspension.isSuspended
+    {
+      actual.suspension?.by = try await records.signer(of: last, claiming: suspension.by).name
+    }
   }
 
   /// Reads and decodes one record; nil if it does not exist.

@@ -57,14 +57,24 @@ struct CommitJudge {
       let ahead: LiveFiles = try await rolledBackFiles(of: head, before: facts)
       if ahead.isAhead { rolledBack = try await files.tree(of: ahead) }
     }
+    var authorship = Authorship()
     func compile(_ facts: CommitFacts) async throws -> Compilation {
       var history = try await history(
         of: facts, checked?.signer, head, base, carried, rolledBack: rolledBack)
+      if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
+      history.authorship = authorship
       if isFirstSync { history.allowsPlaintext = true }
       return try await live.compile(
         tree, after: history, claimedBy: revert, of: source, cache: cache)
     }
     var compilation: Compilation = try await compile(facts)
+    if let base, compilation.diagnostics.contains(where: { $0.code == .ownerDenied }),
+      pending.steps.contains(where: { $0.facts.parents.count > 1 })
+    {
+      authorship = try await MergeAuthors(source: source, cache: cache).authorship(
+        of: pending, since: base, signatures: checked?.byCommit)
+      compilation = try await compile(facts)
+    }
     // A merge has the trailers of its commits. Listing those can deepen a clone, so it comes last.
     let waivable: Set<DiagnosticCode> = [.pruneLimit, .pruneEmpty, .secretDeclassified]
     if facts.parents.count > 1,
@@ -86,7 +96,7 @@ struct CommitJudge {
   ) async throws -> [CarriedCommit] {
     guard let head, !pending.refused.isEmpty else { return [] }
     return try await pending.carried(
-      signatures: checked.map { Dictionary($0.verdicts.map { ($0, $1) }) { first, _ in first } },
+      signatures: checked?.byCommit,
       hasOwners: readSettings(try await source.tree(of: head))?.hasOwners ?? true)
   }
 

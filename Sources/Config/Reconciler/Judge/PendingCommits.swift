@@ -86,20 +86,13 @@ struct PendingCommits {
   func carried(signatures: [CommitID: SignatureVerdict]?, hasOwners: Bool) async throws
     -> [CarriedCommit]
   {
-    func identity(of facts: CommitFacts) -> [String]? {
-      guard let signatures else { return [facts.author.email] }
-      switch signatures[facts.commit] {
-      case .trusted(let signer): return signer.addresses
-      case .unchecked: return [facts.author.email]
-      case .missing, .untrusted, .bad, nil: return nil
-      }
-    }
+
     var approvers: [Approval: [String]] = [:]
     // Listing merged commits can deepen a shallow clone, so it is skipped if no approval can matter.
     for step in hasOwners && !refused.isEmpty ? steps : [] {
       for facts in try await commits(of: step) {
         for approved in Approval.all(in: facts.trailers) {
-          approvers[approved, default: []] += identity(of: facts) ?? []
+          approvers[approved, default: []] += facts.addresses(given: signatures) ?? []
         }
       }
     }
@@ -108,7 +101,7 @@ struct PendingCommits {
       let author: CarriedCommit.Author =
         step.isFolded
         ? .several(suggesting: stepToRepair(step).approval)
-        : identity(of: step.facts).map { .known($0) } ?? .unverified
+        : step.facts.addresses(given: signatures).map { .known($0) } ?? .unverified
       carried.append(
         CarriedCommit(
           step.facts, by: author, approvedBy: approvers[step.approval] ?? [],

@@ -12,6 +12,10 @@ struct SignatureCheck: Sendable {
     var findings: [Diagnostic]
     /// The verdict on each commit that was checked.
     var verdicts: [(commit: CommitID, verdict: SignatureVerdict)] = []
+
+    var byCommit: [CommitID: SignatureVerdict] {
+      Dictionary(verdicts.map { ($0, $1) }) { first, _ in first }
+    }
   }
 
   /// A step of the branch, with the commits in it that lack a trusted signature and an approval.

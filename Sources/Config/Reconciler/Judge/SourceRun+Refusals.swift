@@ -16,7 +16,8 @@ extension SourceRun {
   func summary(of commit: CommitID, by judge: CommitJudge) async throws -> RefusalCache.Summary {
     refusalCache.enter(refusalScope)
     if let known: RefusalCache.Summary = refusalCache.summary(of: commit) { return known }
-    let facts: CommitFacts = try await source.facts(of: commit)
+    let facts: CommitFacts = try await MergeAuthors(source: source, cache: cache).naming(
+      source.facts(of: commit), after: actual.head)
     let ruling: Settings? = try await judge.ruling(on: facts, after: actual.head)
     let summary = RefusalCache.Summary(
       facts: facts, freezes: ruling?.freezes ?? [], rollout: ruling?.rollout,

@@ -25,6 +25,9 @@ public struct ReconcileLoop: Sendable {
     case stalled(any Error, tip: CommitID?)
   }
 
+  /// The attempts to complete the authors of the first sync. The next process tries again.
+  private static let authorSearches: Int = 3
+
   private let reconciler: SourceReconciler
   private let options: ReconcileOptions
   private let interval: Duration
@@ -36,6 +39,7 @@ public struct ReconcileLoop: Sendable {
   package var willRun: (@Sendable (_ source: String) async -> Void)?
   /// Gets the error when the monitoring of a rollout starts to fail.
   package var monitoringFailed: @Sendable (any Error) -> Void = { _ in }
+  package var authorSearchFailed: @Sendable (any Error) -> Void = { _ in }
   /// Draws the factor near 1 that spreads the fetches of many reconcilers.
   package var spread: @Sendable () -> Double = { Double.random(in: 0.9...1.1) }
 
@@ -71,7 +75,14 @@ public struct ReconcileLoop: Sendable {
       reconciler: reconciler, options: options, doorbell: doorbell, listener: listener,
       monitor: monitor, rollouts: rollouts, willRun: willRun,
       election: lease.map { Election($0, reconciler, options) }, finished: finished)
+    let (synced, didSync) = AsyncStream.makeStream(
+      of: String.self, bufferingPolicy: .bufferingNewest(1))
+    let ended: @Sendable (Outcome) -> Void = { outcome in
+      if case .finished(let report) = outcome, report.head != nil { didSync.yield(report.source) }
+      ended(outcome)
+    }
     await withTaskGroup(of: Void.self) { group in
+      group.addTask(priority: .low) { await completeAuthors(after: synced) }
       group.addTask { [reconciler] in
         await listener.watchKeys(on: clock) { reconciler.mayPublish($0) }
       }
@@ -84,6 +95,17 @@ public struct ReconcileLoop: Sendable {
         await drive(&worker, responder, on: clock, ended: ended)
       }
       group.cancelAll()
+    }
+  }
+
+  /// Searches for the authors of the first sync. After a failure, it retries when another run has ended.
+  private func completeAuthors(after runs: AsyncStream<String>) async {
+    for await name in runs.prefix(Self.authorSearches) {
+      do {
+        return try await reconciler.completeAuthors(of: name)
+      } catch {
+        if !Task.isCancelled { authorSearchFailed(error) }
+      }
     }
   }
 

@@ -21,8 +21,10 @@ extension SourceReconciler {
       return changes
     }
     var found: [ConfigPath: ReconcilePlan.Change] = [:]
-    for change in KeySpaceDiff(from: before, to: keys).changes {
-      guard let types = TypeChange(from: change.old, to: change.new) else { continue }
+    for change in KeySpaceDiff(from: before, to: keys).visible(
+      given: ([], after.diagnostics), declassified: nil)
+    {
+      guard let types = change.types else { continue }
       found[change.key] = ReconcilePlan.Change(
         key: change.key.text, old: change.old?.value, new: change.new?.value, types: types)
     }

@@ -165,11 +165,14 @@ final class PlanningTarget: ConfigTarget {
   func changes(_ redaction: PlanRedaction) -> [ReconcilePlan.Change] {
     state.withLock { state in
       let reserved = Array(ReservedKeys.prefix.utf8)
-      return state.written.compactMap { key, item -> ReconcilePlan.Change? in
+      let writes: [PlanRedaction.Write] = state.written.compactMap { key, item in
         let old = state.original[key]
         guard !key.starts(with: reserved), old != item else { return nil }
-        return redaction.change(of: String(decoding: key, as: UTF8.self), from: old, to: item)
-      }.sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }
+        return (String(decoding: key, as: UTF8.self), old, item)
+      }
+      return redaction.changes(of: writes).sorted {
+        $0.key.utf8.lexicographicallyPrecedes($1.key.utf8)
+      }
     }
   }
 }

@@ -6,9 +6,9 @@ public struct ReconcilePlan: Hashable, Sendable, Codable {
   public struct Change: Hashable, Sendable, Codable {
     public var key: String
     /// The value in the store; nil if the key is new.
-    public var old: [UInt8]?
+    package var old: VisibleValue?
     /// The value after the run; nil if the run deletes the key.
-    public var new: [UInt8]?
+    package var new: VisibleValue?
     /// The relation of the values that `(sealed)` stands for; nil if there is nothing to compare.
     public var secret: Comparison?
     /// The change of type; nil if there is none, or if the values show it.

@@ -7,18 +7,25 @@ import RecordModel
 ///
 /// A key is never credited to a commit without evidence. At a limit or an error, its author is unknown.
 struct AuthorSearch {
-  enum Limits {
-    /// The number of commits that are compiled for one revision.
-    static let commits: Int = 1_000
-    /// The time after which no further commit is compiled, so that the revision is not held up.
-    static let duration: Duration = .seconds(5)
+  /// The work after which the remaining keys stay unknown.
+  struct Budget {
+    /// For a revision, which must not be held up.
+    static let revision = Budget(commits: 1_000, duration: .seconds(5))
+    /// For a verdict, which must not depend on the machine's speed.
+    static let verdict = Budget(commits: 1_000, duration: nil)
+    /// For the history before a first sync.
+    static let background = Budget(commits: 100_000, duration: .seconds(240))
+
+    let commits: Int
+    let duration: Duration?
   }
 
-  /// Keys that have their final value in a commit.
+  /// Keys that have the value of `probe.applied` in a commit.
   private struct Position {
     var facts: CommitFacts
     var snapshot: ValueProbe.Snapshot
     var keys: Set<ConfigPath>
+    var probe: ValueProbe
     /// The merge through which the keys reached the followed branch.
     var merge: MergeRecord?
     /// The last merge commit on the way that had to choose between its parents' values.
@@ -27,22 +34,26 @@ struct AuthorSearch {
 
   let source: any ConfigSource
   let cache: CompileCache
-  let clock: ReconcilerClock
+  let uptime: @Sendable () -> Duration
   let probe: ValueProbe
   /// The commit of `probe.previous`.
   let live: CommitID?
+  var budget: Budget = .revision
 
   func trace(_ keys: Set<ConfigPath>, from facts: CommitFacts, into found: inout Provenance)
     async throws
   {
-    let deadline: Duration = clock.uptime() + Limits.duration
-    var pending: [Position] = [Position(facts: facts, snapshot: probe.applied, keys: keys)]
+    let deadline: Duration? = budget.duration.map { uptime() + $0 }
+    var pending: [Position] = [
+      Position(facts: facts, snapshot: probe.applied, keys: keys, probe: probe)
+    ]
     var steps: Int = 0
     while var position: Position = pending.popLast() {
       try Task.checkCancellation()
       Watchdog.noteProgress()
+      await Task.yield()
       steps += 1
-      if steps <= Limits.commits, clock.uptime() < deadline {
+      if steps <= budget.commits, deadline.map({ uptime() < $0 }) ?? true {
         // An error, as at the end of a shallow clone, leaves the undecided keys in the position.
         try? await step(from: &position, onto: &pending, into: &found)
       }
@@ -54,6 +65,7 @@ struct AuthorSearch {
   private func step(
     from position: inout Position, onto pending: inout [Position], into found: inout Provenance
   ) async throws {
+    let probe: ValueProbe = position.probe
     var parents: [(facts: CommitFacts, snapshot: ValueProbe.Snapshot, differing: Set<ConfigPath>)] =
       []
     for id in position.facts.parents {
@@ -83,6 +95,19 @@ struct AuthorSearch {
         pending.append(next)
       }
     }
+    if parents.count == 2, !position.keys.isEmpty, try await source.isCleanMerge(position.facts) {
+      // Git has combined two edits of one value, so the search goes on with the value of each new side.
+      for index in await newSides(of: position) {
+        let parent = parents[index]
+        pending.append(
+          Position(
+            facts: parent.facts, snapshot: parent.snapshot, keys: position.keys,
+            probe: ValueProbe(applied: parent.snapshot, previous: probe.previous),
+            merge: position.merge ?? (index > 0 ? MergeRecord(of: position.facts) : nil),
+            chooser: position.facts))
+      }
+      position.keys = []
+    }
     // Lines are evidence only if this commit changed them.
     let hidden: Set<ConfigPath> = position.keys.filter(position.snapshot.hides)
     var proven: Set<ConfigPath> = hidden
@@ -96,7 +121,24 @@ struct AuthorSearch {
 
   private func snapshot(of commit: CommitID) async throws -> ValueProbe.Snapshot {
     if commit == live, let previous = probe.previous { return previous }
-    return ValueProbe.Snapshot(compiling: try await source.tree(of: commit), cache: cache)
+    var tree: SourceTree = try await source.tree(of: commit)
+    // Whoever adopted a repository has not written its values.
+    if live == nil, tree.file(at: Settings.fileName) == nil,
+      let settings = probe.applied.tree.file(at: Settings.fileName)
+    {
+      tree = tree.applying([(Settings.fileName, settings)])
+    }
+    return ValueProbe.Snapshot(compiling: tree, cache: cache)
+  }
+
+  /// Returns the indices of a merge's parents that are not live. Without that knowledge, a merge on the
+  /// followed branch brings its second parent, and one inside a pull request only updates its first.
+  private func newSides(of position: Position) async -> [Int] {
+    var sides: [Int] = []
+    for (index, parent) in position.facts.parents.enumerated() where live != nil {
+      if await !isSuperseded(parent) { sides.append(index) }
+    }
+    return sides.isEmpty ? [position.merge == nil ? 1 : 0] : sides
   }
 
   private func isSuperseded(_ commit: CommitID) async -> Bool {

@@ -9,13 +9,15 @@ struct Provenance {
 
   var unchanged: [ConfigPath] = []
   var unknown: [ConfigPath] = []
-  private var credits: [CommitRecord.Credit] = []
+  private(set) var credits: [CommitRecord.Credit] = []
 
   mutating func credit(_ keys: Set<ConfigPath>, to facts: CommitFacts, through merge: MergeRecord?)
   {
     guard !keys.isEmpty else { return }
     var credit = CommitRecord.Credit(facts: facts, keys: keys.sorted().map(\.text))
     credit.merge = merge
+    // A merge commit is credited only with its own edits.
+    credit.facts.mergedAuthor = nil
     credits.append(credit)
   }
 
@@ -55,7 +57,7 @@ struct Provenance {
 
   private static func size(of strings: [String]) -> Int { strings.reduce(0) { $0 + $1.utf8.count } }
 
-  private static func size(of credit: CommitRecord.Credit) -> Int {
+  static func size(of credit: CommitRecord.Credit) -> Int {
     creditBytes + size(of: credit.keys) + size(of: [credit.facts.subject, credit.facts.body ?? ""])
   }
 }

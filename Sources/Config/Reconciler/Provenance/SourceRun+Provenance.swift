@@ -36,7 +36,7 @@ extension SourceRun {
     }
     let applied = ValueProbe.Snapshot(tree: try await source.tree(of: facts.commit), keys: keys)
     try await AuthorSearch(
-      source: source.withoutFetching, cache: cache, clock: clock,
+      source: source.withoutFetching, cache: cache, uptime: clock.uptime,
       probe: ValueProbe(applied: applied, previous: live), live: live == nil ? nil : actual.head
     ).trace(changed, from: facts, into: &found)
     return found

@@ -5,6 +5,10 @@ public import Records
 struct TargetRecords: RecordStore {
   let target: any ConfigTarget
 
+  func author(of key: [UInt8], at revision: Int64) async throws -> String? {
+    try await target.author(of: key, at: revision)
+  }
+
   func records(matching query: RecordQuery) async throws -> RecordPage {
     try await target.records(matching: query)
   }

@@ -61,6 +61,11 @@ extension CommitJudge {
     var history = CommitHistory(of: facts, signedBy: checked?.signer, afterPublished: true) {
       $0 == 1 ? before : nil
     }
+    if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
+    if facts.parents.count > 1, readSettings(before)?.hasOwners == true {
+      history.authorship = try await MergeAuthors(source: source, cache: cache).authorship(
+        of: pending, since: claim.parent, signatures: checked?.byCommit)
+    }
     history.restoresLiveValues = true
     history.isConfirmedRevert = !undoing.undoesRollback
     func judge(_ change: LiveFiles.Rollback, giving tree: SourceTree) throws -> IsolatedRevert {

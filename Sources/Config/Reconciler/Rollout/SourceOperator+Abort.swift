@@ -24,7 +24,10 @@ extension SourceOperator {
         else { return false }
         // The head may have moved since the record was read.
         if stored.head != stored.record.base, try await target.item(applied) != nil { return false }
-        var transaction: StoreTransaction = try stored.failing(failure, reason: reason, time: now)
+        let decision = DecisionRecord(.abort, of: commit, by: by, reason: reason, time: now)
+        var transaction: StoreTransaction = try stored.failing(
+          failure, reason: reason, time: decision.time)
+        transaction.puts.append(try decision.put(in: name, after: stored.record.attempt))
         let ring: SyncRecord = SyncRecord(requestedAt: now, by: by)
         transaction.puts.append(
           (Array(ReservedKeys.ring(of: name).utf8), try ReservedKeys.encode(ring)))

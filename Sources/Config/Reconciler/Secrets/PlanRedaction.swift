@@ -1,33 +1,49 @@
 import Compiler
 import RecordModel
 
-/// The rules by which a plan shows values. A store without encryption does not say which of its values are
+/// The knowledge that `Redactor` needs about a plan. A store without encryption does not say which of its values are
 /// secrets, so the commit that it holds decides, too.
 struct PlanRedaction {
-  private static let hidden = Array(Plaintext.redacted.utf8)
+  typealias Write = (key: String, old: StoredItem?, new: StoredItem?)
 
   /// The keys of the store's commit if it has secrets, else none; nil if it has some and can't be compiled.
   var before: KeySpace?
   /// The same for the last commit that the plan applies.
   var after: KeySpace?
 
-  /// Returns the change of a key as people may see it; nil if its value stays.
-  func change(of key: String, from old: StoredItem?, to new: StoredItem?) -> ReconcilePlan.Change? {
-    let path = ConfigPath(key: key)
-    let wasSecret = before == nil || before?[path]?.secret != nil
-    var change = ReconcilePlan.Change(key: key, old: old?.value, new: new?.value)
-    guard wasSecret || [old, new].contains(where: { $0?.secrecy ?? .plain != .plain }) else {
-      return change.old == change.new ? nil : change
+  /// Returns the writes that change a value.
+  func changes(of writes: [Write]) -> [ReconcilePlan.Change] {
+    let changed: [Write] = writes.filter { hasSecret($0) || $0.old?.value != $0.new?.value }
+    let secrets = Set(changed.filter(hasSecret).map { Array($0.key.utf8) })
+    // A document shows its other values, which are in Git anyway.
+    let versions: [Redactor.Versions] = changed.map { key, old, new in
+      let path = ConfigPath(key: key)
+      let previous: Redactor.Value? = before?[path].flatMap {
+        $0.secret == nil ? nil : .masked($0.value)
+      }
+      return (
+        Array(key.utf8),
+        [
+          old.map { previous ?? .init(stored: $0.value) },
+          new.map { .masked(after?[path]?.value ?? $0.value) },
+        ]
+      )
     }
-    // A document shows its other values, which stand in Git anyway.
-    if old != nil { change.old = wasSecret ? before?[path]?.value ?? Self.hidden : Self.hidden }
-    if new != nil { change.new = after?[path]?.value ?? change.new }
-    if new?.secrecy == .locked || old?.secrecy == .locked && new != nil {
-      change.secret = .unknown
-    } else if let old, let new {
-      change.secret = old.plaintext == new.plaintext ? .same : .other
+    return zip(changed, Redactor(isSecret: secrets.contains).redact(versions)).map {
+      write, values in
+      var change = ReconcilePlan.Change(key: write.key, old: values[0], new: values[1])
+      if write.new?.secrecy == .locked || write.old?.secrecy == .locked && write.new != nil {
+        change.secret = .unknown
+      } else if hasSecret(write), let old = write.old, let new = write.new {
+        change.secret = old.plaintext == new.plaintext ? .same : .other
+      }
+      return change
     }
-    return change
+  }
+
+  private func hasSecret(_ write: Write) -> Bool {
+    before == nil || before?[ConfigPath(key: write.key)]?.secret != nil
+      || [write.old, write.new].contains { $0?.secrecy ?? .plain != .plain }
   }
 
   /// Returns the keys whose secrets are written anew in Git, and that are not among `changes`.

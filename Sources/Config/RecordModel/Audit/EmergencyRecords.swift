@@ -8,6 +8,8 @@ package struct EmergencyRecord: Hashable, Sendable, Codable {
   package var keys: [String]
   /// The revisions that were undone; nil stands for all after `revision`.
   package var undoes: [Int64]?
+  /// True if the cluster has authenticated `by`. Readers set it, whatever is stored.
+  package var isVerified: Bool?
 
   package init(by: String, reason: String, revision: Int64, keys: [String]) {
     self.by = by

@@ -1,7 +1,5 @@
 /// The way in which a commit reached the followed branch, as far as Git has recorded it.
 package struct MergeRecord: Hashable, Sendable, Codable {
-  /// GitHub commits under this address instead of that of the person who merges.
-  private static let providerAddress: String = "noreply@github.com"
 
   /// The person who merged; nil if Git names only the author or the Git provider.
   package var by: CommitFacts.Person?
@@ -10,11 +8,12 @@ package struct MergeRecord: Hashable, Sendable, Codable {
 
   /// Reads a merge commit, or the commit of a squash or rebase merge.
   package init(of facts: CommitFacts) {
-    let committer: String = facts.committer.email.lowercased()
-    if facts.parents.count > 1 {
-      by = facts.author
-    } else if ![facts.author.email.lowercased(), Self.providerAddress].contains(committer) {
-      by = facts.committer
+    let merger: CommitFacts.Person =
+      facts.parents.count > 1 || facts.writer != facts.author ? facts.author : facts.committer
+    if !merger.isProvider,
+      facts.parents.count > 1 || merger.email.lowercased() != facts.writer.email.lowercased()
+    {
+      by = merger
     }
     pullRequest = Self.pullRequest(subject: facts.subject, body: facts.body ?? "")
   }

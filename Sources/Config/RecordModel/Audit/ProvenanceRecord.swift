@@ -16,3 +16,15 @@ package struct ProvenanceRecord: Hashable, Sendable, Codable {
 
   package init(rest: Kind? = nil) { self.rest = rest }
 }
+
+extension ProvenanceRecord {
+  package var hasUnknown: Bool { rest == .unknown || unknown != nil }
+}
+
+extension ReservedKeys {
+  /// Returns the prefix of the credits that were found after a revision was written. Each key holds a list of
+  /// them, and `0` is written last. They have no `RecordKey`, so earlier releases skip them.
+  package static func credits(at revision: Int64, of name: String) -> String {
+    source(name) + "authors/\(revision)/"
+  }
+}

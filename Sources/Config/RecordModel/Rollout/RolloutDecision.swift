@@ -25,6 +25,8 @@ package struct RolloutDecision: Hashable, Sendable, Codable {
   /// For a skip: true if earlier commits that have not passed may go live with this one.
   package var withEarlier: Bool?
   package var by: String
+  /// True if the cluster has authenticated `by`. The reconciler sets it, whatever is stored.
+  package var isVerified: Bool?
   package var reason: String?
   /// The time in the format of RFC 3339.
   package var time: String
@@ -38,6 +40,12 @@ package struct RolloutDecision: Hashable, Sendable, Codable {
     self.by = by
     self.reason = reason
     self.time = time
+  }
+
+  /// - Parameter user: the user who has written the request; nil if the store doesn't know.
+  package mutating func sign(as user: String?) {
+    by = signature(claiming: by, by: user)
+    isVerified = user != nil
   }
 }
 

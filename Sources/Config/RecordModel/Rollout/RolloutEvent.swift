@@ -6,6 +6,8 @@ package struct RolloutEvent: Hashable, Sendable, Codable {
 
   package var kind: Kind
   package var by: String
+  /// See `RolloutDecision.isVerified`; nil for the copy of a rejection, and in records of 0.11.0.
+  package var isVerified: Bool?
   /// The time in the format of RFC 3339.
   package var time: String
   package var reason: String?
@@ -21,6 +23,7 @@ package struct RolloutEvent: Hashable, Sendable, Codable {
       case .abort: .aborted
       }
     by = decision.by
+    isVerified = decision.isVerified
     time = decision.time
     reason = decision.reason
     step = decision.action == .approve ? decision.step : nil

@@ -48,19 +48,19 @@ struct CommitRow: Encodable, Sendable {
   var files: String?
 
   mutating func name(by facts: CommitFacts) {
-    (commit, subject) = (facts.commit, oneLine(facts.subject, bytes: CommitRow.subjectBytes))
+    (commit, subject) = (facts.commit, oneLine(facts.title, bytes: CommitRow.subjectBytes))
     (author, time) = (
-      oneLine(facts.author.name, bytes: CommitRow.subjectBytes), time ?? facts.committer.time
+      oneLine(facts.changeAuthor.name, bytes: CommitRow.subjectBytes), time ?? facts.committer.time
     )
-    email = oneLine(facts.author.email, bytes: CommitRow.subjectBytes)
+    email = oneLine(facts.changeAuthor.email, bytes: CommitRow.subjectBytes)
     authored = facts.author.time
     committed = facts.committer.time
   }
 
   /// Names the people behind a change.
   mutating func credit(_ contribution: Contribution?) {
-    author = contribution.map { oneLine($0.facts.author.name, bytes: CommitRow.subjectBytes) }
-    email = contribution.map { oneLine($0.facts.author.email, bytes: CommitRow.subjectBytes) }
+    author = contribution.map { oneLine($0.facts.changeAuthor.name, bytes: CommitRow.subjectBytes) }
+    email = contribution.map { oneLine($0.facts.changeAuthor.email, bytes: CommitRow.subjectBytes) }
     mergedBy = contribution?.merge.by.map { oneLine($0.name, bytes: CommitRow.subjectBytes) }
     pullRequest = contribution?.merge.pullRequest
   }

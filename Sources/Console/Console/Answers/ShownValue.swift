@@ -11,13 +11,14 @@ struct ShownValue: Encodable {
   private let content: StoredItem.Content
   private let part: Range<Int>
 
-  init(_ content: StoredItem.Content, limit: Int = ConsoleLimits.briefBytes) {
-    self.content = content
+  init(_ visible: VisibleContent, limit: Int = ConsoleLimits.briefBytes) {
+    content = visible.content
     part = 0..<min(content.bytes.count, limit)
   }
 
   /// Creates the value of a search result. The part begins shortly before the first word that it has.
-  init(_ content: StoredItem.Content, matching query: String) {
+  init(_ visible: VisibleContent, matching query: String) {
+    let content: StoredItem.Content = visible.content
     func lowercased(_ bytes: some Sequence<UInt8>) -> [UInt8] {
       bytes.map { (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains($0) ? $0 | 0x20 : $0 }
     }
@@ -52,8 +53,10 @@ struct ShownValue: Encodable {
 
 extension ValueDiff {
   /// Compares two whole values; nil if one of them is missing or a secret.
-  init?(from old: StoredItem.Content?, to new: StoredItem.Content, limits: DiffLimits) {
-    guard case .bytes(let before) = old, case .bytes(let after) = new else { return nil }
+  init?(from old: VisibleContent?, to new: VisibleContent, limits: DiffLimits) {
+    guard case .bytes(let before) = old?.content, case .bytes(let after) = new.content else {
+      return nil
+    }
     self.init(from: before, to: after, limits: limits)
   }
 }

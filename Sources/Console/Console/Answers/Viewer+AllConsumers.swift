@@ -5,7 +5,7 @@ import StoreModel
 extension Viewer {
   /// Answers `consumers?offset`: a page of all consumers, compared with the live keys.
   func allConsumers(from offset: Int) async throws -> ConsumerList {
-    let records: [ConsumerRecord] = try await consumerRecords()
+    let records: [ConsumerRecord] = try await addingCommits(to: consumerRecords())
     let ordered: [ConsumerRecord] =
       records.filter { $0.rejected != nil } + records.filter { $0.rejected == nil }
     let start: Int = min(max(0, offset), ordered.count)
@@ -22,47 +22,14 @@ extension Viewer {
       rows.append(
         ConsumerRow(record, record.rejected != nil ? .rejected : isCurrent ? .running : .behind))
     }
-    let page: [ConsumerRow] = try await linkingCommits(rows).fitting()
+    let page: [ConsumerRow] = try rows.fitting()
     return ConsumerList(
       totals: ["all": ConsumerRecord.countInstances(of: records)], consumers: page,
       next: start + page.count < ordered.count ? start + page.count : nil)
   }
 
-  /// Adds the commit to each rejection.
-  func linkingCommits(_ rows: [ConsumerRow]) async throws -> [ConsumerRow] {
-    var rows: [ConsumerRow] = rows
-    var found: [String: Int64?] = [:]
-    for (index, row) in rows.enumerated() {
-      guard let revision: Int64 = row.rejected, (1...now).contains(revision) else { continue }
-      let name: String = "\(revision) \(row.prefix)"
-      if found[name] == nil {
-        found[name] = .some(
-          try await unlessCompacted { try await commit(of: row.prefix, at: revision) } ?? nil)
-      }
-      rows[index].rejectedCommit = found[name] ?? nil
-    }
-    return rows
-  }
-
-  /// Returns the revision of the last change to a prefix, if a commit made it. A consumer reports
-  /// the revision at which it read the keys, which may belong to any other write.
-  private func commit(of prefix: String, at revision: Int64) async throws -> Int64? {
-    let own = String(prefix.dropLast())
-    let keys: [StoredItem] = try await items(under: prefix, and: own, at: revision)
-    guard var first: Int64 = keys.map(\.modRevision).max() else { return nil }
-    // Since the last put, keys were only deleted. The last deletion left the present number.
-    var last: Int64 = revision
-    let span = KeySpan(prefix: prefix.utf8)
-    let present: Int = try await count(in: span, at: revision)
-    while first < last {
-      let middle: Int64 = (first + last) / 2
-      if try await count(in: span, at: middle) == present {
-        last = middle
-      } else {
-        first = middle + 1
-      }
-    }
-    return try await entry(at: first).flatMap { knows($0.source) ? first : nil }
+  func addingCommits(to consumers: [ConsumerRecord]) async throws -> [ConsumerRecord] {
+    try await records.addingCommits(to: consumers, of: sources.map(\.name))
   }
 
   private func items(under prefix: String, and key: String?, at revision: Int64) async throws

@@ -73,13 +73,12 @@ extension Viewer {
         }
         // The range of a source without a leading slash contains the candidates of all others.
         guard ConfigPath(key: key.text).isInside(folder) else { continue }
-        let isSecret: Bool =
-          secrets.hasSecret(at: key) || ledger.hasSecret(at: key) || reader.encrypts(key)
         values[key] =
           switch CandidateChange(stored: item.content.bytes) {
           case .delete: CandidateValue(content: .absent)
           case .put(let bytes, let mark):
-            CandidateValue(content: isSecret ? .sealed : .bytes(bytes), mark: mark)
+            CandidateValue(
+              content: secrets.hasSecret(at: key) ? .sealed : .bytes(bytes), mark: mark)
           // The value is encrypted together with its tag, or this version does not know the tag.
           case nil: CandidateValue(content: .sealed)
           }

@@ -161,7 +161,7 @@ extension Viewer {
     case .proposed(let space):
       keys.map { key in
         space[ConfigPath(key: key.text)].map {
-          $0.secret == nil && !reader.encrypts(key) ? .bytes($0.value) : .sealed
+          $0.secret == nil ? .bytes($0.value) : .sealed
         }
           ?? .absent
       }
@@ -189,18 +189,20 @@ extension Viewer {
       } else {
         try await typeChanges(of: keys, pairs, from: difference.from, to: difference.to)
       }
+    // The live values come last, since a key that is encrypted now may have kept its value.
+    let live: [StoredItem.Content] = try await contents(of: keys, in: .revision(now))
+    let shown: [[VisibleContent]] = VisibleContent.all(
+      keys.indices.map { (keys[$0], [pairs[$0].0, pairs[$0].1, live[$0]]) }, by: redactor)
     return changes.enumerated().map { index, change in
-      var ((old, new), place) = (pairs[index], difference.places[change.key])
+      var place: Place? = difference.places[change.key]
       if case .proposed(let space) = difference.to,
         let origin = space[ConfigPath(key: change.key.text)]?.origin
       {
         place = Place(file: origin.file, line: origin.start.line)
-        // The store would go on to encrypt the key.
-        if old == .sealed { new = .sealed }
       }
-      if case .candidate = difference.to, old == .sealed, new != .absent { new = .sealed }
       var row: ChangeRow = ChangeRow(
-        key: change.key.text, from: old, to: new, detail, kind: change.kind, place: place)
+        key: change.key.text, from: shown[index][0], to: shown[index][1], detail, kind: change.kind,
+        place: place)
       row.types = types[index]
       return row
     }
@@ -209,7 +211,7 @@ extension Viewer {
 
 extension Viewer.ChangeRow {
   init(
-    key: String, from old: StoredItem.Content, to new: StoredItem.Content, _ detail: Viewer.Detail,
+    key: String, from old: VisibleContent, to new: VisibleContent, _ detail: Viewer.Detail,
     kind: KeyChange.Kind, place: Viewer.Place? = nil
   ) {
     let limit: Int = detail == .full ? ConsoleLimits.valueBytes : ConsoleLimits.briefBytes

@@ -122,9 +122,8 @@ extension Viewer {
     of key: KeyBytes, in keys: KeySpace?, beside stored: StoredItem?
   ) -> StoredItem.Content {
     guard let item = keys?[ConfigPath(key: key.text)] else { return .compacted }
-    let isSecret: Bool =
-      item.secret != nil || stored?.content == .sealed || reader.encrypts(key)
-      || ledger.hasSecret(at: key)
-    return isSecret ? .sealed : .bytes(item.value)
+    return redacted(
+      item.secret == nil ? .bytes(item.value) : .sealed, of: key, before: stored?.content ?? .absent
+    ).content
   }
 }

@@ -12,14 +12,22 @@ extension Viewer {
     var accepted: ConsumerRecord.Position?
     var rejected: Int64?
     var reason: String?
-    /// The revision of the commit whose keys were rejected; nil if it is unknown.
+    /// The revision of the commit whose keys were rejected; nil unless only one can be the cause.
     var rejectedCommit: Int64?
+    var commits: ConsumerCommits?
+    /// The staged commit for which the instance is a canary.
+    var canary: CommitID?
 
     init(_ record: ConsumerRecord, _ state: State) {
       (instance, prefix, self.state) = (oneLine(record.instance, bytes: 200), record.prefix, state)
       (accepted, rejected, reason) = (
         record.accepted, record.rejected?.revision, record.reason.map { oneLine($0) }
       )
+      commits = record.commits
+      canary = record.candidate?.commit
+      if let commits, commits.suspects.count == 1, !commits.hasMore {
+        rejectedCommit = commits.suspects[0].revision
+      }
     }
   }
 
@@ -51,8 +59,11 @@ extension Viewer {
     let key = KeySpan(key: Array(BackupRecord.key.utf8))
     let backup: [StoredItem] =
       readable.contains(key.start) ? try await reader.items(in: key, at: now, limit: 1) : []
+    let consumers: [ConsumerRecord] = consumerRecords(in: items)
     return .read(
-      sources: sources.map(\.status), consumers: consumerRecords(in: items),
+      sources: sources.map(\.status),
+      consumers: consumers.contains { $0.rejected != nil }
+        ? try await addingCommits(to: consumers) : consumers,
       relays: relayRecords(in: items),
       backup: backup.first.map { BackupRecord(stored: $0.content.bytes) })
   }
@@ -96,7 +107,9 @@ extension Viewer {
     if let offset: Int = query["offset"].flatMap({ Int($0) }) {
       return try await allConsumers(from: offset)
     }
-    let (revision, records) = try await (revision(query["revision"]), consumerRecords())
+    let (revision, records) = try await (
+      revision(query["revision"]), addingCommits(to: consumerRecords())
+    )
     var keys = query["key"].map { [Array($0.utf8)] } ?? []
     if keys.isEmpty, !records.isEmpty {
       keys = try await knownChanges(at: revision, entry: entry(at: revision)).changes.map(\.key)
@@ -118,6 +131,6 @@ extension Viewer {
     return ConsumerList(
       totals: Dictionary(
         uniqueKeysWithValues: byState.map { ($0.rawValue, $1.map(\.weight).reduce(0, +)) }),
-      consumers: try await linkingCommits(Array(rows.prefix(ConsoleLimits.folders))).fitting())
+      consumers: try rows.prefix(ConsoleLimits.folders).fitting())
   }
 }

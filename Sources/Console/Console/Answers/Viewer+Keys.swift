@@ -94,7 +94,8 @@ extension Viewer {
         cursor = inner.end
       } else {
         if listing == .blame { blamed.append((rows.count, item)) }
-        rows.append(KeyRow(path: item.key.text, value: ShownValue(item.content)))
+        rows.append(
+          KeyRow(path: item.key.text, value: ShownValue(redacted(item.content, of: item.key))))
         cursor = item.key + [0]
       }
     }
@@ -116,9 +117,11 @@ extension Viewer {
     let value: StoredItem.Content? = try await unlessCompacted {
       try await content(of: key, at: at)
     }
-    var page = try await KeyPage(
-      value: ShownValue(value ?? .compacted, limit: 3 * ConsoleLimits.valueBytes),
-      live: ShownValue(content(of: key, at: now)))
+    let live: StoredItem.Content = try await content(of: key, at: now)
+    var page = KeyPage(
+      value: ShownValue(
+        redacted(value ?? .compacted, of: key, before: live), limit: 3 * ConsoleLimits.valueBytes),
+      live: ShownValue(redacted(live, of: key)))
     guard visible.contains(key) else { return page }
     if at == now { page.canaries = try await canaries(changing: key) }
     page.type = try await type(of: key, value ?? .absent, at: at)
@@ -126,14 +129,16 @@ extension Viewer {
     let entries: [Int64: AuditEntry] = try await records.entries(at: Set(versions.map(\.revision)))
     let causes: [CommitRow] = try await causes(
       of: versions.map { KeyVersion(key: key, revision: $0.revision) }, among: entries)
+    let shown: [VisibleContent] = VisibleContent.all(
+      [(key, versions.reversed().map(\.content) + [live])], by: redactor)[0].dropLast().reversed()
     for (index, version) in versions.prefix(ConsoleLimits.commits).enumerated() {
-      let old = versions.dropFirst(index + 1).first?.content
+      let old: VisibleContent? = shown.dropFirst(index + 1).first
       page.history.append(
         KeyPage.Version(
           commit: causes[index],
-          value: ShownValue(version.content),
+          value: ShownValue(shown[index]),
           old: old.map { ShownValue($0) },
-          diff: ValueDiff(from: old, to: version.content, limits: .brief),
+          diff: ValueDiff(from: old, to: shown[index], limits: .brief),
           types: entries[version.revision]?.typeChange(of: key)))
     }
     if versions.count > ConsoleLimits.commits {
@@ -196,7 +201,9 @@ extension Viewer {
     return Matches(
       total: found.count, isWhole: isWhole,
       keys: try ranked.map {
-        KeyRow(path: $1.key.text, value: ShownValue($1.content, matching: query["q"] ?? ""))
+        KeyRow(
+          path: $1.key.text,
+          value: ShownValue(redacted($1.content, of: $1.key), matching: query["q"] ?? ""))
       }.fitting(),
       commits: try await commits(matching: query.required("q")))
   }
@@ -215,7 +222,7 @@ extension Viewer {
         break
       }
       guard let facts = entry.facts else { continue }
-      if words.matches(Array("\(facts.subject) \(facts.commit) \(facts.author.name)".utf8)) {
+      if words.matches(Array("\(facts.title) \(facts.commit) \(facts.changeAuthor.name)".utf8)) {
         rows.append(CommitRow(entry))
       }
     }

@@ -40,7 +40,7 @@ extension Viewer {
       step in
       Place(
         file: step.span.file, line: step.span.start.line,
-        value: ShownValue(live == .sealed ? .sealed : .bytes(Array(step.text.utf8))),
+        value: ShownValue(redacted(.bytes(Array(step.text.utf8)), of: key, before: live)),
         role: step.verdict.rawValue)
     }
     return Origins(

@@ -109,8 +109,7 @@ extension Viewer {
     }
     let rejecting = (report.consumers ?? []).filter { $0.rejected != nil }
     if !rejecting.isEmpty {
-      let first = try await linkingCommits(
-        rejecting.prefix(StateRecord.namedKeys).map { ConsumerRow($0, .rejected) })
+      let first = rejecting.prefix(StateRecord.namedKeys).map { ConsumerRow($0, .rejected) }
       attention.append(
         Attention(
           kind: "rejected", consumers: first, count: ConsumerRecord.countInstances(of: rejecting)))
@@ -192,10 +191,12 @@ extension Viewer {
           at: source.status.emergency == nil
             ? source.status.head?.revision ?? head.revision : source.status.suspensionRevision)
       }
+      let old: VisibleContent? = committed.map { redacted($0, of: key) }
+      let new: VisibleContent = redacted(
+        last?.content ?? .absent, of: key, before: committed ?? .absent)
       var drift = Attention.Drift(
-        key: key.text, live: ShownValue(last?.content ?? .absent),
-        committed: committed.map { ShownValue($0) },
-        diff: ValueDiff(from: committed, to: last?.content ?? .absent, limits: .brief))
+        key: key.text, live: ShownValue(new), committed: old.map { ShownValue($0) },
+        diff: ValueDiff(from: old, to: new, limits: .brief))
       if let last { drift.by = try await reader.author(of: key, at: last.modRevision) }
       item.keys?.append(drift)
     }

@@ -67,7 +67,7 @@ struct Viewer: Sendable {
   }
 
   func sealing(_ item: StoredItem) -> StoredItem {
-    ledger.hasSecret(at: item.key) ? item.hidden : item
+    redacted(item.content, of: item.key).content == .sealed ? item.hidden : item
   }
 
   func items(in span: KeySpan, at revision: Int64, limit: Int) async throws -> [StoredItem] {

@@ -13,7 +13,7 @@ struct Ledger: Sendable {
   struct Source: Sendable {
     let status: SourceStatus
     let head: AuditEntry?
-    /// The newest refusal after the head that no operator has settled.
+    /// See `SourceStatus.breakingRefusal`.
     let refused: AuditEntry?
 
     var name: String { status.name }
@@ -28,7 +28,7 @@ struct Ledger: Sendable {
       head = status.live.map {
         AuditEntry(source: status.name, revision: $0.revision, event: .applied($0.record))
       }
-      refused = status.openRefusals.first.map {
+      refused = status.breakingRefusal.map {
         AuditEntry(source: status.name, revision: $0.revision, event: .refused($0.record))
       }
     }

@@ -43,7 +43,6 @@ package protocol StoreReader: RecordStore {
     -> [KeyChange]
   /// Returns the versions of a key up to a revision, newest first, as far as they are known.
   func versions(of key: KeyBytes, at revision: Int64, limit: Int) async throws -> [StoredItem]
-  func author(of key: KeyBytes, at revision: Int64) async throws -> String?
   /// Returns the first of the newest keys that have the words; nil if the store can't search.
   func search(_ words: WordSearch, in span: KeySpan, limit: Int) throws -> [StoredItem]?
   /// Writes or deletes a request for the reconciler as the user; nil if the user lacks permission.

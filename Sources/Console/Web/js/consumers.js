@@ -5,12 +5,29 @@ import { h, icon } from './dom.js';
 import { keyPage, table } from './parts.js';
 import { count, number, timeAgo } from './words.js';
 
+/** @param {ConsumerCommit} one */
+const commitLink = (one) => h('a', { href: `#/commits/${one.revision}` }, h('code', one.commit.slice(0, 9)));
+
+/** @param {Consumer} one */
+function loaded(one) {
+  if (one.canary) return ['Canary for ', h('code', one.canary.slice(0, 9))];
+  if (!one.accepted) return 'None';
+  const running = one.commits?.running;
+  return [
+    running ? commitLink(running) : `Revision ${number(one.accepted.revision)}`,
+    ', ',
+    timeAgo(one.accepted.since),
+  ];
+}
+
 /** @param {Consumer} one */
 function verdict(one) {
   if (one.rejected === undefined) return one.state === 'behind' ? h('span.amber', 'Behind') : 'Up to date';
   return [
-    h('span.state.refused', icon('refused'), `Rejected revision ${number(one.rejected)}`),
+    h('span.state.refused', icon('refused'), 'Rejected the latest keys'),
     h('p.dim', one.reason),
+    ...(one.commits?.suspects ?? []).map((c) => h('p', 'Changed by ', commitLink(c), ` ${c.author}: ${c.title}`)),
+    one.commits?.hasMore && h('p.dim', 'An earlier commit may be the cause, too.'),
     one.rejectedCommit > 0 &&
       h(
         'p',
@@ -31,10 +48,7 @@ export const consumerTable = (list) =>
         'tr',
         h('th', { scope: 'row' }, one.instance),
         h('td', h('a', { href: keyPage(one.prefix) }, h('code', one.prefix || '(all)'))),
-        h(
-          'td.nowrap',
-          one.accepted ? [`Revision ${number(one.accepted.revision)}, `, timeAgo(one.accepted.since)] : 'None',
-        ),
+        h('td.nowrap', loaded(one)),
         h('td', verdict(one)),
       ),
     ),

@@ -58,6 +58,10 @@ final class GateRecords {
     failed = Stored(ReservedKeys.failedRollout(of: name), among: items)
     self.decision = Stored(
       ReservedKeys.decision(of: name), among: decision.map { [$0] } ?? [])
+    if let decision, self.decision.content != nil, self.decision.content?.answer == nil {
+      let user: String? = try await host.target.author(of: decision.key, at: decision.modRevision)
+      self.decision.content?.sign(as: user)
+    }
     isRead = true
 
     // The rollout may have failed after the rejections were read.

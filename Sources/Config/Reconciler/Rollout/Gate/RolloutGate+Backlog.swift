@@ -154,12 +154,14 @@ extension RolloutGate {
   private func turn(
     of revert: IsolatedRevert, in backlog: Backlog, under settings: RolloutSettings?
   ) async throws -> CommitTurn {
-    let facts: CommitFacts = revert.claim.facts
+    let facts: CommitFacts = try await host.summary(
+      of: revert.claim.facts.commit, by: host.makeJudge()
+    ).facts
     var turn = CommitTurn(
       facts: facts, verdict: revert.verdict, files: revert.files, revert: revert.claim.origin)
     if backlog.isFrozen {
       turn.freezeOverride = CommitRecord.Override(
-        by: facts.author.name, reason: "rollbacks: always")
+        by: facts.changeAuthor.name, reason: "rollbacks: always")
     }
     // If only a freeze is in the way, the result is the commit itself.
     if commits.first == facts.commit, host.actual.liveFiles?.isAhead == false,

@@ -48,7 +48,7 @@ struct PendingApproval: Sendable {
 
   /// Adds the write of the answer to a transaction.
   func add(to transaction: inout StoreTransaction, of source: String) throws {
-    if decision.action == .approve, decision.answer == .done {
+    if decision.answer == .done {
       transaction.puts.append(
         try RolloutEvent(decision).put(
           for: decision.commit, of: source, revision: fence.modRevision))

@@ -131,9 +131,10 @@ package struct RolloutMonitor: Sendable {
     guard
       let item: StoredItem = try await target.item(Array(ReservedKeys.decision(of: source).utf8)),
       // A decision that can't be read has no effect, and the next one replaces it.
-      let decision: RolloutDecision = try? ReservedKeys.decode(from: item.value),
+      var decision: RolloutDecision = try? ReservedKeys.decode(from: item.value),
       decision.answer == nil
     else { return nil }
+    decision.sign(as: try await target.author(of: item.key, at: item.modRevision))
     return PendingApproval(
       decision: decision,
       fence: StoreTransaction.Fence(key: item.key, modRevision: item.modRevision))

@@ -287,7 +287,7 @@ extension RolloutQueue.Entry {
   /// The commit as a rollout's record lists it.
   var listed: RolloutRecord.Commit {
     var listed = RolloutRecord.Commit(
-      commit: commit, subject: facts.subject, author: facts.author.name,
+      commit: commit, subject: facts.title, author: facts.changeAuthor.name,
       folders: folders.map(\.inside))
     if members.count > 1 { listed.group = members.suffix(QueueLimits.lookahead).map(\.commit) }
     return listed

@@ -1,0 +1,118 @@
+package import RecordModel
+import StoreModel
+
+extension RecordReader {
+  /// The number of entries that are searched for the commits of all consumers together.
+  private static let consumerEntries: Int = 100
+  /// The most commits that are listed for one rejection.
+  private static let suspects: Int = 5
+
+  /// The consumers of one prefix at the same revisions.
+  private struct Standing: Hashable {
+    let prefix: String
+    let key: String?
+    let accepted: Int64
+    let rejected: Int64
+    /// The revision after which the cause of the rejection lies.
+    let lastGood: Int64
+  }
+
+  /// Returns the consumers with their `commits`.
+  ///
+  /// - Parameter sources: nil for all.
+  package func addingCommits(to consumers: [ConsumerRecord], of sources: [String]? = nil)
+    async throws -> [ConsumerRecord]
+  {
+    // An instance that has just started has accepted nothing, but its rejecting peers know what last worked.
+    let peers: [String: Int64] = Dictionary(
+      consumers.compactMap { record in
+        record.rejected == nil ? nil : record.accepted.map { (record.prefix, $0.revision) }
+      }, uniquingKeysWith: min)
+    let standings: [Standing] = consumers.map {
+      Standing(
+        prefix: $0.prefix, key: $0.key, accepted: $0.accepted?.revision ?? 0,
+        rejected: $0.rejected?.revision ?? 0,
+        lastGood: $0.accepted?.revision ?? peers[$0.prefix] ?? 0)
+    }
+    var open = Set(standings.filter { max($0.accepted, $0.rejected) > 0 })
+    var found: [Standing: ConsumerCommits] = [:]
+    var oldest: Int64 = .max
+    var cursor: AuditCursor = entries(.older, than: .max, of: sources, pageSize: 4)
+    for _ in 0..<Self.consumerEntries where !open.isEmpty {
+      guard let entry: AuditEntry = try await cursor.next() else {
+        open = []
+        break
+      }
+      oldest = entry.revision
+      guard let commit = ConsumerCommits.Commit(entry) else { continue }
+      let keys: ChangedKeys = entry.changedKeys
+      for standing in open where entry.revision <= max(standing.accepted, standing.rejected) {
+        if Self.note(
+          commit, changing: keys, for: standing, in: &found[standing, default: ConsumerCommits()])
+        {
+          open.remove(standing)
+        }
+      }
+    }
+    for standing in open.sorted(by: { ($0.accepted, $0.prefix) < ($1.accepted, $1.prefix) }).prefix(
+      Self.consumerEntries)
+    {
+      if standing.rejected > 0, oldest > standing.lastGood {
+        found[standing, default: ConsumerCommits()].hasMore = true
+      }
+      guard standing.accepted > 0,
+        let source: String = try await owner(of: Array((standing.prefix + "_").utf8)),
+        sources?.contains(source) ?? true
+      else { continue }
+      var older: AuditCursor = commits(
+        .older, than: min(standing.accepted, .max - 1) + 1, of: source, pageSize: 1)
+      found[standing, default: ConsumerCommits()].running = try await older.next().flatMap(
+        ConsumerCommits.Commit.init)
+    }
+    return zip(consumers, standings).map { consumer, standing in
+      var consumer: ConsumerRecord = consumer
+      consumer.commits = found[standing]
+      return consumer
+    }
+  }
+
+  /// Takes the next older commit, and returns true if the search is over.
+  private static func note(
+    _ commit: ConsumerCommits.Commit, changing keys: ChangedKeys, for standing: Standing,
+    in found: inout ConsumerCommits
+  ) -> Bool {
+    guard
+      keys.match(KeySpan(prefix: standing.prefix.utf8)) != .no
+        || standing.key.flatMap({ keys.kind(of: Array($0.utf8)) }) != nil
+    else { return false }
+    guard commit.revision > standing.lastGood else {
+      if standing.accepted > 0 { found.running = commit }
+      return true
+    }
+    if found.suspects.count < suspects {
+      found.suspects.append(commit)
+    } else {
+      found.hasMore = true
+    }
+    return found.hasMore && standing.accepted == 0
+  }
+}
+
+extension ConsumerCommits.Commit {
+  /// - Returns: nil for an entry that gave no key a new value from Git.
+  fileprivate init?(_ entry: AuditEntry) {
+    if let record: CommitRecord = entry.applied {
+      self.init(
+        revision: entry.revision, commit: record.facts.commit,
+        author: record.mainContribution.facts.changeAuthor.name, title: record.facts.title)
+    } else if let record: CorrectionRecord = entry.correction,
+      let emergency: EmergencyRecord = record.emergency
+    {
+      self.init(
+        revision: entry.revision, commit: record.commit, author: emergency.by,
+        title: ChangeOrigin.Kind.emergency.label)
+    } else {
+      return nil
+    }
+  }
+}

@@ -1,0 +1,109 @@
+import Compiler
+import RecordModel
+
+/// Finds the people behind the changes that merge commits bring.
+struct MergeAuthors {
+  let source: any ConfigSource
+  let cache: CompileCache
+
+  /// Returns a commit with its `mergedAuthor`.
+  ///
+  /// - Parameter head: the live commit. After `git pull`, it is on the side of the second parent.
+  func naming(_ facts: CommitFacts, after head: CommitID?) async -> CommitFacts {
+    guard facts.parents.count > 1 else { return facts }
+    var named: CommitFacts = facts
+    // A name must not hold up a commit. At the end of a shallow clone, only the merger is known.
+    named.mergedAuthor = try? await MergeAuthors(source: source.withoutFetching, cache: cache)
+      .author(of: facts, after: head)
+    return named
+  }
+
+  /// Returns the authors who count for `owners`, beside the merger.
+  ///
+  /// - Parameter signatures: nil unless signatures are required.
+  func authorship(
+    of pending: PendingCommits, since base: CommitID, signatures: [CommitID: SignatureVerdict]?
+  ) async throws -> Authorship {
+    var found = Authorship()
+    var addresses: [CommitID: [String]] = [:]
+    for step in pending.steps {
+      for facts in try await pending.commits(of: step) {
+        if facts.parents.count > 1, try await source.isCleanMerge(facts) { continue }
+        let own: [String] = facts.addresses(given: signatures) ?? []
+        addresses[facts.commit] = own
+        found.all.append(own)
+        for path in try await editedRules(in: facts) { found.byFile[path, default: []].append(own) }
+      }
+    }
+    let credits: [CommitRecord.Credit] = try await credits(in: pending.latest.facts, since: base)
+    for credit in credits where credit.merge != nil || pending.latest.facts.parents.count > 1 {
+      for key in credit.keys {
+        found.byKey[ConfigPath(key: key), default: []].append(addresses[credit.facts.commit] ?? [])
+      }
+    }
+    return found
+  }
+
+  private func author(of merge: CommitFacts, after head: CommitID?) async throws -> CommitFacts
+    .Person?
+  {
+    var base: CommitID = merge.parents[0]
+    if let head, head != base, try await !source.isAncestor(head, of: base) {
+      base = merge.parents[1]
+    }
+    var writers: [CommitFacts.Person] = []
+    for commit in try await source.commits(reachableFrom: merge.commit, butNotFrom: base).suffix(
+      AuthorSearch.Budget.verdict.commits)
+    {
+      let facts: CommitFacts = try await source.facts(of: commit)
+      if facts.parents.count < 2 { writers.append(facts.writer) }
+    }
+    guard Set(writers.map(\.email)).count > 1 else { return writers.last }
+    return try await credits(in: merge, since: base).first { $0.facts.commit != merge.commit }?
+      .facts.writer ?? writers.last
+  }
+
+  private func credits(in facts: CommitFacts, since base: CommitID) async throws -> [CommitRecord
+    .Credit]
+  {
+    let old = ValueProbe.Snapshot(compiling: try await source.tree(of: base), cache: cache)
+    let new = ValueProbe.Snapshot(compiling: try await source.tree(of: facts.commit), cache: cache)
+    let changed = Set(KeySpaceDiff(from: old.keys, to: new.keys).changes.map(\.key))
+    var found = Provenance()
+    try await AuthorSearch(
+      source: source, cache: cache, uptime: { .zero },
+      probe: ValueProbe(applied: new, previous: old), live: base, budget: .verdict
+    )
+    .trace(changed, from: facts, into: &found)
+    // One side of a clean merge may be known while the other is not.
+    let unknown = Set(found.unknown.map(\.text))
+    return found.credits.filter { unknown.isDisjoint(with: $0.keys) }
+  }
+
+  /// Returns the settings files in which a commit differs from any of its parents.
+  private func editedRules(in facts: CommitFacts) async throws -> [String] {
+    let own: SourceTree = try await source.tree(of: facts.commit)
+    var parents: [SourceTree] = []
+    for parent in facts.parents { parents.append(try await source.tree(of: parent)) }
+    return try [Settings.fileName, Settings.accessFileName].filter { path in
+      try parents.isEmpty
+        || parents.contains { try $0.file(at: path)?.bytes() != own.file(at: path)?.bytes() }
+    }
+  }
+}
+
+extension CommitFacts {
+  /// Returns the addresses that answer for a commit; nil if a required signature is missing.
+  ///
+  /// - Parameter signatures: nil unless signatures are required.
+  func addresses(given signatures: [CommitID: SignatureVerdict]?) -> [String]? {
+    switch signatures == nil ? .unchecked : signatures?[commit] {
+    case .trusted(let signer): return signer.addresses
+    case .missing, .untrusted, .bad, nil: return nil
+    case .unchecked:
+      // A committer counts only as the merger of a pull request, and not for rebasing someone's commit.
+      let merge = MergeRecord(of: self)
+      return [author, writer, merge.pullRequest == nil ? nil : merge.by].compactMap { $0?.email }
+    }
+  }
+}

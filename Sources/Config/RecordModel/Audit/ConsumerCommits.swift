@@ -1,0 +1,40 @@
+/// The commits behind a consumer's revisions. A consumer reports the revision at which it read its keys,
+/// which may belong to any other write.
+package struct ConsumerCommits: Hashable, Sendable, Codable {
+  package struct Commit: Hashable, Sendable, Codable {
+    package let revision: Int64
+    package let commit: CommitID
+    package let author: String
+    package let title: String
+
+    package init(revision: Int64, commit: CommitID, author: String, title: String) {
+      self.revision = revision
+      self.commit = commit
+      self.author = oneLine(author, bytes: 200)
+      self.title = oneLine(title, bytes: 200)
+    }
+
+    package var text: String { "\(commit.short) (revision \(revision)) by \(author): \(title)" }
+  }
+
+  /// The commit that last changed the accepted keys, or a later one with the same keys.
+  package var running: Commit?
+  /// The commits that may have caused a rejection, latest first.
+  package var suspects: [Commit] = []
+  /// True if older commits may have caused it, too.
+  package var hasMore: Bool = false
+
+  package init() {}
+
+  /// Returns the next step for consumers that have rejected their keys.
+  package static func advice(for consumers: [ConsumerRecord]) -> String {
+    let revisions: [Int64] = Set(consumers.flatMap { $0.commits?.suspects.map(\.revision) ?? [] })
+      .sorted(by: >)
+    let start: String = "push a commit that fixes the keys, or "
+    guard revisions.count == 1, consumers.allSatisfy({ $0.commits?.hasMore == false }) else {
+      return start
+        + "find the cause with 'configsync log \(oneLine(consumers.first?.prefix ?? "/"))' and run 'configsync rollback REVISION'"
+    }
+    return start + "run 'configsync rollback \(revisions[0])'"
+  }
+}

@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# Once a password is sealed, no command shows its earlier plaintext or a copy, even after the key is gone.
+# shellcheck source=Tests/CLITests/scenario.sh
+. "$(dirname "$0")/../scenario.sh"
+
+hidden() {
+  local format output
+  for format in text json; do
+    output=$(configsync "$@" -o $format 2>&1 || true)
+    [[ $output != *canary* && ($output == *sealed* || $output == *hidden*) ]] || same "$output" 'a hidden value'
+  done
+}
+
+serve
+# shellcheck disable=SC2016  # These are references.
+printf 'host: db\npassword: canary-word\nurl: db://${./password}\nold: x-${./password}\n' >app.yaml
+publish
+sed -i /^old/d app.yaml
+seal app.yaml password canary-word
+commit
+hidden diff HEAD^..HEAD
+hidden plan --secret-key "$key"
+says 0 '' apply
+hidden rollback --emergency --dry-run --reason test
+hidden rollback --allow-plaintext --dry-run
+change app.yaml /password/d
+for revision in 2 3 4; do hidden show $revision; done
+for name in password url old; do hidden history /app/$name; done
+says 0 '/app/host = db' configsync show 2
