@@ -96,6 +96,9 @@ struct TreeCompiler {
       settings: settings, keySpace: isValid ? KeySpace(items: resolved.items) : nil,
       diagnostics: diagnostics.withoutQuotedSecrets.sortedByPlace(), fileCount: fileCount,
       deferredChecks: units.flatMap { $0.unit.checks.flatMap(\.deferred) })
+    if resolver.reads.isEmpty {
+      compilation.byteCount = bytes - merged.items.count * CompilerLimits.keyOverheadBytes
+    }
     if !isValid { compilation.partialKeys = KeySpace(items: resolved.items) }
     if isValid, isPlain {
       state = CompiledState(

@@ -29,8 +29,8 @@ public struct ConfigPath: Hashable, Comparable, Sendable, CustomStringConvertibl
 
   /// True if the key has no leading slash.
   public var isBare: Bool {
-    let bytes = path.utf8.prefix(2)
-    return bytes.first == 0 && (bytes.count == 1 || bytes.last == UInt8(ascii: "/"))
+    path.utf8.first == 0
+      && (path.utf8.count == 1 || path.utf8.dropFirst().first == UInt8(ascii: "/"))
   }
 
   /// The top folder of the key: `bareRoot` for a bare key, else `root`.
@@ -205,17 +205,20 @@ public struct ConfigPath: Hashable, Comparable, Sendable, CustomStringConvertibl
   }
 
   private func compare(_ other: ConfigPath) -> Int {
-    var (text, otherText) = (path, other.path)
-    return text.withUTF8 { left in
-      otherText.withUTF8 { right in
-        let count = min(left.count, right.count)
+    // Unlike `withUTF8`, this needs no copy of the strings, and so no retain.
+    let order: Int?? = path.utf8.withContiguousStorageIfAvailable { left in
+      other.path.utf8.withContiguousStorageIfAvailable { right in
+        let count: Int = min(left.count, right.count)
         if let first = left.baseAddress, let second = right.baseAddress, count > 0 {
-          let order = memcmp(first, second, count)
+          let order: Int32 = memcmp(first, second, count)
           if order != 0 { return Int(order) }
         }
         return left.count - right.count
       }
     }
+    if case let order?? = order { return order }
+    return path.utf8.elementsEqual(other.path.utf8)
+      ? 0 : path.utf8.lexicographicallyPrecedes(other.path.utf8) ? -1 : 1
   }
 }
 

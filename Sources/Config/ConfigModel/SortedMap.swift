@@ -14,6 +14,12 @@ public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
     @usableFromInline let values: [Value]
 
     @inlinable
+    init(keys: [Key], values: [Value]) {
+      self.keys = keys
+      self.values = values
+    }
+
+    @inlinable
     init(_ elements: some Collection<Element>) {
       keys = elements.map(\.key)
       values = elements.map(\.value)
@@ -44,6 +50,19 @@ public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
       if !SortedMap.isAscending(sorted) { sorted = SortedMap.unique(sorted) }
     }
     self.init(SortedMap.cut(sorted), count: sorted.count)
+  }
+
+  /// Creates a map without copying each value several times.
+  ///
+  /// - Parameter value: returns the value for the key at an index.
+  /// - Precondition: the keys are strictly ascending.
+  @inlinable
+  package init(ascending keys: [Key], value: (Int) -> Value) {
+    let chunks: [Chunk] = stride(from: 0, to: keys.count, by: Self.chunkSize).map { start in
+      let range: Range<Int> = start..<Swift.min(start + Self.chunkSize, keys.count)
+      return Chunk(keys: Array(keys[range]), values: range.map(value))
+    }
+    self.init(chunks, count: keys.count)
   }
 
   /// Joins maps without copying their elements.

@@ -62,21 +62,26 @@ struct KeyMerger {
     // Swift's sort merges the runs that are already sorted. It is stable,
     // so the value that was added first stays the first of its key.
     order.sort { $0.path < $1.path }
-    var items: [(key: ConfigPath, value: KeySpace.Item)] = []
-    items.reserveCapacity(count)
+    var paths: [ConfigPath] = []
+    paths.reserveCapacity(count)
+    var places: [(file: Int, item: Int)] = []
+    places.reserveCapacity(count)
     var special: [(key: ConfigPath, value: CompiledItem)] = []
     for position in order {
-      let item: CompiledItem = added[Int(position.file)][Int(position.item)]
-      if let first = items.last, first.key == item.path {
-        reportTwice(item, first.value)
+      let file = Int(position.file)
+      let item = Int(position.item)
+      if paths.last == position.path, let first = places.last {
+        reportTwice(added[file][item], added[first.file][first.item].published)
         continue
       }
-      items.append((item.path, item.published))
-      if item.isSpecial { special.append((item.path, item)) }
+      paths.append(position.path)
+      places.append((file, item))
+      if added[file][item].isSpecial { special.append((position.path, added[file][item])) }
     }
-    order = []
-    let keys = MergedKeys(items: SortedMap(items), special: SortedMap(special))
-    checkFolders(keys)
+    let keys = MergedKeys(
+      items: SortedMap(ascending: paths) { added[places[$0].file][places[$0].item].published },
+      special: SortedMap(special))
+    checkFolders(paths, of: keys)
     return keys
   }
 
@@ -96,10 +101,10 @@ struct KeyMerger {
   /// above.
   ///
   /// - Complexity: O(*n*) in bytes of keys.
-  private mutating func checkFolders(_ keys: MergedKeys) {
+  private mutating func checkFolders(_ paths: [ConfigPath], of keys: MergedKeys) {
     var beginnings: [(key: ConfigPath, above: ConfigPath?)] = []
-    for (path, item) in keys.items {
-      if path.isReserved {
+    for path in paths {
+      if path.isReserved, let item = keys.items[path] {
         diagnostics.append(
           Diagnostic(
             .keyReserved, at: item.origin, key: path,
@@ -115,7 +120,7 @@ struct KeyMerger {
       // last one.
       let above = beginnings.last.flatMap { path.isInside($0.key) ? $0.key : $0.above }
       beginnings.append((path, above))
-      guard let above, let value = keys.items[above] else { continue }
+      guard let above, let value = keys.items[above], let item = keys.items[path] else { continue }
       diagnostics.append(
         Diagnostic(
           .keyValueAndFolder, at: item.origin, key: path,
@@ -129,13 +134,21 @@ extension [CompiledItem] {
   /// Sorts one document's items, on the thread that has compiled them.
   func sortedByPath() -> [CompiledItem] {
     // Items are expensive to copy, so their positions are sorted.
-    indices.sorted { self[$0].path < self[$1].path }.map { self[$0] }
+    var order = [Int](indices)
+    withUnsafeBufferPointer { items in order.sort { items[$0].path < items[$1].path } }
+    return order.map { self[$0] }
   }
 
   /// The least key, and the one whose extensions reach furthest; nil without items.
   fileprivate var keyRange: (first: ConfigPath, end: ConfigPath)? {
     guard let start: ConfigPath = first?.path else { return nil }
-    return reduce((start, start)) { (Swift.min($0.0, $1.path), .furthest($0.1, $1.path)) }
+    var range: (first: ConfigPath, end: ConfigPath) = (start, start)
+    for index in indices {
+      let path: ConfigPath = self[index].path
+      if path < range.first { range.first = path }
+      range.end = .furthest(range.end, path)
+    }
+    return range
   }
 }
 
