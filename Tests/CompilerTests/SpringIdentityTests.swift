@@ -76,6 +76,13 @@ struct SpringIdentityTests {
     #expect(file.keys(named: "db/api-key") == ["db.apiKey"])
   }
 
+  @Test func aNewDefaultThatRenamesAKeyIsReported() {
+    let history = CommitHistory(by: ["a@b"]) { $0 == 1 ? tree(low: "", high: "maxSize: 1") : nil }
+    #expect(
+      summary(of: compile(tree(low: "max-size: 9", high: "maxSize: 1"), after: history))
+        == "max-size=1 key.respelled")
+  }
+
   @Test func noSpellingEscapesAnOwner() {
     let owners: String = "owners: {/s/: [dev@b], /s/rate-limit/: [sre@b]}"
     for (author, expected) in [("dev@b", "owner.denied"), ("sre@b", "a=1 rateLimit/burst=9")] {

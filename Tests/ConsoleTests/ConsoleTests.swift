@@ -100,8 +100,8 @@ struct ConsoleTests {
   }
 
   @Test func aSecretHasNoDiff() {
-    #expect(ValueDiff(from: .sealed, to: .bytes([49]), limits: .page) == nil)
-    #expect(ValueDiff(from: .bytes([49]), to: .sealed, limits: .page) == nil)
+    #expect(ValueDiff(from: .of(.sealed), to: .bytes([49]), limits: .page) == nil)
+    #expect(ValueDiff(from: .bytes([49]), to: .of(.sealed), limits: .page) == nil)
   }
 }
 

@@ -13,6 +13,9 @@ struct MergeCheckTests {
   private let git: GitFixture
   private let directory: TemporaryFolder
 
+  private static let needsOpener: String =
+    "success: valid if merged with an owner as its opener if squashed"
+
   init() throws {
     git = try GitFixture()
     directory = try TemporaryFolder()
@@ -60,7 +63,7 @@ struct MergeCheckTests {
     try git.run(
       "rebase", "-q", "main", "--exec",
       "git commit -q --amend --no-edit --author 'O <owner@example.com>'")
-    #expect(try await status(live: live) == "success: valid if merged")
+    #expect(try await status(live: live) == Self.needsOpener)
   }
 
   @Test func aMethodThatLosesAnAuthorOrAConsentIsNamed() async throws {
@@ -73,8 +76,19 @@ struct MergeCheckTests {
       try await status(live: live)
         == "success: valid if merged with [allow-prune] in the title if squashed")
     try git.run("commit", "-q", "--amend", "-m", "Rename [allow-prune]")
-    #expect(try await status(live: live) == "success: valid if merged")
+    #expect(
+      try await status(live: live)
+        == "success: valid if merged with [allow-prune] in the title if squashed")
     try git.commit(["a.yaml": "x: 2\n"], "Change")
+    try setAuthor("owner@example.com")
+    #expect(try await status(live: live) == "success: valid if merged but not squashed")
+  }
+
+  @Test func anOwnerCanApproveACommitInsideThePullRequest() async throws {
+    let live: String = try start(["configsync.yaml": Self.owned, "a.yaml": "x: 1\n"])
+    let change: String = try git.commit(["a.yaml": "x: 2\n"], "Change")
+    try git.commit(["b.yaml": "y: 1\n"], "Approve\n\nConfigsync-Approve: \(change)")
+    #expect(try await status(live: live).hasPrefix("failure: a.yaml"))
     try setAuthor("owner@example.com")
     #expect(try await status(live: live) == "success: valid if merged but not squashed")
   }
@@ -87,7 +101,7 @@ struct MergeCheckTests {
     try git.commit(["b.yaml": "y: 1\n"], "Meanwhile")
     try git.run("checkout", "-q", "topic")
     try git.run("merge", "-q", "--no-edit", "main")
-    #expect(try await status(live: live) == "success: valid if merged")
+    #expect(try await status(live: live) == Self.needsOpener)
     try git.write(["a.yaml": "x: 3\n"])
     try git.run("commit", "-qa", "--amend", "--no-edit")
     #expect(try await status(live: live).hasPrefix("failure: a.yaml"))

@@ -69,6 +69,8 @@ struct AdoptionTests {
       "{metadata: {name: a}, spec: {source: {path: c, targetRevision: v1, helm: {valueFiles: [values.yaml]}}}}"
     let tree = SourceTree(contents: ["app.yaml": Array(manifest.utf8), "c/values.yaml": []])
     #expect(Adoption.recognize(tree)?.pinned == ["a in app.yaml follows 'v1'"])
+    #expect(Adoption.recognize(tree)?.settings(name: nil).contains("compose") == false)
+    #expect(Adoption.recognize(tree, on: "v1")?.pinned == [])
   }
 
   @Test func git2consulsLaterFilesAreExpandedOrReported() throws {
@@ -78,12 +80,12 @@ struct AdoptionTests {
     contents[Settings.fileName] = Array(
       try #require(Adoption.recognize(SourceTree(contents: contents))).settings(name: nil).utf8)
     contents["p.properties"] = Array("x=1".utf8)
-    contents["deep/b.json"] = Array("{}".utf8)
+    contents["a/b/c/d.json"] = Array("{}".utf8)
     let tree = SourceTree(contents: contents)
     #expect(compileValues(tree).keySpace?[ConfigPath(key: "/p.properties/x")] != nil)
     #expect(
       TreeReview(of: tree, compileValues(tree).settings).warnings.map(\.span.file) == [
-        "deep/b.json"
+        "a/b/c/d.json"
       ])
   }
 

@@ -60,19 +60,20 @@ struct CommitReviewTests {
   }
 
   /// The live commit came into the branch by a merge: the merge alone is judged, as by the reconciler.
-  @Test func aMergeOfTheLiveCommitIsJudgedAsAWhole() async throws {
+  @Test(arguments: [(0, []), (1, [DiagnosticCode.ownerDenied])])
+  func aMergeOfTheLiveCommitIsJudgedAsAWhole(author: Int, expected: [DiagnosticCode]) async throws {
     var source = ScriptedSource()
     let owners = "apiVersion: configsync/v1\nowners: {/a/: [ada@example.com]}\n"
     let first = source.commit(["configsync.yaml": owners, "a.yaml": "x: 1\n"], by: Self.authors[0])
     let live = source.commit(
       ["configsync.yaml": owners, "a.yaml": "x: 1\n", "b.yaml": "z: 1\n"], by: Self.authors[0])
     let branch = source.commit(
-      ["configsync.yaml": owners, "a.yaml": "x: 2\n"], parents: [first], by: Self.authors[0])
+      ["configsync.yaml": owners, "a.yaml": "x: 2\n"], parents: [first], by: Self.authors[author])
     let merge = source.commit(
       ["configsync.yaml": owners, "a.yaml": "x: 2\n", "b.yaml": "z: 1\n"],
       parents: [branch, live], by: Self.authors[1])
     let found = try await CommitReview(of: source, cache: CompileCache()).judge(merge, after: live)
-    #expect(found.diagnostics.map(\.code) == [.ownerDenied])
+    #expect(found.diagnostics.map(\.code) == expected)
   }
 
   @Test func aCommitAfterAnInvalidOneIsComparedWithTheOneBefore() async throws {

@@ -62,6 +62,7 @@ public func compile(
       compilation.diagnostics =
         (compilation.diagnostics + exposed).sortedByPlace().withoutQuotedSecrets
     }
+    compilation.hideUnparsedSecrets(in: tree, after: try? history.tree(1))
     return compilation
   }
   let settings = compilation.settings

@@ -30,8 +30,12 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
     self.time = time
   }
 
+  /// True after the rollback of a takeover, whose values no commit has. Only `resume --force` ends it.
+  package var needsForce: Bool?
+
   private enum CodingKeys: String, CodingKey {
     case isSuspended = "suspended"
+    case needsForce
     case isAfterRestore = "afterRestore"
     case isReplay = "replay"
     case by, reason, time, emergency

@@ -45,7 +45,7 @@ func printConsumers(
     for commit in record.commits?.suspects ?? [] {
       print("  changed by " + printableLine(commit.text))
     }
-    if record.commits?.hasMore == true { print("  and possibly by earlier commits") }
+    if record.commits?.hasMore == true { print("  and possibly by other commits") }
   }
 }
 

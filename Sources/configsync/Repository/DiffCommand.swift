@@ -54,7 +54,8 @@ struct DiffCommand: AsyncParsableCommand {
     let (old, new) = try await ProgressLine.counting(cache) {
       (
         try await compile(from.isEmpty ? "HEAD" : from, of: repository, cache),
-        try await compile(to.isEmpty ? nil : to, of: repository, cache)
+        try await compile(
+          to.isEmpty ? nil : to, after: from.isEmpty ? "HEAD" : from, of: repository, cache)
       )
     }
     // References may have copied such a value to any key.
@@ -143,12 +144,14 @@ struct DiffCommand: AsyncParsableCommand {
   }
 
   private func compile(
-    _ revision: String?, of repository: GitRepository, _ cache: CompileCache
+    _ revision: String?, after previous: String = "HEAD", of repository: GitRepository,
+    _ cache: CompileCache
   ) async throws -> (keySpace: KeySpace, settings: Settings, diagnostics: [Diagnostic]) {
     // `compileValues` skips policies: a change that a policy forbids must be shown too.
     let tree = try await repository.tree(at: revision)
-    let compilation = compileValues(tree, cache: cache)
+    var compilation: Compilation = compileValues(tree, cache: cache)
     guard let keySpace = compilation.keySpace else {
+      compilation.hideUnparsedSecrets(in: tree, after: try? await repository.tree(at: previous))
       printError(
         render(compilation, of: tree, in: repository.directory, color.style(of: STDERR_FILENO)))
       throw CommandFailure(

@@ -23,7 +23,10 @@ extension InitCommand {
         printableLine("\(path.prefix)\(error.span.file):\(error.span.start.line): \(error.message)")
       )
     }
-    guard let adoption = Adoption.recognize(tree) else {
+    guard
+      let adoption = Adoption.recognize(
+        tree, on: try GitRepository(directory).branchName(of: "HEAD"))
+    else {
       throw CommandFailure(
         .no,
         "found no layout of Helm, Spring Cloud Config, Hiera, git2consul or gonsul. "
@@ -50,7 +53,7 @@ extension InitCommand {
     }
     for note in adoption.notes { print(printableLine("note: \(note)")) }
     for file in report.unmappedLayers { print(printableLine("not mapped: \(path.prefix)\(file)")) }
-    for release in adoption.pinned { print(printableLine("pinned: \(release)")) }
+    for release in adoption.pinned { print(printableLine("pinned, not mapped: \(release)")) }
     let flag: String = path.path.map { " --path \($0)" } ?? ""
     guard let count: Int = report.keyCount else {
       throw CommandFailure(.no, "the files have errors: 'configsync validate\(flag)' lists them")
@@ -77,7 +80,9 @@ extension InitCommand {
       try checkOuterSources(admit: ConfigPath.root.appending(nested.name))
     }
     // A new directory has no tree yet.
-    guard let adoption: Adoption = (try? workingTree()).flatMap(Adoption.recognize) else { return }
+    guard let adoption: Adoption = (try? workingTree()).flatMap({ Adoption.recognize($0) }) else {
+      return
+    }
     printError(
       "configsync: note: this repository has the layout of \(adoption.layout). To use its files instead of the examples, remove the files below and run 'configsync init --adopt'"
     )

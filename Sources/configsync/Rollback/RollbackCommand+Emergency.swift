@@ -58,7 +58,7 @@ extension RollbackCommand {
       ?? "see 'configsync status'"
     report.say(
       rollback.undoesTakeover
-        ? "source \(status.name) is suspended: commit these values, and then run 'configsync resume --source \(status.name) --reason TEXT'"
+        ? "source \(status.name) is suspended: commit these values, and then run 'configsync resume --source \(status.name) --reason TEXT --force'"
         : "source \(status.name) is suspended until its branch has this rollback: \(fix)")
     report.revision = outcome.revision
     try report.finish(

@@ -32,12 +32,17 @@ good=$(git rev-parse HEAD)
 # shellcheck disable=SC2016  # The check expands the variable.
 background service "$program" render --prefix /app/ --out "$work/app.json" --check 'jq -e ".size < 9" "$CONFIGSYNC_FILE"'
 rollout /app/
+runs() { same "$(configsync status -o json | jq -r '.consumers[0].commits.running.commit' || true)" "$1"; }
+says 0 '' configsync put /app/size 3
+eventually runs null
+says 0 '' apply
+eventually runs "$good"
 change app.yaml 's/size: 1/size: 9/'
 bad=$(git rev-parse HEAD)
 change other.yaml s/70/71/
 says 1 "rejected ${bad:0:9}" rollout /app/
 says 1 "configsync rollback $(revision_of /app/size)" configsync status
-same "$(configsync status -o json | jq -r '.consumers[0].commits.running.commit' || true)" "$good"
+runs "$good"
 
 echo 'typo: [' >typo.yaml
 as Dee commit

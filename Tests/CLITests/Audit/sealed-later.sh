@@ -27,3 +27,29 @@ change app.yaml /password/d
 for revision in 2 3 4; do hidden show $revision; done
 for name in password url old; do hidden history /app/$name; done
 says 0 '/app/host = db' configsync show 2
+
+# One password moves to another file, and a copy of another outlives its sealing.
+printf 'token: canary-moved\npin: canary-copied\ncopy: canary-copied\n' >db.yaml
+publish
+sed -i /^token/d db.yaml
+seal db.yaml pin canary-copied
+echo 'token: x' >vault.yaml
+seal vault.yaml token canary-moved
+commit
+hidden plan
+hidden plan --rev HEAD --base HEAD^
+hidden diff HEAD^..HEAD
+says 0 '' apply
+sed -i /^copy/d db.yaml
+commit
+hidden plan --secret-key "$key"
+says 0 '' apply
+hidden history /db/copy
+
+# A syntax error hides from the guard that a secret has become plaintext.
+for text in '"canary-new' '*canary-new' 'canary-new\nport: [1'; do
+  printf 'pin: %b\n' "$text" >db.yaml
+  commit
+  says 1 'has lost a secret' apply
+  same "$({ apply || configsync status || configsync get --prefix /.configsync/; } 2>&1 | grep canary- || true)" ''
+done

@@ -71,15 +71,34 @@ has /production/pay/legacy true
 says 1 suspended apply --path pay --source pay
 echo '# reviewed' >>pay/_.yaml
 commit
-says 0 '' configsync resume --source pay --reason test
+says 1 --force configsync resume --source pay --reason test
+says 0 '' configsync resume --source pay --reason test --force
 says 0 '' apply --path pay --source pay
 change charts/api/values.yaml s/1.11/1.12/
 says 0 '' configsync rollback --emergency --to "$(revision_of /production/api/retries)" --source default --reason test
 same "$(configsync render --prefix /production/pay/ --format json --once 2>/dev/null | jq -c .)" '{"retries":6,"version":"1.10"}'
-says 0 '' configsync rollback --to "$before" --source default
+says 0 'delegated to another source' configsync rollback --to "$before" --source default
 says 0 '' apply
 has /production/api/version 1.10
 sed -i /^delegate/d configsync.yaml
 commit
 says 1 overlap apply
 has /production/pay/retries 6
+
+# Neither direction of a handover declassifies a secret.
+git reset -q --hard HEAD^
+mkdir -p charts/pin
+seal charts/pin/values-production.yaml pin canary-pin
+publish
+git rm -qr charts/pin
+sed -i 's|^delegate: \[|&/production/pin/, |' configsync.yaml
+mkdir pin
+printf 'apiVersion: configsync/v1\nname: pin\nprefix: /production/pin/\n' >pin/configsync.yaml
+echo 'pin: canary-pin' >pin/_.yaml
+publish
+says 1 secret.declassified apply --path pin --source pin
+sed -i 's|/production/pin/, ||' configsync.yaml
+mkdir charts/pin
+cp pin/_.yaml charts/pin/values-production.yaml
+commit
+says 1 secret.declassified apply

@@ -62,7 +62,9 @@ extension Team {
     let planned: [String: String] = plan.changes.reduce(into: values()) {
       $0[$1.key] = $1.new.map { String(decoding: $0.bytes, as: UTF8.self) }
     }
-    return (planned, try await merge.warnings().map(\.message).joined())
+    return (
+      planned, try await merge.warnings().filter { $0.severity == .warning }.map(\.message).joined()
+    )
   }
 
   func merge(number: Int, by method: String? = nil, as merger: String = "mia") throws {

@@ -44,11 +44,12 @@ extension RecordReader {
         break
       }
       oldest = entry.revision
-      guard let commit = ConsumerCommits.Commit(entry) else { continue }
+
       let keys: ChangedKeys = entry.changedKeys
       for standing in open where entry.revision <= max(standing.accepted, standing.rejected) {
-        if Self.note(
-          commit, changing: keys, for: standing, in: &found[standing, default: ConsumerCommits()])
+        if let commit = ConsumerCommits.Commit(entry, under: standing.prefix),
+          Self.note(
+            commit, changing: keys, for: standing, in: &found[standing, default: ConsumerCommits()])
         {
           open.remove(standing)
         }
@@ -66,14 +67,38 @@ extension RecordReader {
       else { continue }
       var older: AuditCursor = commits(
         .older, than: min(standing.accepted, .max - 1) + 1, of: source, pageSize: 1)
-      found[standing, default: ConsumerCommits()].running = try await older.next().flatMap(
-        ConsumerCommits.Commit.init)
+      found[standing, default: ConsumerCommits()].running = try await older.next().flatMap {
+        ConsumerCommits.Commit($0, under: standing.prefix)
+      }
+    }
+    for standing in standings.uniqued(by: \.self).prefix(Self.consumerEntries) {
+      guard let running = found[standing]?.running,
+        await hasManualWrite(in: standing, after: running.revision)
+      else { continue }
+      found[standing]?.running = nil
     }
     return zip(consumers, standings).map { consumer, standing in
       var consumer: ConsumerRecord = consumer
       consumer.commits = found[standing]
       return consumer
     }
+  }
+
+  /// Returns true if the accepted keys are known to include a manual write, so that no commit describes them.
+  private func hasManualWrite(in standing: Standing, after revision: Int64) async -> Bool {
+    guard standing.accepted > revision, !ReservedKeys.prefix.hasPrefix(standing.prefix) else {
+      return false
+    }
+    var query = RecordQuery(prefix: standing.prefix)
+    query.content = .keys
+    query.limit = 1
+    query.order = .newestFirst
+    query.minModRevision = revision + 1
+    query.maxModRevision = standing.accepted
+    // The user may be allowed to read only the records.
+    guard let latest: Int64 = try? await store.records(matching: query).records.first?.modRevision
+    else { return false }
+    return (try? await entries(at: [latest]).isEmpty) ?? false
   }
 
   /// Takes the next older commit, and returns true if the search is over.
@@ -92,6 +117,8 @@ extension RecordReader {
     if found.suspects.count < suspects {
       found.suspects.append(commit)
     } else {
+      // The first commit after the accepted one is the likeliest cause.
+      if standing.accepted > 0 { found.suspects[suspects - 1] = commit }
       found.hasMore = true
     }
     return found.hasMore && standing.accepted == 0
@@ -100,11 +127,15 @@ extension RecordReader {
 
 extension ConsumerCommits.Commit {
   /// - Returns: nil for an entry that gave no key a new value from Git.
-  fileprivate init?(_ entry: AuditEntry) {
+  fileprivate init?(_ entry: AuditEntry, under prefix: String) {
     if let record: CommitRecord = entry.applied {
+      let credit: CommitRecord.Credit? =
+        record.credits?.first { $0.keys.contains { $0.hasPrefix(prefix) } }
+        ?? record.credits?.first(where: \.keys.isEmpty)
       self.init(
         revision: entry.revision, commit: record.facts.commit,
-        author: record.mainContribution.facts.changeAuthor.name, title: record.facts.title)
+        author: (credit?.facts ?? record.mainContribution.facts).changeAuthor.name,
+        title: record.facts.title)
     } else if let record: CorrectionRecord = entry.correction,
       let emergency: EmergencyRecord = record.emergency
     {

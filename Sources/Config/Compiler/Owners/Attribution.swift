@@ -18,10 +18,10 @@ struct Contributor: Sendable {
     name = names.isEmpty ? "an author without an email address" : names.joined(separator: ", ")
   }
 
-  func merging(_ authors: [[String]]?) -> Contributor {
+  func merging(_ authors: [Authorship.Author]?) -> Contributor {
     guard let authors, !authors.isEmpty else { return self }
     var merger: Contributor = self
-    merger.authors = authors.map { Contributor($0, of: nil) }
+    merger.authors = authors.map { Contributor($0.addresses, of: $0.commit) }
     return merger
   }
 
@@ -30,6 +30,11 @@ struct Contributor: Sendable {
   func isAmong(_ people: Set<MailAddress>) -> Bool {
     !people.isDisjoint(with: addresses)
       || !authors.isEmpty && authors.allSatisfy { $0.isAmong(people) }
+  }
+
+  /// Returns the approvals to suggest. Those of merged commits can be given before the merge.
+  func approvals(neededFor owners: Owners) -> [Approval] {
+    (authors.isEmpty ? [self] : authors.filter { !$0.isAmong(owners) }).compactMap(\.approval)
   }
 
   /// Returns the name for an error: that of an author who is no owner, rather than the merger's.

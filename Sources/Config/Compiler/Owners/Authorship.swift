@@ -1,13 +1,24 @@
 package import ConfigModel
 
-/// The authors of merged commits, each as a list of addresses. A change passes `owners` if all its authors
+/// The authors of merged commits. A change passes `owners` if all its authors
 /// own it, whoever has merged it.
 package struct Authorship: Sendable {
-  package var all: [[String]] = []
+  package struct Author: Sendable {
+    let commit: CommitID
+    /// The addresses of the author, and of those who have approved the commit.
+    let addresses: [String]
+
+    package init(of commit: CommitID, addresses: [String]) {
+      self.commit = commit
+      self.addresses = addresses
+    }
+  }
+
+  package var all: [Author] = []
   /// The authors of each changed key, as `blame` finds them.
-  package var byKey: [ConfigPath: [[String]]] = [:]
+  package var byKey: [ConfigPath: [Author]] = [:]
   /// The authors of configsync.yaml and access.yaml.
-  package var byFile: [String: [[String]]] = [:]
+  package var byFile: [String: [Author]] = [:]
 
   package init() {}
 }

@@ -286,7 +286,10 @@ struct OwnerStage {
     var hint: String =
       "only a commit by " + names.prefix(OwnerStage.namedInHint).joined(separator: ", ")
       + (names.count > OwnerStage.namedInHint ? " or another owner" : "") + " may change it"
-    let approvals: [Approval] = denied.prefix(OwnerStage.namedInHint).compactMap(\.approval)
+    var seen: Set<Approval> = []
+    let approvals = Array(
+      denied.flatMap { $0.approvals(neededFor: entry) }.filter { seen.insert($0).inserted }.prefix(
+        OwnerStage.namedInHint))
     if !approvals.isEmpty {
       hint +=
         ". If it is already on the branch, revert it, or have an owner review it and push a commit "

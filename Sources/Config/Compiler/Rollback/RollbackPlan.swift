@@ -21,6 +21,8 @@ package struct RollbackPlan {
   package private(set) var deviations: [ConfigPath] = []
   /// The files of the change that stay as they are.
   package private(set) var untouched: [String] = []
+  /// The keys of the change that now belong to another source, and so stay as they are.
+  package private(set) var delegated: [ConfigPath] = []
   /// The files that a later commit has changed, and those in which it changed the same lines.
   private var merged: Set<String> = []
   private var contested: Set<String> = []
@@ -73,6 +75,12 @@ package struct RollbackPlan {
     untouched = changes.map(\.path).filter { !edited.contains($0) }
     verify(before: old.keySpace, after: new.keySpace, current: current, rules: rules)
     deviations.removeAll(where: handover.delegated.contains)
+    guard let now: DelegatedPrefixes = readSettings(tree)?.delegated, !now.all.isEmpty else {
+      return
+    }
+    delegated = KeySpaceDiff(from: old.keySpace ?? .empty, to: new.keySpace ?? .empty).changes.map(
+      \.key
+    ).filter(now.contains)
   }
 
   /// Plans to make a revert's change to the live files, whose rules stay. Neither the revert nor its

@@ -13,7 +13,7 @@ public struct Declassification {
   private static let copySuffixes: [String] = [".enc", ".encrypted", ".sops", ".dec", ".decrypted"]
 
   /// The names that lead to a value; nil stands for any item of a list.
-  private typealias Path = [ExactText?]
+  typealias Path = [ExactText?]
 
   private struct Field {
     var lostSecrets: Int = 0
@@ -103,7 +103,7 @@ public struct Declassification {
   }
 
   /// Returns the path for a name, which may have dots and indices, as in `users[0].password`.
-  private static func comparable(_ name: String) -> Path {
+  static func comparable(_ name: String) -> Path {
     name.split(separator: ".").enumerated().filter { $0 == 0 || !copySuffixes.contains("." + $1) }
       .flatMap { $1.split(separator: "[") }.map { part in
         guard part.last == "]" else { return PropertyName.identity(of: String(part)) }
@@ -114,7 +114,8 @@ public struct Declassification {
 }
 
 extension CommitHistory {
-  /// Returns the diagnostics for secrets of the previous commit that are plaintext in `keySpace`.
+  /// Returns the diagnostics for secrets of the previous commit that are plaintext in `keySpace`, and
+  /// for its properties that have another spelling.
   ///
   /// If the previous commit is unavailable or no longer compiles, nothing is reported: old history must not block
   /// a repository.
@@ -130,7 +131,9 @@ extension CommitHistory {
     let diff: KeySpaceDiff = KeySpaceDiff(from: published.keySpace, to: keySpace)
     guard diff.changes.isEmpty, warnsOfLatestCommit, hasChangedSecretFile(in: tree),
       case .known(let earlier) = last(from: 2, looksBack: true, cache, by: JsonnetDeadline())
-    else { return Declassification(in: diff).errors }
+    else {
+      return Declassification(in: diff).errors + published.settings.renamedProperties(in: diff)
+    }
     return Declassification(in: KeySpaceDiff(from: earlier.keySpace, to: keySpace)).errors.map {
       var warning: Diagnostic = $0
       warning.severity = .warning
@@ -150,15 +153,7 @@ extension CommitHistory {
   private func hasChangedSecretFile(in new: SourceTree) -> Bool {
     // The result only decides on a warning, so unreadable history counts as no change.
     guard let old = try? tree(2) else { return false }
-    let marks: [[UInt8]] = [SealedValue.mark, SOPSCiphertext.mark, "!from", "$from"].map {
-      Array($0.utf8)
-    }
-    return new.differences(from: old).contains { difference in
-      guard let file = difference.old, file.byteCount <= CompilerLimits.fileBytes,
-        let bytes = try? file.bytes()
-      else { return false }
-      return marks.contains { SourceText.contains($0, in: bytes) }
-    }
+    return new.differences(from: old).contains { $0.old?.secretMarks ?? 0 > 0 }
   }
 }
 

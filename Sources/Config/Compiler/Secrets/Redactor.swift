@@ -22,6 +22,16 @@ package struct Redactor {
     case exposed([UInt8])
     case encrypted
 
+    /// The bytes of a value without any secret.
+    fileprivate var plaintext: [UInt8]? {
+      switch self {
+      case .plain(let bytes), .exposed(let bytes): bytes
+      case .masked(let bytes):
+        SourceText.contains(Array(Plaintext.redacted.utf8), in: bytes) ? nil : bytes
+      case .encrypted: nil
+      }
+    }
+
     /// Reads a value that a store has returned without its secret.
     package init(stored bytes: [UInt8]) {
       self = bytes.elementsEqual(Plaintext.redacted.utf8) ? .encrypted : .plain(bytes)
@@ -44,7 +54,18 @@ package struct Redactor {
   /// Hides secrets, plaintext that was encrypted later, and copies of both.
   package func redact(_ keys: [Versions]) -> [[VisibleValue?]] {
     var hidden: Set<[UInt8]> = []
+    // A key that is removed while a secret of its name appears has probably been encrypted in another file.
+    let sealed = Set(
+      keys.filter {
+        $0.values.first == .some(nil) && $0.values.last?.map { $0.plaintext == nil } == true
+      }.map { Self.name(of: $0.key) })
     let judged: [[Value?]] = keys.map { key, values in
+      if !sealed.isEmpty, values.count == 2, values[1] == nil, let bytes = values[0]?.plaintext,
+        sealed.contains(Self.name(of: key))
+      {
+        hidden.insert(bytes)
+        return [.exposed(bytes), nil]
+      }
       let end: Int = isSecret(key) ? values.count : values.lastIndex(of: .encrypted) ?? 0
       return values.enumerated().map { index, value in
         if case .exposed(let bytes) = value { hidden.insert(bytes) }
@@ -68,5 +89,11 @@ package struct Redactor {
       }
     }
     return judged.map { $0.map { $0.map(visible) } }
+  }
+
+  /// Returns the last segment of a key, without a suffix such as `.enc`.
+  private static func name(of key: [UInt8]) -> [ExactText?] {
+    Declassification.comparable(
+      String(decoding: key.split(separator: UInt8(ascii: "/")).last ?? [], as: UTF8.self))
   }
 }

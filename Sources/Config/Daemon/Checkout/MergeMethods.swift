@@ -12,6 +12,8 @@ struct MergeMethods: Sendable {
     let method: Method
     /// Nil if the result is unknown.
     let error: Diagnostic?
+    /// True if this happens only with an opener or a title that the commits don't suggest.
+    var isConditional: Bool = false
 
     /// The text that the pull request's title needs; nil if that would not help.
     var consent: String? {
@@ -22,8 +24,21 @@ struct MergeMethods: Sendable {
       }
     }
 
-    var warning: Diagnostic {
-      Diagnostic(
+    /// The end of a status that starts with "valid if merged".
+    var condition: String {
+      consent.map { "with \($0) in the title if squashed" }
+        ?? (isConditional
+          ? "with an owner as its opener if squashed" : "but not \(method.rawValue)")
+    }
+
+    var diagnostic: Diagnostic {
+      if isConditional {
+        return Diagnostic(
+          .mergeMethod, .note, at: SourceSpan(file: Settings.fileName),
+          "to be squashed, the pull request must "
+            + (consent.map { "have '\($0)' in its title" } ?? "be opened by an owner of its keys"))
+      }
+      return Diagnostic(
         .mergeMethod, .warning, at: SourceSpan(file: Settings.fileName),
         "the pull request may be refused if it is \(method.rawValue): "
           + (error?.message ?? "its commits can't be tried one by one"),
@@ -54,14 +69,7 @@ struct MergeMethods: Sendable {
       let last: CommitFacts = commits.last,
       let merged: String = try repository.mergedTree(of: target, and: head)
     else { return [] }
-    var found: [Failure] = []
-    // Any author may have opened the pull request. Providers take its title from its only commit, or its first.
-    for email in Set(commits.map(\.author.email)).sorted().prefix(Self.squashAuthors)
-    where found.isEmpty {
-      if let error = try await error(in: [(merged, email, commits[0].subject)], after: live) {
-        found.append(Failure(method: .squashed, error: error))
-      }
-    }
+    var found: [Failure] = try await failures(ofSquashing: commits, into: merged, after: live)
     guard commits.count <= Self.rebasedCommits else {
       return found + [Failure(method: .rebased, error: nil)]
     }
@@ -73,6 +81,27 @@ struct MergeMethods: Sendable {
     }
     if let error = try await error(in: steps, after: live) {
       found.append(Failure(method: .rebased, error: error))
+    }
+    return found
+  }
+
+  /// A squash has the pull request's opener and title, which Git doesn't know. Usually they are one of the authors
+  /// and the first subject.
+  private func failures(ofSquashing commits: [CommitFacts], into tree: String, after live: CommitID)
+    async throws -> [Failure]
+  {
+    let title: String = commits[0].subject
+    let authors: [String] = Set(commits.map(\.author.email)).sorted()
+    for email in authors.prefix(Self.squashAuthors) {
+      if let error = try await error(in: [(tree, email, title)], after: live) {
+        return [Failure(method: .squashed, error: error)]
+      }
+    }
+    var found: [Failure] = []
+    for step in [(tree, "", title), (tree, authors[0], title.replacing("[", with: "("))] {
+      if let error = try await error(in: [step], after: live) {
+        found.append(Failure(method: .squashed, error: error, isConditional: true))
+      }
     }
     return found
   }

@@ -67,10 +67,10 @@ package struct PredictedMerge: Sendable {
     }
   }
 
-  /// Returns a warning for each merge method after which a valid pull request would be refused.
+  /// Returns a diagnostic for each merge method after which a valid pull request may be refused.
   package func warnings() async throws -> [Diagnostic] {
     guard let live, tip != base else { return [] }
-    return try await methods?.failures(after: live).map(\.warning) ?? []
+    return try await methods?.failures(after: live).map(\.diagnostic) ?? []
   }
 
   /// An explanation for the user if the base is not live; otherwise nil.

@@ -76,10 +76,7 @@ struct MergeCheck: Sendable {
       errors.removeAll { Self.signatureCodes.contains($0.code) }
       conditions.append("with a trusted signature")
     }
-    conditions += failures.map { failure in
-      failure.consent.map { "with \($0) in the title if squashed" }
-        ?? "but not \(failure.method.rawValue)"
-    }
+    conditions += failures.map(\.condition)
     return status(errors: errors, conditions: conditions)
   }
 

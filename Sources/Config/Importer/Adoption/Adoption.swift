@@ -16,7 +16,7 @@ package struct Adoption: Sendable {
   package let layout: String
   /// The differences from that tool, and the work that is left.
   package var notes: [String] = []
-  /// Releases whose values differ from those of their files on this branch.
+  /// Releases that are left out, because they follow another branch or tag.
   package var pinned: [String] = []
   var root: String = ""
   var prefix: String = ""
@@ -25,8 +25,9 @@ package struct Adoption: Sendable {
   var rules: [String] = []
 
   /// Returns nil if the tree has none of the known layouts.
-  package static func recognize(_ tree: SourceTree) -> Adoption? {
-    let survey = Survey(of: tree)
+  package static func recognize(_ tree: SourceTree, on branch: String? = nil) -> Adoption? {
+    var survey = Survey(of: tree)
+    survey.branch = branch
     let found: [Adoption] = [
       ConsulLayout.configured(in: survey), HieraLayout.adoption(of: survey),
       HelmLayout.adoption(of: survey), SpringLayout.adoption(of: survey),
@@ -101,6 +102,7 @@ struct Survey {
   private static let searchedBytes: Int = 1 << 20
 
   let tree: SourceTree
+  var branch: String?
   /// Sorted, without hidden files and those in skipped directories.
   let paths: [String]
 

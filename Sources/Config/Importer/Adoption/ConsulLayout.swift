@@ -4,6 +4,9 @@ import Foundation
 
 /// The mapping from files to keys of git2consul or gonsul.
 struct ConsulLayout {
+  /// The levels of directories below the deepest one for which entries are written.
+  private static let spareLevels: Int = 2
+
   private var adoption: Adoption
   /// The extensions of the published files; nil for all.
   private var published: Set<String>?
@@ -129,7 +132,7 @@ struct ConsulLayout {
       result.rules.append(
         Adoption.rule(for: "**/*" + end, expanded.contains(end) ? reading : "encode: raw"))
       guard expanded.contains(end) != dropped.contains(end) else { continue }
-      for depth in 0...(files.map { $0.count { $0 == "/" } }.max() ?? 0) {
+      for depth in 0...(files.map { $0.count { $0 == "/" } }.max() ?? 0) + Self.spareLevels {
         let stem: String = (0..<depth).map { "{dir\($0 + 1)}/" }.joined() + "{name}"
         result.entries.append(
           Adoption.Entry(key: dropped.contains(end) ? stem : stem + end, files: [stem + end]))
@@ -140,7 +143,8 @@ struct ConsulLayout {
     }
     if !result.entries.isEmpty {
       result.notes.append(
-        "files in deeper directories than today's need another entry under 'compose'")
+        "files more than \(Self.spareLevels) directories below today's need another entry under 'compose'"
+      )
     }
     result.notes.append("unlike in Consul, keys start with a slash")
     return result

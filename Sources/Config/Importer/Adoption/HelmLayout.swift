@@ -64,7 +64,7 @@ enum HelmLayout {
         adoption.entries.append(entry(key: key + name, for: chart, defaults: defaults))
       }
     }
-    guard !adoption.entries.isEmpty else { return nil }
+    guard !adoption.entries.isEmpty || !adoption.pinned.isEmpty else { return nil }
     noteGaps(in: &adoption, listed, mapped: mapped, survey)
     return adoption
   }

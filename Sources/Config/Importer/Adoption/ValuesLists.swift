@@ -12,6 +12,8 @@ struct ValuesLists {
     var name: String
     var files: [String]
     var rows: [Row] = [[:]]
+    /// The branches or tags that the files come from.
+    var revisions: [String] = []
   }
 
   /// The most combinations of a matrix generator. A larger one is reported as not mapped.
@@ -71,6 +73,12 @@ struct ValuesLists {
       }
       lists[name] = paths
       files.formUnion(paths)
+      if let pin: String = release.revisions.map({ Self.expand($0, with: whole) }).first(where: {
+        !["", "HEAD", "main", "master", survey.branch].contains($0)
+      }) {
+        pinned.append("\(name) in \(release.manifest) follows '\(pin)'")
+        continue
+      }
       if row.isEmpty || row.values.contains(where: { $0.isEmpty || $0.contains("/") }) {
         entries.append(Adoption.Entry(key: name, files: paths, merge: "helm"))
       } else {
@@ -85,13 +93,12 @@ struct ValuesLists {
     let application: ConfigValue = manifest["spec"]?["template"] ?? manifest
     guard let name: String = application["metadata"]?["name"]?.scalarText else { return }
     let rows: [Row] = manifest["spec"]?["generators"]?.asList.flatMap(rows) ?? [[:]]
-    for source in (application["spec"]?["sources"] ?? application["spec"]?["source"])?.asList ?? []
-    {
-      if source["chart"] == nil, let revision: String = source["targetRevision"]?.scalarText,
-        !["", "HEAD", "main", "master"].contains(revision)
-      {
-        pinned.append("\(name) in \(path) follows '\(revision)'")
-      }
+    let sources: [ConfigValue] =
+      (application["spec"]?["sources"] ?? application["spec"]?["source"])?.asList ?? []
+    let revisions: [String] = sources.filter { $0["chart"] == nil }.compactMap {
+      $0["targetRevision"]?.scalarText
+    }.map(Self.template)
+    for source in sources {
       guard let helm: ConfigValue = source["helm"], let listed: ConfigValue = helm["valueFiles"]
       else {
         if source["ref"] == nil { unmapped.append("\(name) in \(path)") }
@@ -109,7 +116,8 @@ struct ValuesLists {
       }
       releases.append(
         Release(
-          manifest: path, name: Self.template(name), files: layers(files, of: chart), rows: rows))
+          manifest: path, name: Self.template(name), files: layers(files, of: chart), rows: rows,
+          revisions: revisions))
     }
   }
 

@@ -76,9 +76,7 @@ package struct EmergencyRollback: Sendable {
         of: request, at: planned.revision + 1, in: source.records, commitNamed: commitNamed)
       try await check(keeping: later.dropLast(), in: history, isForced: request.isForced)
     }
-    preview.note(
-      delegated: (target.undone == nil ? later : later.suffix(1)).flatMap(\.keys.listed).map(\.key)
-        .filter(history.delegated.contains).map { String(decoding: $0, as: UTF8.self) })
+    preview.note(history.delegated, in: target.undone == nil ? later : later.suffix(1))
     if changes.isEmpty, marks.isEmpty, status.mode != .overridden {
       // Values that were restored manually still need the hold, or the reconciler would correct them.
       guard planned.undoes != status.emergency?.undoes,
@@ -86,7 +84,6 @@ package struct EmergencyRollback: Sendable {
       else { return }
     }
     hold = planned
-
     describe(secrets: try await source.records.lineage(of: [], andHeadsOf: [status.name]))
     if target.undone?.isRollback ?? reader.timeline.isUndone(target.restored) {
       preview.warnings.append(RollbackPreview.returningValues)
@@ -273,6 +270,7 @@ package struct EmergencyRollback: Sendable {
     record.files = hold.files
     var suspension = SuspensionRecord(isSuspended: true, by: user, reason: reason, time: time)
     suspension.emergency = undoesTakeover ? nil : hold
+    suspension.needsForce = undoesTakeover ? true : nil
     let name: String =
       ReservedKeys.corrections(of: status.name)
       + "\(time)-\(max(hold.headRevision, status.suspensionRevision))-emergency"

@@ -25,6 +25,8 @@ package struct Rollback {
   package private(set) var changesNothing: Bool = false
   /// The files that the undone commits changed, and that the keys don't need.
   package private(set) var untouched: [String] = []
+  /// See `RollbackPlan.delegated`.
+  private(set) var delegated: [ConfigPath] = []
   private var deviations: [ConfigPath] = []
   /// True if no file changes only because an invalid branch hides which ones the keys need.
   private var isUndecided: Bool = false
@@ -84,14 +86,27 @@ package struct Rollback {
       }
       files = plan.tree
       deviations += plan.deviations
+      delegated += plan.delegated
       untouched += plan.untouched.map { repository.directory.prefix + $0 }
     }
     try repository.requireSettings(in: files)
+    try await checkDelegation(since: load(LiveFiles(parent)))
     tree = try repository.writeTree(files, onto: parent)
     changesNothing = try repository.facts(of: parent).tree == tree
     isUndecided =
       live == nil && changesNothing && !untouched.isEmpty
       && compileValues(files, cache: cache).keySpace == nil
+  }
+
+  /// Delegating a prefix again would leave its keys as they are.
+  private func checkDelegation(since branch: SourceTree) throws {
+    guard let known: DelegatedPrefixes = readSettings(branch)?.delegated,
+      case let keys = delegated.filter({ !known.contains($0) }), !keys.isEmpty
+    else { return }
+    throw OperationError(
+      .refused,
+      "the earlier values of \(Rollback.list(keys.map(\.text))) came from another source, so Git can't restore them here. Use --emergency --reason TEXT"
+    )
   }
 
   /// A key rotation or a SOPS checksum conflicts although no value does, and merging them takes a private key.

@@ -80,6 +80,7 @@ package struct RollbackPlanner {
       decision.preview.notes.append(
         "files that were not rolled back: " + Rollback.list(rollback.untouched))
     }
+    decision.preview.note(delegated: rollback.delegated.map(\.text))
     var approvals: [Approval] = []
     if rollback.changesNothing {
       try await checkHadEffect(choice)

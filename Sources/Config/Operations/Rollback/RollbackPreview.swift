@@ -1,5 +1,6 @@
 package import Compiler
 package import RecordModel
+import Records
 
 /// The effect of a rollback on the live keys, as a person may see it.
 package struct RollbackPreview: Sendable {
@@ -36,6 +37,13 @@ package struct RollbackPreview: Sendable {
     warnings.append(
       "manual writes have changed \(Rollback.list(keys)). A rollback undoes only commits: these keys get Git's values when "
         + "the reconciler next corrects drift, which it doesn't during a freeze or suspension")
+  }
+
+  mutating func note(_ delegated: DelegatedPrefixes, in undone: [SourceTimeline.State]) {
+    note(
+      delegated: undone.flatMap(\.keys.listed).map(\.key).filter(delegated.contains).map {
+        String(decoding: $0, as: UTF8.self)
+      })
   }
 
   mutating func note(delegated keys: [String]) {

@@ -40,6 +40,12 @@ public struct SourceOperator: Sendable {
     try await write(decision, of: name, to: ReservedKeys.suspension(of: name)) { stored in
       // A corrupt record is replaced.
       let last: SuspensionRecord? = stored.flatMap { try? ReservedKeys.decode(from: $0.value) }
+      record.needsForce = isForced ? nil : last?.needsForce
+      guard isSuspended || record.needsForce == nil else {
+        throw StoreFailure.refused(
+          "the source's takeover was rolled back: commit the restored values, check 'configsync plan', and resume with --force"
+        )
+      }
       record.emergency = last?.hold(since: status?.baseRevision ?? 0)
       // A revert that went first can be overridden too, in case a force push has removed it.
       if isForced, record.emergency == nil, let head = status?.head,
@@ -125,7 +131,7 @@ public struct SourceOperator: Sendable {
   @discardableResult
   private func write(
     _ decision: DecisionRecord, of name: String, to key: String, unless absent: [UInt8]? = nil,
-    record: (_ stored: StoredItem?) -> some Encodable
+    record: (_ stored: StoredItem?) throws -> some Encodable
   ) async throws -> Bool {
     let bytes = Array(key.utf8)
     do {

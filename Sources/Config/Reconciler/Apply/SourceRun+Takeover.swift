@@ -9,11 +9,19 @@ extension SourceRun {
   func takeOver(with verdict: CommitJudge.Verdict) async throws -> [Diagnostic] {
     let settings: Settings = verdict.compilation.settings
     actual.ownership.inherited = []
-    guard actual.headRecord?.path != settings.prefix, !actual.ownership.foreign.isEmpty else {
-      return []
-    }
     var secrets: Set<ConfigPath> = []
-    for (name, commit) in try await reader.heads() where name != actual.source {
+    // A prefix that is taken back. Its last source has been removed, with the records of its writes.
+    for (path, item) in settings.delegated == actual.delegated ? [:] : actual.items
+    where actual.delegated.contains(path) && !settings.delegated.contains(path) {
+      if item.secrecy != .plain { secrets.insert(path) }
+      if !actual.ownership.foreign.contains(item.key) || verdict.compilation.keySpace?[path] != nil
+      {
+        actual.ownership.inherited.insert(path)
+      }
+    }
+    let hasNewKeys: Bool =
+      actual.headRecord?.path != settings.prefix && !actual.ownership.foreign.isEmpty
+    for (name, commit) in hasNewKeys ? try await reader.heads() : [:] where name != actual.source {
       guard let outer: CommitRecord = try await reader.record(of: commit, in: name) else {
         continue
       }

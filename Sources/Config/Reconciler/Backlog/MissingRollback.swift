@@ -25,11 +25,6 @@ struct MissingRollback: Sendable {
     changes?.removeAll { ValueEdit($0).isUndone(in: keys.part(at: $0.key)) }
   }
 
-  /// Moves on to a commit that leaves some keys to another source.
-  mutating func note(_ delegated: DelegatedPrefixes) {
-    changes?.removeAll { delegated.contains($0.key) }
-  }
-
   /// Moves on to a commit that has encrypted some of the restored secrets anew.
   mutating func note(storedSecrets: Set<ConfigPath>, in keys: KeySpace) {
     changes?.removeAll { storedSecrets.contains($0.key) && !keys[$0.key].hasValue(of: $0.new) }

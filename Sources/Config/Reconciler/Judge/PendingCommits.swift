@@ -80,6 +80,21 @@ struct PendingCommits {
     return found
   }
 
+  /// Returns the addresses behind each approval in the pending commits.
+  func approvers(given signatures: [CommitID: SignatureVerdict]?) async throws -> [Approval:
+    [String]]
+  {
+    var approvers: [Approval: [String]] = [:]
+    for step in steps {
+      for facts in try await commits(of: step) {
+        for approved in Approval.all(in: facts.trailers) {
+          approvers[approved, default: []] += facts.addresses(given: signatures) ?? []
+        }
+      }
+    }
+    return approvers
+  }
+
   /// Returns the refused commits with their authors and approvers, latest first.
   ///
   /// - Parameter signatures: nil unless signatures are required. Then an unverified address counts for nothing.
@@ -87,15 +102,9 @@ struct PendingCommits {
     -> [CarriedCommit]
   {
 
-    var approvers: [Approval: [String]] = [:]
     // Listing merged commits can deepen a shallow clone, so it is skipped if no approval can matter.
-    for step in hasOwners && !refused.isEmpty ? steps : [] {
-      for facts in try await commits(of: step) {
-        for approved in Approval.all(in: facts.trailers) {
-          approvers[approved, default: []] += facts.addresses(given: signatures) ?? []
-        }
-      }
-    }
+    let approvers: [Approval: [String]] =
+      hasOwners && !refused.isEmpty ? try await approvers(given: signatures) : [:]
     var carried: [CarriedCommit] = []
     for step in refused {
       let author: CarriedCommit.Author =

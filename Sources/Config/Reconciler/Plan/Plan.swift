@@ -119,9 +119,17 @@ extension Plan {
       put.secret.map { ([], [.exposed($0.exposed)]) }
     }
     guard !secrets.isEmpty else { return [] }
-    let replaced: [(path: ConfigPath, new: Redactor.Value?)] =
+    var replaced: [(path: ConfigPath, new: Redactor.Value?)] =
       (puts.map { ($0.path, $0.secret == nil ? nil : .encrypted) } + deletes.map { ($0, nil) })
       .filter { actual.items[$0.0]?.secrecy == .plain }
+    // A copy may be removed only by a later commit.
+    let sealed = Set(replaced.compactMap { $0.new == nil ? nil : actual.items[$0.path]?.value })
+    if !sealed.isEmpty {
+      let listed = Set(replaced.map(\.path))
+      replaced += actual.items.filter {
+        sealed.contains($0.value.value) && !listed.contains($0.key)
+      }.map { ($0.key, nil) }
+    }
     let versions: [Redactor.Versions] = replaced.map { path, new in
       (Array(path.text.utf8), [actual.items[path].map { .plain($0.value) }, new])
     }

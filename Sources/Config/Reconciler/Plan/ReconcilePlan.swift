@@ -157,9 +157,12 @@ extension SourceReconciler {
         facts.trailers = []
         commits.append(ReconcilePlan.Commit(facts: facts, findings: findings))
       })
+    var live: CommitRecord?
+    if let head { live = try await reader.record(of: head.commit) }
     let redaction = try await PlanRedaction(
       before: keysWithSecrets(of: report.initialFiles, reader),
-      after: keysWithSecrets(of: report.files, reader))
+      after: keysWithSecrets(of: report.files, reader),
+      formerSecrets: (live?.changes?.clearSecrets ?? []) + (live?.lineage?.clearSecrets ?? []))
     let changes = store.changes(redaction)
     let resealed = redaction.resealed(besides: changes)
     return ReconcilePlan(

@@ -25,12 +25,16 @@ struct MergeAuthors {
     of pending: PendingCommits, since base: CommitID, signatures: [CommitID: SignatureVerdict]?
   ) async throws -> Authorship {
     var found = Authorship()
-    var addresses: [CommitID: [String]] = [:]
+    var authors: [CommitID: Authorship.Author] = [:]
+    let approvers: [Approval: [String]] = try await pending.approvers(given: signatures)
     for step in pending.steps {
       for facts in try await pending.commits(of: step) {
         if facts.parents.count > 1, try await source.isCleanMerge(facts) { continue }
-        let own: [String] = facts.addresses(given: signatures) ?? []
-        addresses[facts.commit] = own
+        let own = Authorship.Author(
+          of: facts.commit,
+          addresses: (facts.addresses(given: signatures) ?? [])
+            + approvers[.commit(facts.commit), default: []])
+        authors[facts.commit] = own
         found.all.append(own)
         for path in try await editedRules(in: facts) { found.byFile[path, default: []].append(own) }
       }
@@ -38,7 +42,10 @@ struct MergeAuthors {
     let credits: [CommitRecord.Credit] = try await credits(in: pending.latest.facts, since: base)
     for credit in credits where credit.merge != nil || pending.latest.facts.parents.count > 1 {
       for key in credit.keys {
-        found.byKey[ConfigPath(key: key), default: []].append(addresses[credit.facts.commit] ?? [])
+        found.byKey[ConfigPath(key: key), default: []].append(
+          authors[credit.facts.commit]
+            ?? Authorship.Author(
+              of: credit.facts.commit, addresses: approvers[.commit(credit.facts.commit)] ?? []))
       }
     }
     return found

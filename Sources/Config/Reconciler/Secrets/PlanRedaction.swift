@@ -10,11 +10,17 @@ struct PlanRedaction {
   var before: KeySpace?
   /// The same for the last commit that the plan applies.
   var after: KeySpace?
+  /// The keys that the records list as having held a secret in plaintext.
+  var formerSecrets: [String] = []
 
   /// Returns the writes that change a value.
   func changes(of writes: [Write]) -> [ReconcilePlan.Change] {
     let changed: [Write] = writes.filter { hasSecret($0) || $0.old?.value != $0.new?.value }
-    let secrets = Set(changed.filter(hasSecret).map { Array($0.key.utf8) })
+    let secrets = Set((changed.filter(hasSecret).map(\.key) + formerSecrets).map { Array($0.utf8) })
+    let opened: [Redactor.Versions] = changed.compactMap { write in
+      guard write.old == nil, case .encrypted(let secret) = write.new?.secrecy else { return nil }
+      return ([], [.exposed(secret.exposed)])
+    }
     // A document shows its other values, which are in Git anyway.
     let versions: [Redactor.Versions] = changed.map { key, old, new in
       let path = ConfigPath(key: key)
@@ -29,7 +35,7 @@ struct PlanRedaction {
         ]
       )
     }
-    return zip(changed, Redactor(isSecret: secrets.contains).redact(versions)).map {
+    return zip(changed, Redactor(isSecret: secrets.contains).redact(versions + opened)).map {
       write, values in
       var change = ReconcilePlan.Change(key: write.key, old: values[0], new: values[1])
       if write.new?.secrecy == .locked || write.old?.secrecy == .locked && write.new != nil {

@@ -21,7 +21,7 @@ package struct ConsumerCommits: Hashable, Sendable, Codable {
   package var running: Commit?
   /// The commits that may have caused a rejection, latest first.
   package var suspects: [Commit] = []
-  /// True if older commits may have caused it, too.
+  /// True if other commits may have caused it, too.
   package var hasMore: Bool = false
 
   package init() {}

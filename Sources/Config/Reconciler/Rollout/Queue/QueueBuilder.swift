@@ -166,7 +166,7 @@ final class QueueBuilder {
       commit.standing = queue.base == commit.id ? .valid : .refused
       commit.keys = proposal.keys
       missing.note(storedSecrets: proposal.storedSecrets, in: proposal.keys)
-      missing.note(proposal.state.delegated)
+
     }
     if let keys: KeySpace = commit.keys { missing.advance(to: keys) }
     commit.includesRollbacks =
