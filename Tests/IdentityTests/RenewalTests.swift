@@ -5,7 +5,10 @@ import Testing
 @testable import Identity
 
 struct RenewalTests {
-  @Test(arguments: [(1, 0, true), (1, 19, true), (1, 21, false), (1, 25, false), (2, 0, false)])
+  @Test(arguments: [
+    (1, 0, true), (1, 19, true), (1, 21, false), (1, 25, false), (7, 0, true), (30, 599, true),
+    (30, 601, false), (90, 0, false),
+  ])
   func aShortLivedCertificateIsOnScheduleUntilItsLastSixth(
     days: Int, ageInHours: Int, expected: Bool
   ) throws {

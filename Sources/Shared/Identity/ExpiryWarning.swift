@@ -7,9 +7,6 @@ package struct ExpiryWarning: Sendable {
   package static let period: TimeInterval = 14 * 86_400
   private static let pause: TimeInterval = 86_400
 
-  /// A certificate with a shorter lifetime is assumed to be renewed automatically.
-  private static let shortLifetime: TimeInterval = 2 * 86_400
-
   private var warned: Date = .distantPast
 
   package init() {}
@@ -17,11 +14,11 @@ package struct ExpiryWarning: Sendable {
   /// Returns true if a certificate has expired or expires within `period`.
   package static func isDue(for expiry: Date, now: Date = Date()) -> Bool { expiry < now + period }
 
-  /// Returns true for a short-lived certificate before the last sixth of its lifetime. SPIRE renews
+  /// Returns true if the last sixth of a lifetime is shorter than `period`, and has not begun. SPIRE renews
   /// after half of the lifetime, and step-ca and cert-manager after two thirds.
   static func isOnSchedule(_ certificate: ParsedCertificate, now: Date) -> Bool {
     let lifetime: TimeInterval = certificate.notAfter.timeIntervalSince(certificate.notBefore)
-    return lifetime < shortLifetime && now < certificate.notAfter - lifetime / 6
+    return lifetime / 6 < period && now < certificate.notAfter - lifetime / 6
   }
 
   /// Logs the warning if it is due and was not logged within the last day.
