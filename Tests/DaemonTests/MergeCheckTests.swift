@@ -84,13 +84,23 @@ struct MergeCheckTests {
     #expect(try await status(live: live) == "success: valid if merged but not squashed")
   }
 
+  @Test(arguments: [("x: 7\n", false), ("x: 2\n", true), ("x: 1\ny: 7\n", true)])
+  func fixingASyntaxErrorApprovesNoOtherLine(fixed: String, isValid: Bool) async throws {
+    let live: String = try git.commit(["configsync.yaml": Self.owned, "a.yaml": "x: 1\n"], "Live")
+    _ = try start(["a.yaml": "x: 7\n[\n"])
+    try git.commit(["a.yaml": fixed], "Fix")
+    try setAuthor("owner@example.com")
+    #expect(try await status(live: live).hasPrefix("success") == isValid)
+  }
+
   @Test func anOwnerCanApproveACommitInsideThePullRequest() async throws {
     let live: String = try start(["configsync.yaml": Self.owned, "a.yaml": "x: 1\n"])
     let change: String = try git.commit(["a.yaml": "x: 2\n"], "Change")
     try git.commit(["b.yaml": "y: 1\n"], "Approve\n\nConfigsync-Approve: \(change)")
     #expect(try await status(live: live).hasPrefix("failure: a.yaml"))
     try setAuthor("owner@example.com")
-    #expect(try await status(live: live) == "success: valid if merged but not squashed")
+    #expect(
+      try await status(live: live) == "success: valid if merged but not squashed, but not rebased")
   }
 
   @Test func aMergeCannotHideAnEditBehindAnOwnersCommit() async throws {

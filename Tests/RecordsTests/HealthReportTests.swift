@@ -80,7 +80,8 @@ struct HealthReportTests {
     #expect(try await state(restoredAt: applied) == nil)
     #expect(try await state(restoredAt: resumed)?.kind == .suspended)
     let suspended: Int64 = try decide(isSuspended: true)
-    #expect(try await state(restoredAt: suspended)?.message == "by Ada: why")
+    let message: String = try #require(try await state(restoredAt: suspended)?.message)
+    #expect(message.contains("restored from a backup") && message.hasSuffix("by Ada: why"))
   }
 
   @Test func neitherAStandbyNorALeftoverLeaseIsAnActiveReconciler() async throws {

@@ -123,15 +123,19 @@ struct ShowCommand: AsyncParsableCommand {
     var found: RevisionChanges = try await RevisionChanges(
       at: revision, now: now, entry: entry, hasRecord: entry != nil || !written.isEmpty,
       user: cluster.operatorName, in: client)
+    // A manual write may have replaced a secret of any source.
+    let sources: [String] = entry == nil ? try await records.sources() : []
+    let decisions: [Decision] =
+      found.changes.isEmpty
+      ? try await records.decisions(of: sources, in: revision...revision, limit: 1) : []
     if found.isCompacted, let entry {
       try await found.recover(entry, from: try CommitValues(repository), in: client)
-    } else if !found.isComplete, found.changes.isEmpty {
+    } else if !found.isComplete, found.changes.isEmpty, decisions.isEmpty {
       throw CommandFailure(
         .unknown,
         "revision \(revision) was compacted and has no record, so its changes are unknown")
     }
-    // A manual write may have replaced a secret of any source.
-    let sources: [String] = entry == nil ? try await records.sources() : []
+
     try await found.redact(
       given: records.lineage(of: commits.values, andHeadsOf: entry.map { [$0.source] } ?? sources),
       in: client)
@@ -140,9 +144,7 @@ struct ShowCommand: AsyncParsableCommand {
     let origins: [PrintedCommit] = try await client.changes(
       behind: found.changes.map { KeyVersion(key: $0.key, revision: revision) },
       among: entry.map { [revision: $0] } ?? [:])
-    let decisions: [Decision] =
-      entry == nil && origins.isEmpty
-      ? try await records.decisions(of: sources, in: revision...revision, limit: 1) : []
+
     let unrecorded: PrintedCommit =
       origins.first ?? entry.map(PrintedCommit.init)
       ?? PrintedCommit(revision: revision, decision: decisions.first)
@@ -151,9 +153,18 @@ struct ShowCommand: AsyncParsableCommand {
       keys: zip(found.changes, origins).map(Self.change),
       event: commit == nil ? written.compactMap(RecordedEvent.init).first : nil,
       access: written.compactMap(\.accessChanges).first ?? [], isCompacted: found.isCompacted,
-      isComplete: found.isComplete && !found.isRestricted, findings: entry?.refusal?.findings,
+      isComplete: found.isComplete && !found.isRestricted,
+      findings: try await findings(of: entry, in: records),
       decisions: try await records.rolloutEvents(of: entry))
     return (shown, found)
+  }
+
+  private func findings(of entry: AuditEntry?, in records: RecordReader) async throws
+    -> [RefusalRecord.Finding]?
+  {
+    guard let entry, let refusal: RefusalRecord = entry.refusal else { return nil }
+    return try await
+      (records.status(of: entry.source)?.redacting(refusal, at: entry.revision) ?? refusal).findings
   }
 
   /// Returns the revision of the named point. A commit that has none may have been refused or merged.

@@ -72,7 +72,8 @@ struct DiffCommand: AsyncParsableCommand {
       try isPlaintextAllowed(at: to, in: repository) ? nil : Declassification(in: diff)
     let declassified: [Diagnostic] = check?.errors ?? []
     var changes: [VisibleChange] = diff.visible(
-      given: (old.diagnostics, new.diagnostics), declassified: check)
+      given: (old.diagnostics, new.diagnostics), declassified: check,
+      latest: await keys(after: to, in: repository, cache))
     var access = AccessRights(new.settings.access).differences(
       from: AccessRights(old.settings.access))
     if !prefix.isEmpty {
@@ -134,6 +135,18 @@ struct DiffCommand: AsyncParsableCommand {
       throw CommandFailure(.unknown, "the commits have no common ancestor in this clone")
     }
     return (fork.text, to)
+  }
+
+  /// Returns the keys of HEAD if it is a descendant of the revision, and compiles.
+  private func keys(after revision: String, in repository: GitRepository, _ cache: CompileCache)
+    async -> KeySpace?
+  {
+    guard !revision.isEmpty, let head = try? repository.resolve("HEAD"),
+      let end = try? repository.resolve(revision), end != head,
+      (try? repository.isAncestor(end, of: head)) == true,
+      let tree = try? await repository.tree(at: "HEAD")
+    else { return nil }
+    return compileValues(tree, cache: cache).keySpace
   }
 
   private func isPlaintextAllowed(at revision: String, in repository: GitRepository) throws -> Bool

@@ -27,3 +27,13 @@ resume otto one true
 suspend guest early false'
 says 0 'cut short' configsync log --all -n 2 -o json
 same "$(configsync show 3 -o json | jq -r .change.kind)" decision
+
+# A second resume does not take back --force.
+export CONFIGSYNC_USER=root:pw
+change app.yaml s/1/2/
+change app.yaml s/2/3/
+says 0 '' configsync rollback --emergency --reason five
+says 0 resumed configsync resume --force --reason six
+says 0 resumed configsync resume --reason seven
+says 0 '' apply
+has /app/size 3

@@ -53,3 +53,18 @@ for text in '"canary-new' '*canary-new' 'canary-new\nport: [1'; do
   says 1 'has lost a secret' apply
   same "$({ apply || configsync status || configsync get --prefix /.configsync/; } 2>&1 | grep canary- || true)" ''
 done
+
+# A value is refused in plaintext, then goes live, and is sealed in the end; another one gets a new name.
+rm db.yaml
+printf 'word: canary-late\nword: x\n' >late.yaml
+commit
+says 1 refused apply
+printf 'word: canary-late\nformer: canary-renamed\n' >late.yaml
+publish
+sed -i s/former/current/ late.yaml
+seal late.yaml word canary-late
+seal late.yaml current canary-renamed
+publish
+hidden diff HEAD^..HEAD
+hidden diff HEAD~6..HEAD^ --prefix /late/word
+same "$(configsync show HEAD~2 -o json | jq -c '[.findings[] | [.code, .lines]]')" '[["key.duplicate",null]]'

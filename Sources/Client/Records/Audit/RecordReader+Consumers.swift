@@ -23,17 +23,7 @@ extension RecordReader {
   package func addingCommits(to consumers: [ConsumerRecord], of sources: [String]? = nil)
     async throws -> [ConsumerRecord]
   {
-    // An instance that has just started has accepted nothing, but its rejecting peers know what last worked.
-    let peers: [String: Int64] = Dictionary(
-      consumers.compactMap { record in
-        record.rejected == nil ? nil : record.accepted.map { (record.prefix, $0.revision) }
-      }, uniquingKeysWith: min)
-    let standings: [Standing] = consumers.map {
-      Standing(
-        prefix: $0.prefix, key: $0.key, accepted: $0.accepted?.revision ?? 0,
-        rejected: $0.rejected?.revision ?? 0,
-        lastGood: $0.accepted?.revision ?? peers[$0.prefix] ?? 0)
-    }
+    let standings: [Standing] = Self.standings(of: consumers)
     var open = Set(standings.filter { max($0.accepted, $0.rejected) > 0 })
     var found: [Standing: ConsumerCommits] = [:]
     var oldest: Int64 = .max
@@ -81,6 +71,20 @@ extension RecordReader {
       var consumer: ConsumerRecord = consumer
       consumer.commits = found[standing]
       return consumer
+    }
+  }
+
+  private static func standings(of consumers: [ConsumerRecord]) -> [Standing] {
+    // An instance that has just started has accepted nothing, but its rejecting peers know what last worked.
+    let peers: [String: Int64] = Dictionary(
+      consumers.compactMap { record in
+        record.rejected == nil ? nil : record.accepted.map { (record.prefix, $0.revision) }
+      }, uniquingKeysWith: min)
+    return consumers.map {
+      Standing(
+        prefix: $0.prefix, key: $0.key, accepted: $0.accepted?.revision ?? 0,
+        rejected: $0.rejected?.revision ?? 0,
+        lastGood: $0.accepted?.revision ?? peers[$0.prefix] ?? 0)
     }
   }
 

@@ -146,13 +146,24 @@ package struct SourceStatus: Sendable {
   ///   - revision: the revision at which the restored store began; nil if it was not restored.
   ///   - now: seconds since 1970.
   package func afterRestore(at revision: Int64?, now: Int64) -> SourceStatus {
-    guard let revision, let head, revision >= max(head.revision, suspensionRevision),
-      mode != .suspended
-    else { return self }
+    guard let revision, let head, revision >= max(head.revision, suspensionRevision) else {
+      return self
+    }
     var status: SourceStatus = self
     let time: String = timestamp(secondsSince1970: now)
     status.state = SuspensionRecord.afterRestore(of: name, at: time).state
+    if mode == .suspended, let state {
+      status.state?.message += ". It was already suspended " + state.message
+    }
     return status
+  }
+
+  /// Returns a refusal for output. Once it is repaired, its lines may have the plaintext of what is now a secret.
+  package func redacting(_ refusal: RefusalRecord, at revision: Int64) -> RefusalRecord {
+    guard let head, head.revision > revision, headRecord?.secrets != nil else { return refusal }
+    var redacted: RefusalRecord = refusal
+    for index in redacted.findings.indices { redacted.findings[index].lines = nil }
+    return redacted
   }
 
   /// The URL or path that the source's reconciler polls, without credentials.

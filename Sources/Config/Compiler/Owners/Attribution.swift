@@ -57,6 +57,7 @@ final class Attribution {
   private var compilations: [Int: Compilation] = [:]
   private var touches: [String: [Int]] = [:]
   private var selfContained: [String: Bool] = [:]
+  private var fileLines: [String: [Int: FileLines]] = [:]
 
   init(
     of tree: SourceTree, _ settings: Settings, by contributor: Contributor,
@@ -72,10 +73,11 @@ final class Attribution {
   ///
   /// - Parameters:
   ///   - file: the file that defines the changed value.
+  ///   - line: the line of the value in that file.
   ///   - hasNewValue: returns whether a refused commit already has the new value. The number identifies the commit.
   /// - Complexity: each refused commit is compiled at most once, for all calls together.
   func contributors(
-    to file: String, hasNewValue: (Int, Settings, KeySpace) -> Bool
+    to file: String, line: Int? = nil, hasNewValue: (Int, Settings, KeySpace) -> Bool
   ) -> [Contributor] {
     guard commits.count > 1 else {
       return [commits[0].contributor.merging(authorship.byFile[file])]
@@ -96,6 +98,10 @@ final class Attribution {
     var responsible: Set<Int> = Set(touching.prefix(1))
     if let editor = touching.first(where: suspects.contains) {
       responsible.insert(editor)
+      responsible.formUnion(
+        touching.filter {
+          $0 > editor && suspects.contains($0) && survives(editAt: $0, of: file, line: line)
+        })
       if editor != earliest, !isSelfContained(file) { responsible.insert(earliest) }
     } else {
       responsible.formUnion(suspects)
@@ -103,6 +109,22 @@ final class Attribution {
     return responsible.sorted(by: >).map {
       commits[$0].contributor.merging(authorship.byFile[file])
     }
+  }
+
+  /// Returns true if a commit that doesn't compile may have written a value.
+  /// Fixing a syntax error is no approval of the lines around it.
+  private func survives(editAt index: Int, of file: String, line: Int?) -> Bool {
+    lines(of: file, at: 0).keepsEdit(
+      from: lines(of: file, at: index + 1), to: lines(of: file, at: index), at: line,
+      since: lines(of: file, at: commits.count))
+  }
+
+  /// - Parameter index: `commits.count` for the live commit.
+  private func lines(of file: String, at index: Int) -> FileLines {
+    if let known = fileLines[file]?[index] { return known }
+    let found = FileLines(of: (index < commits.count ? commits[index].tree : live)?.file(at: file))
+    fileLines[file, default: [:]][index] = found
+    return found
   }
 
   private func compilation(at index: Int) -> Compilation {

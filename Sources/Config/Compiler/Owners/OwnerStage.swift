@@ -173,7 +173,9 @@ struct OwnerStage {
   }
 
   private func contributors(to change: KeySpaceDiff.Change) -> [Contributor] {
-    attribution.contributors(to: (change.new ?? change.old)?.origin.file ?? "") { _, _, keySpace in
+    attribution.contributors(
+      to: (change.new ?? change.old)?.origin.file ?? "", line: change.new?.origin.start.line
+    ) { _, _, keySpace in
       keySpace[change.key].hasValue(of: change.new)
     }.map { $0.merging(attribution.authorship.byKey[change.key]) }
   }

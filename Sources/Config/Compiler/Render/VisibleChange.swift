@@ -15,8 +15,10 @@ extension KeySpaceDiff {
   /// - Parameters:
   ///   - diagnostics: those of both compilations.
   ///   - declassified: the check of the new side; nil if its commit allows plaintext.
+  ///   - latest: the keys of a later commit, which may have sealed a value.
   package func visible(
-    given diagnostics: (old: [Diagnostic], new: [Diagnostic]), declassified: Declassification?
+    given diagnostics: (old: [Diagnostic], new: [Diagnostic]), declassified: Declassification?,
+    latest: KeySpace? = nil
   ) -> [VisibleChange] {
     func values(_ side: (Change) -> KeySpace.Item?, exposed: Declassification?, found: [Diagnostic])
       -> [Redactor.Value?]
@@ -27,7 +29,9 @@ extension KeySpaceDiff {
       return changes.map { change in
         side(change).map { item in
           if case .encrypted = Redactor.Value(stored: item.value) { return .masked(item.value) }
-          return isTainted || keys.contains(change.key) ? .exposed(item.value) : .masked(item.value)
+          let isSealedNow: Bool = item.secret == nil && latest?[change.key]?.secret != nil
+          return isSealedNow || isTainted || keys.contains(change.key)
+            ? .exposed(item.value) : .masked(item.value)
         }
       }
     }

@@ -54,14 +54,15 @@ package struct Redactor {
   /// Hides secrets, plaintext that was encrypted later, and copies of both.
   package func redact(_ keys: [Versions]) -> [[VisibleValue?]] {
     var hidden: Set<[UInt8]> = []
-    // A key that is removed while a secret of its name appears has probably been encrypted in another file.
-    let sealed = Set(
-      keys.filter {
-        $0.values.first == .some(nil) && $0.values.last?.map { $0.plaintext == nil } == true
-      }.map { Self.name(of: $0.key) })
+    // A key that is removed while a secret appears in its folder, or under its name, has probably become that secret.
+    let sealed: [[UInt8]] = keys.filter {
+      $0.values.first == .some(nil) && $0.values.last?.map { $0.plaintext == nil } == true
+    }.map(\.key)
+    let names = Set(sealed.map(Self.name))
+    let folders = Set(sealed.map(Self.folder))
     let judged: [[Value?]] = keys.map { key, values in
       if !sealed.isEmpty, values.count == 2, values[1] == nil, let bytes = values[0]?.plaintext,
-        sealed.contains(Self.name(of: key))
+        names.contains(Self.name(of: key)) || folders.contains(Self.folder(of: key))
       {
         hidden.insert(bytes)
         return [.exposed(bytes), nil]
@@ -89,6 +90,10 @@ package struct Redactor {
       }
     }
     return judged.map { $0.map { $0.map(visible) } }
+  }
+
+  private static func folder(of key: [UInt8]) -> ArraySlice<UInt8> {
+    key[..<(key.lastIndex(of: UInt8(ascii: "/")) ?? 0)]
   }
 
   /// Returns the last segment of a key, without a suffix such as `.enc`.

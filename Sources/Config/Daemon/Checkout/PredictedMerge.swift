@@ -63,7 +63,7 @@ package struct PredictedMerge: Sendable {
       live = self.base
     } else {
       live = try await CommitReview(of: source, cache: cache, cut: repository.shallowCommits())
-        .liveCommit(at: self.base)
+        .liveCommit(at: self.base, isThorough: readSettings(tree)?.hasOwners == true)
     }
   }
 

@@ -43,7 +43,7 @@ public struct SourceOperator: Sendable {
       record.needsForce = isForced ? nil : last?.needsForce
       guard isSuspended || record.needsForce == nil else {
         throw StoreFailure.refused(
-          "the source's takeover was rolled back: commit the restored values, check 'configsync plan', and resume with --force"
+          "the branch may undo an emergency rollback: commit the restored values, check 'configsync plan', and resume with --force"
         )
       }
       record.emergency = last?.hold(since: status?.baseRevision ?? 0)
@@ -56,7 +56,8 @@ public struct SourceOperator: Sendable {
           release: .forced)
         record.emergency?.files = status?.liveFiles
       }
-      record.emergency?.release = isSuspended ? .afterResume : isForced ? .forced : .onAgreement
+      let isOverridden: Bool = isForced || record.emergency?.release == .forced
+      record.emergency?.release = isSuspended ? .afterResume : isOverridden ? .forced : .onAgreement
       record.isSuspended = isSuspended || record.emergency?.release == .onAgreement
       return record
     }

@@ -17,6 +17,7 @@ public struct CommitReview: Sendable {
 
   /// The numbers of commits that `liveCommit` replays. The oldest one that compiles counts as live.
   private static let replayDepths: [Int] = [20, 100]
+  private static let thoroughDepths: [Int] = [80, 100]
 
   private let source: any ConfigSource
   private let cache: CompileCache
@@ -115,10 +116,13 @@ public struct CommitReview: Sendable {
 
   /// Returns the commit that is live once a reconciler has followed a branch up to `tip`; nil if none
   /// of the last commits compiles. Rejections and rollouts are unknown without the store.
-  package func liveCommit(at tip: CommitID) async throws -> CommitID? {
+  ///
+  /// - Parameter isThorough: true to look further back, for a refusal that leaves no error in the later commits.
+  package func liveCommit(at tip: CommitID, isThorough: Bool = false) async throws -> CommitID? {
     var live: CommitID?
     // A replay that starts at a refused commit can refuse the fix, so a longer one has to confirm it.
-    for depth in CommitReview.replayDepths where live != tip {
+    for depth in isThorough ? CommitReview.thoroughDepths : CommitReview.replayDepths
+    where live != tip {
       var commits: [CommitID] = [tip]
       while commits.count < depth, !cut.contains(commits[0]),
         let parent: CommitID = try await source.facts(of: commits[0]).parents.first

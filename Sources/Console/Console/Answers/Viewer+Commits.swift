@@ -74,6 +74,8 @@ extension Viewer {
     if var refusal = entry.refusal {
       guard readsAll(of: entry.source) else { return row }
       if let repository = repositories[entry.source] { refusal = await repository.quote(refusal) }
+      refusal =
+        ledger.source(named: entry.source)?.status.redacting(refusal, at: revision) ?? refusal
       (row.findings, row.findingCount) = (
         try refusal.shown(bytes: findingBytes), refusal.findingCount
       )
