@@ -55,6 +55,8 @@ extension BootstrapState {
       CONFIGSYNC_PEER_KEY_FILE=\(directory)/member.key
       CONFIGSYNC_PEER_TRUSTED_CA_FILE=\(directory)/ca.pem
       CONFIGSYNC_PEER_CRL_FILE=\(directory)/ca.crl
+      # An empty store has no permissions, so it must not serve anyone else.
+      CONFIGSYNC_INITIAL_ADMIN=\(user(named: "admin"))
       CONFIGSYNC_ENCRYPTION_CONFIG=\(directory)/encryption.yaml
 
       # How long old values are kept. The audit trail of commits is always kept.

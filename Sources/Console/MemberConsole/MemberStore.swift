@@ -20,7 +20,14 @@ package struct MemberStore: ConsoleStore {
 
   package func access(of request: HTTPRequest) -> Access {
     let call = GRPCCall(path: request.path, metadata: [:], peer: request.peer)
-    return { try await reader(for: running.logins.caller(of: call)) }
+    return {
+      do {
+        return try await reader(for: running.logins.caller(of: call))
+      } catch StoreError.auth(.callerUnknown) where !member.store.isAuthEnabled {
+        throw ConsoleError(
+          .forbidden, "This cluster admits only its administrator until permissions are enabled.")
+      }
+    }
   }
 
   /// Checks the proof once. Like a watch, the access then outlives the token, but not a new password.

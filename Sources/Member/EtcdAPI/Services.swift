@@ -21,6 +21,8 @@ package struct ServiceOptions: Sendable {
 
   /// Takes the CN of a client's certificate for its user, as etcd does; else its one URI.
   package var usesCommonNames = false
+  /// The only user who is admitted while authentication is disabled; nil admits everyone.
+  package var initialAdmin: String?
   /// Returns the fingerprints of the revoked client certificates, for relays.
   package var revocations: @Sendable () -> [UInt64] = { [] }
   /// The log of administrative and refused requests; nil for none.
@@ -189,6 +191,7 @@ final class ServiceBase: Sendable {
           if !tellsOfItself { try checkSound() }
           try checkLeader(call)
           if !tellsOfItself, member.needsFirstSync { try await awaitFirstSync() }
+          try session.checkAdmitted()
           if shares != nil { try await take(bytes.count, call, session) }
           let input = try read(bytes)
           let isAudited = try isAdministrative && ServiceBase.changes(bytes, as: Request.self)
@@ -266,6 +269,7 @@ final class ServiceBase: Sendable {
         try checkSound()
         try checkLeader(call)
         if member.needsFirstSync { try await awaitFirstSync() }
+        try session.checkAdmitted()
         try await take(0, call, session)
         try await whileLed(call) { try await body(requests, writer, session) }
         // If the member was fenced meanwhile, `body` has ended for that reason, which the client

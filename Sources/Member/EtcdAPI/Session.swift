@@ -42,6 +42,21 @@ final class Session: Sendable {
       log: base.options.audit, member: member, path: call.path, address: call.connection?.address)
   }
 
+  private var isAdmittedWithoutAuth: Bool {
+    base.options.initialAdmin.map { $0 == certified } ?? true
+  }
+
+  /// Throws while a member that requires permissions has none. The status is that of an outage, because a denial
+  /// would make relays erase their last good copy.
+  func checkAdmitted() throws(GRPCStatus) {
+    guard base.options.initialAdmin != nil, !member.store.isAuthEnabled, !isAdmittedWithoutAuth
+    else { return }
+    var status: GRPCStatus = .noLeader
+    status.detail =
+      "this cluster admits only its administrator until permissions are enabled, as by 'configsync bootstrap finish'"
+    throw status
+  }
+
   /// Returns a session for a stream, which keeps its caller even if the token expires. The rights
   /// are still checked each time: they end if the user is deleted or the password changes.
   func pinned() async -> Session {
@@ -77,7 +92,10 @@ final class Session: Sendable {
   func caller() async throws(StoreError) -> Caller {
     // Most calls end here, without the allocation of another function's frame.
     if let known { return known }
-    guard member.store.isAuthEnabled else { return .nobody }
+    guard member.store.isAuthEnabled else {
+      guard isAdmittedWithoutAuth else { throw .auth(.callerUnknown) }
+      return .nobody
+    }
     do { return try await provenCaller() } catch { throw .auth(.tokenInvalid) }
   }
 
@@ -97,7 +115,7 @@ final class Session: Sendable {
   /// The result of `caller()`; nil if that would suspend or throw.
   private var immediateCaller: Caller? {
     if let known { return known }
-    guard member.store.isAuthEnabled else { return .nobody }
+    guard member.store.isAuthEnabled else { return isAdmittedWithoutAuth ? .nobody : nil }
     guard let token, !token.isEmpty else { return certifiedCaller }
     return base.tokens.immediateCaller(with: token)
   }

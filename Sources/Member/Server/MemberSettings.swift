@@ -4,6 +4,7 @@ import Identity
 import PeerTransport
 import Raft
 import RaftLog
+import Store
 
 extension ServerOptions {
   /// Returns the configuration of this member. A data directory that was used before decides which
@@ -45,7 +46,7 @@ extension ServerOptions {
     // A founder may have crashed before it stored the members of its cluster. With the founders in
     // its configuration, it does so now.
     if initialClusterState == .new {
-      let founded = try foundedConfiguration()
+      let founded: ClusterConfiguration = try foundedConfiguration(storedID: known.ids.cluster)
       if founded.clusterID == known.ids.cluster, founded.id == known.ids.member { return founded }
     }
     return try complete(
@@ -75,24 +76,47 @@ extension ServerOptions {
   /// - Throws: `OptionsError`, `StartError` or `RemovedError` if a member that responds shows that
   ///   this is not the founder's first start.
   private func founding(identity: TLSIdentity?) async throws -> ClusterConfiguration {
-    let founded: ClusterConfiguration = try foundedConfiguration()
+    // The member reports a state that can't be read when it opens it.
+    let founded: ClusterConfiguration = try foundedConfiguration(
+      storedID: isRestored ? try? KeyValueStore.cluster(ofState: dataDirectory + "/state") : nil)
     let survey: ClusterSurvey = try await survey(identity: identity)
+    func hasSameFlags(_ roster: ClusterRoster) -> Bool {
+      RestoredClusterID.haveSameFlags(roster.cluster, founded.clusterID)
+    }
     // A restored snapshot may found a new cluster at the addresses of the former one.
-    if let vacancy = survey.vacancy(expecting: founded.clusterID), vacancy.id != founded.id,
-      vacancy.roster.cluster == founded.clusterID || !isRestored
+    if let vacancy = survey.vacancy(expecting: founded.clusterID),
+      vacancy.id != founded.id
+        || !isRestored && vacancy.roster.cluster != founded.clusterID
+          && hasSameFlags(vacancy.roster),
+      hasSameFlags(vacancy.roster) || !isRestored
     {
       let configuration: ClusterConfiguration = try filling(vacancy)
       if isRestored { try PendingDirectory(path: dataDirectory).clearRestoredState() }
       return configuration
     }
     for roster in survey.rosters where !roster.peers.isEmpty {
-      let isSameCluster: Bool = roster.cluster == founded.clusterID
+      let isSameCluster: Bool = hasSameFlags(roster)
       guard isSameCluster || !isRestored else { continue }
       let own: Peer? = survey.member(in: roster) ?? roster.peers.first { $0.id == founded.id }
       // The cluster knows a member's name only once the member has started.
       if let own, !own.name.isEmpty { throw lostData(of: own) }
       guard isSameCluster else { throw belongsToAnother(roster.cluster) }
       guard own != nil else { throw notAMember }
+      guard roster.cluster == founded.clusterID else {
+        throw OptionsError(
+          "this member and another one were not restored from the same snapshot. Nothing was changed. "
+            + "Restore all members from one file, with the same --bump-revision and the same release"
+        )
+      }
+    }
+    return founded
+  }
+
+  /// Returns the configuration of a founder whose directory may have been restored.
+  private func foundedConfiguration(storedID: UInt64?) throws -> ClusterConfiguration {
+    var founded: ClusterConfiguration = try foundedConfiguration()
+    if let storedID, RestoredClusterID.haveSameFlags(storedID, founded.clusterID) {
+      founded.clusterID = storedID
     }
     return founded
   }

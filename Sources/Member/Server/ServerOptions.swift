@@ -69,6 +69,8 @@ package struct ServerOptions: Sendable {
   package var makesPeerCertificate = false
   /// Takes the CN of a client's certificate for its user, as etcd does; else its one URI.
   package var usesCommonNames = false
+  /// The only user who is admitted while authentication is disabled; empty for everyone.
+  package var initialAdmin: String = ""
 
   /// The file of the audit log; empty for `audit.jsonl` in the data directory, `none` for no log.
   package var auditLog = ""
@@ -148,6 +150,7 @@ extension ServerOptions {
       }
       var options = ServiceOptions()
       options.usesCommonNames = usesCommonNames
+      options.initialAdmin = initialAdmin.isEmpty ? nil : initialAdmin
       var limits = UserLimits()
       (limits.connections, limits.watches) = (maxUserConnections, maxUserWatches)
       (limits.leases, limits.requestBytes) = (maxUserLeases, maxUserRequestBytes)

@@ -29,8 +29,7 @@ package struct SnapshotFile: Sendable {
     package var keys: Int
     package var bytes: Int64
     package var cluster: UInt64
-    /// True if the restored cluster has the id of the saved one: clients can't tell the two apart.
-    package var keepsClusterID = false
+
     /// True for the database of an etcd data directory. It has no hash, and lacks the writes that
     /// were only in etcd's write-ahead log.
     package var isUnverified: Bool = false
@@ -97,13 +96,32 @@ package struct SnapshotFile: Sendable {
       try FileManager.default.createDirectory(
         atPath: unfinished, withIntermediateDirectories: true,
         attributes: [.posixPermissions: 0o700])
+      // A single member has nobody to agree with, so even two restores of one snapshot can differ.
+      let history: UInt64 =
+        configuration.founders.count == 1
+        ? .random(in: 0...(.max)) : try fingerprint(skipping: skipped)
       try KeyValueStore.restoreSnapshot(
-        database, into: unfinished + "/state", cluster: configuration.clusterID, skipping: skipped)
+        database, into: unfinished + "/state",
+        cluster: RestoredClusterID.make(flags: configuration.clusterID, snapshot: history),
+        skipping: skipped)
       try KeyValueStore.moveDurably(unfinished, to: directory)
-      var summary = summary(of: facts)
-      summary.keepsClusterID = facts.cluster == configuration.clusterID
-      return summary
+      return summary(of: facts)
     }
+  }
+
+  /// Returns a number that is the same for all restores that give the same state.
+  private func fingerprint(skipping skipped: Int64) throws -> UInt64 {
+    var hash: SHA256 = try Self.hash(of: FileHandle(forReadingFrom: URL(fileURLWithPath: path)))
+    hash.update(data: Array(String(skipped).utf8))
+    return hash.finalize().prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+  }
+
+  private static func hash(of file: FileHandle) throws -> SHA256 {
+    var hash = SHA256()
+    while let block = try file.read(upToCount: blockBytes), !block.isEmpty {
+      hash.update(data: block)
+    }
+    return hash
   }
 
   /// Writes the snapshot as one of etcd, which has no encrypted keys.
@@ -135,11 +153,7 @@ package struct SnapshotFile: Sendable {
   func appendHash() throws {
     try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: path)
     let file = try FileHandle(forUpdating: URL(fileURLWithPath: path))
-    var hash = SHA256()
-    while let block = try file.read(upToCount: SnapshotFile.blockBytes), !block.isEmpty {
-      hash.update(data: block)
-    }
-    try file.write(contentsOf: Data(hash.finalize()))
+    try file.write(contentsOf: Data(Self.hash(of: file).finalize()))
     try file.synchronize()
     try file.close()
   }

@@ -105,6 +105,15 @@ extension KeyValueStore {
     try StateDirectory(path: directory).keepRestored(path)
   }
 
+  /// Returns the ID of the cluster that a state directory belongs to.
+  package static func cluster(ofState directory: String) throws -> UInt64 {
+    var configuration = Configuration()
+    configuration.readonly = true
+    return try DatabaseQueue(
+      path: StateDirectory(path: directory).currentPath, configuration: configuration
+    ).read { try StorePosition.read($0).cluster }
+  }
+
   /// Returns the revision at which this cluster began after a restore; nil if it was not restored.
   package func restoredRevision() throws -> Revision? {
     try newest.readCommitted { db in

@@ -60,6 +60,9 @@ struct ServerCommand: AsyncParsableCommand {
       """)
   var bootstrapRequires: String = environment("BOOTSTRAP_REQUIRES", "quorum")
 
+  @Option(help: "While authentication is disabled, admit only the client certificate of this user.")
+  var initialAdmin: String = environment("INITIAL_ADMIN", "")
+
   @Flag(
     help: """
       With an empty data directory, join the running cluster of --initial-cluster, replacing this \
@@ -172,6 +175,7 @@ struct ServerCommand: AsyncParsableCommand {
     options.initialClusterState = state
     options.forceNewCluster = forceNewCluster
     options.bootstrapRequires = bootstrapRequires
+    options.initialAdmin = initialAdmin
     if autoJoin { options.autoJoin = try JoinRequest.sender() }
     options.snapshotCount = snapshotCount
     options.quotaBackendBytes = quotaBackendBytes

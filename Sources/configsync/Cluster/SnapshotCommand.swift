@@ -245,12 +245,7 @@ struct SnapshotCommand: AsyncParsableCommand {
       }
       ignoreData()
       hash.warn(about: facts)
-      if facts.keepsClusterID {
-        printError(
-          "configsync: warning: the new cluster has the same ID as the saved one, so clients "
-            + "will resume their watches and may miss changes. Use a different "
-            + "--initial-cluster-token to get a new ID")
-      }
+
       printError(
         "note: sources in this backup stay suspended, because it lacks later rejections and "
           + "suspensions. Once the cluster runs, check 'configsync plan --source NAME', reject any bad commit "

@@ -41,7 +41,8 @@ enum JoinStep: Equatable {
     // another cluster, such as the one that a restore is about to replace.
     let running: ClusterSurvey = survey.filter { roster in
       roster.peers.contains { !$0.name.isEmpty }
-        && (applicant.state == .existing || applicant.ownClusters.contains(roster.cluster))
+        && (applicant.state == .existing
+          || applicant.ownClusters.contains { RestoredClusterID.haveSameFlags($0, roster.cluster) })
     }
     guard let first = running.rosters.first else {
       self = applicant.state == .new && !applicant.isRefused ? .start : .wait(.noCluster)
