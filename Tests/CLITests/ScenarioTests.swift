@@ -175,6 +175,8 @@ struct MainJobScenarioTests {
 
   @Test func restore() async throws { try await run("Recovery/restore") }
 
+  @Test func lostRecords() async throws { try await run("Recovery/lost-records") }
+
   @Test func costOfAccessChanges() async throws { try await run("Health/access") }
 }
 
@@ -184,7 +186,10 @@ struct MainJobScenarioTests {
 }
 
 @Suite(.serialized) struct MemberScenarioTests {
-  @Test(arguments: ["lost-disk", "second-bootstrap", "auto-join", "issuers", "connections"])
+  @Test(arguments: [
+    "lost-disk", "second-bootstrap", "auto-join", "issuers", "connections", "snapshots",
+    "initial-admin",
+  ])
   func alone(_ name: String) async throws { try await run("Members/" + name) }
 }
 

@@ -78,6 +78,39 @@ struct RestoreTests {
     #expect(try await run().applied == 2)
   }
 
+  @Test mutating func aDaemonGivesARestoredStoreItsRejectionsBack() async throws {
+    let shared = SharedSource()
+    let daemon = SourceReconciler(source: shared, target: target, clock: fixedClock())
+    var options = ReconcileOptions()
+    options.isRepeated = true
+    _ = commit(1)
+    _ = try await run()
+    try await onCall.setSuspended(true, of: "default", by: "ada", reason: "review")
+    var backup: ModelTarget.State = target.state.withLock { $0 }
+    backup.restoredRevision = backup.revision
+    try await onCall.reject(commit(2), of: "default", by: "ada", reason: "harmful")
+    shared.change { $0 = source }
+    _ = try await daemon.run(options)
+
+    target.state.withLock { $0 = backup }
+    let suspension: SuspensionRecord = try #require(try await daemon.run(options).suspension)
+    #expect(suspension.isAfterRestore == true && suspension.reason.hasSuffix("ada: review"))
+    try await onCall.setSuspended(false, of: "default", by: "ada", reason: "checked")
+    #expect(try await run().applied == 0 && target.content["/a/n"] == "1")
+  }
+
+  @Test mutating func anEmptyStoreDoesNotPublishWhatOwnersRefused() async throws {
+    var files: [String: String] = [
+      "configsync.yaml": "apiVersion: configsync/v1\nowners: {/a/: [ada@b]}\n", "a.yaml": "n: 1",
+    ]
+    _ = source.commit(files, by: "ada@b")
+    files["a.yaml"] = "n: 2"
+    _ = source.commit(files, by: "bob@b")
+    files["b.yaml"] = "m: 1"
+    _ = source.commit(files, by: "ada@b")
+    #expect(try await run().refused == 2 && target.content == ["/a/n": "1"])
+  }
+
   /// A restore of etcd leaves no trace in the store.
   @Test mutating func aDaemonNoticesThatTheStoreWentBack() async throws {
     let shared: SharedSource = SharedSource()

@@ -90,6 +90,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   package static let includedLimit: Int = 500
   /// The last commit of an unfinished replay, up to which every commit gets its own revision.
   package var replayEnd: CommitID?
+  /// For the first record after a restore: the time of the resumption. Records since the previous one may be lost.
+  package var gapEnd: String?
 
   public init(
     facts: CommitFacts, appliedAt: String? = nil, prefix: String, signer: String? = nil,
@@ -121,7 +123,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   private enum CodingKeys: String, CodingKey {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
       secrets, changes, lineage, rollout, directory, provenance, delegated, baseRevision, files,
-      undoes, includes, replayEnd
+      undoes, includes, replayEnd, gapEnd
   }
 
   public init(from decoder: any Decoder) throws {
@@ -148,6 +150,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     undoes = try container.decodeIfPresent([Int64].self, forKey: .undoes)
     includes = try container.decodeIfPresent([CommitFacts].self, forKey: .includes)
     replayEnd = try container.decodeIfPresent(CommitID.self, forKey: .replayEnd)
+    gapEnd = try container.decodeIfPresent(String.self, forKey: .gapEnd)
   }
 
   public func encode(to encoder: any Encoder) throws {
@@ -174,6 +177,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(undoes, forKey: .undoes)
     try container.encodeIfPresent(includes, forKey: .includes)
     try container.encodeIfPresent(replayEnd, forKey: .replayEnd)
+    try container.encodeIfPresent(gapEnd, forKey: .gapEnd)
   }
 }
 

@@ -30,7 +30,7 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
     self.time = time
   }
 
-  /// True after the rollback of a takeover, whose values no commit has. Only `resume --force` ends it.
+  /// True after an emergency rollback without a hold: of a takeover, or lost in a restore. Only `resume --force` ends it.
   package var needsForce: Bool?
 
   private enum CodingKeys: String, CodingKey {

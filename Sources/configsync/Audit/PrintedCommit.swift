@@ -44,6 +44,8 @@ struct PrintedCommit: Encodable {
   /// For a rollback: the revisions that it undid, and a description for people.
   var undoes: [Int64]?
   var rollback: String?
+  /// For the first revision after a restore: a description of the lost period.
+  var gap: String?
 
   /// Describes the value of one key.
   init(revision: Int64, origin: ChangeOrigin) {
@@ -69,6 +71,9 @@ struct PrintedCommit: Encodable {
     note = origin.gap
     verified = origin.entry?.correction?.emergency?.isVerified
     rollback = origin.entry?.applied?.rollbackNote
+    gap = origin.entry?.applied.flatMap {
+      $0.mainContribution.facts == origin.contribution?.facts ? $0.gapNote : nil
+    }
     undoes = (origin.entry?.applied?.undoes ?? origin.entry?.correction?.emergency?.undoes).flatMap
     { $0.isEmpty ? nil : $0 }
     rollout = origin.entry?.applied?.rollout
@@ -124,7 +129,7 @@ struct PrintedCommit: Encodable {
       (title ?? subject)?.contains($0) == true ? nil : $0
     }
     let remarks: [String] = [
-      request, mergedBy.map { "merged by \($0)" }, rollback, note,
+      request, mergedBy.map { "merged by \($0)" }, rollback, gap, note,
       verified == false ? "unverified name" : nil,
     ]
     .compactMap(\.self)

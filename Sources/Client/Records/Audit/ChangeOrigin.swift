@@ -89,6 +89,11 @@ extension CommitRecord {
     } ?? Contribution(facts)
   }
 
+  /// The description of lost records before this one, for people.
+  package var gapNote: String? {
+    gapEnd.map { "follows a restore: records from the previous revision until \($0) may be lost" }
+  }
+
   /// The revisions that this one rolled back and the safeguards that it passed, for people.
   package var rollbackNote: String? {
     guard let undoes, !undoes.isEmpty else {

@@ -17,6 +17,31 @@ extension RecordReader {
     return Moment(last: all.compactMap(\.last).max(), next: all.compactMap(\.next).min())
   }
 
+  /// Returns true if a restore may have lost the records between a revision and a later time.
+  func hasGap(after revision: Int64, at seconds: Int64, of sources: [String]) async throws -> Bool {
+    let time: String = timestamp(secondsSince1970: seconds)
+    var cursor: AuditCursor = entries(.newer, than: revision, of: sources, pageSize: 1)
+    for _ in 0..<RecordLimits.page {
+      guard let entry: AuditEntry = try await cursor.next() else { break }
+      if let record: CommitRecord = entry.applied {
+        return record.gapEnd.map { time < $0 } ?? false
+      }
+    }
+    // Until the next commit, only the suspension shows the restore.
+    for source in sources {
+      for stored in try await store.records(
+        matching: RecordQuery(key: ReservedKeys.suspension(of: source))
+      ).records {
+        if let decision = decode(stored, as: SuspensionRecord.self),
+          decision.isAfterRestore == true, time < decision.time
+        {
+          return true
+        }
+      }
+    }
+    return false
+  }
+
   /// Returns the times of the entries before and after a revision, which bound a manual write.
   ///
   /// - Parameter sources: nil for all sources.

@@ -8,6 +8,8 @@ package struct HistoryResolver {
     case ambiguous(String, count: Int)
     /// No source had applied a commit by this time.
     case tooEarly(time: String)
+    /// A restore has lost the records between this revision and the time.
+    case inGap(after: Int64)
     case notApplied(commit: String, fate: CommitFate)
     case otherSource(revision: Int64, source: String)
   }
@@ -57,6 +59,9 @@ package struct HistoryResolver {
       else {
         throw Failure.tooEarly(time: timestamp(secondsSince1970: time.seconds.lowerBound))
       }
+      if try await records.hasGap(after: last, at: time.seconds.lowerBound, of: sources) {
+        throw Failure.inGap(after: last)
+      }
       return last
     case .name(let name):
       if let commit: CommitID = commitNamed(name) {
@@ -104,7 +109,7 @@ extension HistoryResolver.Failure: CustomStringConvertible {
   package var isDefinite: Bool {
     switch self {
     case .tooEarly, .notApplied, .otherSource: true
-    case .unknownName, .notPositive, .ambiguous: false
+    case .unknownName, .notPositive, .ambiguous, .inGap: false
     }
   }
 
@@ -114,6 +119,8 @@ extension HistoryResolver.Failure: CustomStringConvertible {
       "'\(oneLine(name))' is not a revision, a commit ID, a name in the current Git repository, "
         + "or a time such as \(TimeInput.examples)"
     case .notPositive: "revisions start at 1"
+    case .inGap(let revision):
+      "the values at that time are unknown: the store was restored from a backup, whose last record is revision \(revision)"
     case .ambiguous(let name, let count): "'\(name)' is ambiguous: it matches \(count) commits"
     case .tooEarly(let time): "no commit had been applied by \(time)"
     case .otherSource(let revision, let source):

@@ -25,6 +25,8 @@ package struct SourceTimeline: Sendable {
     package let isRollback: Bool
     /// True if the commit needed no rollout, because its values had been live recently.
     package let isWayBack: Bool
+    /// The commits that may have been live just before, and whose records a restore has lost; oldest first.
+    package let lostCommits: [CommitID]
     private let undone: [ClosedRange<Int64>]
 
     /// - Returns: nil if the entry starts no state.
@@ -50,6 +52,7 @@ package struct SourceTimeline: Sendable {
         emergency != nil
         || record?.undoes.map { !$0.isEmpty } ?? (record?.facts.hasRevertSubject == true)
       isWayBack = record?.rollout?.result == .reverted
+      lostCommits = record?.gapEnd == nil ? [] : record?.includes?.map(\.commit) ?? []
       if let emergency, emergency.undoes == nil {
         undone = [min(emergency.revision + 1, entry.revision)...entry.revision]
       } else {

@@ -74,12 +74,15 @@ extension RollbackPlanner {
       return own
     }
     own.wasLive = true
+    if state.lostCommits.contains(commit) { return own }
     let reader: TimelineReader = source.timeline(through: state.revision)
     // Before the first record, only Git knows the history.
     guard try await reader.state(age: 1) != nil else { return own }
     let target = try await RollbackTarget(of: request, at: state.revision, in: reader)
     let whole: Choice = choice(of: target)
-    if request.isRestore || state.commit == commit && (isHead || state.files.isAhead) {
+    if request.isRestore
+      || state.commit == commit && (isHead || state.files.isAhead || !state.lostCommits.isEmpty)
+    {
       return whole
     }
     guard let parent: CommitID = try repository.facts(of: commit).parents.first,
@@ -107,7 +110,9 @@ extension RollbackPlanner {
   }
 
   private func choice(of target: RollbackTarget) -> Choice {
-    let restored: LiveFiles = target.restored.files
+    // Before a catch-up, services had its previous commit, and not the values of the backup.
+    let restored: LiveFiles =
+      target.undone?.lostCommits.last.map { LiveFiles($0) } ?? target.restored.files
     return Choice(
       goal: target.undone.map { .revert($0.files, previous: restored) } ?? .restore(restored),
       commit: (target.undone ?? target.restored).commit, wasLive: true,

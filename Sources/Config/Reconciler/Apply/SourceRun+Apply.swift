@@ -32,6 +32,7 @@ extension SourceRun {
     if let earlier { record.add(applications: earlier) }
     if !options.plansAhead {
       record.lineage = try await lineage(of: record)
+      record.gapEnd = try await gapEnd()
       try await provenance(of: plan, publishing: desired, in: turn, application).write(to: &record)
       record.undoes = await revisions(
         undoneBy: desired,

@@ -1,3 +1,4 @@
+import Compiler
 import RecordModel
 
 extension SourceRun {
@@ -49,9 +50,29 @@ extension SourceRun {
     return false
   }
 
+  /// Returns the tip, or the commits from the last one that `owners` accept. An empty store may replace one that has
+  /// refused a change, which an unrelated commit must not publish.
+  private func commitsSinceLastAccepted() async throws -> [CommitID] {
+    guard !options.lacksHistory, readSettings(try await source.tree(of: tip))?.hasOwners == true
+    else { return [tip] }
+    var oldest: CommitID = tip
+    for _ in 0..<CommitJudge.historySearch {
+      guard let parent: CommitID = try await source.facts(of: oldest).parents.first,
+        try await source.holds(parent)
+      else { break }
+      oldest = parent
+    }
+    guard
+      let live: CommitID = try await CommitReview(of: source, cache: cache, cut: [oldest])
+        .liveCommit(at: tip), live != tip,
+      let later: [CommitID] = try await source.commits(after: live, to: tip)
+    else { return [tip] }
+    return [live] + later
+  }
+
   private func firstCommits() async throws -> [CommitID] {
     switch options.history {
-    case .head: return [tip]
+    case .head: return try await commitsSinceLastAccepted()
     case .full: return try await source.firstParents(from: tip, until: nil).reversed()
     case .since(let revision):
       let first = try await source.resolve(revision)

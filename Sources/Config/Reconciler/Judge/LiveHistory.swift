@@ -87,11 +87,17 @@ package struct LiveHistory {
     var left: Int = RollbackSearch.depth
     var previous: Point?
     var isBeforeHead: Bool = !recent.isEmpty
-    for age in 0..<(recent.count + SourceTimeline.limit) where left > 0 {
-      guard
-        let point: Point = try await point(age: age, before: previous, gap: gap, in: files.source)
-      else { return }
-      previous = point
+    var age: Int = 0
+    var lost: [CommitID] = []
+    while left > 0, age < recent.count + SourceTimeline.limit {
+      if let commit: CommitID = lost.popLast() {
+        previous = Point(files: LiveFiles(commit), isAssumed: true)
+      } else {
+        previous = try await self.point(age: age, before: previous, gap: gap, in: files.source)
+        if gap == .fromAncestry { lost = previous?.state?.lostCommits ?? [] }
+        age += 1
+      }
+      guard let point: Point = previous else { return }
       // Waiting commits follow the head, not the rollbacks that are ahead of it.
       if point.state != nil, isBeforeHead {
         isBeforeHead = point.files.isAhead

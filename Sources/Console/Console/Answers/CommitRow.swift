@@ -111,7 +111,7 @@ extension CommitRow {
     guard entry.applied != nil else { return }
     let origin = ChangeOrigin(of: entry)
     credit(origin.contribution)
-    note = origin.gap ?? entry.applied?.rollbackNote
+    note = origin.gap ?? entry.applied?.rollbackNote ?? entry.applied?.gapNote
   }
 
   /// Adds the message's body, the included commits and the changes of permissions.

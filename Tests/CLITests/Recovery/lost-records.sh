@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# The time that a restore has lost is unknown, but its commits can be rolled back, and its emergency rollback stays.
+# shellcheck source=Tests/CLITests/scenario.sh
+source "${0%/*}/../scenario.sh"
+
+size() { echo "size: $1" >app.yaml && commit && eventually has /app/size "$1"; }
+has_passed() { [[ $(date -u +%FT%TZ) > $1 ]]; }
+is_recorded() { [[ $(etcdctl get /.configsync/sources/acme/suspension) = *'"afterRestore":true'* ]]; }
+restore() {
+  stop server
+  rm -r "$work/data"
+  says 0 restored configsync snapshot restore "$work/backup" --data-dir "$work/data" \
+    --initial-advertise-peer-urls "http://127.0.0.1:${ports[1]}"
+  serve_plain --initial-cluster-token restored
+  eventually is_recorded
+}
+
+printf 'owners: {/app/: [ada@example.com]}\nonCall: [otto@example.com]\n' >>configsync.yaml
+commit
+serve_plain
+background run "$program" run --repo . --interval 200ms --lease-ttl 0
+size 1
+says 0 saved configsync snapshot save "$work/backup"
+size 2
+lost=$(date -u +%FT%TZ)
+eventually has_passed "$lost"
+size 3
+
+restore
+says 2 'restored from a backup' configsync get /app/size --at "$lost"
+says 0 'catches up' configsync resume --reason checked
+eventually has /app/size 3
+says 2 'restored from a backup' configsync get /app/size --at "$lost"
+says 0 'follows a restore' configsync log
+GIT_AUTHOR_EMAIL=otto@example.com says 0 '3 → 2' configsync rollback HEAD
+eventually has /app/size 2
+
+size 4
+says 0 '' configsync rollback --emergency --reason 'four is too many'
+logs run 'four is too many'
+restore
+says 1 'four is too many' configsync status
+says 1 --force configsync resume --reason checked
+has /app/size 1
+says 0 '' git revert --no-edit HEAD
+says 0 resumed configsync resume --force --reason reverted
+eventually has /app/size 2
