@@ -175,6 +175,14 @@ tests:
       - {expr: *firing, eval_time: 45s, exp_samples: []}
       - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="SourceDrifted"}', value: 1}]}
       - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a handover stays unfinished
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",source="s",cause="keys_unclaimed"}', values: '1x80'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m, exp_samples: []}
+      - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="KeysUnclaimed"}', value: 1}]}
   - name: a source is suspended
     interval: 15s
     input_series:

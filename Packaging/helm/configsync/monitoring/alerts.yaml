@@ -145,6 +145,13 @@ groups:
         annotations:
           summary: Keys in source {{ $labels.source }} have drifted from the live commit.
           description: Commit the new values, or revert them with 'configsync apply'.
+      - alert: KeysUnclaimed
+        expr: max by (cluster, namespace, source) (configsync_health_problems{cause="keys_unclaimed"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Source {{ $labels.source }} has delegated keys that no source manages.
+          description: Apply the new source, or take the prefix back. 'configsync status' names it.
       - alert: SourcePaused
         expr: |
           max by (cluster, namespace, source, cause) (
