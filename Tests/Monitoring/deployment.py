@@ -183,11 +183,13 @@ class Deployment:
         self.git("commit", "--message", f"Change {self._commits}")
 
     def issue_certificate(self, name: str, days: int) -> None:
-        """Writes or replaces the certificate of a process."""
+        """Writes or replaces the certificate of a process, with some days left."""
         for suffix in ("pem", "key"):
             (self.directory / f"{name}.{suffix}").unlink(missing_ok=True)
         role = ["--member", "--hosts", "127.0.0.1"] if name in self.members else []
-        self.require("cert", "issue", name, "--days", str(days), *role)
+        self.require("cert", "issue", name, *role)
+        backdate = Path(__file__).resolve().parents[1] / "CLITests/backdate.sh"
+        subprocess.run([backdate, name, "ca", str(days)], cwd=self.directory, check=True)
 
     def scrape_targets(self) -> dict[str, list[str]]:
         """Returns the addresses of the metrics, by job."""

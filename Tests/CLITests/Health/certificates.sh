@@ -4,7 +4,8 @@
 source "${0%/*}/health.sh"
 certs=$work/certs
 issue() { # DAYS NAME [FLAG...]
-  rm -f "$certs/$2".{pem,key} && configsync cert issue "${@:2}" --days "$1" --dir "$certs"
+  rm -f "$certs/$2".{pem,key} && configsync cert issue "${@:2}" --dir "$certs"
+  "$project/Tests/CLITests/backdate.sh" "$certs/$2" "$certs/ca" "$1"
 }
 issue_all() { issue "$1" default --member --hosts 127.0.0.1 && issue "$1" run && issue "$1" web; } # DAYS
 configsync cert ca acme --dir "$certs"

@@ -9,7 +9,8 @@ issue() { # NAME FLAG...
     "${@:2}" 2>/dev/null
 }
 leaf() { issue "$1" -CA "$2.pem" -CAkey "$2.key" -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:127.0.0.1; } # NAME CA
-issue ca && issue branch -CA ca.pem -CAkey ca.key -days 5 && issue retiring -days 5
+issue ca && issue branch -CA ca.pem -CAkey ca.key -days 5 && issue retiring
+"$project/Tests/CLITests/backdate.sh" retiring retiring 5
 leaf member ca && leaf ada ca && leaf app branch
 cat ca.pem retiring.pem >trusted.pem && cp ca.pem run-ca.pem && cat branch.pem >>app.pem
 : >index && printf '[ca]\ndefault_ca=d\n[d]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=9\n' >ca.cnf
