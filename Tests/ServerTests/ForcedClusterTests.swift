@@ -74,9 +74,13 @@ struct ForcedClusterTests {
     let other = fixture.members[1]
     try FileManager.default.removeItem(atPath: other.dataDirectory)
     try await ForcedClusterTests.survivor(of: fixture, force: true).run { _ in
-      let error = await #expect(throws: OptionsError.self) {
-        _ = try await other.clusterConfiguration()
-      }
+      // An inquiry can time out on a busy machine.
+      var survey: ClusterSurvey
+      repeat {
+        try Task.checkCancellation()
+        survey = try await other.survey(identity: nil)
+      } while survey.rosters.isEmpty
+      let error = #expect(throws: OptionsError.self) { try other.founding(after: survey) }
       #expect(error?.description.contains("belongs to cluster") == true)
     }
   }

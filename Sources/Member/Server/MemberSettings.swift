@@ -24,7 +24,7 @@ extension ServerOptions {
     }
     // As in etcd, a restored member starts its new cluster even if its settings still say `existing`.
     switch isRestored ? .new : initialClusterState {
-    case .new: return try await founding(identity: identity)
+    case .new: return try founding(after: await survey(identity: identity))
     case .existing: return try await joining(identity: identity)
     }
   }
@@ -75,11 +75,10 @@ extension ServerOptions {
   ///
   /// - Throws: `OptionsError`, `StartError` or `RemovedError` if a member that responds shows that
   ///   this is not the founder's first start.
-  private func founding(identity: TLSIdentity?) async throws -> ClusterConfiguration {
+  func founding(after survey: ClusterSurvey) throws -> ClusterConfiguration {
     // The member reports a state that can't be read when it opens it.
     let founded: ClusterConfiguration = try foundedConfiguration(
       storedID: isRestored ? try? KeyValueStore.cluster(ofState: dataDirectory + "/state") : nil)
-    let survey: ClusterSurvey = try await survey(identity: identity)
     func hasSameFlags(_ roster: ClusterRoster) -> Bool {
       RestoredClusterID.haveSameFlags(roster.cluster, founded.clusterID)
     }
