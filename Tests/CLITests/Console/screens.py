@@ -117,13 +117,14 @@ def things_wait(page: Page) -> None:
 
 def text_stays_text(page: Page) -> None:
     """Markup, links and signs of direction in keys, values and subjects are shown as they are."""
+    shell(f"git revert --no-commit HEAD && git commit -m '{MARKUP}'")
+    visit(page, "/", MARKUP)
     for key, value in {
         MARKUP: MARKUP,
         "a?b#c%": "javascript:alert(1)",
         "rtl": "שלום \u202egnp.exe",
     }.items():
         shell(f"configsync put '/odd/{key}' '{value}'")
-    shell(f"git commit --allow-empty -m '{MARKUP}'")
     for address in ("/", "/commits", "/keys/odd/"):
         visit(page, address, MARKUP)
         assert page.locator("img, [href^=javascript]").count() == 0

@@ -14,7 +14,7 @@ rollout /app/
 grep 'size: 2' "$work/app.yaml"
 change app.yaml 's/2/13/'
 says 1 'may contain a secret' rollout /app/
-says 1 'rejected revision' configsync status
+says 1 "rejected $(git rev-parse --short=9 HEAD)" configsync status
 
 stop server
 rm -r "$work/data"

@@ -24,7 +24,7 @@ rollout /app/
 
 change app.yaml 's/size: 2/size: 13/'
 says 1 'the check failed with exit code 4: size 13' rollout /app/
-says 1 'web-1 rejected revision' configsync status
+says 1 "web-1 rejected $(git rev-parse --short=9 HEAD)" configsync status
 holds "$file" 'size 2'
 change app.yaml '/size/d'
 says 1 "the template prints 'size'" rollout /app/

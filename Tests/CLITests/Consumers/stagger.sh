@@ -39,7 +39,7 @@ done
 rollout /app/ --at-least 10
 
 change app.yaml 's/one/bad/'
-says 1 'rejected revision' rollout /app/ --at-least 10
+says 1 "rejected $(git rev-parse --short=9 HEAD)" rollout /app/ --at-least 10
 eventually rejections 10
 says 1 'exited with code 3' configsync status
 same "$(starts bad)" 1

@@ -107,5 +107,5 @@ git init -q -b main "$work/monorepo"
 seal config/api.yaml token canary-secret
 commit
 sed -i 's/^token:.*/token: canary-secret/' config/api.yaml && commit
-says 0 '(hidden)' configsync rollback HEAD --endpoints "http://127.0.0.1:${ports[2]}"
+says 0 '(plaintext, hidden)' configsync rollback HEAD --endpoints "http://127.0.0.1:${ports[2]}"
 says 1 '' grep canary-secret "$work/commands.log"

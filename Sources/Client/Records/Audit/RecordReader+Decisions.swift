@@ -25,10 +25,10 @@ extension RecordReader {
         try await read(RecordQuery(prefix: ReservedKeys.trail(of: source))).compactMap { stored in
           decode(stored, as: DecisionRecord.self).map { (stored, $0, nil) }
         }
-      // The reconciler records what it has carried out. Earlier releases and scripts write only the state.
+      // The reconciler records what it has carried out. Earlier releases and scripts write only the suspension.
       let others: [StoredRecord] =
         try await read(RecordQuery(prefix: ReservedKeys.source(source) + "events/")).reversed()
-        + read(RecordQuery(rejectionsOf: source))
+
         + read(RecordQuery(key: ReservedKeys.suspension(of: source)))
       var taken = Set(found.map(\.stored.modRevision))
       var rejections = Set(found.compactMap(\.record.rejection))
@@ -106,11 +106,6 @@ extension RecordReader {
         DecisionRecord(
           state.isSuspended ? .suspend : .resume, by: state.by, reason: state.reason,
           time: state.time), nil
-      )
-    case .rejection(let commit, let state) where state.isByOperator:
-      return (
-        DecisionRecord(.reject, of: commit, by: state.by, reason: state.reason, time: state.time),
-        nil
       )
     default:
       let actions: [RolloutEvent.Kind: DecisionRecord.Action] = [

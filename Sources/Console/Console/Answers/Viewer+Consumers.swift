@@ -12,7 +12,7 @@ extension Viewer {
     var accepted: ConsumerRecord.Position?
     var rejected: Int64?
     var reason: String?
-    /// The revision of the commit whose keys were rejected; nil unless only one can be the cause.
+    /// The revision of the commit whose keys were rejected; nil if several came after the accepted keys.
     var rejectedCommit: Int64?
     var commits: ConsumerCommits?
     /// The staged commit for which the instance is a canary.
@@ -25,8 +25,8 @@ extension Viewer {
       )
       commits = record.commits
       canary = record.candidate?.commit
-      if let commits, commits.suspects.count == 1, !commits.hasMore {
-        rejectedCommit = commits.suspects[0].revision
+      if let commits, record.accepted == nil || commits.suspects.count == 1 && !commits.hasMore {
+        rejectedCommit = commits.suspects.first?.revision
       }
     }
   }

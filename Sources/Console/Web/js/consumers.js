@@ -27,7 +27,7 @@ function verdict(one) {
     h('span.state.refused', icon('refused'), 'Rejected the latest keys'),
     h('p.dim', one.reason),
     ...(one.commits?.suspects ?? []).map((c) => h('p', 'Changed by ', commitLink(c), ` ${c.author}: ${c.title}`)),
-    one.commits?.hasMore && h('p.dim', 'An earlier commit may be the cause, too.'),
+    one.commits?.hasMore && h('p.dim', 'Another commit may be the cause, too.'),
     one.rejectedCommit > 0 &&
       h(
         'p',
