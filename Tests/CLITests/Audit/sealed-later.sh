@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Once a password is sealed, no command shows its earlier plaintext or a copy, even after the key is gone.
-# shellcheck source=Tests/CLITests/scenario.sh
-. "$(dirname "$0")/../scenario.sh"
+# shellcheck source=Tests/CLITests/Console/console.sh
+. "$(dirname "$0")/../Console/console.sh"
 
 hidden() {
   local format output
@@ -11,7 +11,7 @@ hidden() {
   done
 }
 
-serve
+serve_plain --encryption-config "$work/encryption.yaml" --listen-console "$CONSOLE"
 # shellcheck disable=SC2016  # These are references.
 printf 'host: db\npassword: canary-word\nurl: db://${./password}\nold: x-${./password}\n' >app.yaml
 publish
@@ -68,3 +68,12 @@ publish
 hidden diff HEAD^..HEAD
 hidden diff HEAD~6..HEAD^ --prefix /late/word
 same "$(configsync show HEAD~2 -o json | jq -c '[.findings[] | [.code, .lines]]')" '[["key.duplicate",null]]'
+
+# A key is deleted, and comes back as a secret.
+printf 'size: 1\ncode: canary-back\n' >back.yaml
+publish
+plain=$(revision_of /back/code)
+change back.yaml /code/d
+seal back.yaml code canary-back
+publish
+for page in keys blame; do answers "$page?under=/back/&at=$plain" '.rows[0].value | has("sealed")' true; done

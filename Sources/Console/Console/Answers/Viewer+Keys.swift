@@ -94,8 +94,12 @@ extension Viewer {
         cursor = inner.end
       } else {
         if listing == .blame { blamed.append((rows.count, item)) }
+        let live: StoredItem.Content =
+          at == now ? .absent : try await content(of: item.key, at: now)
         rows.append(
-          KeyRow(path: item.key.text, value: ShownValue(redacted(item.content, of: item.key))))
+          KeyRow(
+            path: item.key.text,
+            value: ShownValue(redacted(item.content, of: item.key, before: live))))
         cursor = item.key + [0]
       }
     }
