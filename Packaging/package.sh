@@ -11,7 +11,7 @@ trap 'rm -rf "$work"' EXIT
 
 source=$work/source
 mkdir -p "$source"/{man,bash}
-cp -r Packaging/debian Packaging/helm/configsync/monitoring README.md Documentation "$source/"
+cp -r Packaging/debian Packaging/helm/configsync/monitoring README.md CHANGELOG.md Documentation "$source/"
 cp "$program" "$source/configsync"
 cp "$program.cdx.json" "$source/sbom.cdx.json"
 cp "$program.notices.txt" "$source/notices.txt"
