@@ -12,7 +12,7 @@ let strict: [SwiftSetting] = [
   .treatAllWarnings(as: .error),
 ]
 
-/// The directory that holds a target. Documentation/ARCHITECTURE.md describes each.
+/// The directory that holds a target. Documentation/internals/ARCHITECTURE.md describes each.
 enum Group: String {
   case member = "Sources/Member"
   case config = "Sources/Config"

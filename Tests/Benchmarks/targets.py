@@ -51,7 +51,7 @@ def parsed_options() -> argparse.Namespace:
     if not set(options.only) <= set(PARTS):
         parser.error(f"the parts are {', '.join(PARTS)}")
     if "history" in options.only and not os.path.exists(options.bundle):
-        parser.error(f"{options.bundle} is missing: see Documentation/CONTRIBUTING.md")
+        parser.error(f"{options.bundle} is missing: see Documentation/internals/CONTRIBUTING.md")
     return options
 
 

@@ -1,7 +1,7 @@
 package import Foundation
 package import Testing
 
-/// Test data from another project. Documentation/CONTRIBUTING.md explains how to get it.
+/// Test data from another project. Documentation/internals/CONTRIBUTING.md explains how to get it.
 package enum ExternalSuite: String, Sendable {
   case jsonSchema = "json-schema-test-suite"
   case yaml = "yaml-test-suite"
@@ -22,6 +22,6 @@ extension Trait where Self == ConditionTrait {
   package static func needs(_ suite: ExternalSuite) -> Self {
     .enabled(
       if: FileManager.default.fileExists(atPath: suite.url.path),
-      "\(suite.url.path) does not exist: see Documentation/CONTRIBUTING.md")
+      "\(suite.url.path) does not exist: see Documentation/internals/CONTRIBUTING.md")
   }
 }
