@@ -198,7 +198,7 @@ kubernetes: setup build ## Run the chart under a real control plane. FORMER=BINA
 sink: setup $(if $(PROGRAM),,release) ## Run the Kubernetes sink's scenarios and guide under a real control plane. PROGRAM=BINARY saves the build.
 	@for name in delivery objects restarts canary scale one-pod; do \
 		Scripts/scenario.sh Sink/$$name $(or $(PROGRAM),.build/release/configsync) || exit; done
-	@CONTROL_PLANE=1 Scripts/manual.py $(or $(PROGRAM),.build/release/configsync) Documentation/sink.md
+	@CONTROL_PLANE=1 Scripts/manual.py $(or $(PROGRAM),.build/release/configsync) Documentation/configmaps.md
 
 certificates: setup build ## Compare the verdicts of etcd and configsync on generated certificates.
 	@.build-etcd/clients/secrets/bin/python -B Tests/Certificates/differential.py .build/debug/configsync "$$(Scripts/newest-etcd.sh)" $(SETUPS)

@@ -33,10 +33,18 @@ COMPARE = Path(__file__).resolve().parent / "manual_output.py"
 CHECKS = Path(__file__).resolve().parent.parent / "Tests/Manual"
 PAGE_SECONDS = 240
 # These pages start many servers, which takes minutes on a busy machine.
-SLOW_PAGE_SECONDS = {"production.md": 1200, "sink.md": 900, "kubernetes.md": 900}
-# The pages that continue with the hosts of production.md. `make production` runs them all, and
-# other runs only the first.
-SEQUELS = ("services.md", "maintaining.md", "certificates.md", "backups.md")
+SLOW_PAGE_SECONDS = {"production.md": 1200, "configmaps.md": 900, "kubernetes.md": 900}
+# The sections that continue with the hosts of production.md, in order, instead of running with
+# their own page. `make production` runs them all, and other runs only the first two.
+SEQUELS = (
+    ("recovery.md", "### On a production host"),
+    ("services.md", "## Connect to production"),
+    ("production.md", "## Change the cluster"),
+    ("access.md", "## Add a team"),
+    ("tls.md", "## Renew and revoke certificates"),
+    ("backups.md", "## Monitor scheduled backups"),
+    ("backups.md", "### On production hosts"),
+)
 INSIDE = "--inside"
 NAMESPACES = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
@@ -59,13 +67,23 @@ def commands_of(block: re.Match[str]) -> str:
     return commands
 
 
-def script_of(page: Path) -> str:
-    """Returns the commands of a page, with the line of each block for messages."""
+def section_of(text: str, heading: str) -> range:
+    """Returns the offsets of a section with its subsections; raises an error if it is missing."""
+    start = text.index(f"\n{heading}\n") + 1
+    end = re.compile(rf"\n#{{2,{heading.index(' ')}}} ").search(text, start)
+    return range(start, end.start() if end else len(text))
+
+
+def script_of(page: Path, sequel: str | None = None) -> str:
+    """Returns the commands of a page or of one sequel, with each block's line for messages."""
     text = page.read_text()
+    sequels = {heading: section_of(text, heading) for name, heading in SEQUELS if name == page.name}
     report = '{ grep -s "" "$OUTPUT.$LINE" || :; echo "$PAGE:$LINE: the example failed"; } >&19'
     parts = ["set -eu; exec 19>&2; OUTPUT=$HOME/../output", f"trap '{report}' ERR"]
     parts[0] += f"; PAGE={shlex.quote(str(page.resolve()))}"
     for match in BLOCK.finditer(text):
+        if sequel != next((name for name, span in sequels.items() if match.start() in span), None):
+            continue
         line = text.count("\n", 0, match.start()) + 1
         parts.append(f"LINE={line}\n{commands_of(match)}")
     return "\n".join(parts) + "\n" if len(parts) > 2 else ""
@@ -97,14 +115,14 @@ def unshare() -> list[str]:
 def run(program: Path, page: Path) -> bool:
     """Runs the examples of a page; returns false if one fails."""
     script = script_of(page)
-    if not script or page.name in SEQUELS:
+    if not script:
         return True
     # Only `make sink` and `make kubernetes` run the pages that start Kubernetes.
     if "start_control_plane" in script and not os.environ.get("CONTROL_PLANE"):
         return True
     if page.name == "production.md":
-        sequels = SEQUELS if os.environ.get("BOOT") else SEQUELS[:1]
-        script += "".join(script_of(page.with_name(name)) for name in sequels)
+        sequels = SEQUELS if os.environ.get("BOOT") else SEQUELS[:2]
+        script += "".join(script_of(page.with_name(name), heading) for name, heading in sequels)
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         environment = settings(folder, program)

@@ -17,7 +17,8 @@ struct ManualTests {
     let names = try FileManager.default.subpathsOfDirectory(atPath: folder.path)
       .filter { $0.hasSuffix(".md") }.map { "Documentation/" + $0 }
     return try (["README.md"] + names.sorted()).filter { name in
-      try String(contentsOf: root.appendingPathComponent(name), encoding: .utf8).contains("```sh\n")
+      let text = try String(contentsOf: root.appendingPathComponent(name), encoding: .utf8)
+      return text.contains("```sh\n") || text.contains("\n<!--check:")
     }
   }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs Documentation/production.md and the guides that continue it on hosts that boot systemd. Needs root and systemd-nspawn.
+# Runs Documentation/production.md and the sections that continue it on hosts that boot systemd. Needs root and systemd-nspawn.
 # usage: production.sh CONFIGSYNC
 set -euo pipefail
 project=$(realpath "$(dirname "$0")/../..")

@@ -9,9 +9,7 @@ alerts=$project/Packaging/helm/configsync/monitoring/alerts.yaml dashboard=${ale
 promtool test rules "$project/Tests/Monitoring/alerts_test.yaml"
 for alert in $(sed -n 's/.*- alert: //p' "$alerts" | xargs); do grep -q "alertname=\"$alert\"" "$project/Tests/Monitoring/alerts_test.yaml"; done
 
-for alert in $(sed -n 's/.*- alert: //p' "$alerts" | xargs); do grep -q "$alert" "$project/Documentation/reference/alerts.md"; done
-# The guide quotes two of the rules.
-same "$(sed -n '/^groups:/,/^`/p' "$project/Documentation/operating.md" | grep -vxFf "$alerts")" '```'
+for alert in $(sed -n 's/.*- alert: //p' "$alerts" | xargs); do grep -q "$alert" "$project/Documentation/monitoring.md"; done
 
 # As recording rules, the dashboard's queries are parsed by promtool.
 jq '{groups: [{name: "dashboard", rules: [.panels[].targets[].expr] | to_entries | map({record: "q\(.key)", expr: .value})}]}' \
