@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks the Swift code's format, Python, the console, the shell scripts and the generated code. `TidyTests` check
-# imports, sizes and words.
+# Checks the Swift code's format, the manual's links, Python, the console, the shell scripts and the generated code.
+# `TidyTests` check imports, sizes and words.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -13,6 +13,8 @@ for tool in "$ruff" "$mypy" .build-check/bin/biome shellcheck tsc; do
 done
 
 swift format lint --strict --parallel --configuration .swift-format "$@"
+
+Scripts/links.py
 
 mapfile -t python < <(git ls-files -co --exclude-standard '*.py')
 "$ruff" check --config Scripts/pyproject.toml --quiet "${python[@]}"
@@ -37,4 +39,4 @@ for proto in Sources/Shared/protos/*.proto; do
   }
 done
 sha256sum --quiet -c Sources/Shared/protos/generated.sha256
-echo "check: format, Python, console, shell scripts and generated code are right"
+echo "check: format, links, Python, console, shell scripts and generated code are right"
