@@ -105,7 +105,7 @@ struct CompositionTests {
           tree(settings, files),
           after: CommitHistory(by: ["a@b"], allowsPrune: allowsPrune) { $0 == 1 ? old : nil }))
     }
-    #expect(removal(under: Self.helm, keeping: defaults) == ["/other/b=1", "compose.removed"])
+    #expect(removal(under: Self.helm, keeping: defaults) == ["compose.removed"])
     #expect(removal(under: Self.helm, keeping: defaults, allowsPrune: true) == ["/other/b=1"])
     #expect(removal(under: Self.helm, keeping: ["other.yaml": "b: 1"]) == ["/other/b=1"])
     let listed: String = Self.helm.dropLast(2) + ", for: [{env: qa}]}]"

@@ -80,7 +80,7 @@ struct SpringIdentityTests {
     let history = CommitHistory(by: ["a@b"]) { $0 == 1 ? tree(low: "", high: "maxSize: 1") : nil }
     #expect(
       summary(of: compile(tree(low: "max-size: 9", high: "maxSize: 1"), after: history))
-        == "max-size=1 key.respelled")
+        == "compose.removed")
   }
 
   @Test func noSpellingEscapesAnOwner() {

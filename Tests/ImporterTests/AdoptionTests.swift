@@ -73,20 +73,17 @@ struct AdoptionTests {
     #expect(Adoption.recognize(tree, on: "v1")?.pinned == [])
   }
 
-  @Test func git2consulsLaterFilesAreExpandedOrReported() throws {
+  @Test func git2consulsLaterFilesAreExpanded() throws {
     var contents: [String: [UInt8]] = [
       "c.json": Array(#"{"repos": [{"branches": [], "expand_keys": true}]}"#.utf8)
     ]
     contents[Settings.fileName] = Array(
       try #require(Adoption.recognize(SourceTree(contents: contents))).settings(name: nil).utf8)
     contents["p.properties"] = Array("x=1".utf8)
-    contents["a/b/c/d.json"] = Array("{}".utf8)
+    contents["a/b/c/d.json"] = Array(#"{"y": 2}"#.utf8)
     let tree = SourceTree(contents: contents)
     #expect(compileValues(tree).keySpace?[ConfigPath(key: "/p.properties/x")] != nil)
-    #expect(
-      TreeReview(of: tree, compileValues(tree).settings).warnings.map(\.span.file) == [
-        "a/b/c/d.json"
-      ])
+    #expect(compileValues(tree).keySpace?[ConfigPath(key: "/a/b/c/d.json/y")] != nil)
   }
 
   @Test func spring() throws {

@@ -135,7 +135,7 @@ extension Compilation {
   ) {
     let policies: PolicyStage = PolicyStage(tree, settings, by: deadline)
     var rules: [Diagnostic] =
-      PruneStage.findings(keySpace, after: last, history, settings)
+      PruneStage.findings(keySpace, after: last, history, settings, cache: cache)
       + policies.findings(keySpace, previous: last?.keySpace ?? .empty)
     if let last, last.settings.rollbacks == .always,
       rules.contains(where: { $0.code == .pruneProtected })
@@ -155,7 +155,7 @@ extension Compilation {
     // tree has no author.
     if let authors = history.authors {
       let author: Contributor = Contributor(authors, of: history.commit)
-      var owners: OwnerStage = OwnerStage(
+      var owners = OwnerStage(
         settings, tree, by: author, merging: history.authorship, after: last, cache: cache)
       let isOnCall: Bool = author.merging(history.authorship.all).isAmong(
         last?.settings.onCall ?? [])

@@ -62,12 +62,14 @@ struct SecretSealCommand: ParsableCommand {
     let sealed = try SealedValue(
       sealing: value(of: type, folder.settings), as: type, for: binding, to: recipients)
     guard let target else { return print(sealed.text) }
-    try folder.write(target.setting(keys, to: sealed).bytes, to: target.path)
-    if let tool: String = target.otherReader, former == nil {
-      printError(
-        "configsync: warning: \(tool) can't decrypt this value. If it still reads this file, undo the edit, and seal the value in a layer that only 'compose' lists"
-      )
+    if let tool: String = target.otherReader, target.secrets.isEmpty {
+      try Confirmation(
+        warning:
+          "\(tool) can't decrypt sealed values. While it reads this file, seal them in a layer that only 'compose' lists",
+        question: "Is configsync the only reader of this file"
+      ).ask()
     }
+    try folder.write(target.setting(keys, to: sealed).bytes, to: target.path)
     print(printableLine("sealed for \(binding), to \(counted(recipients.count, "key"))"))
   }
 

@@ -269,7 +269,9 @@ struct Explainer {
           directory.map { directory in
             (layers?.namespace ?? directory) + "/" + published.path(in: directory)
           } ?? name
-        let own = Flattener.path(of: placed, encoding: encoding, under: settings.prefix)
+        let own = Flattener.path(
+          of: placed, encoding: encoding, fileExtension: published.reading.fileExtension,
+          under: settings.prefix)
         guard own == key || key.isInside(own) else { return nil }
         return Candidate(published: published, key: own)
       }

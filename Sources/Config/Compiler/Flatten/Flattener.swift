@@ -78,13 +78,16 @@ struct Flattener {
   /// Returns the key of a file: the prefix, its folders and its name. A structured file loses its
   /// extension, and adds no name at all if it is called `_`.
   static func path(
-    of name: String, encoding: Settings.Encoding, under prefix: ConfigPath
+    of name: String, encoding: Settings.Encoding, fileExtension: FileReading.FileExtension? = nil,
+    under prefix: ConfigPath
   ) -> ConfigPath {
     let segments = ConfigPath.segments(of: name)
     var path = prefix
     for folder in segments.dropLast() { path = path.appending(folder) }
     guard let last = segments.last else { return path }
-    guard encoding != .raw else { return path.appending(last) }
+    guard fileExtension ?? (encoding == .raw ? .keep : .drop) == .drop else {
+      return path.appending(last)
+    }
     let stem = ConfigPath.stem(of: last)
     return stem == "_" ? path : path.appending(stem)
   }

@@ -26,7 +26,10 @@ struct PublishedFile: Sendable {
   /// the extension if the file is structured.
   func place(in directory: String) -> (path: String, isRaw: Bool) {
     let inner = path(in: directory)
-    return encoding == .raw ? (inner, true) : (ConfigPath.stem(of: inner), false)
+    return (
+      encoding == .raw || reading.fileExtension == .keep ? inner : ConfigPath.stem(of: inner),
+      encoding == .raw
+    )
   }
 }
 
@@ -68,7 +71,8 @@ struct LayeredNamespace {
       part.layer < layer && part.inner.utf8.elementsEqual(inner.utf8)
     }
     let path = Flattener.path(
-      of: namespace + "/" + inner, encoding: file.encoding, under: settings.prefix)
+      of: namespace + "/" + inner, encoding: file.encoding,
+      fileExtension: file.reading.fileExtension, under: settings.prefix)
     // Both rules may name a schema: that for the path in the namespace, and that for the file in
     // its layer.
     let rules = PublishingRules(settings: settings)

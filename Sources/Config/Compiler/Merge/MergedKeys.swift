@@ -81,7 +81,7 @@ extension CompiledItem {
       case .null: .null
       case .json, .document: .json
       }
-    var item: KeySpace.Item = KeySpace.Item(
+    var item = KeySpace.Item(
       value: value, origin: origin, form: published, secret: secret)
     item.listLevels = listLevels
     return item

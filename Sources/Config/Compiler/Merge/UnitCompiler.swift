@@ -102,7 +102,9 @@ struct UnitCompiler {
       let parsed = read(file)
       let file: PublishedFile = file.adjusted(to: parsed)
       var compiled = CompiledFile()
-      let path = Flattener.path(of: file.name, encoding: file.encoding, under: settings.prefix)
+      let path = Flattener.path(
+        of: file.name, encoding: file.encoding, fileExtension: file.reading.fileExtension,
+        under: settings.prefix)
       let schemas = (file.schema ?? parsed.schema).map { [$0] } ?? []
       let documents = Document.all(of: file, parsed, at: path, schemas: schemas)
       for document in documents {
@@ -148,12 +150,17 @@ struct UnitCompiler {
     guard settings.composition(of: name) == nil else { return [settings.prefix] }
     let encoding = rules.encoding(of: name) ?? .leaf
     guard let directory = directories.directory(of: name) else {
-      return [Flattener.path(of: name, encoding: encoding, under: settings.prefix)]
+      return [
+        Flattener.path(
+          of: name, encoding: encoding, fileExtension: rules.rule(for: name)?.reading.fileExtension,
+          under: settings.prefix)
+      ]
     }
     let inner = String(decoding: name.utf8.dropFirst(directory.utf8.count + 1), as: UTF8.self)
     return settings.layers.filter { $0.directories.contains(directory) }.map { namespace in
       Flattener.path(
-        of: namespace.namespace + "/" + inner, encoding: encoding, under: settings.prefix)
+        of: namespace.namespace + "/" + inner, encoding: encoding,
+        fileExtension: rules.rule(for: name)?.reading.fileExtension, under: settings.prefix)
     }
   }
 

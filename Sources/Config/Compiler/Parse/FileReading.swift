@@ -18,6 +18,9 @@ struct FileReading: Hashable, Sendable {
     case indexed
   }
 
+  /// The treatment of a file's extension in its key.
+  enum FileExtension: String, Hashable, Sendable, CaseIterable { case keep, drop }
+
   /// The format of the file; nil if its name decides.
   var syntax: FileParser.Format?
   var documents = Documents.one
@@ -26,6 +29,8 @@ struct FileReading: Hashable, Sendable {
   var convention: Composition.Convention?
   /// True if a raw file loses the whitespace around its text.
   var trims: Bool = false
+  /// Nil if only a raw file keeps its extension.
+  var fileExtension: FileExtension?
 
   var dialect: YAMLDialect { convention.map { .tool($0) } ?? .core }
 

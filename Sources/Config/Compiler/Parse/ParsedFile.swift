@@ -94,7 +94,9 @@ struct FileReader {
   private mutating func reportTooLarge() {
     report(
       .limitValueBytes, SourceSpan(file: file.path),
-      key: Flattener.path(of: published.name, encoding: .raw, under: settings.prefix),
+      key: Flattener.path(
+        of: published.name, encoding: .raw, fileExtension: published.reading.fileExtension,
+        under: settings.prefix),
       "the value has \(file.byteCount) bytes, more than \(settings.maximumValueBytes)",
       hint: Flattener.tooLargeHint)
   }

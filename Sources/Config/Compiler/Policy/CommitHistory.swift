@@ -49,6 +49,8 @@ public struct CommitHistory {
   package var restoresLiveValues: Bool = false
   /// True if the commit says that it is a revert, and a `RollbackMatch` has confirmed that.
   package var isConfirmedRevert: Bool = false
+  /// True if the commit is a revert, or old history. Keys that it loses through its layers are then only a warning.
+  package var mayLoseKeys: Bool = false
   /// True if the commit may turn secrets into plaintext.
   public var allowsPlaintext: Bool = false
   /// True if a working tree without changes is warned of secrets that the latest commit has declassified.
@@ -90,6 +92,7 @@ public struct CommitHistory {
     self.commit = commit.commit
     self.carried = carried
     self.facts = facts
+
     allowsPlaintext = Declassification.isAllowed(by: commit.trailers)
   }
 

@@ -30,4 +30,17 @@ extension Compilation {
     }
     return errors
   }
+
+  /// Returns the errors of a takeover that gives secrets other values than they have.
+  package func errors(replacingSecrets keys: [ConfigPath], trailers: [CommitFacts.Trailer])
+    -> [Diagnostic]
+  {
+    guard !PruneStage.isAllowed(by: trailers) else { return [] }
+    return keys.prefix(CompilerLimits.diagnosticsPerFile).map { key in
+      Diagnostic(
+        .configInvalid, at: keySpace?[key]?.origin ?? SourceSpan(file: Settings.fileName), key: key,
+        "the handover would replace the live secret in '\(key)', which may have been rotated",
+        hint: "seal the live value, or discard it with the trailer '\(PruneStage.trailer): true'")
+    }
+  }
 }

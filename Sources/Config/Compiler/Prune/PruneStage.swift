@@ -37,7 +37,7 @@ enum PruneStage {
   /// - Complexity: O(*n*) in changed keys, and O(*p*) in protected patterns for each deleted key.
   static func findings(
     _ keySpace: KeySpace, after last: CommitHistory.Published?, _ history: CommitHistory,
-    _ settings: Settings
+    _ settings: Settings, cache: CompileCache = CompileCache()
   ) -> [Diagnostic] {
     guard let last, !history.isFirst else { return [] }
     let removed = KeySpaceDiff(from: last.keySpace, to: keySpace).changes.filter {
@@ -46,10 +46,33 @@ enum PruneStage {
     guard !removed.isEmpty else { return [] }
     // Delegated keys stay in the store, but would lose their protection.
     let deleted: [KeySpaceDiff.Change] = removed.filter { !settings.delegated.contains($0.key) }
-    let limit =
-      history.allowsPrune || deleted.isEmpty
-      ? nil : limitFinding(deleted, keySpace, last, history, settings)
+    let limited: [KeySpaceDiff.Change] =
+      history.allowsPrune
+      ? withoutConsent(deleted, after: last, by: history.authors, cache: cache) : deleted
+    var limit: Diagnostic? =
+      limited.isEmpty ? nil : limitFinding(limited, keySpace, last, history, settings)
+    if history.allowsPrune {
+      limit?.hint =
+        "another author's refused commit deletes these keys: revert it, or add the trailer '\(trailer): true' to a commit that deletes nothing else"
+    }
     return [limit].compactMap(\.self) + protectedFindings(removed, last.settings.protected)
+  }
+
+  /// Returns the deletions that a commit only carries for other authors, if its consent is for deletions of its own.
+  private static func withoutConsent(
+    _ deleted: [KeySpaceDiff.Change], after last: CommitHistory.Published, by authors: [String]?,
+    cache: CompileCache
+  ) -> [KeySpaceDiff.Change] {
+    let own = Set((authors ?? []).map(MailAddress.init))
+    for commit in last.carried where own.isDisjoint(with: commit.contributor.addresses) {
+      guard let before: KeySpace = compileValues(commit.tree, cache: cache).keySpace else {
+        continue
+      }
+      let carried: [KeySpaceDiff.Change] = deleted.filter { before[$0.key] == nil }
+      let latest: KeySpace = compileValues(last.carried[0].tree, cache: cache).keySpace ?? before
+      return deleted.contains { latest[$0.key] != nil } ? carried : []
+    }
+    return []
   }
 
   private static func limitFinding(

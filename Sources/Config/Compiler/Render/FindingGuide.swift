@@ -115,9 +115,9 @@ public struct FindingGuide: Sendable {
     would lose an author, a trailer or a signature that it needs, or would apply its commits one by one.
     Use a merge commit. For a deletion, you can instead add `[allow-prune]` to the pull request's title.
     compose.removed
-    A warning: a document was discovered from a file's name, so removing or renaming that file \
-    also deletes the keys that it inherited.
-    Leave the file empty, or list the document under `for`. To delete the keys, add the trailer \
+    A change to one layer deletes keys that other layers set: it removes the file that a document was \
+    discovered from, or respells a Spring property. In a working tree or a revert, this is a warning.
+    Leave the file empty, list the document under `for`, or keep the old spelling. To delete the keys, add the trailer \
     `Configsync-Allow-Prune: true`.
     key.complex
     A YAML key is a map or a sequence.

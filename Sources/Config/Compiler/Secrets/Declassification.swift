@@ -132,7 +132,8 @@ extension CommitHistory {
     guard diff.changes.isEmpty, warnsOfLatestCommit, hasChangedSecretFile(in: tree),
       case .known(let earlier) = last(from: 2, looksBack: true, cache, by: JsonnetDeadline())
     else {
-      return Declassification(in: diff).errors + published.settings.renamedProperties(in: diff)
+      return Declassification(in: diff).errors
+        + renamedProperties(in: diff, of: tree, after: published)
     }
     return Declassification(in: KeySpaceDiff(from: earlier.keySpace, to: keySpace)).errors.map {
       var warning: Diagnostic = $0

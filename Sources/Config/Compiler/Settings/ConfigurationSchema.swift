@@ -85,6 +85,10 @@ public enum ConfigurationSchema {
                 "description": "Publishes each document of a YAML file: under its position with 'index', or under the value of a field such as 'metadata.name'.",
                 "type": "string", "pattern": "^[^.]+(\\.[^.]+)*$"
               },
+              "extension": {
+                "description": "Whether the key has the file's extension. By default, only a raw file's does.",
+                "enum": ["keep", "drop"]
+              },
               "trim": {
                 "description": "Removes the whitespace around the text of a raw file.",
                 "type": "boolean", "default": false

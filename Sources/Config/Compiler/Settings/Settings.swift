@@ -301,7 +301,7 @@ struct SettingsReader {
       case ("encode", _): encoding = self.encoding(member.value)
       case ("ignore", .boolean(let flag)): isIgnored = flag
 
-      case ("checkFlags", .boolean), ("trim", .boolean): break
+      case ("checkFlags", .boolean), ("trim", .boolean), ("extension", _): break
       case ("ignore", _), ("checkFlags", _), ("trim", _):
         invalid(member.value.span, "\(member.key) must be true or false")
       case ("nulls", _): nulls = self.nulls(member.value)
@@ -312,7 +312,7 @@ struct SettingsReader {
           member,
           among: SettingsReader.readingKeys.union([
             "match", "encode", "ignore", "schema", "nulls",
-            "checkFlags", "trim",
+            "checkFlags", "trim", "extension",
           ]))
       }
     }
@@ -325,6 +325,7 @@ struct SettingsReader {
     check(reading, encoding, at: value.span)
     if encoding == nil { warnOfDefault(reading, schema, at: value.span) }
     reading.trims = trims(value, encoding: encoding)
+    reading.fileExtension = fileExtension(in: value)
     if let match {
       settings.files.append(
         Settings.FileRule(

@@ -71,6 +71,14 @@ extension SettingsReader {
     return true
   }
 
+  /// Returns the `extension` setting of a rule.
+  mutating func fileExtension(in rule: ConfigValue) -> FileReading.FileExtension? {
+    guard let member: ConfigValue.Member = rule.members.first(where: { $0.key == "extension" })
+    else { return nil }
+
+    return choice(member.value.scalarText ?? "", of: member)
+  }
+
   /// Reports settings of a rule that contradict each other.
   mutating func check(
     _ reading: FileReading, _ encoding: Settings.Encoding?, at span: SourceSpan

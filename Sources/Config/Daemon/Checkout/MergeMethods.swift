@@ -18,7 +18,8 @@ struct MergeMethods: Sendable {
     /// The text that the pull request's title needs; nil if that would not help.
     var consent: String? {
       switch (method, error?.code) {
-      case (.squashed, .pruneLimit), (.squashed, .pruneEmpty): "[allow-prune]"
+      case (.squashed, .pruneLimit), (.squashed, .pruneEmpty), (.squashed, .composeRemoved):
+        "[allow-prune]"
       case (.squashed, .secretDeclassified): "[allow-plaintext]"
       default: nil
       }

@@ -16,6 +16,8 @@ package struct PredictedMerge: Sendable {
   let methods: MergeMethods?
   /// The commit that is live before the merge; nil if the base branch has no valid one.
   package let live: CommitID?
+  /// True if `owners` may have refused a commit before those that were replayed.
+  private var hasUncheckedHistory: Bool = false
 
   /// - Parameter base: a branch or another name, whose commits may have been refused. A commit ID
   ///   states that this commit is live.
@@ -64,6 +66,11 @@ package struct PredictedMerge: Sendable {
     } else {
       live = try await CommitReview(of: source, cache: cache, cut: repository.shallowCommits())
         .liveCommit(at: self.base, isThorough: readSettings(tree)?.hasOwners == true)
+      let depth: Int = CommitReview.thoroughDepths[0]
+      if readSettings(tree)?.hasOwners == true {
+        hasUncheckedHistory =
+          try await source.firstParents(from: self.base, until: nil, limit: depth + 1).count > depth
+      }
     }
   }
 
@@ -75,7 +82,11 @@ package struct PredictedMerge: Sendable {
 
   /// An explanation for the user if the base is not live; otherwise nil.
   package var note: String? {
-    guard live != base else { return nil }
+    guard live != base else {
+      return hasUncheckedHistory
+        ? "this assumes that 'owners' has refused nothing before the last \(CommitReview.thoroughDepths[0]) commits of the base. "
+          + "For an exact result, pass the live commit's ID as --base" : nil
+    }
     guard let live else { return "the base branch has no valid commit, so all keys are new" }
     return
       "the reconciler refuses the base commit \(base.short), so this compares with \(live.short). "

@@ -4,8 +4,6 @@ import Foundation
 
 /// The mapping from files to keys of git2consul or gonsul.
 struct ConsulLayout {
-  /// The levels of directories below the deepest one for which entries are written.
-  private static let spareLevels: Int = 2
 
   private var adoption: Adoption
   /// The extensions of the published files; nil for all.
@@ -116,35 +114,27 @@ struct ConsulLayout {
     return layout
   }
 
-  /// A key keeps the extension of a raw file only. Where the tool differs, `compose` names the keys.
+  /// A key keeps the extension of a raw file only. Where the tool differs, the rule says so.
   private func mapping(_ survey: Survey) -> Adoption {
     var result: Adoption = adoption
     let root: String = result.root.isEmpty ? "" : result.root + "/"
     let names: [String] = survey.tree.files(below: root).map {
       String($0.path.dropFirst(root.count))
     }.filter { !("/" + $0).contains("/.") }
-    let present: [String: [String]] = Dictionary(grouping: names, by: \.fileExtension)
+    let present = Set(names.map(\.fileExtension))
     // git2consul publishes every file, so a later one of another kind must find its rule.
-    for end in (published?.intersection(present.keys) ?? expanded).sorted() {
-      let files: [String] = present[end] ?? []
+    for end in (published?.intersection(present) ?? expanded).sorted() {
+
       let reading: String =
         end == ".properties" ? "syntax: properties, names: flat" : "encode: leaf"
-      result.rules.append(
-        Adoption.rule(for: "**/*" + end, expanded.contains(end) ? reading : "encode: raw"))
-      guard expanded.contains(end) != dropped.contains(end) else { continue }
-      for depth in 0...(files.map { $0.count { $0 == "/" } }.max() ?? 0) + Self.spareLevels {
-        let stem: String = (0..<depth).map { "{dir\($0 + 1)}/" }.joined() + "{name}"
-        result.entries.append(
-          Adoption.Entry(key: dropped.contains(end) ? stem : stem + end, files: [stem + end]))
+      var settings: String = expanded.contains(end) ? reading : "encode: raw"
+      if expanded.contains(end) != dropped.contains(end) {
+        settings += ", extension: " + (dropped.contains(end) ? "drop" : "keep")
       }
+      result.rules.append(Adoption.rule(for: "**/*" + end, settings))
     }
     if published == nil {
       result.rules.append(Adoption.rule(for: "**/*", "encode: raw, trim: true"))
-    }
-    if !result.entries.isEmpty {
-      result.notes.append(
-        "files more than \(Self.spareLevels) directories below today's need another entry under 'compose'"
-      )
     }
     result.notes.append("unlike in Consul, keys start with a slash")
     return result

@@ -50,4 +50,21 @@ extension SourceRun {
       inheriting: actual.ownership.inherited.sorted(), secrets: secrets,
       trailers: try await verdict.trailers())
   }
+
+  /// Returns an error for each inherited secret that a commit would replace. The other source may have rotated it
+  /// since the files were copied, and no diff would show that.
+  func errors(replacingInheritedSecretsWith writes: SecretWrites, in verdict: CommitJudge.Verdict)
+    async throws -> [Diagnostic]
+  {
+    let replaced: [ConfigPath] = actual.ownership.inherited.sorted().filter { path in
+      guard let new: Plaintext = writes.values[path], new != .unknown,
+        let old: Plaintext = actual.items[path]?.plaintext
+      else { return false }
+      return old != new && !old.exposed.elementsEqual(Plaintext.redacted.utf8)
+    }
+    return replaced.isEmpty
+      ? []
+      : verdict.compilation.errors(
+        replacingSecrets: replaced, trailers: try await verdict.trailers())
+  }
 }

@@ -64,6 +64,7 @@ struct CommitJudge {
       if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
       history.authorship = authorship
       if isFirstSync { history.allowsPlaintext = true }
+      if isFirstSync || revert != nil && carried.isEmpty { history.mayLoseKeys = true }
       return try await live.compile(
         tree, after: history, claimedBy: revert, of: source, cache: cache)
     }
@@ -76,7 +77,9 @@ struct CommitJudge {
       compilation = try await compile(facts)
     }
     // A merge has the trailers of its commits. Listing those can deepen a clone, so it comes last.
-    let waivable: Set<DiagnosticCode> = [.pruneLimit, .pruneEmpty, .secretDeclassified]
+    let waivable: Set<DiagnosticCode> = [
+      .pruneLimit, .pruneEmpty, .composeRemoved, .secretDeclassified,
+    ]
     if facts.parents.count > 1,
       compilation.diagnostics.contains(where: { waivable.contains($0.code) })
     {

@@ -17,7 +17,7 @@ public struct CommitReview: Sendable {
 
   /// The numbers of commits that `liveCommit` replays. The oldest one that compiles counts as live.
   private static let replayDepths: [Int] = [20, 100]
-  private static let thoroughDepths: [Int] = [80, 100]
+  package static let thoroughDepths: [Int] = [80, 100]
 
   private let source: any ConfigSource
   private let cache: CompileCache

@@ -83,21 +83,17 @@ extension Settings {
     return nil
   }
 
-  /// Returns a warning for each property whose key changes its spelling, as when a lower layer starts to set it.
-  func renamedProperties(in diff: KeySpaceDiff) -> [Diagnostic] {
+  /// Returns the removal and the addition of each Spring property whose key changes its spelling.
+  func respellings(in diff: KeySpaceDiff) -> [(old: KeySpaceDiff.Change, new: KeySpaceDiff.Change)]
+  {
     guard compositions.contains(where: { $0.convention == .spring }) else { return [] }
-    let removed: [ConfigPath: [ConfigPath]] = Dictionary(
-      grouping: diff.changes.filter { $0.kind == .removed }.map(\.key), by: identity)
+    let removed: [ConfigPath: [KeySpaceDiff.Change]] = Dictionary(
+      grouping: diff.changes.filter { $0.kind == .removed }
+    ) { identity(of: $0.key) }
     guard !removed.isEmpty else { return [] }
-    let warnings: [Diagnostic] = diff.changes.filter { $0.kind == .added }.compactMap { change in
-      guard let old: ConfigPath = removed[identity(of: change.key)]?.first, let item = change.new
-      else { return nil }
-      return Diagnostic(
-        .keyRespelled, .warning, at: item.origin, key: change.key,
-        "the key '\(old)' is renamed to '\(change.key)'",
-        hint: "a key is spelled as in the lowest layer: to keep it, use the old spelling there")
+    return diff.changes.filter { $0.kind == .added }.compactMap { change in
+      removed[identity(of: change.key)]?.first.map { ($0, change) }
     }
-    return Array(warnings.prefix(CompilerLimits.lineWarnings))
   }
 
   /// Returns a path that all spellings of a Spring property share. Any other key is its own identity.
