@@ -183,7 +183,7 @@ targets += module(
   "ConfigSyncClient", in: .client,
   [
     "TextCoding", "ConfigModel", "RecordModel", "EtcdProtos", "HostSystem", "Identity",
-    "StoreModel", atomics,
+    "Records", "StoreModel", atomics,
     crypto, protobuf,
     grpcCore,
     grpcProtobuf, grpcTransport, lifecycle, logging, metrics, nioCore, nioLocks,
@@ -220,6 +220,7 @@ targets += module(
     "Identity",
     "MetricsText",
     "KeyServices", "OutboundHTTP", "Reconciler", "Sealing", "Records", "StoreModel", lifecycle,
+    crypto,
     logging, nioHTTP1,
   ])
 targets += module(
@@ -263,7 +264,8 @@ targets += module(
     "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon", "Encryption",
     "GitSource",
     "HostSystem",
-    "Identity", "Jsonnet", "KeyServices", "Records", "Sealing", "ServerSettings",
+    "Identity", "Jsonnet", "KeyServices", "Records", "Sealing", "ServerSettings", "Reconciler",
+    "StoreModel", crypto,
   ])
 targets += module(
   "KubernetesSink", in: .client,

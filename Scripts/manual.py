@@ -44,6 +44,8 @@ SEQUELS = (
     ("tls.md", "## Renew and revoke certificates"),
     ("backups.md", "## Monitor scheduled backups"),
     ("backups.md", "### On production hosts"),
+    ("recovery.md", "## Rebuild from Git"),
+    ("tls.md", "## Rotate the CA"),
 )
 INSIDE = "--inside"
 NAMESPACES = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"]

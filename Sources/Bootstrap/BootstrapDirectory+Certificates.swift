@@ -3,7 +3,7 @@ import HostSystem
 import Identity
 
 extension BootstrapDirectory {
-  private static let authorityDays: Int = 3650
+  static let authorityDays: Int = 3650
   private static let day: TimeInterval = 86_400
 
   /// A certificate that `bootstrap` maintains. `name` is its path without `.pem` and `.key`.
@@ -22,15 +22,16 @@ extension BootstrapDirectory {
       of: state, daysLeft: Int(end.timeIntervalSince(now) / Self.day))
     if end < now + Double(state.validDays(ofHostAt: state.hosts.count)) * Self.day {
       terminal.warn(
-        "the CA expires on \(end.formatted(.iso8601)), which shortens the certificates: rotate it")
+        "the CA expires on \(end.formatted(.iso8601)), which shortens the certificates: rotate it with --rotate-ca"
+      )
     }
-    guard end > now + Self.day else {
-      throw BootstrapError(.refused, "the CA is expiring: rotate it")
+    guard end > now + Self.day || state.rotation != nil else {
+      throw BootstrapError(.refused, "the CA is expiring: rotate it with --rotate-ca")
     }
     let existing: [Leaf] = leaves.filter { has($0.name + ".key") }
     let margin: TimeInterval = renewalMargin ?? Double(state.certificateDays) * Self.day / 4
     let isDue: Bool = try existing.map { try expiry(of: $0, by: authority) }.contains {
-      $0.timeIntervalSince(now) < margin
+      $0.timeIntervalSince(now) < margin && end > now + Self.day
     }
     let ledger = CertificateLedger(in: root, of: authority)
     for (name, request) in leaves {
@@ -75,13 +76,17 @@ extension BootstrapDirectory {
       if certificate.expiry < now {
         terminal.warn("\(path(file)) had expired. If its owner should have no access, revoke it")
       }
-      // The file may also hold the key.
-      let present: String = try read(file)
-      try write(
-        present.contains(certificate.pem)
-          ? present.replacing(certificate.pem, with: renewed) : renewed, to: file)
+      try replace(certificate, in: file, with: renewed)
       return file
     }.sorted()
+  }
+
+  /// Replaces a certificate in a file that may also hold its key.
+  func replace(_ certificate: IssuedCertificate, in file: String, with renewed: String) throws {
+    let present: String = try read(file)
+    try write(
+      present.contains(certificate.pem)
+        ? present.replacing(certificate.pem, with: renewed) : renewed, to: file)
   }
 
   func ledger(of state: BootstrapState, now: Date) throws -> CertificateLedger {
@@ -126,7 +131,7 @@ extension BootstrapDirectory {
     return leaves
   }
 
-  private func authority(named name: String, now: Date) throws -> PrivateAuthority {
+  func authority(named name: String, now: Date) throws -> PrivateAuthority {
     if !has("ca.key") {
       try store(PrivateAuthority.create(name, days: Self.authorityDays, now: now), as: "ca")
     }

@@ -1,3 +1,4 @@
+import Crypto
 import Foundation
 import HostSystem
 import Identity
@@ -10,8 +11,18 @@ extension BootstrapDirectory {
       state.generated[name] = text
     }
     try save(state)
-    let scripts: [(name: String, text: String)] = try state.machines.map {
-      ("install/\($0.address).sh", try script(for: $0, of: state).text)
+    let contents: [InstallScript] = try state.machines.map { try script(for: $0, of: state) }
+    let hash: String = Data(
+      SHA256.hash(data: Array(contents.map { $0.text(numbered: 0) }.joined().utf8))
+    ).base64EncodedString()
+    if hash != state.scriptHash {
+      // The time keeps the numbers growing in a directory that was restored from a backup.
+      state.scriptNumber = max((state.scriptNumber ?? 0) + 1, Int(Date().timeIntervalSince1970))
+      state.scriptHash = hash
+      try save(state)
+    }
+    let scripts: [(name: String, text: String)] = zip(state.machines, contents).map {
+      ("install/\($0.address).sh", $1.text(numbered: state.scriptNumber ?? 0))
     }
     for (name, text) in scripts { try write(text, to: name) }
     for name in try files(in: "install")

@@ -5,6 +5,7 @@ import KeyServices
 /// The directory that `bootstrap` writes, locked for as long as this object exists.
 ///
 ///     bootstrap.json                           the state
+///     permissions.json                         a copy of the users, roles and lockouts
 ///     ca.key, admin.*, recovery.key, …         files that never leave this machine
 ///     ca.pem, ca.crl, common/*                 files for every host
 ///     hosts/HOST/*                             files for one host
@@ -13,7 +14,7 @@ import KeyServices
 ///     .issued/*                                a copy of every certificate
 ///     install/HOST.sh                          a script that installs the files for one host
 package final class BootstrapDirectory: Sendable {
-  private static let stateName: String = "bootstrap.json"
+  static let stateName: String = "bootstrap.json"
   private static let lockName: String = ".lock"
 
   let root: String

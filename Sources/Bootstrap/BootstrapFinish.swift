@@ -11,7 +11,7 @@ package struct BootstrapFinish: Sendable {
   private static let pollInterval: Duration = .seconds(1)
   /// Time after which the reason for waiting is shown. A normal start takes less.
   private static let quietPeriod: Duration = .seconds(10)
-  /// The package's timer fires up to a day after the next midnight.
+  /// The package's timer fires up to a day after the next midnight in 0.11.0.
   private static let firstBackup: Duration = .seconds(50 * 3600)
   /// Problems that have nothing to do with the setup, and so don't fail it.
   private static let unrelated: Set<HealthProblem.Cause> = [
@@ -64,8 +64,11 @@ package struct BootstrapFinish: Sendable {
     if try await !client.users().contains(BootstrapState.consoleUser) {
       try await client.addUser(BootstrapState.consoleUser, password: password)
     }
+    let saved = SavedPermissions(in: directory.root, terminal: directory.terminal)
+    try await saved.sync(with: client)
     _ = try await state.roles.apply(with: client)
     if try await !client.authStatus().isEnabled { try await client.setAuth(enabled: true) }
+    try await saved.sync(with: client)
     // Without a record, a backup job that never runs would go unnoticed.
     guard try await client.backupRecord() == nil else { return }
     try await client.save(
@@ -77,6 +80,14 @@ package struct BootstrapFinish: Sendable {
       of: client.health(depth: .data),
       sources: RecordReader(EtcdRecordStore(client, reading: .linearizable)).statuses(), user: nil,
       consistency: .linearizable)
+    if let source: SourceStatus = report.sources.first(where: {
+      $0.restore != nil && $0.state?.kind == .suspended
+    }) {
+      throw BootstrapError(
+        .refused,
+        "the source '\(source.name)' waits after a restore. Check 'configsync plan', run 'configsync resume --source \(source.name) --reason TEXT', and repeat this command"
+      )
+    }
     var found: [String] = report.problems.filter { !Self.unrelated.contains($0.cause) }
       .flatMap { [$0.text, "  fix: \($0.fix)"] }
     if !report.sources.contains(where: { $0.name == state.source && $0.head != nil }) {

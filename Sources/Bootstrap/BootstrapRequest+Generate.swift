@@ -32,6 +32,11 @@ extension BootstrapRequest {
     if state.phase == .generating { try target.save(state) }
     if let folder { try target.connectSealingKeys(to: folder, adding: sealingKeys) }
     try target.createSecrets(of: state)
+    if rotatesCA, state.phase != .generating {
+      // Invalid settings must fail before a step is taken, or repeating the command would skip its installation.
+      try target.publish(&state)
+      try target.advanceRotation(of: &state, now: Date())
+    }
     try maintainCertificates(of: state, in: target)
     try credentials.write(to: target, replacing: previous, with: state)
     if state.phase == .generating { state.phase = .generated }

@@ -18,6 +18,7 @@ package struct BootstrapRequest: Sendable {
   package var webhook: String?
   package var days: Int?
   package var renew: Bool = false
+  package var rotatesCA: Bool = false
   package var changeHosts: Bool = false
   package var credentials: GitCredentials = .init()
   package var secretKeyFiles: [String] = []

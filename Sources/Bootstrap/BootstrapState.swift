@@ -53,6 +53,12 @@ struct BootstrapState: Codable, Hashable, Sendable {
   /// The settings files as they were last generated. A file that differs was edited.
   var generated: [String: String] = [:]
 
+  /// The number of the install scripts, which grows whenever their content changes, and a hash of that content.
+  var scriptNumber: Int?
+  var scriptHash: String?
+  /// Nil unless the CA is being replaced.
+  var rotation: RotationStep?
+
   var endpoints: [String] { hosts.map { "https://" + $0.authority(port: Port.client) } }
   var consoleURLs: [String] { hosts.map { "https://" + $0.authority(port: Port.console) } }
 

@@ -42,7 +42,8 @@ struct InstallScript {
     }
   }
 
-  var text: String {
+  /// - Parameter number: a host refuses a script with a lower number than the last one that it ran.
+  func text(numbered number: Int) -> String {
     let calls: [String] = files.map { "  \"$1\" \($0.name) '\($0.content.base64EncodedString())'" }
     let units: [String] =
       (hasMember
@@ -56,6 +57,7 @@ struct InstallScript {
       host='\(host.address)'
       identity='\(host.name) of the cluster \(state.name) (\(state.token))'
       phase=\(state.phase.rawValue)
+      number=\(number)
       units='\(units.joined(separator: " "))'
       revoked='\(revokedSerials.joined(separator: " "))'
 
@@ -87,8 +89,8 @@ struct InstallScript {
         fail "install or upgrade the configsync package first"
       fi
       if [ -f $record/identity ]; then
-        [ "$(cat $record/identity)" = "$identity" ] \
-          || fail "this machine is $(cat $record/identity), but the script is for $identity"
+        [ "$(head -n 1 $record/identity)" = "$identity" ] \
+          || fail "this machine is $(head -n 1 $record/identity), but the script is for $identity"
       elif systemctl is-active --quiet configsync; then
         fail "a member that 'configsync bootstrap' did not install is running here"
       elif [ $phase != running ] && [ -e /var/lib/configsync/member/identity ]; then
@@ -121,6 +123,11 @@ struct InstallScript {
       done
     }
 
+    check_number() {
+      [ "$number" -ge "$(cat $record/number 2>/dev/null || echo 0)" ] \
+        || fail "this script is older than the one that was last run here. Use the current one, or write a new one with 'configsync bootstrap --renew'"
+    }
+
     install_file() {
       wanted=$(decode "$2" | checksum)
       previous=$(cat "$record/$1.sha256" 2>/dev/null || true)
@@ -151,11 +158,15 @@ struct InstallScript {
       check_host
       each_file check_file
       check_revocations
+      check_number
       for file; do
         (cd $etc && [ -e "$file" ]) || fail "the settings name $file, which does not exist"
       done
       mkdir -p $record
-      echo "$identity" >$record/next
+      echo "$number" >$record/next
+      mv $record/next $record/number
+      # Scripts without a number compare the whole file, so the second line stops them.
+      printf '%s\n(installed by a newer script)\n' "$identity" >$record/next
       mv $record/next $record/identity
       echo "$revoked" >$record/next
       mv $record/next "$revocations"

@@ -42,7 +42,10 @@ package struct ServiceAccess: Sendable {
     ) { client in
       var roles = SourceRoles(source: state.source, prefix: state.prefix)
       roles.consumer = prefixes.map { user + "=" + $0 }
+      let saved = SavedPermissions(in: root, terminal: terminal)
+      try await saved.sync(with: client)
       _ = try await roles.applyConsumers(with: client)
+      try await saved.sync(with: client)
       return try await client.roles(of: user)
     }
     for role in held where !prefixes.map({ "consumer-" + $0 }).contains(role) {

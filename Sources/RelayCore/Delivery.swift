@@ -20,6 +20,8 @@ package enum Delivery: Hashable, Sendable {
     case confirmed
     case online
     case offline
+    /// The replica is from a restored store whose source has not caught up.
+    case lagging
   }
 
   /// Decides about a version at a revision that differs from the client's.
@@ -27,7 +29,8 @@ package enum Delivery: Hashable, Sendable {
     self =
       switch (held, contact) {
       // After a restore, a confirmed revision may be lower than the client's.
-      case (.nothing, _), (_, .confirmed), (.candidate, .offline): .send
+      case (.nothing, _), (_, .confirmed), (.candidate, .offline), (.candidate, .lagging): .send
+      case (_, .lagging): .withhold
       case (_, .online): .confirm
       case (.revision(let theirs), .offline): theirs <= revision ? .send : .withhold
       case (.unknownAge, .offline): .withhold

@@ -1,4 +1,4 @@
-import RecordModel
+package import RecordModel
 package import Store
 
 /// The decisions of a relay about its upstream: where to continue, which keys may replace the replica, and
@@ -10,6 +10,8 @@ package struct FollowerState: Sendable {
     case tooLarge
     /// The upstream has another history, with none of the replica's keys under a prefix.
     case foreignCluster
+    /// The upstream was restored, and a source has not caught up with the replica.
+    case lagging
     /// The relay's user may not read keys that the replica has.
     case denied
     /// Any other failure that needs an operator, such as a wrong password or a mistyped prefix.
@@ -44,6 +46,8 @@ package struct FollowerState: Sendable {
       case now, soon
       /// Each attempt downloads all keys.
       case rarely
+      /// Once the upstream's origin changes, or else rarely.
+      case afterCatchUp
     }
 
     package var copy: Copy
@@ -56,6 +60,7 @@ package struct FollowerState: Sendable {
   private var mayResume: Bool = true
   /// True while the upstream is foreign. A wiped cluster keeps its ID, and may overtake the replica's revision.
   private var hasDiverged: Bool = false
+  private var wait = RestoreWait()
   private var hasFollowed: Bool = false
 
   package init(prefixes: [KeyRange], maxBytes: Int) {
@@ -80,6 +85,40 @@ package struct FollowerState: Sendable {
     return head.cluster == replica.cluster && isAhead ? .copy : .keep
   }
 
+  /// Throws if the keys at the start of a watch must not replace a replica from another history.
+  ///
+  /// - Parameters:
+  ///   - origin: the upstream's origin from before it reported `head`.
+  ///   - now: the time on any monotonic clock.
+  package mutating func checkRestore(
+    of replica: Replica?, against items: [ReplicaItem], at start: ReplicaFeed.Position,
+    head: Revision, origin: StoreOrigin, now: Duration
+  ) throws(Failure) {
+    guard let replica,
+      hasDiverged || replica.cluster != start.cluster || replica.revision >= start.revision
+    else { return }
+    let live: [ReplicaItem] = items.filter {
+      !ReservedKeys.contains($0.item.key.bytes) && replica.covers(.single($0.item.key))
+    }
+    let lastPut: Revision = live.map(\.item.modRevision).max() ?? Revision(0)
+    // The backup itself is newer than the replica.
+    if replica.revision < lastPut, lastPut.rawValue <= origin.restoredRevision ?? 0 { return }
+    let own: ReplicaState = replica.newest
+    let present = Set(live.map(\.item.key))
+    let changed: [ReplicaItem] = live.filter { own.item($0.item.key)?.item != $0.item }
+    let removed: [ReplicaItem] = prefixes.flatMap { own.items(in: $0) }.filter {
+      !present.contains($0.item.key) && !ReservedKeys.contains($0.item.key.bytes)
+    }
+    let differing: [[UInt8]] = (changed + removed).map(\.item.key.bytes)
+    guard !differing.isEmpty else { return }
+    hasDiverged = true
+    // In another history, the replica's revision may have any old keys.
+    guard start.revision == head else { throw .historyLost }
+    if wait.keepsCopy(from: replica.cluster, differingIn: differing, origin: origin, at: now) {
+      throw .lagging
+    }
+  }
+
   /// Compares the replica with all keys of the upstream at the start of a watch.
   package mutating func verify(
     _ replica: Replica?, against items: [ReplicaItem], in ranges: [KeyRange],
@@ -98,6 +137,7 @@ package struct FollowerState: Sendable {
     }
     mayResume = true
     hasFollowed = true
+    wait = RestoreWait()
     return result
   }
 
@@ -107,6 +147,9 @@ package struct FollowerState: Sendable {
     case .historyLost:
       return Reaction(
         copy: .serve, retry: exchange(&mayResume, with: false) ? .now : .soon, needsOperator: false)
+    case .lagging:
+      mayResume = false
+      return Reaction(copy: .serve, retry: .afterCatchUp, needsOperator: false)
     case .tooLarge, .foreignCluster:
       mayResume = false
       return Reaction(copy: .serve, retry: .rarely, needsOperator: true)

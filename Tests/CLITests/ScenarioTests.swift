@@ -175,6 +175,12 @@ struct MainJobScenarioTests {
 
   @Test func restore() async throws { try await run("Recovery/restore") }
 
+  @Test func survivors() async throws { try await run("Recovery/survivors") }
+
+  @Test func rollbackAtAFullQuota() async throws { try await run("Recovery/quota") }
+
+  @Test func secretsOfTwoSources() async throws { try await run("Secrets/two-sources") }
+
   @Test func lostRecords() async throws { try await run("Recovery/lost-records") }
 
   @Test func costOfAccessChanges() async throws { try await run("Health/access") }

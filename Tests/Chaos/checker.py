@@ -21,6 +21,7 @@ class Rule(StrEnum):
     GREEN = "falsely green"
     DIVERGED = "not converged"
     CRASH = "crash"
+    LEAK = "leaked secret"
 
 
 @dataclass(frozen=True)
@@ -36,6 +37,8 @@ def violations(history: History) -> Iterator[Violation]:
     commits = {frozenset(commit.keys.items()): commit for commit in history.commits}
     states: States = []
     for seen in history.observations:
+        if _is_plain_read_after_disaster(seen, history):
+            continue
         if commit := commits.get(frozenset(seen.keys.items())):
             states.append((seen, commit))
         else:
@@ -43,12 +46,15 @@ def violations(history: History) -> Iterator[Violation]:
     live = [(seen, commit) for seen, commit in states if seen.consumer not in CANARIES]
     for crash in history.crashes:
         yield Violation(Rule.CRASH, f"{clock(crash.start)} {crash.process}: {crash.cause}")
+    yield from (Violation(Rule.LEAK, server) for server in history.leaks)
     yield from divergences(history)
     yield from _forbidden_commits(states)
     yield from _steps_back(states, live)
     for probe in history.probes:
         if probe.is_green:
             yield from _laggards(probe, states, live, history.outages)
+            if any(d.start < probe.start and probe.end < d.end for d in history.disasters):
+                yield Violation(Rule.GREEN, f"{clock(probe.start)} during the disaster")
 
 
 def divergences(history: History) -> Iterator[Violation]:
@@ -64,6 +70,13 @@ def divergences(history: History) -> Iterator[Violation]:
         yield Violation(Rule.DIVERGED, "status has not answered since the last commit")
     elif not history.probes[-1].is_green:
         yield Violation(Rule.DIVERGED, f"status is not green: {history.probes[-1].causes}")
+
+
+def _is_plain_read_after_disaster(seen: Observation, history: History) -> bool:
+    """Returns true for etcdctl at the members, which gets the backup's keys if it reads again."""
+    return seen.consumer == "watch-members" and any(
+        d.start <= seen.time <= d.end + GRACE_SECONDS for d in history.disasters
+    )
 
 
 def _had(seen: Observation, state: object) -> str:

@@ -68,6 +68,10 @@ class History:
     outages: list[Outage] = field(default_factory=list)
     # The processes that died of a signal which the harness did not send.
     crashes: list[Outage] = field(default_factory=list)
+    # The periods from the loss of all members until the operator's reaction.
+    disasters: list[Outage] = field(default_factory=list)
+    # The servers that gave the secret to a user without permissions.
+    leaks: list[str] = field(default_factory=list)
     # The members that lost their disks, and don't serve yet.
     unrecovered: set[str] = field(default_factory=set)
 
@@ -87,7 +91,8 @@ class History:
         commits = ", ".join(f"{seen[quality]}/{made[quality]} {quality}" for quality in Quality)
         green = sum(probe.is_green for probe in self.probes)
         return (
-            f"{len(self.outages)} outages; {len(self.observations)} observations of {commits} "
+            f"{len(self.outages)} outages, {[outage.cause for outage in self.disasters]}; "
+            f"{len(self.observations)} observations of {commits} "
             f"commits; status green {green}/{len(self.probes)}"
         )
 

@@ -50,7 +50,7 @@ class Product(Deployment):
         }
         for name in ("git", *MEMBERS):
             self.start(name)
-        self._enable_permissions()
+        self.enable_permissions()
         for name in RECONCILERS:
             self.start(name)
         for name in RELAYS:
@@ -75,7 +75,7 @@ class Product(Deployment):
 
     def _create_keys(self) -> None:
         self.require("cert", "ca", "chaos")
-        for name in (*MEMBERS, "admin", "run", "relay", "service"):
+        for name in (*MEMBERS, "admin", "run", "relay", "service", "stranger"):
             self.issue_certificate(name, days=365)
         self.require("cert", "issue", "listener", "--member", "--hosts", "127.0.0.1")
         self.require("secret", "master", "keygen", "--out", "master.key")
@@ -88,7 +88,8 @@ class Product(Deployment):
             "CONFIGSYNC_KEY": "admin.key",
         }
 
-    def _enable_permissions(self) -> None:
+    def enable_permissions(self) -> None:
+        """Creates the users and roles."""
         self.require(
             *("auth", "init", "--source", "app", "--admin", f"{USER}admin"),
             *("--reconciler", f"{USER}run", "--consumer", f"{USER}relay={PREFIX}"),
@@ -115,11 +116,15 @@ class Product(Deployment):
             *("--advertise-client-urls", self.client_url(name)),
         ]
 
-    def _member_command(self, name: str) -> list[str]:
+    def founding_flags(self, name: str) -> list[str]:
+        """Returns the flags that a member's server and its restore share."""
         founders = ",".join(f"{member}={self.peer_url(member)}" for member in MEMBERS)
+        return ["--initial-cluster", founders, "--initial-advertise-peer-urls", self.peer_url(name)]
+
+    def _member_command(self, name: str) -> list[str]:
         return [
             *(self.program, "server", *self._listener_flags(name, name)),
-            *("--initial-cluster", founders, "--initial-advertise-peer-urls", self.peer_url(name)),
+            *(*self.founding_flags(name), "--initial-admin", f"{USER}admin"),
             *("--listen-peer-urls", self._proxied(name, f"{name} peer")),
             *("--peer-cert-file", f"{name}.pem", "--peer-key-file", f"{name}.key"),
             *("--peer-trusted-ca-file", "ca.pem", "--encryption-config", "encryption.yaml"),

@@ -10,6 +10,7 @@ from sched import scheduler
 from author import Author
 from checker import divergences
 from deployment import PATIENCE_SECONDS
+from disaster import Disaster
 from history import History, Quality
 from observations import recorded
 from on_call import OnCall
@@ -55,6 +56,9 @@ class Trial:
                 if not any(divergences(history)) and not history.has_offered_harm:
                     self._offer_harm()
                     history = self._converge()
+                if not any(divergences(history)):
+                    self._lose_cluster()
+                    history = self._converge()
             finally:
                 on_call.is_over.set()
         for duty in duties:
@@ -74,6 +78,23 @@ class Trial:
             else:
                 events.enterabs(start + offset, 0, next, (turns,))
         events.run()
+
+    def _lose_cluster(self) -> None:
+        """Takes a backup, or none, and loses all members, both at random points of the commits."""
+        disaster, turns = Disaster(self._product, self._history), self._author.turns()
+
+        def turn() -> None:
+            next(turns)
+            time.sleep(TURN_SECONDS)
+            self._look()
+
+        for _ in range(self._random.randrange(5)):
+            turn()
+        if self._random.random() < 0.6:
+            disaster.back_up()
+        for _ in range(self._random.randrange(3, 9)):
+            turn()
+        disaster.strike(turn, kills_reconcilers=self._random.random() < 0.5)
 
     def _offer_harm(self) -> None:
         """Lets a harmful commit reach a canary, after the faults have kept all others from one."""

@@ -183,6 +183,14 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 9m, exp_samples: []}
       - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="KeysUnclaimed"}', value: 1}]}
+  - name: a restored source waits
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",source="s",cause="source_restored"}', values: '0x3 1x3 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="SourceRestored"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
   - name: a source is suspended
     interval: 15s
     input_series:

@@ -319,6 +319,7 @@ struct GateTests {
     try await gate.run()
     try await gate.markPassed()
     gate.target.state.withLock { $0.restoredRevision = $0.revision }
+    gate.restart()
     let last: CommitID = gate.commit(["web": 1])
     #expect(try await gate.run().suspension != nil && gate.record == nil && gate.candidate.isEmpty)
     try await gate.onCall.setSuspended(false, of: "default", by: "ada", reason: "r")

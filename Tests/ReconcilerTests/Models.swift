@@ -57,9 +57,11 @@ struct ScriptedSource: ConfigSource {
     guard commits[id] != nil else { throw ReconcileError.unknownCommit(id.text) }
     let person = CommitFacts.Person(
       name: "Ada", email: commits[id]!.author, secondsSince1970: 0, offsetMinutes: 0)
-    return CommitFacts(
+    var facts = CommitFacts(
       commit: id, parents: commits[id]!.parents, tree: "t", author: person, committer: person,
       subject: commits[id]!.subject, body: commits[id]!.body, trailers: commits[id]!.trailers)
+    facts.trailers += facts.consentsInTitle
+    return facts
   }
   func tree(of id: CommitID) throws -> SourceTree {
     guard let commit: Commit = commits[id] else { throw ReconcileError.unknownCommit(id.text) }
@@ -109,6 +111,7 @@ final class ModelTarget: ConfigTarget {
     /// Changes that another client makes right after the next look at users and roles.
     var rivals: [AccessChange] = []
     var restoredRevision: Int64?
+    var etcdCluster: UInt64?
     /// The reconciler's permission on type marks; nil for none.
     var markRight: AccessPolicy.Right? = .readwrite
     /// The store's `--max-txn-ops`.
@@ -128,7 +131,13 @@ final class ModelTarget: ConfigTarget {
       .sorted { $0.key.lexicographicallyPrecedes($1.key) }
   }
   func item(_ key: [UInt8]) throws -> StoredItem? { state.withLock { $0.items[key] } }
-  func restoredRevision() -> Int64? { state.withLock { $0.restoredRevision } }
+  func origin() -> StoreOrigin {
+    state.withLock { state in
+      var origin = StoreOrigin(restoredRevision: state.restoredRevision)
+      origin.etcdCluster = state.etcdCluster
+      return origin
+    }
+  }
   func access(unlessAt revision: UInt64?) throws -> StoredAccess? {
     try state.withLock { state in
       if state.hidesAccess { throw StoreFailure.refused("permission denied", cause: .rootRequired) }

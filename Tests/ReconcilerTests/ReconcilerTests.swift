@@ -147,9 +147,9 @@ struct ReconcilerTests {
     let target = ModelTarget()
     let settings = "apiVersion: configsync/v1\nprune: {maxDeletes: 1}\n"
     let full = ["configsync.yaml": settings, "a.yaml": "x: 1\ny: 1\nz: 1\n"]
-    // On a first sync, the store has nothing to delete, even if the parent commit had other keys.
+
     let root = source.commit(["configsync.yaml": settings, "b.yaml": "p: 1\nq: 1\nr: 1\n"])
-    _ = source.commit(full)
+    _ = source.commit(full, "Replace b [allow-prune]")
     _ = try await reconciler(source, target).run(ReconcileOptions())
     #expect(target.content == ["/a/x": "1", "/a/y": "1", "/a/z": "1"])
     _ = source.commit(["configsync.yaml": settings, "c.yaml": "v: 1\n"], parents: [root])

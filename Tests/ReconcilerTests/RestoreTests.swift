@@ -111,6 +111,35 @@ struct RestoreTests {
     #expect(try await run().refused == 2 && target.content == ["/a/n": "1"])
   }
 
+  @Test mutating func anEtcdWithAnotherIDNeedsNoSurvivor() async throws {
+    target.state.withLock { $0.etcdCluster = 1 }
+    _ = commit(1)
+    _ = try await run()
+    target.state.withLock { $0.etcdCluster = 2 }
+    _ = commit(2)
+    _ = commit(3)
+    #expect(try await run().suspension?.isAfterRestore == true)
+    try await onCall.setSuspended(false, of: "default", by: "ada", reason: "checked")
+    #expect(try await run().applied == 1 && target.content["/a/n"] == "3")
+  }
+
+  @Test(arguments: [false, true]) func theLastLiveCommitReturnsWithoutARollout(isRebuilt: Bool)
+    async throws
+  {
+    let gate = try await GateFixture()
+    var backup: ModelTarget.State = gate.target.state.withLock { $0 }
+    backup.restoredRevision = backup.revision
+    gate.commit(["api": 1])
+    try await gate.run()
+    try await gate.pass()
+    let untried: CommitID = gate.commit(["web": 1])
+    gate.target.state.withLock { $0 = isRebuilt ? ModelTarget.State() : backup }
+    try await gate.run()
+    try await gate.onCall.setSuspended(false, of: "default", by: "ada", reason: "checked")
+    try await gate.run()
+    #expect(gate.live == "1 0 0" && gate.batch == [untried])
+  }
+
   /// A restore of etcd leaves no trace in the store.
   @Test mutating func aDaemonNoticesThatTheStoreWentBack() async throws {
     let shared: SharedSource = SharedSource()

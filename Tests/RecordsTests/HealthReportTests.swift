@@ -60,11 +60,38 @@ struct HealthReportTests {
     #expect(try await store.reader.events(atMost: 1).map(\.event) == ["retired"])
   }
 
+  @Test func aBackupClearsOnlyItsOwnHostsFailure() {
+    var record = BackupRecord(expectedWithin: .seconds(100), now: 0)
+    func add(on host: String, hasFailed: Bool, at now: Int64) -> String? {
+      record.add(
+        .init(at: now, host: host, detail: ""), hasFailed: hasFailed, expectedWithin: .seconds(100),
+        now: now)
+      return record.failure?.host
+    }
+    #expect(add(on: "a", hasFailed: true, at: 1) == "a")
+    #expect(add(on: "b", hasFailed: true, at: 2) == "b")
+    #expect(add(on: "b", hasFailed: false, at: 3) == "a")
+    #expect(add(on: "b", hasFailed: false, at: 102) == nil, "a host that is gone is forgotten")
+  }
+
+  @Test func aMemberThatDeniesItsStatusIsNotChecked() {
+    var probe = EndpointProbe(endpoint: "e", response: .failure("permission denied"))
+    probe.isDenied = true
+    let cluster = ClusterHealth(
+      members: [ListedMember(id: 1, name: "a", clientURLs: ["e"], isLearner: false)],
+      probes: [probe])
+    #expect(
+      HealthReport(cluster: cluster, records: .read(sources: [], consumers: []), now: 0).headline
+        == "Partly checked")
+  }
+
   @Test func aRestoredSourceIsSuspendedUntilTheNextDecision() async throws {
     func state(restoredAt revision: Int64?) async throws -> StateRecord? {
       let found: SourceStatus? = try await store.reader.status(of: "app")
       let status: SourceStatus = try #require(found)
-      return status.afterRestore(at: revision, now: HealthReportTests.now).state
+      return status.afterRestore(
+        in: StoreOrigin(restoredRevision: revision), now: HealthReportTests.now
+      ).state
     }
     func decide(isSuspended: Bool) throws -> Int64 {
       let record = SuspensionRecord(isSuspended: isSuspended, by: "Ada", reason: "why", time: "now")

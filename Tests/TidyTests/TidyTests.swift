@@ -78,6 +78,7 @@ import Testing
       "HostSystem", "Compiler", "ConfigModel", "RecordModel", "Records", "StoreModel",
     ],
     "ConfigSyncClient": [
+      "Records",
       "TextCoding", "EtcdProtos", "Foundation", "GRPCCore", "GRPCNIOTransportHTTP2", "GRPCProtobuf",
       "Identity",
       "NIOCore", "SwiftProtobuf", "Atomics", "ConfigModel", "RecordModel", "CoreMetrics",
@@ -92,6 +93,7 @@ import Testing
       "Identity", "JSONSchema", "SwiftProtobuf", "UnixSignals", "Records", "StoreModel",
     ],
     "Daemon": [
+      "Crypto",
       "HostSystem", "TextCoding", "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient",
       "Foundation",
       "GRPCServer",
@@ -100,6 +102,7 @@ import Testing
       "ServiceLifecycle", "Records", "StoreModel", "OutboundHTTP",
     ],
     "Server": [
+      "Synchronization",
       "OpenID", "HostSystem", "CAllocator", "Cluster", "Crypto", "Encryption", "EtcdAPI",
       "Foundation",
       "GRPCServer",
@@ -120,6 +123,7 @@ import Testing
       "OpenID", "Compiler", "ConfigModel", "Encryption", "Foundation", "HostSystem", "KeyServices",
     ],
     "Bootstrap": [
+      "Reconciler", "StoreModel", "Crypto",
       "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon", "Encryption",
       "Foundation",
       "GitSource", "HostSystem",

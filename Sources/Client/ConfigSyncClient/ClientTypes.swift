@@ -51,7 +51,7 @@ public struct ClientRangeResult: Hashable, Sendable {
   /// Revision of the store when it was read.
   public var revision: Int64
   /// Id of the cluster that has answered.
-  var cluster: UInt64
+  package var cluster: UInt64
   /// True if a relay has answered while it could not reach the cluster.
   var isStale: Bool = false
 }

@@ -171,7 +171,7 @@ extension ConfigClient {
   }
 
   /// Takes the permission for a range from a role, whatever it allows.
-  func revoke(_ permission: ClientPermission, from role: String) async throws {
+  package func revoke(_ permission: ClientPermission, from role: String) async throws {
     let request = Etcdserverpb_AuthRoleRevokePermissionRequest(permission, from: role)
     let _: Etcdserverpb_AuthRoleRevokePermissionResponse = try await once { [self] connection in
       try await auth(connection).roleRevokePermission(request, options: options)

@@ -1,17 +1,45 @@
+import ConfigModel
 import EtcdProtos
 import GRPCCore
+package import RecordModel
+import Records
+import StoreModel
+import SwiftProtobuf
 
 extension ConfigClient {
-  /// Returns the revision at which the cluster began after `snapshot restore`; nil if it was not
-  /// restored, or if the server is etcd, which does not record that.
-  package func restoredRevision() async throws -> Int64? {
+  package var endpointNames: [String] { pool.endpoints.map(\.text) }
+
+  package enum OriginScope: Sendable { case cluster, withSources }
+
+  /// Returns the facts about the store's history. From etcd, a user who may not read the records gets none.
+  package func origin(_ scope: OriginScope = .cluster) async throws -> StoreOrigin {
+    if let reported: StoreOrigin = try await reportedOrigin(scope) { return reported }
+    var origin = StoreOrigin()
+    do {
+      origin.etcdCluster = try await range(.key(Array(ReservedKeys.sources.utf8))).cluster
+      guard scope == .withSources else { return origin }
+      return origin.listing(
+        try await RecordReader(EtcdRecordStore(self, reading: .linearizable)).statuses())
+    } catch let error as ClientError where error.cause == .permissionDenied {
+      return origin
+    }
+  }
+
+  private func reportedOrigin(_ scope: OriginScope) async throws -> StoreOrigin? {
     try await repeatable { [self] connection in
       do {
-        let client = Configsync_V1_Configuration.Client(wrapping: connection.client)
-        let response: Configsync_V1_OriginResponse = try await client.origin(
-          Configsync_V1_OriginRequest(), options: options)
-        return response.restoredRevision == 0 ? nil : response.restoredRevision
-      } catch let error as RPCError where error.code == .unimplemented {
+        let response: Configsync_V1_OriginResponse = try await Configsync_V1_Configuration.Client(
+          wrapping: connection.client
+        )
+        .origin(.with { $0.listsSources = scope == .withSources }, options: options)
+        var origin = StoreOrigin(
+          restoredRevision: response.restoredRevision == 0 ? nil : response.restoredRevision)
+        origin.laggingPrefixes = response.laggingPrefixes
+        origin.currentPrefixes = response.currentPrefixes
+        origin.secretsEpoch = response.secretsEpoch
+        return origin
+      } catch let error as RPCError where [.unimplemented, .permissionDenied].contains(error.code) {
+        // A relay of 0.11.0 denies the call to a client with only a certificate.
         return nil
       }
     }

@@ -18,6 +18,8 @@ public struct FollowedSource: Sendable {
   private var logger: Logger
   let doorbell = Doorbell()
   let figures: SourceFigures
+  /// The directory for the watermark; nil to keep it in memory.
+  var stateDirectory: String?
   package var rollout: RolloutOptions = RolloutOptions()
 
   /// - Parameters:
@@ -56,9 +58,15 @@ public struct FollowedSource: Sendable {
       // A standby reconciler reads no secrets, but needs a valid token when it takes over.
       async let _: Void = keepVaultTokenValid()
       guard let source = await opened() else { return }
-      let reconciler = SourceReconciler(
+      var configured = SourceReconciler(
         source, into: client, cache: cache, secrets: secrets, rollout: rollout)
+      configured.watermarks = stateDirectory.map {
+        WatermarkStorage(
+          in: $0, scope: [repository ?? ""] + client.endpointNames.sorted(), logger: logger)
+      }
+      let reconciler: SourceReconciler = configured
       async let _: Void = labelMetrics(of: reconciler)
+
       var loop = ReconcileLoop(
         reconciler, options: options, interval: interval, doorbell: doorbell, lease: lease)
       loop.watchdog = figures.watchdog

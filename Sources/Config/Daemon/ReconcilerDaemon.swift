@@ -23,14 +23,18 @@ public struct ReconcilerDaemon: Sendable {
   private let logger: Logger
 
   /// - Parameters:
-  ///   - mirrorFolder: the directory for clones with pull requests; nil to validate none.
+  ///   - mirrorFolder: the directory for watermarks and for clones with pull requests; nil for neither.
   ///   - metricsAddress: HOST:PORT of the metrics' server; nil for none.
   /// - Throws: `DaemonError` or `GitError` if the file names something that can't be used.
   public init(
     _ file: DaemonFile, _ followed: [FollowedSource], mirrorFolder: String? = nil,
     metricsAddress: String? = nil, logger: Logger
   ) throws {
-    self.followed = followed
+    self.followed = followed.map { source in
+      var source: FollowedSource = source
+      source.stateDirectory = mirrorFolder
+      return source
+    }
     repositories = Dictionary(
       file.sources.compactMap { source in source.location.map { (source.name, $0) } }
     ) { first, _ in first }

@@ -67,8 +67,8 @@ public protocol ConfigTarget: Sendable {
   func restrictsAccess() async -> Bool
   /// Returns the authenticated user who wrote a key at a revision; nil if the store doesn't know.
   func author(of key: [UInt8], at revision: Int64) async throws -> String?
-  /// Returns the revision at which the store began after a restore; nil if it knows of none.
-  func restoredRevision() async throws -> Int64?
+  /// Returns the facts that show a restore. The default knows of none.
+  func origin() async throws -> StoreOrigin
   /// Reports the revision and the keys of each change under a prefix, until the watch fails or is
   /// cancelled.
   ///
@@ -96,7 +96,7 @@ extension ConfigTarget {
     throw StoreFailure.refused("the store has no leases", cause: .unsupported)
   }
 
-  public func restoredRevision() async throws -> Int64? { nil }
+  public func origin() async throws -> StoreOrigin { StoreOrigin() }
 }
 
 extension ConfigSource {

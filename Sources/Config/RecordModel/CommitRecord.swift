@@ -92,6 +92,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   package var replayEnd: CommitID?
   /// For the first record after a restore: the time of the resumption. Records since the previous one may be lost.
   package var gapEnd: String?
+  /// The ID of the etcd cluster in which the record was written.
+  package var cluster: String?
 
   public init(
     facts: CommitFacts, appliedAt: String? = nil, prefix: String, signer: String? = nil,
@@ -123,7 +125,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   private enum CodingKeys: String, CodingKey {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
       secrets, changes, lineage, rollout, directory, provenance, delegated, baseRevision, files,
-      undoes, includes, replayEnd, gapEnd
+      undoes, includes, replayEnd, gapEnd, cluster
   }
 
   public init(from decoder: any Decoder) throws {
@@ -151,6 +153,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     includes = try container.decodeIfPresent([CommitFacts].self, forKey: .includes)
     replayEnd = try container.decodeIfPresent(CommitID.self, forKey: .replayEnd)
     gapEnd = try container.decodeIfPresent(String.self, forKey: .gapEnd)
+    cluster = try container.decodeIfPresent(String.self, forKey: .cluster)
   }
 
   public func encode(to encoder: any Encoder) throws {
@@ -178,6 +181,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(includes, forKey: .includes)
     try container.encodeIfPresent(replayEnd, forKey: .replayEnd)
     try container.encodeIfPresent(gapEnd, forKey: .gapEnd)
+    try container.encodeIfPresent(cluster, forKey: .cluster)
   }
 }
 

@@ -22,8 +22,9 @@ package enum SourceMode: Hashable, Sendable {
     case nil:
       self = .following
       guard let decision, revision > baseRevision else { return }
-      if decision.isReplay == true { self = .replaying }
+
       if decision.isAfterRestore == true { self = .catchingUp(resumedAt: decision.time) }
+      if decision.isReplay == true { self = .replaying }
     }
   }
 }

@@ -11,6 +11,11 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
   /// True for a resumption after which every waiting commit gets its own revision; otherwise nil.
   package var isReplay: Bool?
   package var emergency: EmergencyHold?
+  /// See `RestorePhase.servingBackup`.
+  package var servesBackup: Bool?
+  package var lastLive: LastLive?
+  /// The ID of the etcd cluster in which the record was written.
+  package var cluster: String?
 
   /// Returns the suspension that holds a source after the store was restored from a backup.
   package static func afterRestore(of source: String, at time: String) -> SuspensionRecord {
@@ -35,7 +40,7 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
 
   private enum CodingKeys: String, CodingKey {
     case isSuspended = "suspended"
-    case needsForce
+    case needsForce, servesBackup, lastLive, cluster
     case isAfterRestore = "afterRestore"
     case isReplay = "replay"
     case by, reason, time, emergency

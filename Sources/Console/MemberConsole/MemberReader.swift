@@ -93,7 +93,9 @@ struct MemberReader: StoreReader {
     try await member?.leaseTimeLeft(id).map { max(0, $0.ttl - $0.left) }
   }
 
-  func restoredRevision() throws -> Int64? { try member?.store.restoredRevision()?.rawValue }
+  func origin() throws -> StoreOrigin {
+    StoreOrigin(restoredRevision: try member?.store.restoredRevision()?.rawValue)
+  }
 
   private func translating<Value>(_ body: () throws -> Value) throws -> Value {
     do { return try body() } catch StoreError.compacted { throw ConsoleError.compacted }

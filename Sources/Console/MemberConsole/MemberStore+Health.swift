@@ -3,6 +3,7 @@ package import Console
 import EtcdAPI
 import GRPCServer
 import Raft
+import RecordModel
 import Records
 import Server
 import Store
@@ -38,6 +39,13 @@ extension MemberStore {
   /// Returns the health report as metrics. It asks no other member, so a scrape never waits for one.
   package func healthMetrics(_ metrics: HealthMetrics) async -> String {
     await offEventLoop { await metrics.text(cluster: localHealth, store: self) }
+  }
+
+  package func sourcePrefixes(from metrics: HealthMetrics) async throws -> (
+    lagging: [String], current: [String]
+  ) {
+    let origin: StoreOrigin = try await offEventLoop { try await metrics.origin(of: self) }
+    return (origin.laggingPrefixes, origin.currentPrefixes)
   }
 
   /// The health of the members as far as this one knows it without a request: a peer is up while it

@@ -20,6 +20,8 @@ package struct Keyring: Sendable, CustomReflectable {
   struct Content: Codable, Sendable {
     /// The cluster that created the keyring. It stays the same in a cluster that is restored from a backup.
     var cluster: UInt64
+    /// Tells the keyring from that of a rebuilt cluster with the same ID; nil if it is older than this field.
+    var epoch: UInt64? = .random(in: 1 ... .max)
     /// The key for new values.
     var newest = DataKey()
     var former: [DataKey] = []
@@ -32,6 +34,8 @@ package struct Keyring: Sendable, CustomReflectable {
     /// The newest data key, by the name of the master key that has wrapped it.
     var wrappings: [String: Data]
     var content: Data
+    /// A copy of `Content.epoch`, which is no secret.
+    var epoch: UInt64?
 
     init(wrappings: [String: Data], content: Data) {
       (self.wrappings, self.content) = (wrappings, content)
@@ -116,6 +120,8 @@ extension Keyring {
   package static func masterKeys(of stored: StoredKeyring) -> [String] {
     (try? Wrapped(stored))?.wrappings.keys.sorted() ?? []
   }
+
+  package static func epoch(of stored: StoredKeyring) -> UInt64? { (try? Wrapped(stored))?.epoch }
 
   /// Opens a keyring with the first of `masters` that unwraps its data key.
   ///
@@ -216,8 +222,8 @@ extension Keyring {
     let box = try AES.GCM.seal(
       try encoder.encode(content), using: content.newest.keyringKey,
       authenticating: Array("\(generation)".utf8))
-    let wrapped = Wrapped(
-      wrappings: wrappings, content: Data(box.nonce) + box.ciphertext + box.tag)
+    var wrapped = Wrapped(wrappings: wrappings, content: Data(box.nonce) + box.ciphertext + box.tag)
+    wrapped.epoch = content.epoch
     return StoredKeyring(generation: generation, bytes: [UInt8](try encoder.encode(wrapped)))
   }
 }

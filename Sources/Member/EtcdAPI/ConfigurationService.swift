@@ -1,4 +1,5 @@
 import Cluster
+import Encryption
 import EtcdProtos
 import GRPCServer
 import Store
@@ -41,7 +42,14 @@ struct ConfigurationService: Sendable {
     try await base.member.readBarrier()
     _ = try await session.rights()
     let restored: Revision? = try base.member.store.restoredRevision()
-    return .with { $0.restoredRevision = restored?.rawValue ?? 0 }
+    let prefixes: (lagging: [String], current: [String]) =
+      request.listsSources ? try await base.options.sourcePrefixes() : ([], [])
+    return .with { response in
+      response.restoredRevision = restored?.rawValue ?? 0
+      response.laggingPrefixes = prefixes.lagging
+      response.currentPrefixes = prefixes.current
+      response.secretsEpoch = base.member.store.keyring.flatMap(Keyring.epoch) ?? 0
+    }
   }
 
   private func publish(

@@ -51,7 +51,7 @@ struct MaintenanceService: Sendable {
     if status.leader == 0 { response.errors = ["etcdserver: no leader"] }
     response.errors += try StatusAlarms(
       of: base.member, keeper: base.encryption.keeper,
-      expiringCertificates: base.options.expiringCertificates
+      options: base.options
     ).errors()
     return response
   }

@@ -25,6 +25,9 @@ package struct ServiceOptions: Sendable {
   package var initialAdmin: String?
   /// Returns the fingerprints of the revoked client certificates, for relays.
   package var revocations: @Sendable () -> [UInt64] = { [] }
+  /// Returns the prefixes of the sources that have, or have not, caught up since a restore.
+  package var sourcePrefixes: @Sendable () async throws -> (lagging: [String], current: [String]) =
+    { ([], []) }
   /// The log of administrative and refused requests; nil for none.
   package var audit: AuditLog?
   package var userLimits = UserLimits()

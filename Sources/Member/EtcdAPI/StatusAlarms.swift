@@ -6,16 +6,12 @@ import Store
 package struct StatusAlarms: Sendable {
   private let member: ClusterMember
   private let keeper: KeyringKeeper
-  private let expiringCertificates: @Sendable () -> [String]
+  private let options: ServiceOptions
 
-  /// - Parameter expiringCertificates: describes each of the member's certificates that expires soon.
-  package init(
-    of member: ClusterMember, keeper: KeyringKeeper,
-    expiringCertificates: @escaping @Sendable () -> [String]
-  ) {
+  package init(of member: ClusterMember, keeper: KeyringKeeper, options: ServiceOptions) {
     self.member = member
     self.keeper = keeper
-    self.expiringCertificates = expiringCertificates
+    self.options = options
   }
 
   /// Returns the replicated alarms of all members, followed by this member's own.
@@ -29,6 +25,10 @@ package struct StatusAlarms: Sendable {
     if keeper.alarm != nil {
       errors.append("memberID:\(member.id) alarm:MASTERKEY (see 'configsync secret master status')")
     }
-    return errors + expiringCertificates().map { "memberID:\(member.id) alarm:CERTIFICATE (\($0))" }
+    if options.initialAdmin != nil, !member.store.isAuthEnabled {
+      errors.append("memberID:\(member.id) alarm:CLOSED")
+    }
+    return errors
+      + options.expiringCertificates().map { "memberID:\(member.id) alarm:CERTIFICATE (\($0))" }
   }
 }

@@ -33,7 +33,12 @@ struct WatchService: Sendable {
       stream.close()
       base.shares?.end(stream, of: user)
     }
+    let futures = FutureWatches(of: stream, at: base.member)
     try await withThrowingTaskGroup(of: Bool.self) { group in
+      group.addTask {
+        try await futures.run()
+        return false
+      }
       // On the connection's event loop, a change reaches thousands of streams without a thread switch for each.
       group.addTask(executorPreference: writer.executor) {
         try await sender.deliver(
@@ -47,7 +52,7 @@ struct WatchService: Sendable {
           guard stream.waiting < WatchLimits.pendingDeliveries else {
             throw GRPCStatus.tooManyPending
           }
-          try await take(bytes, on: stream, session, of: user)
+          try await take(bytes, on: stream, session, of: user, noting: futures)
         }
         return false
       }
@@ -73,12 +78,16 @@ struct WatchService: Sendable {
   }
 
   private func take(
-    _ bytes: [UInt8], on stream: WatchStream, _ session: Session, of user: String
+    _ bytes: [UInt8], on stream: WatchStream, _ session: Session, of user: String,
+    noting futures: FutureWatches
   ) async throws {
     let request: Etcdserverpb_WatchRequest = try ServiceBase.decode(bytes)
     switch request.requestUnion {
     case .createRequest(let create):
-      try await self.create(create, on: stream, session, of: user)
+      let wanted: WatchRequest = try await futures.adjusting(
+        WatchRequest(create), options: base.options)
+      try await self.create(wanted, for: create, on: stream, session, of: user)
+      futures.note(wanted)
     case .cancelRequest(let cancel): stream.cancel(cancel.watchID)
     case .progressRequest: stream.requestProgress()
     case nil: break
@@ -86,10 +95,11 @@ struct WatchService: Sendable {
   }
 
   private func create(
-    _ request: Etcdserverpb_WatchCreateRequest, on stream: WatchStream, _ session: Session,
+    _ wanted: WatchRequest, for request: Etcdserverpb_WatchCreateRequest, on stream: WatchStream,
+    _ session: Session,
     of user: String
   ) async throws {
-    let wanted: WatchRequest = WatchRequest(request)
+
     guard !wanted.range.isEmpty else { return stream.refuse(WatchRequest.emptyRange) }
     do {
       _ = try await session.reader(of: wanted.range)

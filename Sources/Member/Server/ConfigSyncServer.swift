@@ -9,9 +9,14 @@ package import Logging
 import PeerTransport
 import ServiceLifecycle
 import Store
+import Synchronization
 
 /// A cluster member with its listeners.
 package struct ConfigSyncServer: Sendable {
+  package typealias SourcePrefixes =
+    @Sendable (RunningMember) async throws -> (lagging: [String], current: [String])
+
+  private let sourcePrefixes: SourcePrefixes
   private let options: ServerOptions
   private let logger: Logger
   private let failStop: @Sendable (any Error) -> Void
@@ -24,12 +29,15 @@ package struct ConfigSyncServer: Sendable {
   ///   - started: gets the client ports once they are bound.
   ///   - ready: is called once a majority answers this member.
   ///   - moreMetrics: returns further text for `/metrics`.
+  ///   - sourcePrefixes: interprets the reconcilers' records for `ServiceOptions.sourcePrefixes`.
   package init(
     _ options: ServerOptions, logger: Logger, failStop: @escaping @Sendable (any Error) -> Void,
     started: @escaping @Sendable ([Int]) -> Void = { _ in },
     ready: @escaping @Sendable () -> Void = {},
-    moreMetrics: @escaping @Sendable (RunningMember) async -> String = { _ in "" }
+    moreMetrics: @escaping @Sendable (RunningMember) async -> String = { _ in "" },
+    sourcePrefixes: @escaping SourcePrefixes = { _ in ([], []) }
   ) {
+    self.sourcePrefixes = sourcePrefixes
     self.moreMetrics = moreMetrics
     self.options = options
     self.logger = logger
@@ -66,7 +74,9 @@ package struct ConfigSyncServer: Sendable {
     _ configuration: ClusterConfiguration, as identities: MemberIdentities, joiner: AutoJoin?,
     beside: @escaping @Sendable (RunningMember) async -> Void
   ) async throws {
-    var serviceOptions = try options.serviceOptions
+    let current = CurrentMember()
+    defer { current.value.withLock { $0 = nil } }
+    var serviceOptions: ServiceOptions = try serviceOptions(of: current, as: identities)
     // A wrong address ends the start before the data directory is touched.
     _ = try (options.clientAddresses, options.metricsAddresses)
     let peerAddresses = try options.peerAddresses
@@ -74,8 +84,7 @@ package struct ConfigSyncServer: Sendable {
     let member = try openMember(configuration) { signal.finish() }
     let keeper = try KeyringKeeper(of: member, options, logger: logger)
     serviceOptions.keeper = keeper
-    serviceOptions.expiringCertificates = { identities.expiring }
-    serviceOptions.revocations = { identities.clients?.sharedRevocations ?? [] }
+
     serviceOptions.audit = try openAuditLog()
     defer { serviceOptions.audit?.flush() }
     let issuers = try await TrustedIssuers(
@@ -90,8 +99,9 @@ package struct ConfigSyncServer: Sendable {
     }
     let running: RunningMember = RunningMember(
       member: member, logins: logins,
-      alarms: StatusAlarms(of: member, keeper: keeper) { identities.expiring },
+      alarms: StatusAlarms(of: member, keeper: keeper, options: serviceOptions),
       identity: identities.peers, keeper: keeper, transport: transport)
+    current.value.withLock { $0 = running }
     let gateway: HTTPGateway = gateway(of: running, services: services, identities: identities)
     let (listener, watched): (GRPCListener, GRPCListener?)
     do {
@@ -169,6 +179,26 @@ package struct ConfigSyncServer: Sendable {
     } catch {
       throw explained(error)
     }
+  }
+
+  /// The running member, which its services refer to although they exist first.
+  private final class CurrentMember: Sendable {
+    let value = Mutex<RunningMember?>(nil)
+  }
+
+  private func serviceOptions(of current: CurrentMember, as identities: MemberIdentities) throws
+    -> ServiceOptions
+  {
+    var result: ServiceOptions = try options.serviceOptions
+    result.expiringCertificates = { identities.expiring }
+    result.revocations = { identities.clients?.sharedRevocations ?? [] }
+    result.sourcePrefixes = { [sourcePrefixes] in
+      guard let running: RunningMember = current.value.withLock({ $0 }) else {
+        throw GRPCStatus.serverStopped
+      }
+      return try await sourcePrefixes(running)
+    }
+    return result
   }
 
   private func openAuditLog() throws -> AuditLog? {

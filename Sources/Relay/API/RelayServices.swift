@@ -2,8 +2,10 @@ import ConfigSyncClient
 import EtcdAPI
 import EtcdProtos
 import GRPCServer
+import RecordModel
 import Store
 import SwiftProtobuf
+import Synchronization
 
 /// The methods of a relay besides reads, watches and reports: those that it forwards, those about itself, and
 /// those that it refuses.
@@ -16,7 +18,7 @@ struct RelayServices: Sendable {
     ("/v3lockpb.Lock/Lock", .wait), ("/v3lockpb.Lock/Unlock", .write),
     ("/v3electionpb.Election/Campaign", .wait), ("/v3electionpb.Election/Proclaim", .write),
     ("/v3electionpb.Election/Leader", .read), ("/v3electionpb.Election/Resign", .write),
-    ("/configsync.v1.Configuration/Authors", .read), ("/configsync.v1.Configuration/Origin", .read),
+    ("/configsync.v1.Configuration/Authors", .read),
     ("/configsync.v1.Configuration/Login", .read),
   ]
   private static let forwardedStreams: [String] = [
@@ -62,6 +64,7 @@ struct RelayServices: Sendable {
     services.add("/etcdserverpb.Maintenance/Status", relay.unary(status))
     services.add("/etcdserverpb.Maintenance/Alarm", relay.unary(alarms))
     services.add("/configsync.v1.Configuration/Rights", relay.unary(rights))
+    services.add("/configsync.v1.Configuration/Origin", relay.unary(origin))
     services.add("/grpc.health.v1.Health/Check", relay.unary(runs: .onEventLoop, health))
   }
 
@@ -95,6 +98,18 @@ struct RelayServices: Sendable {
         Upstream.ageLabel + "\(relay.keeper.staleness.components.seconds)",
       ]
     }
+    return try response.serializedBytes()
+  }
+
+  private func origin(_ call: GRPCCall, _ bytes: [UInt8]) async throws -> [UInt8] {
+    try await relay.authority.permit(for: Credential(of: call)).checkCaller()
+    let origin: StoreOrigin = relay.keeper.origin
+    var response = Configsync_V1_OriginResponse()
+    response.restoredRevision = origin.restoredRevision ?? 0
+    response.laggingPrefixes = origin.laggingPrefixes
+    response.currentPrefixes = origin.currentPrefixes
+    response.secretsEpoch = try relay.keeper.current().replica.secretsEpoch.load(
+      ordering: .acquiring)
     return try response.serializedBytes()
   }
 

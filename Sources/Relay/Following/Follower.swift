@@ -1,6 +1,7 @@
 import ConfigSyncClient
 import HostSystem
 import Logging
+import RecordModel
 import RelayCore
 import Store
 import StoreModel
@@ -77,6 +78,10 @@ final class Follower: Sendable {
         if reaction.copy == .erase { changed(.revocation) }
         if reaction.retry == .now { continue }
         attempted(reaction.needsOperator ? failure : nil)
+        if reaction.retry == .afterCatchUp {
+          changed(.restore)
+          await waitForCatchUp()
+        }
         if reaction.retry == .rarely {
           await pause(beats: beats)
           beats = min(2 * beats, RelayLimits.reloadBeats.upperBound)
@@ -113,14 +118,23 @@ final class Follower: Sendable {
   // MARK: - Calls of a stream
 
   /// Continues or replaces the replica, given all keys at the start of a stream.
-  func verify(against items: [ReplicaItem], in ranges: [KeyRange], at start: ReplicaFeed.Position)
-    throws
-  {
+  func verify(
+    against items: [ReplicaItem], in ranges: [KeyRange], at start: ReplicaFeed.Position,
+    head: Revision
+  ) throws {
     let replica: Replica? = keeper.served?.replica
-    let result = try state.withLock {
-      try $0.verify(replica, against: items, in: ranges, at: start)
+    let origin: StoreOrigin = keeper.origin
+    let result: FollowerState.Verification = try state.withLock {
+      try $0.checkRestore(
+        of: replica, against: items, at: start, head: head, origin: origin,
+        now: ContinuousClock.now.uptime)
+      return try $0.verify(replica, against: items, in: ranges, at: start)
     }
-    guard result != .resume else { return supply(secretsOf: items) }
+    // A rebuilt cluster may have other secrets at the same revisions.
+    let epoch: UInt64 = replica?.secretsEpoch.load(ordering: .acquiring) ?? 0
+    guard result != .resume || epoch != 0 && epoch != origin.secretsEpoch else {
+      return supply(secretsOf: items)
+    }
     load(items, of: ranges, at: start)
     if result == .restore { changed(.restore) }
   }
@@ -130,18 +144,36 @@ final class Follower: Sendable {
     age: Duration? = nil
   ) {
     loads.add(1, ordering: .relaxed)
-    replace(
-      with: Replica(
-        of: ranges, cluster: position.cluster, revision: position.revision, items: items,
-        historyBytes: upstream.settings.historyBytes), age: age)
+    let replica = Replica(
+      of: ranges, cluster: position.cluster, revision: position.revision, items: items,
+      historyBytes: upstream.settings.historyBytes)
+    replica.secretsEpoch.store(keeper.origin.secretsEpoch, ordering: .releasing)
+    replace(with: replica, age: age)
     logger.info(
       "loaded the replica",
       metadata: ["revision": "\(position.revision)", "keys": "\(items.count)"])
   }
 
+  /// Asks for the epoch unless it is known. A cluster creates it with its first secret.
+  func learnSecretsEpoch() async throws {
+    guard keeper.origin.secretsEpoch == 0 else { return }
+    keeper.origin.secretsEpoch = try await upstream.client.origin().secretsEpoch
+  }
+
+  /// Notices the end of a restore, for which HTTP clients with newer values wait.
+  func followCatchUp() async throws {
+    guard !keeper.origin.laggingPrefixes.isEmpty else { return }
+    let origin: StoreOrigin = try await upstream.client.origin(.withSources)
+    guard origin != keeper.origin else { return }
+    _ = try await keeper.confirmed()
+    keeper.origin = origin
+    changed(.everything)
+  }
+
   func apply(_ batches: [ReplicaBatch], through revision: Revision) throws {
     let newest: ReplicaState? = writing.withLock { _ in
       guard let served: ReplicaKeeper.Served = keeper.served else { return nil }
+      served.replica.secretsEpoch.store(keeper.origin.secretsEpoch, ordering: .releasing)
       served.replica.apply(batches, through: revision)
       served.canary?.follow(batches, through: revision, of: served.replica)
       return served.replica.newest
@@ -174,12 +206,15 @@ final class Follower: Sendable {
     let replica: Replica? = keeper.served?.replica
     await authority.connect(to: kind)
     let ranges: [KeyRange] = try await upstream.readableRanges(holding: replica)
+    keeper.origin = try await upstream.client.origin(.withSources)
     let head: Upstream.Head = try await upstream.head()
     switch state.withLock({
       $0.plan(for: replica, in: ranges, head: head.position, isStale: head.term == 0)
     }) {
     case .follow(let start):
-      return try await UpstreamStream(of: self, kind: kind, ranges: ranges, after: start).run(
+      return try await UpstreamStream(
+        of: self, kind: kind, ranges: ranges, after: start, head: head.position.revision
+      ).run(
         inSync: inSync)
     case .copy:
       let age: Duration = try await upstream.age(of: head) ?? keeper.timeout
@@ -217,6 +252,13 @@ final class Follower: Sendable {
     }
   }
 
+  private func waitForCatchUp() async {
+    for _ in 0..<RelayLimits.reloadBeats.upperBound
+    where (try? await Task.sleep(for: RelayLimits.heartbeat / 2)) != nil {
+      guard (try? await upstream.client.origin(.withSources)) == keeper.origin else { return }
+    }
+  }
+
   private func warnOfPlaintext() {
     guard upstream.settings.dataDirectory != nil, upstream.settings.cacheKeyFile == nil,
       !hasWarnedOfEtcd.exchange(true, ordering: .relaxed)
@@ -244,6 +286,10 @@ final class Follower: Sendable {
         description:
           "the prefixes have more than \(upstream.settings.maxBytes) bytes: raise --max-bytes, or follow fewer prefixes"
       )
+    case FollowerState.Failure.lagging:
+      return Upstream.Failure(kind: .lagging, description: RestoreWait.reason)
+    case FollowerState.Failure.historyLost:
+      return Upstream.Failure(kind: .historyLost, description: "the upstream has another history")
     case FollowerState.Failure.foreignCluster:
       return Upstream.Failure(
         kind: .foreignCluster,

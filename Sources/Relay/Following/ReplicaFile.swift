@@ -4,6 +4,7 @@
 //     count (4) of ranges: key | range end
 //     count (4) of keys:   key | value | create revision (8) | mod revision (8) | version (8) | lease (8) | form (1)
 //     count (4) of permissions: RightsRequest | RightsResponse
+//     the cluster's epoch (8), unless it is 0 or the file has no secret
 //
 // The form is 0 for a plain value, 1 for a secret, and 2 for a secret whose value is left out.
 import BinaryCoding
@@ -22,6 +23,7 @@ struct ReplicaFile: Sendable {
     var ranges: [KeyRange]
     var items: [ReplicaItem]
     var permissions: [Authority.Saved]
+    var secretsEpoch: UInt64 = 0
   }
 
   private enum Form: UInt8 { case plain, secret, withheld }
@@ -55,6 +57,9 @@ struct ReplicaFile: Sendable {
       writer.write(try saved.request.serializedBytes() as [UInt8])
       writer.write(try saved.response.serializedBytes() as [UInt8])
     }
+    if content.secretsEpoch != 0, content.items.contains(where: { $0.secret != nil }) {
+      writer.write(content.secretsEpoch)
+    }
     try file.write(writer.bytes)
   }
 
@@ -76,10 +81,11 @@ struct ReplicaFile: Sendable {
           request: try .init(serializedBytes: reader.readBytes()),
           response: try .init(serializedBytes: reader.readBytes()))
       }
+      let epoch: UInt64 = reader.remaining == 0 ? 0 : try reader.read()
       try reader.expectEnd()
       return Content(
-        position: position, contact: contact, ranges: ranges, items: items, permissions: permissions
-      )
+        position: position, contact: contact, ranges: ranges, items: items,
+        permissions: permissions, secretsEpoch: epoch)
     } catch {
       throw file.problem("is corrupt")
     }

@@ -1,5 +1,6 @@
 import EtcdAPI
 import GRPCServer
+import RecordModel
 import RelayCore
 import Store
 import Synchronization
@@ -43,6 +44,7 @@ final class ReplicaKeeper: Sendable {
     var confirmedAsOf: ContinuousClock.Instant?
     var hasHadContact: Bool = false
     var term: UInt64 = 0
+    var origin = StoreOrigin()
     var rounds: ReadRounds<Reader> = ReadRounds()
     var wake: AsyncStream<Void>.Continuation?
 
@@ -66,6 +68,11 @@ final class ReplicaKeeper: Sendable {
   /// The last failure of the upstream.
   var problem: String { state.withLock { $0.problem } }
 
+  /// The upstream's origin, as of the last attempt to follow it.
+  var origin: StoreOrigin {
+    get { state.withLock { $0.origin } }
+    set { state.withLock { $0.origin = newValue } }
+  }
   var applied: Revision { state.withLock { $0.applied } }
 
   func contact(since arrival: ContinuousClock.Instant) -> Delivery.Contact {

@@ -75,6 +75,7 @@ final class ReplicaSaver: Sendable {
       let replica = Replica(
         of: ranges, cluster: saved.position.cluster, revision: saved.position.revision,
         items: saved.items, historyBytes: upstream.settings.historyBytes)
+      replica.secretsEpoch.store(saved.secretsEpoch, ordering: .releasing)
       authority.restore(saved.permissions)
       follower.replace(with: replica, age: .seconds(max(0, -saved.contact.timeIntervalSinceNow)))
       state.withLock { $0 = State(permissions: authority.savedVersion) }
@@ -149,7 +150,8 @@ final class ReplicaSaver: Sendable {
           ReplicaFile.Content(
             position: ReplicaFeed.Position(cluster: replica.cluster, revision: newest.revision),
             contact: contact, ranges: replica.ranges, items: newest.items(in: KeyRange(folder: "")),
-            permissions: permissions))
+            permissions: permissions, secretsEpoch: replica.secretsEpoch.load(ordering: .acquiring))
+        )
       }
       state.withLock { $0.problem = nil }
     } catch {

@@ -24,6 +24,8 @@ final class UpstreamStream: Sendable {
   private let kind: Upstream.Kind
   private let ranges: [KeyRange]
   private let start: ReplicaFeed.Position
+  /// The upstream's revision when the stream was planned.
+  private let head: Revision
   private let state: Mutex<State>
   /// The stream has a request for each range, and at most a few for progress.
   private let requests = AsyncStream.makeStream(of: [UInt8].self, bufferingPolicy: .unbounded)
@@ -36,12 +38,13 @@ final class UpstreamStream: Sendable {
 
   init(
     of follower: Follower, kind: Upstream.Kind, ranges: [KeyRange],
-    after start: ReplicaFeed.Position
+    after start: ReplicaFeed.Position, head: Revision
   ) {
     self.follower = follower
     self.kind = kind
     self.ranges = ranges
     self.start = start
+    self.head = head
     state = Mutex(State(feed: ReplicaFeed(after: start.revision, watches: ranges.count)))
   }
 
@@ -109,7 +112,8 @@ final class UpstreamStream: Sendable {
   /// watches, so that a restore of the cluster after the comparison breaks the stream.
   private func verify() async throws {
     let items: [ReplicaItem] = try await upstream.items(in: ranges, at: start)
-    try follower.verify(against: items, in: ranges, at: start)
+    if items.contains(where: { $0.secret != nil }) { try await follower.learnSecretsEpoch() }
+    try follower.verify(against: items, in: ranges, at: start, head: head)
     state.withLock { $0.isVerified = true }
     await follower.authority.poll(mayOpen: true)
     verified.continuation.finish()
@@ -175,7 +179,10 @@ final class UpstreamStream: Sendable {
       complete.append(batch)
     }
     // The commit that replaces a secret may also have revoked the permission to read it.
-    if hasSecrets { try await follower.authority.refreshVersion() }
+    if hasSecrets {
+      try await follower.authority.refreshVersion()
+      try await follower.learnSecretsEpoch()
+    }
     return complete
   }
 
@@ -269,6 +276,7 @@ final class UpstreamStream: Sendable {
     while true {
       try await Task.sleep(for: RelayLimits.heartbeat)
       await follower.authority.poll(mayOpen: state.withLock { $0.isVerified })
+      if keeper.isOnline { try await follower.followCatchUp() }
       guard generation != follower.authority.generation || .now >= nextCheck else { continue }
       generation = follower.authority.generation
       nextCheck = .now + RelayLimits.accessRetry

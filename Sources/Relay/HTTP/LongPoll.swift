@@ -102,18 +102,26 @@ struct LongPoll {
       }
       let held: Delivery.Held =
         terms.leavesCandidate && request.held == .unknownAge ? .candidate : request.held
-      return try deliver(at: revision, over: held, with: contact) {
+      return try deliver(
+        at: revision, over: held, with: contact,
+        isTrial: terms.candidate != nil || terms.leavesCandidate
+      ) {
         .respond(response(with: version, headers))
       }
     }
   }
 
   private func deliver(
-    at revision: Int64, over held: Delivery.Held, with contact: Delivery.Contact, _ step: () -> Step
+    at revision: Int64, over held: Delivery.Held, with contact: Delivery.Contact,
+    isTrial: Bool = false, _ step: () -> Step
   ) throws(ConfigProblem) -> Step {
-    switch Delivery(of: revision, over: held, contact: contact) {
+    let isLagging: Bool =
+      contact != .offline && !isTrial && relay.keeper.origin.isLagging(under: request.subject)
+    return switch Delivery(of: revision, over: held, contact: isLagging ? .lagging : contact) {
     case .send: step()
     case .confirm: .confirm
+    case .withhold where isLagging:
+      .wait(.failure(ConfigProblem(.serviceUnavailable, RestoreWait.reason)))
     case .withhold: throw unavailable("its version may be older than the client's")
     }
   }

@@ -66,7 +66,10 @@ struct PrefixContent: PollContent, Sendable {
       )
     }
     var opened: ConfigKeys = keys(\.opened)
-    var hashed: ConfigKeys = opened.hasSecrets ? keys { $0.hashed(of: replica.cluster) } : opened
+    var hashed: ConfigKeys =
+      opened.hasSecrets
+      ? keys { $0.hashed(of: replica.cluster ^ replica.secretsEpoch.load(ordering: .acquiring)) }
+      : opened
     hasSecrets = opened.hasSecrets
     position = ConsumerRecord.Position(
       revision: state.revision.rawValue, keys: opened.count, since: Date().formatted(.iso8601))
@@ -83,7 +86,11 @@ struct PrefixContent: PollContent, Sendable {
       changes: .absent)
     guard staged?.selection != nil else { return }
     staged?.changes = opened.apply(candidate: changes.map(\.opened))
-    _ = hashed.apply(candidate: changes.map { $0.hashed(of: replica.cluster, keepingTag: true) })
+    _ = hashed.apply(
+      candidate: changes.map {
+        $0.hashed(
+          of: replica.cluster ^ replica.secretsEpoch.load(ordering: .acquiring), keepingTag: true)
+      })
     candidate = PrefixContent.version(of: opened, hashing: hashed, for: subject)
   }
 

@@ -398,6 +398,9 @@ public nonisolated struct Configsync_V1_OriginRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// Asks for the prefixes of the sources, too.
+  public var listsSources: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -410,6 +413,14 @@ public nonisolated struct Configsync_V1_OriginResponse: Sendable {
 
   /// The revision at which the restored cluster began; 0 if the cluster was not restored.
   public var restoredRevision: Int64 = 0
+
+  /// The prefixes of the sources that have not caught up since a restore, and those of all other sources.
+  public var laggingPrefixes: [String] = []
+
+  public var currentPrefixes: [String] = []
+
+  /// A random number from the creation of the keyring; 0 if there is none, or if it is older than this field.
+  public var secretsEpoch: UInt64 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1289,18 +1300,29 @@ nonisolated extension Configsync_V1_LoginResponse.Issuer: SwiftProtobuf.Message,
 
 nonisolated extension Configsync_V1_OriginRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".OriginRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}lists_sources\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.listsSources) }()
+      default: break
+      }
+    }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.listsSources != false {
+      try visitor.visitSingularBoolField(value: self.listsSources, fieldNumber: 1)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Configsync_V1_OriginRequest, rhs: Configsync_V1_OriginRequest) -> Bool {
+    if lhs.listsSources != rhs.listsSources {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1308,7 +1330,7 @@ nonisolated extension Configsync_V1_OriginRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Configsync_V1_OriginResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".OriginResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}restored_revision\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}restored_revision\0\u{3}lagging_prefixes\0\u{3}current_prefixes\0\u{3}secrets_epoch\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1317,6 +1339,9 @@ nonisolated extension Configsync_V1_OriginResponse: SwiftProtobuf.Message, Swift
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularInt64Field(value: &self.restoredRevision) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.laggingPrefixes) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.currentPrefixes) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.secretsEpoch) }()
       default: break
       }
     }
@@ -1326,11 +1351,23 @@ nonisolated extension Configsync_V1_OriginResponse: SwiftProtobuf.Message, Swift
     if self.restoredRevision != 0 {
       try visitor.visitSingularInt64Field(value: self.restoredRevision, fieldNumber: 1)
     }
+    if !self.laggingPrefixes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.laggingPrefixes, fieldNumber: 2)
+    }
+    if !self.currentPrefixes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.currentPrefixes, fieldNumber: 3)
+    }
+    if self.secretsEpoch != 0 {
+      try visitor.visitSingularFixed64Field(value: self.secretsEpoch, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Configsync_V1_OriginResponse, rhs: Configsync_V1_OriginResponse) -> Bool {
     if lhs.restoredRevision != rhs.restoredRevision {return false}
+    if lhs.laggingPrefixes != rhs.laggingPrefixes {return false}
+    if lhs.currentPrefixes != rhs.currentPrefixes {return false}
+    if lhs.secretsEpoch != rhs.secretsEpoch {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -80,6 +80,13 @@ extension PrivateAuthority {
     Set(try CRLFile(file).lists.filter(isOwn).flatMap(\.serials))
   }
 
+  /// Returns a CRL file without the lists of other CAs.
+  package func ownLists(in file: [UInt8]) throws -> [UInt8] {
+    var content = try CRLFile(file)
+    content.lists.removeAll { !isOwn($0) }
+    return content.bytes
+  }
+
   /// Adds serial numbers to this CA's list in a CRL file. Earlier entries, the lists of other CAs
   /// and the file's encoding are kept. Without serial numbers, the list is created or signed again.
   ///

@@ -106,11 +106,16 @@ public struct PrivateAuthority: Sendable {
 
   /// Issues a certificate with the names and the key of an earlier one, which may have ended.
   ///
+  /// - Parameter issuer: the CA that has issued it, if this one replaces that.
   /// - Throws: `TLSSettingsError` if another authority has issued it.
-  public func renew(_ former: String, days: Int, now: Date) throws -> String {
+  public func renew(
+    _ former: String, issuedBy issuer: PrivateAuthority? = nil, days: Int, now: Date
+  ) throws -> String {
     let certificate = try Certificate(pemEncoded: former)
     let names = try PeerCertificate(certificate)
-    guard self.certificate.publicKey.isValidSignature(certificate.signature, for: certificate),
+    guard
+      (issuer ?? self).certificate.publicKey.isValidSignature(
+        certificate.signature, for: certificate),
       let member = MemberName(names) ?? MemberName(names, role: .user)
     else { throw TLSSettingsError("it was not issued by this CA") }
     return try sign(

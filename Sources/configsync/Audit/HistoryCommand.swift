@@ -31,7 +31,7 @@ struct HistoryCommand: AsyncParsableCommand {
   func run() async throws {
     let bytes = Array(key.utf8)
     var (history, lineage, changes, types) = try await cluster.withReadingClient { client in
-      let history: KeyHistory = try await KeyHistory(of: bytes, in: client)
+      let history = try await KeyHistory(of: bytes, in: client)
       let revisions: [Int64] = history.versions.map(\.revision)
       let commits = try await client.records().commits(at: Set(revisions))
       let lineage: SourceLineage = try await client.records().lineage(

@@ -8,6 +8,7 @@ extension BootstrapCommand {
       discussion: """
         Waits for the members, creates the users and roles, enables permissions, and waits until \
         the first commit is live. Until then, the cluster accepts only the certificates in --dir. \
+        After a restore or a rebuild, it also restores the grants and lockouts that --dir has saved. \
         Existing users keep their passwords, so the command is safe to repeat.
 
         Exits with 1 if the cluster is not healthy within --timeout.

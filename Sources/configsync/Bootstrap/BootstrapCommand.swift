@@ -88,6 +88,11 @@ struct BootstrapCommand: AsyncParsableCommand {
     var days: Int?
     @Flag(help: "Renew all certificates in --dir now, including those of services. Keys are kept.")
     var renew: Bool = false
+    @Flag(
+      help:
+        "Take the next of three steps that replace the CA. Install the result of each before the next."
+    )
+    var rotateCa: Bool = false
     @Flag(help: "Accept different --hosts. This doesn't change a running cluster's membership.")
     var changeHosts: Bool = false
     @OptionGroup(title: "Repository access") var git: GitCredentialOptions
@@ -128,6 +133,7 @@ struct BootstrapCommand: AsyncParsableCommand {
       request.webhook = webhook
       request.days = days
       request.renew = renew
+      request.rotatesCA = rotateCa
       request.changeHosts = changeHosts
       request.credentials = git.credentials
       request.secretKeyFiles = secrets.secretKey

@@ -14,7 +14,7 @@ extension AuthCommand {
         types that operators can write.
 
         reconciler  writes the source's keys and records
-        operator    reads all keys; can sync or suspend the source and reject commits
+        operator    reads all keys, but no other source's encrypted secrets; controls the source
         reader      reads the keys under one prefix
         consumer    a reader that also reports its revision to 'status' and 'wait'
 
@@ -60,7 +60,7 @@ extension AuthCommand {
 
     func run() async throws {
       let roles: SourceRoles = roles()
-      let (holders, isEnabled) = try await cluster.withClient { client in
+      let (holders, isEnabled) = try await cluster.changingPermissions { client in
         if admin.isEmpty, try await !client.users().contains("root") {
           throw CommandFailure(.unknown, "--admin is required: it names the user with full access")
         }

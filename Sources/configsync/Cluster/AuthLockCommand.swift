@@ -24,7 +24,7 @@ extension AuthUserCommand {
     }
 
     func run() async throws {
-      let lockout: Lockout = try await cluster.withClient { [self] client in
+      let lockout: Lockout = try await cluster.changingPermissions { [self] client in
         do {
           return try await client.lockOut(name, by: cluster.operatorName)
         } catch let refusal as LockoutRefusal {
@@ -63,7 +63,7 @@ extension AuthUserCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      guard try await cluster.withClient({ [name] in try await $0.unlock(name) }) else {
+      guard try await cluster.changingPermissions({ [name] in try await $0.unlock(name) }) else {
         throw CommandFailure(.no, "'\(printableLine(name))' is not locked out")
       }
       try form.show(["user": name]) { print("unlocked \(printableLine(name))") }

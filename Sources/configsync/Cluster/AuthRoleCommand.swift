@@ -83,7 +83,7 @@ struct AuthRoleCommand: AsyncParsableCommand {
 
     func run() async throws {
       let name = name
-      try await cluster.withClient { try await $0.addRole(name) }
+      try await cluster.changingPermissions { try await $0.addRole(name) }
       try form.show(["role": name]) { print("added role \(printableLine(name))") }
     }
   }

@@ -73,7 +73,7 @@ struct AuthUserCommand: AsyncParsableCommand {
         throw ValidationError("the password is empty: use --no-password to add a user without one")
       }
       let name = name
-      try await cluster.withClient { try await $0.addUser(name, password: password) }
+      try await cluster.changingPermissions { try await $0.addUser(name, password: password) }
       try form.show(["user": name]) { print("added user \(printableLine(name))") }
     }
   }

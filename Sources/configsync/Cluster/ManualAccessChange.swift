@@ -33,7 +33,7 @@ extension ClusterOptions {
     offersLockout: Bool, _ change: @Sendable (ConfigClient) async throws -> Void,
     conflicts: (ManagedRoles) -> [ManagedRoles.Conflict]
   ) async throws {
-    let managed: ManagedRoles? = try await withClient { client in
+    let managed: ManagedRoles? = try await changingPermissions { client in
       // The change may end the caller's own access, so it comes last. Unreadable records must not block it.
       let managed: ManagedRoles? = try? await ManagedRoles(of: EtcdConfigTarget(client))
       try await change(client)

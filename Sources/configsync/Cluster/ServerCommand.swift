@@ -238,7 +238,9 @@ struct ServerCommand: AsyncParsableCommand {
         ignoreData()
         started.yield(ports)
       }, ready: { tellServiceManager("READY=1", logger: logger) },
-      moreMetrics: { await MemberStore($0).healthMetrics(health) + (reconciler?.metricsText ?? "") }
+      moreMetrics: {
+        await MemberStore($0).healthMetrics(health) + (reconciler?.metricsText ?? "")
+      }, sourcePrefixes: { try await MemberStore($0).sourcePrefixes(from: health) }
     )
     var shown = try console.settings(
       tls: options.clientTLS, in: options.dataDirectory, sources: source.sources)

@@ -96,14 +96,8 @@ struct SnapshotCommand: AsyncParsableCommand {
         at: now, host: ConsumerSettings.host, detail: failure ?? URL(fileURLWithPath: file).path)
       do {
         try await cluster.withClient { client in
-          var record = BackupRecord(expectedWithin: backupMaxAge.duration, now: now)
-          if failure == nil {
-            record.lastSuccess = attempt
-          } else {
-            record = try await client.backupRecord() ?? record
-            record.failure = attempt
-          }
-          try await client.save(record)
+          try await client.record(
+            attempt, hasFailed: failure != nil, expectedWithin: backupMaxAge.duration, now: now)
         }
       } catch {
         PrivateData.warn("the result of this backup could not be recorded: \(error)")

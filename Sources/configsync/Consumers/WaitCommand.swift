@@ -139,6 +139,10 @@ struct WaitCommand: AsyncParsableCommand {
       progress.obstacle.withLock { $0 = obstacle }
       guard rollout.isDecided(minimumInstances: wanted) else { return false }
       guard rollout.rejecting.isEmpty, let consumers else { return true }
+      if let key: String = try await rollout.overwrittenKey(in: client) {
+        note("consumers use a manual write to \(key) instead of the commit's value", progress)
+        return false
+      }
       return try await relaysDeliver(to: consumers, client, progress)
     } catch let error as ClientError where error.kind != .refused {
       try Task.checkCancellation()

@@ -93,7 +93,8 @@ struct DevCommand: AsyncParsableCommand {
               try await ConfigSyncServer(
                 options, logger: logger, failStop: { stop($0, logger: logger) },
                 ready: { signal.yield() },
-                moreMetrics: { await MemberStore($0).healthMetrics(health) }
+                moreMetrics: { await MemberStore($0).healthMetrics(health) },
+                sourcePrefixes: { try await MemberStore($0).sourcePrefixes(from: health) }
               ).run { if options.name == settings[0].name { await console?.show(MemberStore($0)) } }
             } catch let removed as RemovedError {
               // The cluster goes on without the removed member.

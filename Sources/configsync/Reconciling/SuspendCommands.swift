@@ -74,13 +74,17 @@ struct SuspendCommand: AsyncParsableCommand {
         configsync suspend --source acme --reason 'incident 42'
       """)
 
+  @Flag(help: "After a restore, tell consumers and relays with newer values to take the backup's.")
+  var serveBackup: Bool = false
   @OptionGroup var who: OperatorOptions
   @Flag(help: "Allow a source that does not exist in the store yet.") var new = false
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    let source: String = try await who.setSuspended(true, isNew: new, cluster).source
+    let source: String = try await who.setSuspended(
+      true, isNew: new, servesBackup: serveBackup, cluster
+    ).source
     try form.show(SuspensionAnswer(source: source, suspended: true, by: who.name(cluster))) {
       print("source \(source) is suspended by \(printableLine(who.name(cluster)))")
     }
@@ -122,7 +126,7 @@ struct ResumeCommand: AsyncParsableCommand {
     }
     try form.show(SuspensionAnswer(source: source, suspended: false, by: who.name(cluster))) {
       print("source \(source) is resumed by \(printableLine(who.name(cluster)))")
-      if record.isAfterRestore == true {
+      if record.isAfterRestore == true, !replay {
         print(
           "the store was restored, so the source catches up to its latest valid commit in "
             + "one revision")
@@ -151,17 +155,19 @@ extension OperatorOptions {
   /// - Parameter isNew: true if the source may be unknown, as before its first commit.
   fileprivate func setSuspended(
     _ isSuspended: Bool, isNew: Bool, catchUp: SourceOperator.CatchUp = .inOneStep,
-    isForced: Bool = false,
+    isForced: Bool = false, servesBackup: Bool = false,
     _ cluster: ClusterOptions
   ) async throws -> (source: String, record: SuspensionRecord) {
     try await cluster.withClient { client in
       let source: String = try await source(in: client, isNew: isNew)
+      // A user who was locked out after the backup must not get the secrets that the source catches up with.
+      if !isSuspended { await cluster.syncSavedPermissions(with: client) }
       let record: SuspensionRecord = try await SourceOperator(
         EtcdConfigTarget(client), clock: .system
       )
       .setSuspended(
         isSuspended, of: source, by: name(cluster), reason: reason, catchUp: catchUp,
-        isForced: isForced)
+        isForced: isForced, servesBackup: servesBackup)
       return (source, record)
     }
   }

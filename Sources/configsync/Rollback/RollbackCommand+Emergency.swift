@@ -20,7 +20,10 @@ extension RollbackCommand {
       if search.name == nil { search.name = try await client.defaultSource() }
       do {
         for status in try await search.candidates(in: client.records()) {
-          try await rollBack(request, of: status, in: client)
+          try await rollBack(
+            request,
+            of: status.afterRestore(in: client.origin(), now: ReconcilerClock.system.now()),
+            in: client)
         }
       } catch let refusal as OperationError {
         throw CommandFailure(.no, "nothing was changed: \(printableLine(refusal.description))")
@@ -44,9 +47,7 @@ extension RollbackCommand {
       guard !dryRun else { return try report.finishDryRun() }
       try confirm("Write this to source \(status.name), bypassing Git", preview: rollback.preview)
     }
-    let outcome: EmergencyRollback.Outcome? = try await rollback.deliver(
-      to: store, by: cluster.operatorName, reason: reason ?? "",
-      at: timestamp(secondsSince1970: ReconcilerClock.system.now()))
+    let outcome: EmergencyRollback.Outcome? = try await deliver(rollback, to: client)
     report.isLive = true
     guard let outcome, let hold: EmergencyHold = rollback.hold else {
       if rollback.preview.manualStep != nil { report.printPreview(title: nil) }
@@ -63,6 +64,12 @@ extension RollbackCommand {
     report.revision = outcome.revision
     try report.finish(
       "live: revision \(outcome.revision) restores these keys as of revision \(hold.revision)")
+    guard status.restore?.holdsConsumers != true else {
+      throw CommandFailure(
+        .unknown,
+        "consumers with values from before the restore ignore this rollback until you run 'configsync suspend --source \(status.name) --serve-backup --reason TEXT'"
+      )
+    }
     // A reconciler withdraws the rollout in its next run.
     guard !outcome.hasReleasedCanaries,
       (try? await client.sync(status.name, by: cluster.operatorName, timeout: Self.syncTimeout))
@@ -75,6 +82,21 @@ extension RollbackCommand {
     )
   }
 
+  /// At a full quota, this disarms the alarm for the one write, after which the members raise it again. Compacting
+  /// first would discard the values that the rollback needs.
+  private func deliver(_ rollback: EmergencyRollback, to client: ConfigClient, attempts: Int = 5)
+    async throws -> EmergencyRollback.Outcome?
+  {
+    do {
+      return try await rollback.deliver(
+        to: EtcdConfigTarget(client), by: cluster.operatorName, reason: reason ?? "",
+        at: timestamp(secondsSince1970: ReconcilerClock.system.now()))
+    } catch let failure as StoreFailure where failure.cause == .noSpace && attempts > 1 {
+      guard (try? await client.disarmSpaceAlarms()) != nil else { throw failure }
+      return try await deliver(rollback, to: client, attempts: attempts - 1)
+    }
+  }
+
   private static func explanation(of failure: StoreFailure, source: String) -> CommandFailure {
     switch failure.cause {
     case .compacted:
@@ -82,6 +104,11 @@ extension RollbackCommand {
         .no,
         "nothing was changed: the earlier values were compacted. In any clone, run 'git revert "
           + "COMMIT', then 'configsync apply --source \(source)'; neither needs the Git server")
+    case .noSpace:
+      CommandFailure(
+        .no,
+        "nothing was changed: the store is at its quota. Repeat the command with the role root, or raise the quota. Don't compact first, which discards the earlier values"
+      )
     case .permissionDenied:
       CommandFailure(
         .no,

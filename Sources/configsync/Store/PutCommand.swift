@@ -59,7 +59,9 @@ struct DelCommand: AsyncParsableCommand {
   func run() async throws {
     let bytes = Array(key.utf8)
     // Deleting a relay's registration retires it. The lists of running relays share its directory.
-    if prefix || key.hasSuffix(RelayRecord.suffix) || !RelayRecord.isRegistration(key: bytes) {
+    if prefix || key.hasSuffix(RelayRecord.suffix)
+      || !RelayRecord.isRegistration(key: bytes) && key != BackupRecord.key
+    {
       try refuseReserved(prefix ? .prefix(bytes) : .key(bytes))
     }
     let count = try await cluster.withClient { [prefix] client in

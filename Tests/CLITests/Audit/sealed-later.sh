@@ -77,3 +77,13 @@ change back.yaml /code/d
 seal back.yaml code canary-back
 publish
 for page in keys blame; do answers "$page?under=/back/&at=$plain" '.rows[0].value | has("sealed")' true; done
+
+# A file is renamed, a copy is deleted, and only then is the value sealed.
+printf 'phrase: canary-before\nspare: x-canary-before\n' >first.yaml
+publish
+git mv first.yaml second.yaml
+publish
+change second.yaml /spare/d
+seal second.yaml phrase canary-before
+publish
+for name in first/phrase first/spare second/spare; do hidden history /$name; done

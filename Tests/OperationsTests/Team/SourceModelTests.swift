@@ -15,6 +15,7 @@ import Testing
 /// 6. No revision has a value that was rolled back, or that the branch took back in time.
 /// 7. The CLI and the console name the same live commit, and plan the same rollback.
 /// 8. No diff, plan, preview, diagnostic, record or history has a secret.
+/// 9. After a restore or a rebuild, the source is lagging until it has the values from before.
 @Suite(.onSeparateThreads) struct SourceModelTests {
   private static let first: Int = setting("MODEL_FIRST") ?? 1
   private static let seeds: Int = setting("MODEL_SEEDS") ?? 6
@@ -42,7 +43,9 @@ import Testing
     let team = try Team(seed: seed)
     do {
       try await team.reconcile()
+      let disaster: Int = team.pick(Array(1...7))
       for number in 1...7 {
+        if number == disaster { try await team.loseStore() }
         switch team.pick(Array(0..<20)) {
         case 0: try await team.breakMain()
         case 1: try await team.rejectCommit()

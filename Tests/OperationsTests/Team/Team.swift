@@ -2,12 +2,13 @@ import Compiler
 import Daemon
 import Foundation
 import GitSource
-import Reconciler
 import RecordModel
 import Records
 import Synchronization
 import TestSupport
 import Testing
+
+@testable import Reconciler
 
 /// A monorepo, the people who edit it, and a store that follows its main branch.
 ///
@@ -39,6 +40,7 @@ final class Team {
   private var lastValue: Int = 1000
   /// The source's directory with a trailing slash, or nothing for the root.
   let directory: String
+  private let watermarks: WatermarkStorage = .inMemory()
   private var daemon: SourceReconciler?
   /// The oracle: the commit that wrote each live value, and the values that it has seen.
   private var writers: [String: String] = [:]
@@ -51,7 +53,9 @@ final class Team {
   let isStaged: Bool
   /// The values that no further revision may have.
   var banned: Set<String> = []
-  private var checkedRevision: Int64 = 1
+  var checkedRevision: Int64 = 1
+  /// The values whose records a restore may have lost. Any commit that wrote one in Git may be its author.
+  var untraced: Set<String> = []
   var lastIncident: String = "no incident"
 
   /// It is 03:33 UTC, or an hour later during a freeze.
@@ -188,16 +192,8 @@ final class Team {
   /// Runs a reconciler, which is sometimes a new process, and checks the live keys and their authors.
   @discardableResult
   func reconcile(acceptsRewrite: Bool = false) async throws -> ReconcileReport {
-    if chance(oneIn: 3) { daemon = nil }
-    let reconciler: SourceReconciler =
-      try daemon
-      ?? SourceReconciler(
-        source: GitConfigSource(repository(), branch: "main"), target: store, clock: clock,
-        secrets: Self.secrets)
-    daemon = reconciler
-    var options = ReconcileOptions(name: Self.name)
-    options.acceptsRewrite = acceptsRewrite
-    let report: ReconcileReport = try await reconciler.run(options)
+
+    let report: ReconcileReport = try await runDaemon(acceptsRewrite: acceptsRewrite)
     let head: CommitID = try #require(report.head)
     if report.files?.isAhead == false, report.suspension == nil {
       try #require(try values() == values(of: head))
@@ -216,6 +212,21 @@ final class Team {
     try await check(
       liveCommit: status().emergency == nil ? report.files?.reverts.last ?? head : nil)
     return report
+  }
+
+  func runDaemon(acceptsRewrite: Bool = false) async throws -> ReconcileReport {
+    if chance(oneIn: 3) { daemon = nil }
+    var reconciler: SourceReconciler =
+      try daemon
+      ?? SourceReconciler(
+        source: GitConfigSource(repository(), branch: "main"), target: store, clock: clock,
+        secrets: Self.secrets)
+    reconciler.watermarks = watermarks
+    daemon = reconciler
+    var options = ReconcileOptions(name: Self.name)
+    options.acceptsRewrite = acceptsRewrite
+    options.isRepeated = true
+    return try await reconciler.run(options)
   }
 
   /// Checks the revisions since the last call, and the answers about the live one.
@@ -240,6 +251,12 @@ final class Team {
     {
       let key = String(decoding: version.key, as: UTF8.self)
       guard let value: String = known[key], value.hasPrefix("value") else { continue }
+      if untraced.contains(value), let commit: CommitID = origin.contribution?.facts.commit,
+        commit.text != writers[value]
+      {
+        try #require(git.run("show", commit.text).contains(value), "the author of \(key)")
+        continue
+      }
       try #require(origin.contribution?.facts.commit.text == writers[value], "the author of \(key)")
       guard let expected: [String] = writers[value].flatMap({ merges[$0] }) else { continue }
       try #require(

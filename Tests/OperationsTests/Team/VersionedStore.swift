@@ -7,6 +7,8 @@ import Synchronization
 final class VersionedStore: ConfigTarget, RecordStore {
   private let revisions = Mutex<[[[UInt8]: StoredItem]]>([[:]])
 
+  private let restored = Mutex<Int64?>(nil)
+
   var revision: Int64 { revisions.withLock { Int64($0.count) } }
 
   /// Returns the keys without records and marks; revision 0 is the latest.
@@ -23,6 +25,14 @@ final class VersionedStore: ConfigTarget, RecordStore {
 
   func items(under prefix: [UInt8]) -> [StoredItem] { items(under: prefix, at: 0) }
   func item(_ key: [UInt8]) -> StoredItem? { revisions.withLock { $0.last?[key] } }
+  func origin() async -> StoreOrigin { StoreOrigin(restoredRevision: restored.withLock { $0 }) }
+
+  /// Returns to a revision; nil for an empty store.
+  func restore(to revision: Int64?) {
+    revisions.withLock { $0.removeSubrange(Int(revision ?? 1)...) }
+    restored.withLock { $0 = revision }
+  }
+
   func author(of key: [UInt8], at revision: Int64) -> String? { nil }
   func access(unlessAt revision: UInt64?) -> StoredAccess? { StoredAccess() }
   func watch(under prefix: String, _ changed: @escaping @Sendable (Int64, [[UInt8]]) -> Void) {}

@@ -145,6 +145,12 @@ groups:
         annotations:
           summary: Keys in source {{ $labels.source }} have drifted from the live commit.
           description: Commit the new values, or revert them with 'configsync apply'.
+      - alert: SourceRestored
+        expr: max by (cluster, namespace, source) (configsync_health_problems{cause="source_restored"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Source {{ $labels.source }} has not caught up since a restore, so new instances get the backup's values.
+          description: Check 'configsync plan', and run 'configsync resume'.
       - alert: KeysUnclaimed
         expr: max by (cluster, namespace, source) (configsync_health_problems{cause="keys_unclaimed"}) > 0
         for: 10m

@@ -22,6 +22,8 @@ spec:
         spec:
           {{- include "identity" (list $name $backups.cronjob) | nindent 10 }}
           {{- include "pod" . | nindent 10 }}
+          # A successful backup clears the failure of the same host.
+          hostname: backup
           restartPolicy: Never
           {{- with $backups.cronjob.initContainers }}
           initContainers: {{- include "items" . | trim | nindent 12 }}

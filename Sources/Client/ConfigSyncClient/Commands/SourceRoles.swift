@@ -11,6 +11,8 @@ package struct SourceRoles: Sendable {
 
   private let source: String
   private let prefix: String
+  /// True if the store can show keys without their secrets.
+  private var masksSecrets: Bool = false
   package var admin: [String] = []
   package var reconciler: [String] = []
   package var `operator`: [String] = []
@@ -32,7 +34,11 @@ package struct SourceRoles: Sendable {
   ///
   /// - Returns: the users of every role in the store.
   package func apply(with client: ConfigClient) async throws -> [String: [String]] {
-    try await apply(grants(), with: client)
+    var roles: SourceRoles = self
+    roles.masksSecrets = await client.keyrings().contains {
+      (try? $0.result.get())?.configuredKeys.isEmpty == false
+    }
+    return try await apply(roles.grants(), with: client)
   }
 
   /// Like `apply(with:)`, but leaves the source's own roles alone.
@@ -103,6 +109,13 @@ package struct SourceRoles: Sendable {
     ClientPermission(.readWrite, .key(Array(key.utf8)))
   }
 
+  private var maskedReads: [ClientPermission] {
+    [
+      AccessNames.secretless + "/", TypeMark.key(for: "/"), ReservedKeys.prefix,
+      AccessNames.secretless + CandidateKeys.prefix + "/",
+    ].map { all(.read, $0) }
+  }
+
   private var reconcilerPermissions: [ClientPermission] {
     [
       all(.readWrite, prefix), all(.readWrite, ReservedKeys.source(source)),
@@ -133,15 +146,16 @@ package struct SourceRoles: Sendable {
         permissions: [ClientPermission(.write, .prefix(Array(ReservedKeys.prefix.utf8)))],
         users: []),
       Grant(role: "reconciler-\(source)", permissions: reconcilerPermissions, users: reconciler),
-      Grant(role: "operator-\(source)", permissions: readable("/") + controls, users: `operator`),
+      Grant(
+        role: "operator-\(source)",
+        permissions: (masksSecrets && prefix != "/"
+          ? readable(prefix) + maskedReads : readable("/")) + controls, users: `operator`),
     ]
     if !operatorWithoutSecrets.isEmpty {
-      let reads: [ClientPermission] = [
-        AccessNames.secretless + "/", TypeMark.key(for: "/"), ReservedKeys.prefix,
-        AccessNames.secretless + CandidateKeys.prefix + "/",
-      ].map { all(.read, $0) }
+
       grants.append(
-        Grant(role: secretlessRole, permissions: reads + controls, users: operatorWithoutSecrets))
+        Grant(
+          role: secretlessRole, permissions: maskedReads + controls, users: operatorWithoutSecrets))
     }
     for (prefix, users) in byPrefix(reader) {
       grants.append(

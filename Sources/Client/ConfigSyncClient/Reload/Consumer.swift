@@ -89,8 +89,15 @@ package final class Consumer: Sendable {
   package func load(_ client: ConfigClient) async throws {
     let cause: any Error
     do {
-      let keys = try await PrefixFollower(client: client, settings: settings).load()
-      if keys.isStale { try await checkAgainstCache(stale: keys) }
+      // A cache that can't be read is no copy.
+      let cached: ConfigKeys? = try? await onFileThread {
+        try self.cache?.read(prefix: self.settings.prefix, others: self.settings.otherPrefixes)
+      }
+      let keys: ConfigKeys = try await PrefixFollower(client: client, settings: settings).load(
+        after: cached)
+      if keys.isStale, let cached, cached.cluster == keys.cluster, cached.revision > keys.revision {
+        throw ClientError(.unreachable, "the relay can't reach the cluster", cause: .noLeader)
+      }
       guard let rejection = await receive(keys) else { return }
       cause = rejection
     } catch {
@@ -130,7 +137,9 @@ package final class Consumer: Sendable {
     let (wakes, wake) = self.wakes
     await withDiscardingTaskGroup { group in
       group.addTask {
-        await PrefixFollower(client: client, settings: self.settings).run { event in
+        await PrefixFollower(client: client, settings: self.settings).run(
+          after: self.state.withLockedValue { $0.copy }
+        ) { event in
           self.note(event)
           wake.yield()
         }
@@ -178,6 +187,9 @@ package final class Consumer: Sendable {
       hasContact.store(false, ordering: .relaxed)
       trial.withLockedValue { $0.disconnect(at: .now) }
     case .failing(let reason): monitor.raise(.disconnected(reason: reason))
+    case .lagging:
+      state.withLockedValue { $0.forgetRevisions() }
+      publish()
     case .recovered: monitor.recovered()
     }
   }
@@ -259,17 +271,6 @@ package final class Consumer: Sendable {
     await fallBackFromCandidate()
     trial.withLockedValue { $0.canary?.noteLive(.rejected) }
     return reason
-  }
-
-  /// Throws if the cache has newer keys than a relay that can't reach the cluster.
-  private func checkAgainstCache(stale keys: ConfigKeys) async throws {
-    let cached: ConfigKeys? = try? await onFileThread {
-      try self.cache?.read(prefix: self.settings.prefix, others: self.settings.otherPrefixes)
-    }
-    guard let cached, cached.cluster == keys.cluster, cached.revision > keys.revision else {
-      return
-    }
-    throw ClientError(.unreachable, "the relay can't reach the cluster", cause: .noLeader)
   }
 
   private func startFromCache(because cause: any Error) async throws {

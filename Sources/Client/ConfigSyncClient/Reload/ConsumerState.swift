@@ -7,6 +7,8 @@ struct ConsumerState {
   private var newest: ConfigKeys?
   /// The time at which the last rejection is retried; nil for never.
   var retryTime: ContinuousClock.Instant?
+  /// The keys that the service has started with, if they came from its cache.
+  private var cached: ConfigKeys?
   private var needsRefresh: Bool = false
 
   init(instance: String, prefix: String) {
@@ -15,6 +17,15 @@ struct ConsumerState {
 
   /// The newest keys, if the service has rejected them.
   var rejected: ConfigKeys? { record.rejected == nil ? nil : newest }
+
+  /// The latest keys that the consumer knows.
+  var copy: ConfigKeys? { newest ?? cached }
+
+  /// Notes that the store has another history, in which the service's revisions mean nothing.
+  mutating func forgetRevisions() {
+    record.accepted?.revision = 0
+    record.rejected?.revision = 0
+  }
 
   /// Makes the next call of `keysToRetry` return the latest keys, if there are any.
   mutating func requestRefresh() { needsRefresh = newest != nil }
@@ -83,6 +94,7 @@ struct ConsumerState {
 
   /// Notes that the service has started with the keys of its cache. It sees the store's keys even if they are the same.
   mutating func fallBack(to cached: ConfigKeys, at time: String) {
+    self.cached = cached
     record.accepted = cached.position(since: time)
     // Only keys of the store can tell whether the cache is of the same history.
     if newest.map(cached.isInHistory) != true { record.accepted?.revision = 0 }

@@ -17,6 +17,8 @@ struct PrefixFollower: Sendable {
     /// Several attempts in a row have failed. It comes once until `recovered`.
     case failing(reason: String)
     case recovered
+    /// The store has another history, and is behind the last keys.
+    case lagging
   }
 
   let client: ConfigClient
@@ -25,26 +27,36 @@ struct PrefixFollower: Sendable {
   private var reader: PrefixReader { PrefixReader(client: client, settings: settings) }
 
   /// Reads the live keys for a start: by a linearizable read, or from a relay that can't reach the cluster.
-  func load() async throws -> ConfigKeys {
+  func load(after copy: ConfigKeys? = nil) async throws -> ConfigKeys {
     var settings: ConsumerSettings = settings
     settings.mayBeCanary = false
-    return try await PrefixReader(
+    var restores = RestoreGuard()
+    let reader = PrefixReader(
       client: client, settings: settings,
-      staleness: settings.startsFromStaleKeys ? .accepted : .refused
-    ).load()
-      .keys
+      staleness: settings.startsFromStaleKeys ? .accepted : .refused)
+    return try await restores.load(with: reader, after: copy).keys
   }
 
   /// Follows the keys until the task is cancelled.
-  func run(_ tell: @escaping @Sendable (Event) -> Void) async {
+  func run(after copy: ConfigKeys? = nil, _ tell: @escaping @Sendable (Event) -> Void) async {
+    let latest = NIOLockedValueBox<ConfigKeys?>(copy)
+    var restores = RestoreGuard()
+    var isLagging: Bool = false
     let backoff = Mutex<Backoff>(ConsumerLimits.backoff)
     while !Task.isCancelled {
       do {
-        let reading: PrefixReader.Reading = try await reader.load()
+        let reading: PrefixReader.Reading = try await restores.load(
+          with: reader, after: latest.withLockedValue { $0 })
+        latest.withLockedValue { $0 = reading.keys }
+        if exchange(&isLagging, with: false) {
+          backoff.withLock { $0.reset() }
+          tell(.recovered)
+        }
         tell(.keys(reading))
         try await follow(reading) { changed in
           var updated: PrefixReader.Reading = reading
           updated.keys = changed
+          latest.withLockedValue { $0 = changed }
           tell(.keys(updated))
         } created: {
           let before: Int = backoff.withLock { $0.failures }
@@ -56,7 +68,12 @@ struct PrefixFollower: Sendable {
         tell(.interrupted)
         let delay: Duration = backoff.withLock { $0.next() }
         let count: Int = backoff.withLock { $0.failures }
-        if count == ConsumerLimits.failuresUntilAlert { tell(.failing(reason: "\(error)")) }
+        if error is RestoreGuard.Lag, !exchange(&isLagging, with: true) {
+          tell(.lagging)
+          tell(.failing(reason: "\(error)"))
+        } else if count == ConsumerLimits.failuresUntilAlert, !isLagging {
+          tell(.failing(reason: "\(error)"))
+        }
         // The loop notices a cancellation.
         try? await Task.sleep(for: delay)
       }

@@ -8,6 +8,8 @@ struct PrefixReader: Sendable {
     var keys: ConfigKeys
     var valueRanges: [ClientRange] = []
     var markRanges: [ClientRange] = []
+    /// The latest revision that has put one of the keys.
+    var lastPut: Int64 = 0
     /// Nil if the instance can't be a canary.
     var staged: StagedKeys?
   }
@@ -39,6 +41,7 @@ struct PrefixReader: Sendable {
     var whole: Reading = Reading(
       keys: readings[0].keys, valueRanges: readings.flatMap(\.valueRanges),
       markRanges: readings.flatMap(\.markRanges))
+    whole.lastPut = readings.map(\.lastPut).max() ?? 0
     whole.keys.others = readings.dropFirst().map(\.keys)
     guard whole.keys.others.allSatisfy({ $0.cluster == whole.keys.cluster }) else {
       throw ClientError(.unreachable, "the endpoints belong to different clusters")
@@ -115,6 +118,9 @@ struct PrefixReader: Sendable {
     reading.keys.cluster = found.cluster
     if found.isStale { reading.keys.isStale = true }
     reading.valueRanges.append(range)
+    reading.lastPut = found.items.reduce(reading.lastPut) {
+      ReservedKeys.contains($1.key) ? $0 : max($0, $1.modRevision)
+    }
     return found.items
   }
 

@@ -2,7 +2,8 @@ extension ClusterHealth {
   /// The problems of members, then of other endpoints, then those that comparing the members reveals.
   package var problems: [HealthProblem] {
     var problems: [HealthProblem] = members.flatMap { member in
-      [member.conditionProblem].compactMap(\.self) + member.alarms.map { problem($0, of: member) }
+      [member.conditionProblem].compactMap(\.self)
+        + member.alarms.filter { $0.kind != .closed }.map { problem($0, of: member) }
     }
     for probe in strayEndpoints {
       let fault: String =
@@ -33,6 +34,13 @@ extension ClusterHealth {
         ?? "add a third member: 'configsync member add NAME --learner', then promote it")
   }
 
+  /// The problem of a cluster whose members work, but serve only the administrator.
+  var closedProblem: HealthProblem? {
+    members.lazy.flatMap { member in
+      member.alarms.filter { $0.kind == .closed }.map { problem($0, of: member) }
+    }.first
+  }
+
   /// True if the data could not be compared because the user lacks the role `root`.
   var mayNotCompareData: Bool { voters.count > 1 && responses.contains { $0.hash == .forbidden } }
 
@@ -46,7 +54,8 @@ extension ClusterHealth {
     case .noSpace:
       member.problem(
         .quotaFull, "has exceeded its quota, so the cluster refuses writes (\(alarm.text))",
-        fix: "run 'configsync compact' and 'configsync defrag', or raise --quota-backend-bytes; "
+        fix:
+          "do any emergency rollback first, since it needs the history. Then run 'configsync compact' and 'configsync defrag', or raise --quota-backend-bytes; "
           + "then run 'configsync alarm disarm'")
     case .corrupt where lacksSoundQuorum:
       member.problem(
@@ -60,6 +69,10 @@ extension ClusterHealth {
       member.problem(
         .memberCertificate, "needs a new certificate: \(alarm.detail)",
         fix: "replace the certificate files; the member reloads them without a restart")
+    case .closed:
+      member.problem(
+        .alarm, "admits only its administrator, because permissions are not enabled",
+        fix: "run 'configsync bootstrap finish --dir DIR', or 'configsync auth enable'")
     case .masterKey:
       member.problem(
         .alarm, "has an alarm: \(alarm.text)", fix: "restore the member's access to its master key")
@@ -123,7 +136,7 @@ extension MemberHealth {
       problem(
         .notStarted, "is still starting: it has not published its client URLs",
         fix: "wait until it has caught up")
-    case .active: nil
+    case .active, .unchecked: nil
     // A fenced member refuses reads, which its alarm explains.
     case .readsFail where has(.corrupt): nil
     case .notStarted:

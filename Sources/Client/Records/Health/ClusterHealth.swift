@@ -37,14 +37,15 @@ package struct ClusterHealth: Sendable {
     leaderID = leader
     strayEndpoints = probes.filter { probe in
       if let report = probe.report { return !ids.contains(report.member) }
-      return !members.contains { $0.endpoint == probe.endpoint }
+      return !probe.isDenied && !members.contains { $0.endpoint == probe.endpoint }
     }
   }
 
   package var voters: [MemberHealth] { members.filter(\.isVoter) }
   package var learners: [MemberHealth] { members.filter { !$0.isVoter } }
   package var leader: MemberHealth? { members.first { $0.listing.id == leaderID } }
-  package var hasLeader: Bool { leaderID != nil }
+  /// Also true if that is unknown, since a linearizable read then finds out.
+  package var hasLeader: Bool { leaderID != nil || members.contains { $0.condition == .unchecked } }
   package var isHealthy: Bool { problems.isEmpty }
 
   /// The latest revision that a member reports.

@@ -55,6 +55,8 @@ package struct EndpointProbe: Hashable, Sendable {
   package var response: Response
   /// The error of a linearizable read; nil if the read succeeded or was not attempted.
   package var readFailure: String?
+  /// True if the member has responded, but reserves its status for administrators, as etcd does.
+  package var isDenied: Bool = false
   /// The hash of the member's data; nil if it was not requested.
   package var hash: DataHash?
 

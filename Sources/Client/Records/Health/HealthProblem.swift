@@ -33,6 +33,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     case drifted = "source_drifted"
     case suspended = "source_suspended"
     case frozen = "source_frozen"
+    case restored = "source_restored"
     case rolloutStalled = "rollout_stalled"
     case rolloutFailed = "rollout_failed"
     case keysUnclaimed = "keys_unclaimed"
@@ -49,7 +50,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     package static let ofSources: [Cause] = [
       .reconcilerLost, .reconcilerStalled, .reconcilerFailing, .reconcilerCertificate,
       .commitRefused, .stale, .stopped, .drifted, .suspended, .frozen, .rolloutStalled,
-      .rolloutFailed, .keysUnclaimed,
+      .rolloutFailed, .keysUnclaimed, .restored,
     ]
   }
 

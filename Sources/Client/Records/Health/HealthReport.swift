@@ -31,6 +31,9 @@ package struct HealthReport: Sendable {
   package init(cluster: ClusterHealth, records: Reading, now: Int64) {
     self.cluster = cluster
     problems = cluster.problems + [cluster.toleranceProblem].compactMap(\.self)
+    if cluster.members.contains(where: { $0.condition == .unchecked }) {
+      unchecked.append("members (this user may not read their status)")
+    }
     if cluster.mayNotCompareData {
       unchecked.append("data hashes (they need the role root; the members compare them hourly)")
     }
@@ -47,6 +50,7 @@ package struct HealthReport: Sendable {
       hasRecords = true
       self.sources = sources
       self.consumers = consumers
+      problems += [cluster.closedProblem].compactMap(\.self)
       problems += sources.flatMap { $0.problems(now: now) }
       problems += HealthReport.problems(of: consumers ?? [], now: now)
       problems += relays.compactMap { $0.problem(now: now) }
@@ -98,6 +102,7 @@ package struct HealthReport: Sendable {
     case .commitRefused:
       return
         "refused \((source.breakingRefusal ?? source.openRefusals[0]).record.facts.commit.short)"
+    case .restored: return "catching up"
     case .rolloutStalled: return "rollout stalled"
     case .rolloutFailed: return "rollout failed"
     case .some: return (source.state?.kind ?? .stale).rawValue
@@ -127,6 +132,7 @@ package struct HealthReport: Sendable {
   private func blocker(of source: SourceStatus) -> HealthProblem.Cause? {
     let holdsUp: Bool =
       !source.openRefusals.isEmpty || source.state != nil || !source.rollouts.problems.isEmpty
+      || source.restore != nil
     guard holdsUp || state(of: source) == .stale else { return nil }
     return problems(of: source).first { $0.cause != .reconcilerCertificate }?.cause
   }

@@ -3,6 +3,7 @@ package struct MemberAlarm: Hashable, Sendable {
   package enum Kind: String, Hashable, Sendable {
     case noSpace = "NOSPACE"
     case corrupt = "CORRUPT"
+    case closed = "CLOSED"
     case masterKey = "MASTERKEY"
     case certificate = "CERTIFICATE"
   }

@@ -5,6 +5,8 @@ package struct MemberHealth: Hashable, Sendable {
   package enum Condition: Hashable, Sendable {
     /// The member responds and has a leader.
     case active
+    /// The user may not read the member's status.
+    case unchecked
     case notStarted
     case unreachable(reason: String)
     case noLeader
@@ -35,7 +37,7 @@ package struct MemberHealth: Hashable, Sendable {
   package var isVoter: Bool { !listing.isLearner }
   /// True if the member serves normally, which it still does shortly before a certificate expires.
   package var isHealthy: Bool {
-    condition == .active && alarms.allSatisfy { $0.kind == .certificate }
+    condition == .active && alarms.allSatisfy { $0.kind == .certificate || $0.kind == .closed }
   }
 
   func has(_ kind: MemberAlarm.Kind) -> Bool { alarms.contains { $0.kind == kind } }
@@ -44,6 +46,7 @@ package struct MemberHealth: Hashable, Sendable {
     switch probe?.response {
     case nil where listing.clientURLs.isEmpty: return .notStarted
     case nil: return .unreachable(reason: "no endpoint reaches it")
+    case .failure? where probe?.isDenied == true: return .unchecked
     case .failure(let reason)?: return .unreachable(reason: reason)
     case .report(let report)?:
       guard report.leader != 0 else { return .noLeader }

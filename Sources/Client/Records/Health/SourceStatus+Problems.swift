@@ -14,6 +14,7 @@ extension SourceStatus {
       problems.append(found)
     }
     problems += reconcilers.flatMap { $0.problems(of: name, in: state?.kind, now: now) }
+    if restore?.holdsConsumers == true { problems.append(unfinishedRestore) }
     if !unclaimed.isEmpty {
       problems.append(
         HealthProblem(
@@ -36,6 +37,22 @@ extension SourceStatus {
         ($0.code, $0.file, $0.message) == (error.code, error.file, error.message)
       }
     }.last
+  }
+
+  private var unfinishedRestore: HealthProblem {
+    let step: String =
+      state?.kind == .suspended
+      ? "check 'configsync plan --source \(name)', then run 'configsync resume --source \(name) --reason TEXT'"
+      : rollout != nil
+        ? "such consumers can't be canaries, so if the staged commit was live before, skip its rollout"
+        : "let a reconciler or 'configsync apply' apply a valid commit"
+    return HealthProblem(
+      cause: .restored, source: name,
+      message:
+        "source \(name) has not caught up since the store was restored, so consumers with newer values ignore it",
+      fix: step
+        + ". To give them the backup's values instead, run 'configsync suspend --source \(name) --serve-backup --reason TEXT'"
+    )
   }
 
   private var lostReconciler: HealthProblem {

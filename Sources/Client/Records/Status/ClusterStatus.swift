@@ -108,6 +108,7 @@ extension ClusterStatus.Member {
       revision: health.report?.revision, term: health.report?.term)
     switch health.condition {
     case .unreachable(let reason), .readsFail(let reason): error = reason
+    case .unchecked: error = "not checked"
     case .notStarted: error = "has not started"
     case .noLeader: error = "etcdserver: no leader"
     case .active: error = health.report?.errors.first

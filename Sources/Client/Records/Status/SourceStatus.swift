@@ -30,6 +30,10 @@ package struct SourceStatus: Sendable {
   package internal(set) var live: AppliedCommit?
   /// See `CommitRecord.files`.
   private let amendment: CommitRecord?
+  /// Nil unless the source has yet to catch up after a restore.
+  package private(set) var restore: RestorePhase?
+  private var origin = StoreOrigin()
+  private var decision: SuspensionRecord?
   private var leaseHolder: String?
   /// The revision of the latest suspension or resumption; 0 if there is none.
   package private(set) var suspensionRevision: Int64 = 0
@@ -61,6 +65,7 @@ package struct SourceStatus: Sendable {
       }
     }
 
+    decision = suspension
     emergency = suspension?.hold(since: baseRevision)
     mode = SourceMode(
       decision: suspension, revision: suspensionRevision, baseRevision: baseRevision)
@@ -143,19 +148,30 @@ package struct SourceStatus: Sendable {
   /// the backup, including those of reconcilers that have stopped since.
   ///
   /// - Parameters:
-  ///   - revision: the revision at which the restored store began; nil if it was not restored.
+  ///   - origin: the store's origin.
   ///   - now: seconds since 1970.
-  package func afterRestore(at revision: Int64?, now: Int64) -> SourceStatus {
-    guard let revision, let head, revision >= max(head.revision, suspensionRevision) else {
-      return self
-    }
+  package func afterRestore(in origin: StoreOrigin, now: Int64) -> SourceStatus {
     var status: SourceStatus = self
+    status.origin = origin
+    status.restore = RestorePhase(
+      in: origin, head: amendment ?? headRecord, headRevision: head?.revision ?? 0,
+      baseRevision: baseRevision, decision: decision, decisionRevision: suspensionRevision)
+    guard status.restore == .unrecorded else { return status }
     let time: String = timestamp(secondsSince1970: now)
     status.state = SuspensionRecord.afterRestore(of: name, at: time).state
     if mode == .suspended, let state {
       status.state?.message += ". It was already suspended " + state.message
     }
     return status
+  }
+
+  /// Returns a suspension or resumption that keeps an unfinished restore on record.
+  ///
+  /// - Precondition: the status is a result of `afterRestore`.
+  package func carryingRestore(into next: SuspensionRecord) -> SuspensionRecord {
+    var record: SuspensionRecord = next
+    record.carry(restore, from: decision, in: origin)
+    return record
   }
 
   /// Returns a refusal for output. Once it is repaired, its lines may have the plaintext of what is now a secret.

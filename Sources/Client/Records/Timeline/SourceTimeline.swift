@@ -25,6 +25,8 @@ package struct SourceTimeline: Sendable {
     package let isRollback: Bool
     /// True if the commit needed no rollout, because its values had been live recently.
     package let isWayBack: Bool
+    /// True if consumers had rejected the previous state of staged keys.
+    package let replacesRejected: Bool
     /// The commits that may have been live just before, and whose records a restore has lost; oldest first.
     package let lostCommits: [CommitID]
     private let undone: [ClosedRange<Int64>]
@@ -51,7 +53,8 @@ package struct SourceTimeline: Sendable {
       isRollback =
         emergency != nil
         || record?.undoes.map { !$0.isEmpty } ?? (record?.facts.hasRevertSubject == true)
-      isWayBack = record?.rollout?.result == .reverted
+      isWayBack = record?.rollout?.result == .reverted && record?.gapEnd == nil
+      replacesRejected = record?.rollout?.replacesRejected == true
       lostCommits = record?.gapEnd == nil ? [] : record?.includes?.map(\.commit) ?? []
       if let emergency, emergency.undoes == nil {
         undone = [min(emergency.revision + 1, entry.revision)...entry.revision]

@@ -1,3 +1,4 @@
+import ConfigModel
 package import ConfigSyncClient
 package import RecordModel
 package import Records
@@ -11,6 +12,36 @@ extension Adoption {
       goals[ExactText(record.key ?? record.prefix)] = try await goal(of: record, client)
     }
     update(consumers: records)
+  }
+
+  /// Returns a key of the revision's commit that a manual write has replaced in what a ready consumer uses.
+  package func overwrittenKey(in client: ConfigClient) async throws -> String? {
+    let records = RecordReader(EtcdRecordStore(client, reading: .linearizable))
+    let latest: [String: Int64] = Dictionary(
+      ready.map { ($0.prefix, $0.accepted?.revision ?? 0) }, uniquingKeysWith: max)
+    for (prefix, accepted) in latest.sorted(by: <) where accepted > revision {
+      let range: ClientRange = .prefix(Array(prefix.utf8))
+      let used: [[UInt8]: ClientItem] = Dictionary(
+        try await client.items(in: range, at: accepted).map { ($0.key, $0) }
+      ) { $1 }
+      let replaced: [ClientItem] = try await client.items(in: range, at: revision).filter {
+        $0.modRevision == revision && !ReservedKeys.contains($0.key)
+          && used[$0.key]?.value != $0.value
+      }
+      guard !replaced.isEmpty else { continue }
+      let entries: [Int64: AuditEntry] = try await records.entries(
+        at: Set(replaced.compactMap { used[$0.key]?.modRevision } + [revision]))
+      guard let source: String = entries[revision]?.source else { return nil }
+      var cursor: AuditCursor = records.entries(
+        .older, than: accepted + 1, of: [source], pageSize: 1)
+      let isLatest: Bool = try await cursor.next()?.revision == revision
+      if let item: ClientItem = replaced.first(where: {
+        used[$0.key].map { entries[$0.modRevision] == nil } ?? isLatest
+      }) {
+        return String(decoding: item.key, as: UTF8.self)
+      }
+    }
+    return nil
   }
 
   private func goal(of record: ConsumerRecord, _ client: ConfigClient) async throws -> Goal {

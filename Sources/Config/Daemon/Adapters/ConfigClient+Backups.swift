@@ -13,6 +13,26 @@ extension ConfigClient {
     }
   }
 
+  /// Adds an attempt to the record, which other hosts may be writing, too.
+  package func record(
+    _ attempt: BackupRecord.Attempt, hasFailed: Bool, expectedWithin maxAge: Duration, now: Int64,
+    attempts: Int = 5
+  ) async throws {
+    let key = Array(BackupRecord.key.utf8)
+    for _ in 0..<attempts {
+      let stored: ClientItem? = try await range(.key(key)).items.first
+      var record: BackupRecord =
+        stored.map { BackupRecord(stored: $0.value) }
+        ?? BackupRecord(expectedWithin: maxAge, now: now)
+      record.add(attempt, hasFailed: hasFailed, expectedWithin: maxAge, now: now)
+      let transaction = ClientTransaction(
+        fences: [(key, stored?.modRevision ?? 0)], puts: [(key, try ReservedKeys.encode(record))],
+        deletes: [])
+      if try await commit(transaction) != nil { return }
+    }
+    throw StoreFailure.unavailable("other hosts keep changing the record")
+  }
+
   package func save(_ record: BackupRecord) async throws {
     _ = try await put(Array(BackupRecord.key.utf8), ReservedKeys.encode(record))
   }

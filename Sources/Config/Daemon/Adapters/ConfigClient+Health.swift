@@ -52,6 +52,7 @@ extension EndpointProbe {
     switch endpoint.status {
     case .failure(let error):
       self.init(endpoint: endpoint.endpoint, response: .failure(error.description))
+      isDenied = error.cause == .permissionDenied
     case .success(let status):
       var report: MemberReport = MemberReport(
         member: status.member, leader: status.leader, term: status.term)

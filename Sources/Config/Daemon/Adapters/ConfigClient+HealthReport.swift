@@ -17,9 +17,9 @@ extension ConfigClient {
     var unchecked: [String] = reports.unchecked
     let backup: BackupRecord?? = try await unlessDenied { try await backupRecord(consistency) }
     if backup == nil { unchecked.append("backups (this user may not read \(BackupRecord.key))") }
-    var restored: Int64?
+    var origin = StoreOrigin()
     // The request needs a quorum, whose loss is a problem of its own.
-    if cluster.hasLeader, !sources.isEmpty { restored = try await restoredRevision() }
+    if cluster.hasLeader, !sources.isEmpty { origin = try await self.origin() }
     let now: Int64 = ReconcilerClock.system.now()
     var consumers: [ConsumerRecord]? = reports.consumers
     if let known = consumers {
@@ -28,7 +28,7 @@ extension ConfigClient {
     var report = HealthReport(
       cluster: cluster,
       records: .read(
-        sources: sources.map { $0.afterRestore(at: restored, now: now) },
+        sources: sources.map { $0.afterRestore(in: origin, now: now) },
         consumers: consumers, relays: reports.relays, backup: backup ?? nil),
       now: now)
     for part in unchecked { report.noteUnchecked(part) }

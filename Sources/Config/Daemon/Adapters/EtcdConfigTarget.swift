@@ -1,7 +1,7 @@
 public import ConfigSyncClient
 import HostSystem
 public import Reconciler
-import RecordModel
+public import RecordModel
 
 /// Target of the reconciler that writes to a store through the etcd API.
 public struct EtcdConfigTarget: ConfigTarget {
@@ -27,8 +27,8 @@ public struct EtcdConfigTarget: ConfigTarget {
     }
   }
 
-  public func restoredRevision() async throws -> Int64? {
-    try await EtcdConfigTarget.translating { try await client.restoredRevision() }
+  public func origin() async throws -> StoreOrigin {
+    try await EtcdConfigTarget.translating { try await client.origin() }
   }
 
   public func grantLease(seconds: Int64) async throws -> Int64 {

@@ -52,6 +52,7 @@ package struct EmergencyRollback: Sendable {
       return
     }
     let target = try await RollbackTarget(of: request, at: named, in: reader)
+    try target.checkGap(isForced: request.isForced)
     let later: [SourceTimeline.State] = reader.timeline.states(after: target.restored.revision)
     if target.undone == nil, let named {
       preview.note(rotated: try await source.rotatedKeys(after: named))
@@ -218,7 +219,7 @@ package struct EmergencyRollback: Sendable {
     var hold = EmergencyHold(
       commit: keepsLater ? head.commit : target.restored.commit, revision: first.revision - 1,
       headRevision: head.revision,
-      release: status.mode == .suspended ? .afterResume : .onAgreement)
+      release: status.mode == .suspended || status.restore != nil ? .afterResume : .onAgreement)
     let start: LiveFiles = target.undone == nil ? LiveFiles(head.commit) : live
     hold.files = start.adding(
       LiveFiles.Rollback(emergencyFrom: target.undone?.files ?? start, to: target.restored.files))
@@ -268,7 +269,8 @@ package struct EmergencyRollback: Sendable {
       by: user, reason: reason, revision: hold.revision, keys: keys.encoded)
     record.emergency?.undoes = hold.undoes
     record.files = hold.files
-    var suspension = SuspensionRecord(isSuspended: true, by: user, reason: reason, time: time)
+    var suspension: SuspensionRecord = status.carryingRestore(
+      into: SuspensionRecord(isSuspended: true, by: user, reason: reason, time: time))
     suspension.emergency = undoesTakeover ? nil : hold
     suspension.needsForce = undoesTakeover ? true : nil
     let name: String =

@@ -26,6 +26,10 @@ package struct ManagedRoles: Sendable {
     }
   }
 
+  package func contains(_ role: String) -> Bool {
+    policies.contains { $0.policy.roles[role] != nil }
+  }
+
   /// Returns the sources that would revert a change.
   package func conflicts(with change: AccessChange) -> [Conflict] {
     conflicts { policy in

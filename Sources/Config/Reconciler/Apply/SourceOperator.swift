@@ -27,19 +27,25 @@ public struct SourceOperator: Sendable {
   @discardableResult
   public func setSuspended(
     _ isSuspended: Bool, of name: String, by: String, reason: String, catchUp: CatchUp = .inOneStep,
-    isForced: Bool = false
+    isForced: Bool = false, servesBackup: Bool = false
   ) async throws -> SuspensionRecord {
     var record = SuspensionRecord(isSuspended: isSuspended, by: by, reason: reason, time: now)
-    if catchUp == .inOneStep, try await isAwaitingCatchUp(name) { record.isAfterRestore = true }
+
     if catchUp == .byReplay, !isSuspended { record.isReplay = true }
     let status: SourceStatus? = try await StateReader(target: target, source: name).records.status(
-      of: name)
+      of: name)?.afterRestore(in: try await target.origin(), now: clock.now())
+    record = status?.carryingRestore(into: record) ?? record
+    guard !servesBackup || status?.restore != nil else {
+      throw ReconcileError.target(.refused("the source is not waiting after a restore"))
+    }
+    if servesBackup { record.servesBackup = true }
     let decision = DecisionRecord(
-      isSuspended ? .suspend : isForced ? .forceResume : .resume, by: by, reason: reason,
-      time: record.time)
+      isSuspended ? .suspend : isForced ? .forceResume : .resume, by: by,
+      reason: (servesBackup ? "serving the backup's values: " : "") + reason, time: record.time)
     try await write(decision, of: name, to: ReservedKeys.suspension(of: name)) { stored in
       // A corrupt record is replaced.
       let last: SuspensionRecord? = stored.flatMap { try? ReservedKeys.decode(from: $0.value) }
+      if status?.restore == .waiting { record.lastLive = last?.lastLive }
       record.needsForce = isForced ? nil : last?.needsForce
       guard isSuspended || record.needsForce == nil else {
         throw StoreFailure.refused(
@@ -70,28 +76,6 @@ public struct SourceOperator: Sendable {
     case inOneStep
     /// Each commit gets its own revision and record again.
     case byReplay
-  }
-
-  /// Returns true if the store was restored, and the source has applied no commit and was not
-  /// resumed with a replay since.
-  private func isAwaitingCatchUp(_ name: String) async throws -> Bool {
-    do {
-      guard let head = try await target.item(Array(ReservedKeys.head(of: name).utf8)) else {
-        return false
-      }
-      let decision = try await target.item(Array(ReservedKeys.suspension(of: name).utf8))
-      // A corrupt record is about to be replaced.
-      if let decision, decision.modRevision > head.modRevision,
-        (try? ReservedKeys.decode(SuspensionRecord.self, from: decision.value))?.isAfterRestore
-          == true
-      {
-        return true
-      }
-      let restored: Int64 = try await target.restoredRevision() ?? 0
-      return restored >= max(head.modRevision, decision?.modRevision ?? 0)
-    } catch let failure as StoreFailure {
-      throw ReconcileError.target(failure)
-    }
   }
 
   /// Marks a commit so that reconcilers skip it. If it is staged, its rollout fails.

@@ -10,6 +10,8 @@ public struct SourceReconciler: Sendable {
   let clock: ReconcilerClock
   let secrets: SecretAccess
   let memory = ReconcilerMemory()
+  /// Nil if a daemon keeps its watermark only in memory.
+  package var watermarks: WatermarkStorage?
   package var rollout: RolloutOptions = RolloutOptions()
 
   /// - Parameters:
@@ -48,7 +50,8 @@ public struct SourceReconciler: Sendable {
         (try? await source.tree(of: commit)).flatMap { compileValues($0, cache: cache).keySpace }
       }
       // The state is kept again at the end of the run. After a failure, the next run reads the store.
-      let actual = try await reader.read(knowing: memory.take())
+      let actual: ActualState = try await refill(
+        reader.read(knowing: memory.take()), with: reader, for: opening, options: options)
       let run = SourceRun(self, options, reader, to: opening, from: actual)
       try await run.suspendIfRestored()
       defer { run.noteWatermark() }

@@ -18,7 +18,8 @@ extension SourceRun {
     plan.deletes.removeAll(where: verdict.compilation.settings.delegated.contains)
     plan.add(secrets, on: actual)
     plan.add(marks, from: desired)
-    plan.addPlaces(in: desired, self.secrets.access, on: actual)
+    plan.addPlaces(
+      in: desired, self.secrets.access, on: actual, after: try await formerValues(before: plan))
     plan.changes?.list(marks.types)
     plan.access = access?.differences ?? []
     var record: CommitRecord = plan.record(
@@ -32,7 +33,10 @@ extension SourceRun {
     if let earlier { record.add(applications: earlier) }
     if !options.plansAhead {
       record.lineage = try await lineage(of: record)
-      record.gapEnd = try await gapEnd()
+      record.gapEnd = actual.gapEnd
+      record.cluster = actual.origin.recordedCluster
+      record.rollout?.replacesRejected =
+        await hasRejectingConsumers(before: turn.passage?.outcome) ? true : nil
       try await provenance(of: plan, publishing: desired, in: turn, application).write(to: &record)
       record.undoes = await revisions(
         undoneBy: desired,
@@ -60,6 +64,19 @@ extension SourceRun {
     actual.published = desired
     await finishMarks(written.rest, of: marks)
     return (written.revision, plan)
+  }
+
+  /// Returns true if a consumer rejects the staged keys that a commit is about to replace.
+  private func hasRejectingConsumers(before outcome: RolloutOutcome?) async -> Bool {
+    guard let outcome, outcome.result != .reverted else { return false }
+    // A skip must work even if the records can't be read.
+    let items: [StoredItem] =
+      (try? await target.items(under: Array(ReservedKeys.consumers(of: report.prefix.inside).utf8)))
+      ?? []
+    return ConsumerRecord.all(in: items.map { ($0.key, $0.value, $0.lease) }).contains { record in
+      record.rejected != nil
+        && outcome.folders.contains { $0.hasPrefix(record.prefix) || record.prefix.hasPrefix($0) }
+    }
   }
 
   /// Returns the value of `CommitRecord.undoes` for the next revision.

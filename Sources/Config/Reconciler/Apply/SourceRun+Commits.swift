@@ -50,10 +50,12 @@ extension SourceRun {
     return false
   }
 
-  /// Returns the tip, or the commits from the last one that `owners` accept. An empty store may replace one that has
+  /// Returns the tip, or the commits from the last one that the rules accept. An empty store may replace one that has
   /// refused a change, which an unrelated commit must not publish.
   private func commitsSinceLastAccepted() async throws -> [CommitID] {
-    guard !options.lacksHistory, readSettings(try await source.tree(of: tip))?.hasOwners == true
+    let tree: SourceTree = try await source.tree(of: tip)
+    guard !options.lacksHistory, let settings: Settings = readSettings(tree),
+      settings.hasOwners || settings.looksBack && compileValues(tree, cache: cache).keySpace != nil
     else { return [tip] }
     var oldest: CommitID = tip
     for _ in 0..<CommitJudge.historySearch {

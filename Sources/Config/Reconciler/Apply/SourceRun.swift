@@ -18,6 +18,7 @@ final class SourceRun {
   let clock: ReconcilerClock
   let options: ReconcileOptions
   let rolloutOptions: RolloutOptions
+  let watermarks: WatermarkStorage?
   let reader: StateReader
   /// The newest commit, at which the run ends.
   let tip: CommitID
@@ -44,6 +45,7 @@ final class SourceRun {
     memory = reconciler.memory
     secrets = reconciler.memory.secrets ?? SecretStage(reconciler.secrets)
     rolloutOptions = reconciler.rollout
+    watermarks = reconciler.watermarks
     gateMemory = reconciler.memory.takeGate().valid(for: options)
     report = ReconcileReport(
       source: opening.name, head: actual.head, tip: opening.tip, staleness: options.staleness,
@@ -83,6 +85,7 @@ final class SourceRun {
     if !looksForDrift { looksForDrift = try await hasAccessMoved() }
     if looksForDrift { actual.forgetItems() }
     let commits = try await gate.newCommits()
+    try await endRestoreIfCurrent(waiting: commits)
     if !commits.isEmpty { try await revalidateRefusalCache() }
     let isGated: Bool = try await gate.settings(before: commits.first) != nil
     try await gate.checkForForeignGate()
@@ -254,7 +257,10 @@ final class SourceRun {
     let marks: MarkPlan = try await planMarks(of: keySpace, settings)
     let writes = try await secretWrites(of: verdict.compilation, marks)
     guard writes.findings.isEmpty else { return .invalid(writes.findings, given: secrets.premises) }
-    return .valid(keySpace, writes, marks, access)
+    let replaced: [Diagnostic] = try await errors(
+      replacingInheritedSecretsWith: writes, in: verdict)
+    return replaced.isEmpty
+      ? .valid(keySpace, writes, marks, access) : .invalid(replaced, given: [])
   }
 
   /// Compiles a commit without validating it; nil if it has errors.

@@ -47,6 +47,8 @@ struct Backlog {
   var catchUpCount: Int = 0
   /// The number of commits that each get their own revision, whatever follows them.
   var replayCount: Int = 0
+  /// The number of commits up to the one that was live before a restore. They need no rollout.
+  var provenCount: Int = 0
   /// The keys of the source's head, if an operator has overridden its rollbacks.
   var overridingKeys: KeySpace?
 

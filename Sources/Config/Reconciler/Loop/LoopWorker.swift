@@ -58,6 +58,8 @@ struct LoopWorker {
     let tip = try? await reconciler.source.tip()
     do {
       let answer = try await election?.ask(isFresh: isFresh)
+      // A standby that can't read the records or the repository tries again at its next poll.
+      if case .rests? = answer { try? await reconciler.watchForRestore(options) }
       return .elected(answer ?? .works(canResign: false, nil), tip: tip)
     } catch is CancellationError {
       return nil

@@ -19,6 +19,7 @@ public struct ActualState: Sendable {
   private(set) var delegated = DelegatedPrefixes()
   /// The revision of the latest correction; 0 if there was none.
   var correctionRevision: Int64 = 0
+  var origin = StoreOrigin()
   var ownership: Ownership = Ownership()
   /// Commits that were refused since the head was applied, as far as known, and the revisions of their
   /// records.

@@ -87,7 +87,12 @@ extension Plan {
   }
 
   /// Notes for the record where the changes are.
-  mutating func addPlaces(in desired: KeySpace, _ access: SecretAccess, on actual: ActualState) {
+  ///
+  /// - Parameter earlier: values that recent commits have removed or replaced.
+  mutating func addPlaces(
+    in desired: KeySpace, _ access: SecretAccess, on actual: ActualState,
+    after earlier: [FormerValue] = []
+  ) {
     func folder(of paths: [ConfigPath]) -> String {
       guard let first = paths.min(), let last = paths.max() else { return "" }
       return String(decoding: commonFolder(first.text.utf8, last.text.utf8), as: UTF8.self)
@@ -102,7 +107,7 @@ extension Plan {
       guard bytes <= ChangesRecord.namedBytes else { break }
       record.places[origin.file, default: [:]][put.path.text] = origin.start.line
     }
-    var paths: [ConfigPath] = formerPlaintexts(on: actual)
+    var paths: [ConfigPath] = formerPlaintexts(on: actual, after: earlier)
     if access.allowsUnencrypted, secrets != nil {
       paths = Set(paths + desired.items.filter { $0.value.secret != nil }.map(\.key)).sorted()
     }
@@ -111,31 +116,6 @@ extension Plan {
       record.clearSecrets = fits ? paths.map(\.text) : [folder(of: paths)]
     }
     changes = record
-  }
-
-  /// Returns the keys whose old plaintext this plan turns into a secret. The store's history keeps it.
-  private func formerPlaintexts(on actual: ActualState) -> [ConfigPath] {
-    let secrets: [Redactor.Versions] = puts.compactMap { put in
-      put.secret.map { ([], [.exposed($0.exposed)]) }
-    }
-    guard !secrets.isEmpty else { return [] }
-    var replaced: [(path: ConfigPath, new: Redactor.Value?)] =
-      (puts.map { ($0.path, $0.secret == nil ? nil : .encrypted) } + deletes.map { ($0, nil) })
-      .filter { actual.items[$0.0]?.secrecy == .plain }
-    // A copy may be removed only by a later commit.
-    let sealed = Set(replaced.compactMap { $0.new == nil ? nil : actual.items[$0.path]?.value })
-    if !sealed.isEmpty {
-      let listed = Set(replaced.map(\.path))
-      replaced += actual.items.filter {
-        sealed.contains($0.value.value) && !listed.contains($0.key)
-      }.map { ($0.key, nil) }
-    }
-    let versions: [Redactor.Versions] = replaced.map { path, new in
-      (Array(path.text.utf8), [actual.items[path].map { .plain($0.value) }, new])
-    }
-    return zip(replaced, Redactor().redact(versions + secrets)).filter {
-      $1[0]?.bytes != actual.items[$0.path]?.value
-    }.map(\.0.path).sorted()
   }
 
   /// Returns the commit's record.

@@ -1,30 +1,32 @@
+import ConfigModel
 import RecordModel
+import StoreModel
 
 /// A backup lacks the suspensions and rejections that came after it, and the commits since then include
 /// those that were rolled back. So a restored source waits for an operator, and then catches up in one step.
 extension SourceRun {
-  /// Suspends the source if the store was restored since the source's last commit or resumption.
+  /// Suspends the source if the store was restored, and writes back the decisions that this reconciler knows.
   func suspendIfRestored() async throws {
-    if actual.head != nil, try await wasRestored() {
-      var record: SuspensionRecord = .afterRestore(of: actual.source, at: now)
-      record.emergency = actual.hold
-      record.emergency?.release = .afterResume
-      record.needsForce = actual.suspension?.needsForce
-      if let lost: SuspensionRecord = memory.watermark?.lostRollback(in: actual) {
-        record.needsForce = true
-        record.reason +=
-          ". It also lacks an emergency rollback by \(lost.by), so revert that change and add --force: \(lost.reason)"
-      } else if let own: SuspensionRecord = actual.suspension, own.isSuspended,
-        own.isAfterRestore != true
+    do {
+      actual.origin = try await target.origin()
+    } catch let failure as StoreFailure {
+      throw ReconcileError.target(failure)
+    }
+    let known: Watermark? = memory.watermark
+    let isNew: Bool =
+      actual.head != nil && (actual.restore == .unrecorded || known?.isAhead(of: actual) == true)
+    if isNew || actual.restore != nil && known?.isAfterRestore == false {
+      let rollback: SuspensionRecord? = known?.lostRollback(in: actual)
+      var record: SuspensionRecord? =
+        isNew || rollback != nil ? suspension(lacking: rollback) : actual.suspension
+      let lost: [Watermark.Rejection] = known?.lostRejections(in: actual) ?? []
+      if let live = known?.lastLive,
+        live.revision >= record?.lastLive?.revision ?? actual.headRevision
       {
-        record.reason += ". It was already suspended by \(own.by): \(own.reason)"
+        record?.lastLive = live
       }
-      let lost = (memory.watermark?.rejections ?? []).filter { actual.rejections[$0.commit] == nil }
-      actual.suspensionRevision = try await write(record, restoring: lost)
-      actual.suspension = record
-      for (commit, rejection) in lost {
-        actual.rejections[commit] = rejection
-        actual.rejectionRevisions[commit] = actual.suspensionRevision
+      if isNew || record != actual.suspension || !lost.isEmpty {
+        try await write(record, restoring: lost)
       }
     }
     noteWatermark()
@@ -32,54 +34,72 @@ extension SourceRun {
 
   /// Remembers the state for the next run of a daemon. Call it only after `suspendIfRestored`.
   func noteWatermark() {
-    if options.isRepeated { memory.watermark = Watermark(of: actual, at: now) }
+    guard options.isRepeated, let watermark = Watermark(of: actual, at: now) else { return }
+    watermarks?.save(watermark, of: actual.source, replacing: memory.watermark)
+    memory.watermark = watermark
   }
 
-  private func wasRestored() async throws -> Bool {
-    if memory.watermark?.isAhead(of: actual) == true { return true }
-    return try await wasRestored(since: actual.decidedRevision)
+  /// Ends a restore that has lost no commit, so that no revision would end it.
+  func endRestoreIfCurrent(waiting commits: [CommitID]) async throws {
+    guard actual.restore != nil, actual.mode != .suspended, actual.liveFiles?.isAhead == false,
+      actual.provenCommit == actual.head
+        || options.staleness == nil && commits.allSatisfy({ actual.rejections[$0] != nil })
+    else { return }
+    try await write(
+      SuspensionRecord(
+        isSuspended: false, by: "configsync",
+        reason: "the restored store lacks no commit that was live", time: now))
   }
 
-  private func wasRestored(since revision: Int64) async throws -> Bool {
-    do {
-      return try await target.restoredRevision().map { $0 >= revision } ?? false
-    } catch let failure as StoreFailure {
-      throw ReconcileError.target(failure)
+  /// Writes a decision and lost rejections, unless an operator or another reconciler has written first.
+  func write(_ decision: SuspensionRecord?, restoring rejections: [Watermark.Rejection] = [])
+    async throws
+  {
+    var record: SuspensionRecord? = decision
+    record?.cluster = actual.origin.recordedCluster
+    var transaction = StoreTransaction(fences: actual.fences, puts: [], deletes: [])
+    if let record {
+      transaction.puts.append(
+        (Array(ReservedKeys.suspension(of: actual.source).utf8), try ReservedKeys.encode(record)))
     }
-  }
-
-  /// Returns `CommitRecord.gapEnd` for the next revision.
-  func gapEnd() async throws -> String? {
-    guard let decision: SuspensionRecord = actual.suspension,
-      actual.suspensionRevision > actual.headRevision
-    else { return nil }
-    if decision.isAfterRestore == true { return decision.time }
-    guard decision.isReplay == true else { return nil }
-    return try await wasRestored(since: actual.headRevision)
-      ? decision.time : nil
-  }
-
-  func write(
-    _ record: SuspensionRecord,
-    restoring rejections: [(commit: CommitID, record: RejectionRecord)] = []
-  ) async throws -> Int64 {
-    let key: [UInt8] = Array(ReservedKeys.suspension(of: actual.source).utf8)
-    var transaction = StoreTransaction(
-      fences: actual.fences, puts: [(key, try ReservedKeys.encode(record))], deletes: [])
-    for (commit, rejection) in rejections {
+    for rejection in rejections {
       transaction.puts.append(
         (
-          Array((ReservedKeys.rejections(of: actual.source) + commit.text).utf8),
-          try ReservedKeys.encode(rejection)
+          Array((ReservedKeys.rejections(of: actual.source) + rejection.commit.text).utf8),
+          try ReservedKeys.encode(rejection.record)
         ))
     }
+    guard !transaction.puts.isEmpty else { return }
     do {
       guard case .applied(let revision) = try await target.commit(transaction) else {
         throw ReconcileError.fenced(source: actual.source)
       }
-      return revision
+      if let record {
+        actual.suspension = record
+        actual.suspensionRevision = revision
+      }
+      for rejection in rejections {
+        actual.rejections[rejection.commit] = rejection.record
+        actual.rejectionRevisions[rejection.commit] = revision
+      }
     } catch let failure as StoreFailure {
       throw ReconcileError.target(failure)
     }
+  }
+
+  private func suspension(lacking rollback: SuspensionRecord?) -> SuspensionRecord {
+    var record: SuspensionRecord = .afterRestore(of: actual.source, at: now)
+    record.emergency = actual.hold
+    record.emergency?.release = .afterResume
+    record.needsForce = rollback == nil ? actual.suspension?.needsForce : true
+    if let rollback {
+      record.reason +=
+        ". It also lacks an emergency rollback by \(rollback.by), so revert that change and add --force: \(rollback.reason)"
+    } else if let own: SuspensionRecord = [memory.watermark?.suspension, actual.suspension]
+      .compactMap(\.self).first(where: { $0.isSuspended && $0.isAfterRestore != true })
+    {
+      record.reason += ". It was already suspended by \(own.by): \(own.reason)"
+    }
+    return record
   }
 }

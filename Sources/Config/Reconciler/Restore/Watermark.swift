@@ -1,46 +1,94 @@
+import ConfigModel
 import RecordModel
 
-/// The latest commit or decision that a running reconciler has seen in the store.
+/// The live commit and the open decisions that a reconciler has last seen in the store.
 ///
-/// Reads are linearizable, so a store that is behind it was restored from a backup. That also detects the
-/// restores that leave no other trace, such as etcd's.
-struct Watermark: Sendable {
+/// Reads are linearizable, so a store that is behind it was restored or rebuilt.
+struct Watermark: Equatable, Sendable, Codable {
+  struct Rejection: Equatable, Sendable, Codable {
+    let commit: CommitID
+    let record: RejectionRecord
+  }
+
   /// The most rejections that are remembered. They must fit into one transaction of etcd.
   private static let rejectionLimit: Int = 100
 
+  let head: CommitID
+  /// The time of the read, in the format of records.
+  var time: String
+  let suspension: SuspensionRecord?
+  /// The commit whose values were live; nil if a rollback had combined several.
+  let lastLive: SuspensionRecord.LastLive?
+  /// True if the store had been restored already, and had been given all that the reconciler knew.
+  let isAfterRestore: Bool
   private let revision: Int64
-  private let suspension: SuspensionRecord?
-  private let time: String
-  /// The latest rejections, which a restored store gets back.
-  let rejections: [(commit: CommitID, record: RejectionRecord)]
-  private let hasRollback: Bool
+  private let rejections: [Rejection]
+  private let hold: EmergencyHold?
 
-  /// - Parameter time: the current time, in the format of records.
-  init(of actual: ActualState, at time: String) {
+  /// - Returns: nil before the source's first commit.
+  init?(of actual: ActualState, at time: String) {
+    guard let head: CommitID = actual.head else { return nil }
+    self.head = head
+    self.time = time
     revision = actual.decidedRevision
     suspension = actual.suspension
-    self.time = time
-    hasRollback = actual.hold.map { $0.release != .forced } ?? (suspension?.needsForce == true)
+    isAfterRestore = actual.restore != nil
+    hold = actual.hold?.release == .forced ? nil : actual.hold
+    let live: CommitID? = actual.liveFiles?.isAhead == false ? head : nil
+    lastLive =
+      isAfterRestore
+      ? suspension?.lastLive : live.map { .init(commit: $0, revision: actual.headRevision) }
     rejections = actual.rejections.sorted {
       ($0.value.time, $0.key.text) < ($1.value.time, $1.key.text)
-    }.suffix(Self.rejectionLimit).map { ($0.key, $0.value) }
+    }
+    .suffix(Self.rejectionLimit).map { Rejection(commit: $0.key, record: $0.value) }
+  }
+
+  /// The commit with which a rebuilt store starts; nil if none has the values that were live.
+  var rebuildStart: CommitID? {
+    lastLive?.commit
+      ?? hold.flatMap { $0.commit == head || $0.files?.rollbackCount ?? 1 > 1 ? nil : $0.commit }
+  }
+
+  func lostRejections(in actual: ActualState) -> [Rejection] {
+    rejections.filter { actual.rejections[$0.commit] == nil }
   }
 
   /// Returns the record of an emergency rollback that was live, and that the store lacks.
   func lostRollback(in actual: ActualState) -> SuspensionRecord? {
-    hasRollback && suspension != actual.suspension ? suspension : nil
+    guard actual.suspension?.needsForce != true, revision > actual.headRevision else { return nil }
+    let isLost: Bool =
+      hold.map { $0.revision != actual.hold?.revision || $0.undoes != actual.hold?.undoes }
+      ?? (suspension?.needsForce == true)
+    return isLost ? suspension : nil
   }
 
-  /// Returns true if the store has lost a commit or decision, and no operator has reacted to that yet.
+  /// Returns true if the store has lost a commit or decision, and nobody has written a later one.
   func isAhead(of actual: ActualState) -> Bool {
-    guard revision > actual.decidedRevision else { return false }
-    guard let decision = actual.suspension, decision != suspension else { return true }
     // All times of records have one format and are in UTC, so they sort as strings.
-    return decision.time < time
+    guard revision > actual.decidedRevision, actual.headRecord?.appliedAt ?? "" <= time else {
+      return false
+    }
+    guard let decision = actual.suspension, decision != suspension else { return true }
+    return decision.time < time || decision.isSuspended && decision.isAfterRestore != true
   }
 }
 
 extension ActualState {
   /// The revision of the source's latest commit, suspension or resumption.
   var decidedRevision: Int64 { max(headRevision, suspensionRevision) }
+
+  var restore: RestorePhase? {
+    RestorePhase(
+      in: origin, head: amendment ?? headRecord, headRevision: headRevision,
+      baseRevision: baseRevision, decision: suspension, decisionRevision: suspensionRevision)
+  }
+
+  /// The value of `CommitRecord.gapEnd` for the next revision.
+  var gapEnd: String? {
+    restore != nil && suspensionRevision > headRevision ? suspension?.time : nil
+  }
+
+  /// The commit that consumers had before a restore, and that therefore needs no rollout.
+  var provenCommit: CommitID? { restore == .waiting ? suspension?.lastLive?.commit : nil }
 }

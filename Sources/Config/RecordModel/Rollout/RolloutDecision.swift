@@ -66,6 +66,8 @@ package struct RolloutOutcome: Hashable, Sendable, Codable {
   /// The operators who skipped the rollout or approved its steps.
   package var by: String?
   package var reason: String?
+  /// True if consumers had rejected the values that the commit replaced; otherwise nil.
+  package var replacesRejected: Bool?
 
   package init(folders: [String], before: CommitID, result: Result) {
     self.folders = folders

@@ -200,7 +200,7 @@ extension Viewer {
       {
         place = Place(file: origin.file, line: origin.start.line)
       }
-      var row: ChangeRow = ChangeRow(
+      var row = ChangeRow(
         key: change.key.text, from: shown[index][0], to: shown[index][1], detail, kind: change.kind,
         place: place)
       row.types = types[index]

@@ -51,7 +51,7 @@ extension Viewer {
       } else {
         let kind: KeyChange.Kind = KeyChange(name, existed: old != .absent, exists: new != .absent)
           .kind
-        let row: ChangeRow = ChangeRow(
+        let row = ChangeRow(
           key: name.text, from: redacted(old, of: left.prefix + name),
           to: redacted(new, of: right.prefix + name), .full, kind: kind)
         if kind == .changed, old == .sealed || new == .sealed { page.secrets += 1 }

@@ -42,6 +42,7 @@ struct Ledger: Sendable {
   /// The lineages of all sources that were ever seen.
   private var lineage: SourceLineage = SourceLineage()
   /// The latest write among the records and their number, as of the last update; nil before the first.
+  private(set) var origin = StoreOrigin()
   private var seen: (revision: Int64, count: Int)?
 
   /// Reads the sources whose records have changed.
@@ -56,11 +57,11 @@ struct Ledger: Sendable {
     var names: [String]? = changed?.sorted()
     if names == nil { names = try await records.sources() }
     var updated: [Source] = sources.filter { changed?.contains($0.name) == false }
-    let restored: Int64? = try reader.restoredRevision()
+    origin = try await reader.origin()
     for name in names ?? [] {
       guard let status = try await records.status(of: name) else { continue }
       try await addSecrets(of: status, from: records)
-      updated.append(Source(status.afterRestore(at: restored, now: ReconcilerClock.system.now())))
+      updated.append(Source(status.afterRestore(in: origin, now: ReconcilerClock.system.now())))
     }
     sources = updated.sorted { $0.name < $1.name }
     changedAt = revision

@@ -1,5 +1,6 @@
 package import BinaryCoding
 package import GRPCServer
+package import RecordModel
 package import Records
 package import StoreModel
 
@@ -54,11 +55,11 @@ package protocol StoreReader: RecordStore {
   func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64?
   /// Returns the revision at which the store began after a restore; nil if it was not restored. Only a
   /// member's own reader can tell without a quorum, so others return nil.
-  func restoredRevision() throws -> Int64?
+  func origin() async throws -> StoreOrigin
 }
 
 extension StoreReader {
-  package func restoredRevision() throws -> Int64? { nil }
+  package func origin() async throws -> StoreOrigin { StoreOrigin() }
 
   package func secondsSinceRenewal(ofLease id: Int64) async throws -> Int64? { nil }
 }

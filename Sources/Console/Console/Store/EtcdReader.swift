@@ -13,6 +13,8 @@ struct EtcdReader: StoreReader {
   private(set) var revision: Int64 = 0
   private let client: ConfigClient
 
+  func origin() async throws -> StoreOrigin { try await client.origin() }
+
   init(_ client: ConfigClient, user: String?, readable: KeySet) async throws {
     (self.client, self.user, self.readable) = (client, user, readable)
     guard let first = readable.spans.first else { return }

@@ -1,3 +1,5 @@
+package import Synchronization
+
 /// A copy of some ranges of a cluster, in memory, with the cluster's revisions.
 ///
 /// A replica has one gapless history. If its relay can't continue that, it retires the replica and creates another.
@@ -7,6 +9,8 @@ package final class Replica: Sendable {
   /// The ranges, ascending. No two overlap or touch.
   package let ranges: [KeyRange]
   package let hub: WatchHub
+  /// See `StoreOrigin.secretsEpoch`. It is set before the replica serves a secret.
+  package let secretsEpoch = Atomic<UInt64>(0)
   private let covered: KeyRangeSet
   private let history: ReplicaHistory
   private let trees: Trees

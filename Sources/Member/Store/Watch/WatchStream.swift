@@ -119,6 +119,17 @@ package final class WatchStream: Identifiable, Sendable {
     wake()
   }
 
+  /// Ends the watches that would miss a revision, and tells their clients to read again from it.
+  package func compactWatches(startingAfter revision: Revision) {
+    change { state in
+      for (id, origin) in state.table.origins where origin.request.start ?? revision > revision.next
+      {
+        state.table.compacted(id, number: origin.number, oldest: revision)
+      }
+    }
+    wake()
+  }
+
   /// Ends a watch, unless a newer one has taken over its id.
   package func cancel(_ id: WatchID, number: UInt64) {
     change { $0.table.remove(id, number: number) }

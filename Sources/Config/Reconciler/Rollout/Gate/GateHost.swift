@@ -90,7 +90,6 @@ extension SourceRun: GateHost {
     record.by = "configsync"
     record.time = now
     record.reason = "\(includesRollback ? "a" : "no") valid commit includes the emergency rollback"
-    actual.suspensionRevision = try await write(record)
-    actual.suspension = record
+    try await write(record)
   }
 }

@@ -20,6 +20,14 @@ extension RolloutGate {
       !failedAmendments.contains($0.value.claim.facts.commit)
     }
     var backlog: Backlog = try await makeBacklog(after: files, reverts: reverts)
+    // Consumers that keep newer values can't be canaries, so the store first returns to the commit that they have.
+    if settings != nil,
+      let index: Int = backlog.commits.firstIndex(where: { $0.id == host.actual.provenCommit })
+    {
+      backlog.provenCount = index + 1
+      backlog.catchUpCount = index + 1
+      backlog.replayCount = index + 1
+    }
     var queue: RolloutQueue?
     var revisions: [[CommitID]] = []
     if let next: CommitID = commits.first,

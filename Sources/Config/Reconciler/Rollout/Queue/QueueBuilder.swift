@@ -44,6 +44,7 @@ final class QueueBuilder {
     var judge: CommitJudge = host.makeJudge()
     var used: Set<GateMemory.Pair> = []
     var left: Int = QueueLimits.lookahead
+    let provenCount: Int = backlog.provenCount
     for index in backlog.commits.indices {
       let commit: CommitID = backlog.commits[index].id
       try Task.checkCancellation()
@@ -53,7 +54,7 @@ final class QueueBuilder {
         if !missing.isEmpty, try await descends(commit, fromRollbacksOf: files) {
           missing = MissingRollback()
         }
-        try await add(&backlog.commits[index], to: &queue, by: judge)
+        try await add(&backlog.commits[index], isProven: index < provenCount, to: &queue, by: judge)
       } catch
         where queue.entries.count >= max(1, records.rollout?.commits.count ?? 0) && missing.isEmpty
         && index >= backlog.catchUpCount
@@ -134,7 +135,8 @@ final class QueueBuilder {
   }
 
   private func add(
-    _ commit: inout Backlog.Commit, to queue: inout RolloutQueue, by judge: CommitJudge
+    _ commit: inout Backlog.Commit, isProven: Bool, to queue: inout RolloutQueue,
+    by judge: CommitJudge
   ) async throws {
     let facts: CommitFacts = try await host.summary(of: commit.id, by: judge).facts
     let rejection: RejectionRecord? = host.actual.rejections[commit.id]
@@ -160,7 +162,7 @@ final class QueueBuilder {
         queue.followed = try await followedPrefixes(under: queue.live.prefix)
       }
       var entry: RolloutQueue.Entry = queue.entry(for: facts, proposal)
-      entry.isWayBack = try await window.admits(entry, in: queue)
+      entry.isWayBack = isProven ? true : try await window.admits(entry, in: queue)
       if !entry.isWayBack { try await openAbortedSecrets(in: &entry, &queue) }
       queue.add(entry)
       commit.standing = queue.base == commit.id ? .valid : .refused

@@ -47,7 +47,7 @@ struct RevertWindow {
 
   /// Searches the earlier states of a folder, latest first. The revision that last left the wanted
   /// state decides: if it was a rollback, the state is suspect. So it is after an unexplained way
-  /// back, unless the entry is a revert.
+  /// back, or if consumers had rejected it, unless the entry is a revert.
   private func wasLive(_ entry: RolloutQueue.Entry, in folder: ConfigPath, of queue: RolloutQueue)
     async throws -> Bool
   {
@@ -69,7 +69,8 @@ struct RevertWindow {
         let state: PublishedState = try await state(of: before)
       else { break }
       if entry.state.agrees(with: state, in: folder) {
-        return !change.isRollback && (entry.proposal.revert != nil || !change.isWayBack)
+        return !change.isRollback
+          && (entry.proposal.revert != nil || !change.isWayBack && !change.replacesRejected)
       }
       if !later.agrees(with: state, in: folder) { statesLeft -= 1 }
       compilationsLeft -= 1

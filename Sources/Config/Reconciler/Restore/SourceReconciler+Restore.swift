@@ -1,0 +1,52 @@
+import ConfigModel
+import RecordModel
+
+extension SourceReconciler {
+  /// Keeps a standby's watermark current, since any reconciler may be the one that survives.
+  func watchForRestore(_ options: ReconcileOptions) async throws {
+    let opening = Opening(tip: try await source.tip(), name: try await name(options), prefix: .root)
+    let reader = StateReader(target: target, source: opening.name)
+    try await loadWatermark(for: opening)
+    try await SourceRun(self, options, reader, to: opening, from: reader.read()).suspendIfRestored()
+  }
+
+  /// Gives an empty store the commit that was live in the one that it replaces, and that one's open decisions.
+  /// Later commits are then validated and staged as usual.
+  ///
+  /// - Returns: the state afterwards.
+  func refill(
+    _ actual: ActualState, with reader: StateReader, for opening: Opening, options: ReconcileOptions
+  ) async throws -> ActualState {
+    try await loadWatermark(for: opening)
+    guard actual.head == nil, actual.suspension == nil, let known: Watermark = memory.watermark
+    else { return actual }
+    var start: Opening = opening
+    start.tip = known.rebuildStart ?? opening.tip
+    let run = SourceRun(self, options, reader, to: start, from: actual)
+    try await run.write(nil, restoring: known.lostRejections(in: actual))
+    let rollback: SuspensionRecord? = known.lostRollback(in: actual)
+    if known.rebuildStart != nil, try await source.isAncestor(start.tip, of: opening.tip) {
+      try await run.complete(began: { _ in }, finished: { _, _ in })
+    }
+    if let lost: SuspensionRecord = known.suspension, lost.isSuspended || rollback != nil {
+      var record = SuspensionRecord(
+        isSuspended: true, by: "configsync",
+        reason:
+          "the store was rebuilt during \(rollback == nil ? "a suspension" : "an emergency rollback") by \(lost.by): \(lost.reason)",
+        time: now)
+      record.needsForce = rollback == nil ? nil : true
+      try await run.write(record)
+    }
+    memory.watermark = nil
+    run.noteWatermark()
+    return try await reader.read()
+  }
+
+  private func loadWatermark(for opening: Opening) async throws {
+    guard memory.watermark == nil,
+      let saved: Watermark = watermarks?.load(of: opening.name, now: clock.now()),
+      try await source.hasFetched(saved.head)
+    else { return }
+    memory.watermark = saved
+  }
+}

@@ -1,0 +1,32 @@
+/// The facts that tell a store's history from the one before a restore or a rebuild.
+public struct StoreOrigin: Hashable, Sendable {
+  /// The revision at which the store began after a restore; nil if it knows of none.
+  package var restoredRevision: Int64?
+  /// The cluster's ID if it is etcd, which does not record a restore.
+  package var etcdCluster: UInt64?
+  /// A random number that differs in a rebuilt cluster, whose secrets may have the same revisions; 0 if unknown.
+  package var secretsEpoch: UInt64 = 0
+  /// The prefixes of the sources that are behind what consumers may have had, and those of the other sources.
+  package var laggingPrefixes: [String] = []
+  package var currentPrefixes: [String] = []
+
+  package init(restoredRevision: Int64? = nil) { self.restoredRevision = restoredRevision }
+
+  /// Returns true if the source of a key has not caught up; nil if the key has no source.
+  package func isLagging(at key: some Collection<UInt8>) -> Bool? {
+    func depth(of prefixes: [String]) -> Int {
+      prefixes.filter { key.starts(with: $0.utf8) || key.elementsEqual($0.utf8.dropLast()) }.map(
+        \.utf8.count
+      ).max() ?? -1
+    }
+    let lagging: Int = depth(of: laggingPrefixes)
+    let current: Int = depth(of: currentPrefixes)
+    return max(lagging, current) < 0 ? nil : lagging >= current
+  }
+
+  /// Returns true if any key with a prefix may belong to a source that has not caught up.
+  package func isLagging(under prefix: String) -> Bool {
+    isLagging(at: prefix.utf8) == true
+      || laggingPrefixes.contains { $0.utf8.starts(with: prefix.utf8) }
+  }
+}
