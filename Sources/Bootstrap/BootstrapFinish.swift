@@ -15,7 +15,8 @@ package struct BootstrapFinish: Sendable {
   private static let firstBackup: Duration = .seconds(50 * 3600)
   /// Problems that have nothing to do with the setup, and so don't fail it.
   private static let unrelated: Set<HealthProblem.Cause> = [
-    .backupFailed, .backupOverdue, .consumerRejected, .consumerCertificate,
+    .backupFailed, .backupOverdue, .consumerRejected, .consumerCertificate, .consumerMissing,
+    .consumerBehind,
   ]
 
   private let directory: BootstrapDirectory

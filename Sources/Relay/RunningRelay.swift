@@ -50,7 +50,7 @@ final class RunningRelay: Sendable {
     polls = PollBoard(relay: parts, reports: reports)
     resource = ConfigResource(
       relay: parts, contents: PrefixContents(relay: parts), polls: polls,
-      logins: BasicLogins(client: anonymous, authority: authority))
+      logins: BasicLogins(client: anonymous, authority: authority, keeper: keeper))
     watches = RelayWatches(relay: parts)
     canary = CanaryReporter(relay: parts, board: reports)
     follower = Follower(upstream: upstream, keeper: keeper, authority: authority, logger: logger) {
@@ -78,7 +78,9 @@ final class RunningRelay: Sendable {
     var services: GRPCServices = GRPCServices()
     RelayKV(relay: parts).register(in: &services)
     watches.register(in: &services)
-    RelayServices(relay: parts, clientURLs: clientURLs).register(in: &services)
+    RelayLeases(relay: parts).register(in: &services)
+    RelayServices(relay: parts, logins: resource.logins, clientURLs: clientURLs).register(
+      in: &services)
     ReportService(relay: parts, board: reports).register(in: &services)
     return services
   }

@@ -151,12 +151,13 @@ package struct PollTable: Sendable {
   /// Prepares the last summary. Canaries stay in it, since they may continue elsewhere. One that is still
   /// connected loses its marker: it may be about to exit too, and could not say so any more.
   package mutating func close(
-    openRequests: Set<UInt64>, reports: inout ReportTable, at now: Duration
+    openRequests: Set<UInt64>, as farewell: ReportTable.Farewell = .handover,
+    reports: inout ReportTable, at now: Duration
   ) {
     isClosed = true
     for tracked in instances.values where !tracked.hasLeft {
       if tracked.instance.canary.given == nil {
-        reports.remove(tracked.reporter, after: .exit)
+        reports.remove(tracked.reporter, after: farewell)
       } else if openRequests.contains(tracked.request) {
         file(
           ConsumerReport(records: tracked.instance.report.records), from: tracked.reporter,
@@ -181,7 +182,7 @@ package struct PollTable: Sendable {
       // A restart with the candidate is a crash. The marker stays, and the instance starts again on the live keys.
       let isCrash: Bool = known.instance.canary.given != nil && !hasMoved
       if process != known.reporter.id {
-        reports.remove(known.reporter, after: isCrash ? .crash : .exit)
+        reports.remove(known.reporter, after: isCrash ? .crash : .handover)
       }
     }
     return Tracked(

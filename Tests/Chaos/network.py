@@ -1,12 +1,15 @@
 """Proxies in front of the listeners, which can partition the processes without a firewall.
 
-A partition delays all bytes and disconnects until it heals, as TCP would.
+A partition delays all bytes and disconnects until it heals, as TCP would. A proxy that hangs
+drops them, and never recovers the connections that it had at the time.
 """
 
+import math
 import os
 import socket
 import subprocess
 import threading
+import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import cache
@@ -16,6 +19,8 @@ from topology import UPSTREAMS
 
 # Returns the processes whose partition blocks a connection.
 Ends = Callable[[], set[str]]
+# Waits for the end of a partition, and returns whether the connection still carries bytes.
+Link = Callable[[], bool]
 
 
 class Network:
@@ -24,6 +29,8 @@ class Network:
     def __init__(self, processes: Mapping[str, subprocess.Popen[bytes]]) -> None:
         self._processes = processes
         self._cut: set[str] = set()
+        # For each process, the time before which its connections hang.
+        self._hung: dict[str, float] = {}
         self._healed = threading.Condition()
 
     def forward(self, server: str, public: str, private: str) -> None:
@@ -48,6 +55,14 @@ class Network:
             self._cut.remove(name)
             self._healed.notify_all()
 
+    def hang(self, name: str) -> None:
+        """Makes the current and new connections of a process hang."""
+        self._hung[name] = math.inf
+
+    def recover(self, name: str) -> None:
+        """Lets the new connections of a process work."""
+        self._hung[name] = time.monotonic()
+
     def _connect(
         self, near: socket.socket, origin: tuple[str, int], server: str, private: str
     ) -> None:
@@ -57,24 +72,30 @@ class Network:
             client = self._owner(origin[1], near.getsockname()[1])
             return {client, server} if client in UPSTREAMS[server] else {client}
 
-        self._wait_for_link(ends)
+        opened = time.monotonic()
+
+        def link() -> bool:
+            self._wait_for_link(ends)
+            return not self._hung or all(self._hung.get(name, 0) < opened for name in ends())
+
+        link()
         # If the server is down, the client sees its connection closed.
         with near, suppress(OSError), socket.create_connection(_parsed(private)) as far:
-            back = threading.Thread(target=self._pump, args=(far, near, ends), daemon=True)
+            back = threading.Thread(target=self._pump, args=(far, near, link), daemon=True)
             back.start()
-            self._pump(near, far, ends)
+            self._pump(near, far, link)
             back.join()
 
-    def _pump(self, source: socket.socket, sink: socket.socket, ends: Ends) -> None:
+    def _pump(self, source: socket.socket, sink: socket.socket, link: Link) -> None:
         # Either end may be killed at any time.
         with suppress(OSError):
             sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             while part := source.recv(65536):
-                self._wait_for_link(ends)
-                sink.sendall(part)
-        self._wait_for_link(ends)
-        with suppress(OSError):
-            sink.shutdown(socket.SHUT_RDWR)
+                if link():
+                    sink.sendall(part)
+        if link():
+            with suppress(OSError):
+                sink.shutdown(socket.SHUT_RDWR)
 
     def _wait_for_link(self, ends: Ends) -> None:
         if self._cut:

@@ -18,6 +18,7 @@ class Kind(StrEnum):
     PAUSE = auto()
     PARTITION = auto()
     WIPE = auto()
+    HANG = auto()
 
 
 @dataclass(frozen=True)
@@ -32,7 +33,7 @@ class Fault:
 
 def planned_faults(random: Random, seconds: float) -> list[Fault]:
     """Returns faults in the order of their starts. All have ended after `seconds`."""
-    kind = random.choice([Kind.PARTITION, Kind.PARTITION, Kind.PARTITION, Kind.KILL, Kind.PAUSE])
+    kind = random.choice([Kind.PARTITION, Kind.PARTITION, Kind.HANG, Kind.KILL, Kind.PAUSE])
     faults = [Fault(0, min(LONG_OUTAGE_SECONDS, seconds), kind, random.choice(RELAYS))]
     draws, start = _draws(random), faults[0].end
     while start < seconds:
@@ -50,8 +51,10 @@ def planned_faults(random: Random, seconds: float) -> list[Fault]:
 def _draws(random: Random) -> Iterator[tuple[Kind, str]]:
     """Yields shuffled rounds, so that even a short run has most kinds of fault."""
     while True:
-        draws = [(kind, random.choice(group)) for group in (MEMBERS, RELAYS) for kind in Kind]
+        draws = [(kind, random.choice(RELAYS)) for kind in Kind]
+        # Members have no proxy between them.
+        draws += [(kind, random.choice(MEMBERS)) for kind in Kind if kind is not Kind.HANG]
         for group in (RECONCILERS, REPORTING):
-            draws.append((Kind.KILL, random.choice(group)))
+            draws += [(kind, random.choice(group)) for kind in (Kind.KILL, Kind.HANG)]
             draws.append((random.choice([Kind.PAUSE, Kind.PARTITION]), random.choice(group)))
         yield from random.sample(draws, len(draws))

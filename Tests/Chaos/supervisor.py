@@ -27,6 +27,8 @@ class Supervisor:
         self._active[fault] = (time.time(), kind)
         if kind is Kind.PARTITION:
             self._product.network.cut(name)
+        elif kind is Kind.HANG:
+            self._product.network.hang(name)
         elif kind is Kind.PAUSE:
             self._product.send(name, signal.SIGSTOP)
         else:
@@ -41,6 +43,8 @@ class Supervisor:
         start, kind = self._active.pop(fault)
         if kind is Kind.PARTITION:
             self._product.network.heal(fault.process)
+        elif kind is Kind.HANG:
+            self._product.network.recover(fault.process)
         elif kind is Kind.PAUSE:
             self._product.send(fault.process, signal.SIGCONT)
         else:

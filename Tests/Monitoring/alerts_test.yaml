@@ -191,6 +191,14 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="SourceRestored"}', value: 1}]}
       - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a consumer vanishes
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="consumer_missing"}', values: '1x80'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m, exp_samples: []}
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="ConsumerOutOfSync"}', value: 1}]}
   - name: a source is suspended
     interval: 15s
     input_series:

@@ -2,7 +2,7 @@ import Foundation
 import RecordModel
 import Testing
 
-/// Rollouts to a `RestlessFleet`, by the real monitor. Invariants:
+/// Rollouts to a `RestlessFleet` and to `SmallServices`, by the real monitor. Invariants:
 ///
 /// 1. No harmful value passes, and at least 99 % of the harmless ones do without an operator.
 /// 2. New instances never take the candidate away from all of the longest-running canaries.
@@ -18,6 +18,26 @@ import Testing
       let phase: RolloutRecord.Phase = try await fleet.rollOut().phase
       try #require(phase == .failed, "seed \(seed): \(harm)")
     }
+  }
+
+  @Test func noValueThatHarmsASmallServicePasses() async throws {
+    for seed in 1...Self.seeds {
+      let harm: SmallServices.Harm = .allCases[Int(seed) % SmallServices.Harm.allCases.count]
+      var services = try SmallServices(seed: seed, harm: harm)
+      let phase: RolloutRecord.Phase = try await services.rollOut().phase
+      try #require(phase == .failed, "seed \(seed): \(harm)")
+    }
+  }
+
+  @Test func harmlessValuesPassInSmallServices() async throws {
+    var failures: [String] = []
+    for seed in 1...Self.seeds {
+      var services = try SmallServices(seed: seed, harm: nil)
+      let record: RolloutRecord = try await services.rollOut()
+      if record.phase != .passed { failures.append("seed \(seed): \(record.reason ?? "no end")") }
+    }
+    #expect(failures.count <= Self.seeds / 100)
+    print("\(failures.count) of \(Self.seeds) commits to small services did not pass: \(failures)")
   }
 
   @Test func harmlessValuesPass() async throws {

@@ -54,7 +54,8 @@ struct MonitoredFleet {
     count: Int64 = 10, delay: Duration = .zero, _ adjust: (inout RolloutSettings) -> Void = { _ in }
   ) throws {
     let clock: ReconcilerClock = ReconcilerClock(
-      now: { 0 }, offset: { _, _ in 0 }, uptime: { [time] in time.uptime.withLock { $0 } })
+      now: { [time] in time.uptime.withLock { $0.components.seconds } }, offset: { _, _ in 0 },
+      uptime: { [time] in time.uptime.withLock { $0 } })
     var reconciler = SourceReconciler(source: ScriptedSource(), target: target, clock: clock)
     reconciler.rollout.checks["errors"] = RolloutCheck(delay: delay, interval: .seconds(3)) {
       CheckReading(name: $0.name, folder: $0.folder, result: .unknown)
@@ -123,8 +124,19 @@ struct MonitoredFleet {
     }
   }
 
+  /// Removes an instance's record after it has reported a crash in its markers.
+  mutating func crash(_ lease: Int64) throws {
+    for record in instances[lease] ?? [] {
+      let key: String = ReservedKeys.trial(of: record.prefix, lease: lease)
+      guard var marker: TrialMarker = try read(key) else { continue }
+      marker.crashed = [lease]
+      try put(marker, at: key)
+    }
+    lose(lease)
+  }
+
   /// Removes an instance's record, and leaves its markers.
-  mutating func crash(_ lease: Int64) {
+  mutating func lose(_ lease: Int64) {
     for record in instances.removeValue(forKey: lease) ?? [] {
       target.remove(ReservedKeys.consumer(of: record.prefix, lease: lease))
     }
@@ -134,7 +146,7 @@ struct MonitoredFleet {
     for record in instances[lease] ?? [] {
       target.remove(ReservedKeys.trial(of: record.prefix, lease: lease))
     }
-    crash(lease)
+    lose(lease)
   }
 
   /// The instances that the stored selections choose.

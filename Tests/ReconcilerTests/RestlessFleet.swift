@@ -168,7 +168,7 @@ struct RestlessFleet {
   private mutating func stop(_ process: Process) {
     processes.removeAll { $0.lease == process.lease }
     if harm == .crash, fleet.dead.contains(process.lease) {
-      fleet.crash(process.lease)
+      fleet.lose(process.lease)
     } else {
       fleet.exit(process.lease)
     }

@@ -25,7 +25,7 @@ private let web: String = "/production/web/"
   @Test func aCrashFailsAndItsMarkerIsDeleted() async throws {
     var fleet: Fleet = try Fleet()
     try await fleet.settle()
-    fleet.crash(1)
+    try fleet.crash(1)
     fleet.restartMonitor()
     try await fleet.settle()
     #expect(try fleet.record.failure?.signal == .crashed)
@@ -95,7 +95,7 @@ private let web: String = "/production/web/"
       $0.canary?.draw = Draw(1)
     }
     try await fleet.settle()
-    fleet.crash(1)
+    try fleet.crash(1)
     try await fleet.settle()
     #expect(try fleet.record.failure?.signal == .crashed)
   }

@@ -1,6 +1,7 @@
 import ConfigSyncClient
 import Foundation
 import HostProcess
+import RecordModel
 import Testing
 
 @testable import Sidecar
@@ -44,12 +45,9 @@ struct CandidateProgramTests {
     #expect(state.recovery == .fallBack(to: isPromoted ? candidate : live))
   }
 
-  @Test mutating func onlyAnUnrequestedExitWithTheCandidateCountsAgainstIt() {
-    #expect(!state.blamesCandidate(forExit: 1))
-    _ = state.note(.ready, ofCandidate: candidate)
-    #expect([0, 1, 130, 137, 143].filter { state.blamesCandidate(forExit: $0) } == [0, 1, 137])
-    state.keep(live: candidate)
-    #expect(!state.blamesCandidate(forExit: 1))
+  @Test func onlyAnUnrequestedFailureIsACrash() {
+    let farewells = [0, 1, 130, 137, 143].map { ReloadState.farewell(afterExit: $0) }
+    #expect(farewells == [.completion, .crash, .exit, .crash, .exit])
   }
 
   @Test mutating func aWithdrawnCandidateThatHasNotStartedNeverStarts() {

@@ -59,6 +59,8 @@ package struct RolloutSettings: Hashable, Sendable, Codable {
   /// Stalled time after which a rollout fails as inconclusive.
   package var timeoutSeconds: Int = 3_600
   package var withoutConsumers: WithoutConsumers = .hold
+  /// True if `hold` is written out, so that it also applies to a prefix whose instances have all left.
+  package var holdsIdle: Bool?
   /// Time during which a state that was live can be restored without a bake.
   package var revertWindowSeconds: Int = 86_400
 

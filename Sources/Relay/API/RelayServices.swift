@@ -12,9 +12,8 @@ import Synchronization
 struct RelayServices: Sendable {
   private static let forwarded: [(path: String, kind: RawCall.Kind)] = [
     ("/etcdserverpb.KV/Put", .write), ("/etcdserverpb.KV/DeleteRange", .write),
-    ("/etcdserverpb.Lease/LeaseGrant", .write), ("/etcdserverpb.Lease/LeaseRevoke", .write),
-    ("/etcdserverpb.Lease/LeaseTimeToLive", .read), ("/etcdserverpb.Lease/LeaseLeases", .read),
-    ("/etcdserverpb.Auth/Authenticate", .read), ("/etcdserverpb.Auth/AuthStatus", .read),
+    ("/etcdserverpb.Lease/LeaseLeases", .read),
+    ("/etcdserverpb.Auth/AuthStatus", .read),
     ("/v3lockpb.Lock/Lock", .wait), ("/v3lockpb.Lock/Unlock", .write),
     ("/v3electionpb.Election/Campaign", .wait), ("/v3electionpb.Election/Proclaim", .write),
     ("/v3electionpb.Election/Leader", .read), ("/v3electionpb.Election/Resign", .write),
@@ -22,7 +21,7 @@ struct RelayServices: Sendable {
     ("/configsync.v1.Configuration/Login", .read),
   ]
   private static let forwardedStreams: [String] = [
-    "/etcdserverpb.Lease/LeaseKeepAlive", "/v3electionpb.Election/Observe",
+    "/v3electionpb.Election/Observe"
   ]
   private static let refused: [(service: String, methods: String)] = [
     ("etcdserverpb.Cluster", "MemberAdd MemberRemove MemberUpdate MemberPromote"),
@@ -39,6 +38,7 @@ struct RelayServices: Sendable {
     .failedPrecondition, "configsync: this is a relay: send administrative requests to a member")
 
   let relay: RelayParts
+  let logins: BasicLogins
   /// Returns the URLs for the member list.
   let clientURLs: @Sendable () -> [String]
 
@@ -60,6 +60,9 @@ struct RelayServices: Sendable {
           "/\(service)/\(method)", .unary { _, _ in .failure(RelayServices.administration) })
       }
     }
+    services.add(
+      "/etcdserverpb.Auth/Authenticate",
+      relay.unary { [logins] in try await logins.authenticate(decode($1)).serializedBytes() })
     services.add("/etcdserverpb.Cluster/MemberList", relay.unary(listMembers))
     services.add("/etcdserverpb.Maintenance/Status", relay.unary(status))
     services.add("/etcdserverpb.Maintenance/Alarm", relay.unary(alarms))

@@ -207,6 +207,17 @@ final class Follower: Sendable {
     await authority.connect(to: kind)
     let ranges: [KeyRange] = try await upstream.readableRanges(holding: replica)
     keeper.origin = try await upstream.client.origin(.withSources)
+    if !upstream.settings.holdsSecrets,
+      kind == .plain
+        ? try await !upstream.implements("/configsync.v1.Configuration/Authors")
+        : authority.followsEtcd
+    {
+      throw Upstream.Failure(
+        kind: .misconfigured,
+        description:
+          "--no-secrets can't keep secrets out, because etcd does not mark them. Follow only prefixes without secrets, and remove the flag"
+      )
+    }
     let head: Upstream.Head = try await upstream.head()
     switch state.withLock({
       $0.plan(for: replica, in: ranges, head: head.position, isStale: head.term == 0)

@@ -206,7 +206,7 @@ struct Upstream: Sendable {
     return try await call("/etcdserverpb.KV/Range", request, metadata: ["configsync-stale": "true"])
   }
 
-  private func implements(_ path: String) async throws -> Bool {
+  func implements(_ path: String) async throws -> Bool {
     do {
       _ = try await client.call(RawCall(path), request: [])
       return true

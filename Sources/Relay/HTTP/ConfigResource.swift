@@ -36,6 +36,8 @@ struct ConfigResource: Sendable {
       response = Response(status: error.status, body: Array(text.utf8))
       if error.status == .unauthorized {
         response.headers.add(name: "www-authenticate", value: "Bearer")
+        response.headers.add(
+          name: "www-authenticate", value: #"Basic realm="configsync", charset="UTF-8""#)
       }
       if error.status == .serviceUnavailable {
         response.headers.add(name: "retry-after", value: "1")

@@ -144,6 +144,7 @@ struct LongPoll {
     let suffix: String = terms.candidate.map { "-p\($0.process)" } ?? ""
     var headers: HTTPHeaders = [
       "etag": "\"\(version.tag)\(suffix)\"", "configsync-revision": "\(revision)",
+      "vary": "accept-encoding",
     ]
     if let commit: CommitID = terms.candidate?.commit {
       headers.add(name: "configsync-candidate", value: commit.text)
@@ -162,7 +163,7 @@ struct LongPoll {
     }
     if request.acceptsGzip, let body: [UInt8] = version.gzipped {
       response.headers.add(name: "content-encoding", value: "gzip")
-      response.headers.add(name: "vary", value: "accept-encoding")
+
       response.body = body
     }
     if version.hasSecrets {

@@ -167,8 +167,10 @@ final class PollBoard: Sendable {
   /// Ends all requests.
   func close() {
     state.withLock { state in
+      // A sidecar ends with its service.
+      let farewell: ReportTable.Farewell = relay.settings.trustsLocalCallers ? .exit : .handover
       let open = Set(state.waiters.values.flatMap(\.keys))
-      reports.change { state.table.close(openRequests: open, reports: &$0, at: now) }
+      reports.change { state.table.close(openRequests: open, as: farewell, reports: &$0, at: now) }
       for waiter in state.waiters.values.flatMap(\.values) { waiter.wake.finish() }
     }
   }

@@ -47,7 +47,9 @@ struct ReportService: Sendable {
       try permit.checkCaller()
       let reporter = ReportTable.Reporter(user: permit.user, id: request.reporter)
       guard request.farewell == .none else {
-        return board.remove(reporter, after: request.farewell == .crash ? .crash : .exit)
+        return board.remove(
+          reporter,
+          after: request.farewell == .crash ? .crash : request.completed ? .completion : .exit)
       }
       guard let report: ConsumerReport = try report(in: request) ?? last?.report else { continue }
       // In front of etcd the check needs the token, which may expire during the stream.

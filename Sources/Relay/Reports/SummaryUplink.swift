@@ -60,6 +60,8 @@ final class SummaryUplink: Sendable {
     board.summarizeFinally()
     guard let last: ReportBoard.Summary = board.latest else { return }
     if last.report.records.isEmpty, last.report.markers.isEmpty {
+      // If this fails, the instances count as vanished.
+      if last.report.departures != nil { try? await send { $0 < last.version } }
       await parent.end(with: .exit)
       // If this fails, the records expire.
       try? await writer.removeAll(after: last.report)

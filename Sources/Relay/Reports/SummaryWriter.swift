@@ -39,6 +39,10 @@ actor SummaryWriter {
   private var registered: [String: RelayRecord?] = [:]
   /// The last summary. It is passed again for each renewal of the lease, and may name a whole fleet.
   private var encoded: Encoding?
+  private var feed = RosterFeed()
+  /// The lease of the rosters' entries. It lasts for a day, so that an outage of the relay does not hide its instances.
+  private var rosterLease: (id: Int64, renewedAt: ContinuousClock.Instant?)?
+  private static let rosterSeconds: Int64 = 86_400
 
   init(upstream: Upstream, keeper: ReplicaKeeper) {
     self.upstream = upstream
@@ -53,9 +57,17 @@ actor SummaryWriter {
     do {
       // In this order, no relay seems to be missing for a moment.
       try await register(summary.report.relays, that: .stopped)
+      try await renewRosterLease()
+      var next: RosterFeed = feed
+      let changes: [String: RecentInstance?] = next.changes(
+        for: summary.report, now: Int64(Date().timeIntervalSince1970))
+      try await enter(changes.filter { $0.value?.state != .running })
       try await replace(with: try encoding(of: summary, lease: id).entries)
+      try await enter(changes.filter { $0.value?.state == .running })
+      feed = next
       try await register(summary.report.relays, that: .running)
     } catch {
+      rosterLease?.renewedAt = nil
       // A write that is still in flight fails once its lease is gone.
       if !(error is RawStatus), retired == nil { retired = lease.take()?.id }
       throw error
@@ -78,6 +90,7 @@ actor SummaryWriter {
     }
     for relay in relays where relay.presence == .running {
       var registration: RelayRecord = relay.registration
+      registration.keepsRosters = true
       registration.listedUnder = upstream.scope.folders[0]
       wanted[relay.registrationKey] = registration
     }
@@ -101,6 +114,35 @@ actor SummaryWriter {
     }
   }
 
+  private func renewRosterLease() async throws {
+    guard let known = rosterLease,
+      known.renewedAt.map({ $0.duration(to: .now) > .seconds(RecentInstance.lifetimeSeconds) })
+        ?? true
+    else { return }
+    rosterLease = try await upstream.client.renewLease(known.id) == nil ? nil : (known.id, .now)
+    if rosterLease == nil { feed.invalidate() }
+  }
+
+  private func enter(_ changes: [String: RecentInstance?]) async throws {
+    if rosterLease == nil, !changes.isEmpty {
+      rosterLease = (try await upstream.client.grantLease(seconds: Self.rosterSeconds).id, .now)
+    }
+    var due: ArraySlice<(key: String, value: RecentInstance?)> = changes.sorted { $0.key < $1.key }[
+      ...]
+    while case let part = due.prefix(RelayLimits.operations), !part.isEmpty {
+      var request = Etcdserverpb_TxnRequest()
+      for (key, instance) in part {
+        let entry: Entry? = try instance.map {
+          Entry(value: try ReservedKeys.encode($0), lease: $0.hasLeft ? 0 : rosterLease?.id ?? 0)
+        }
+        request.success += operations(from: [:], to: [ExactText(key): entry])
+      }
+      let _: Etcdserverpb_TxnResponse = try await upstream.call(
+        "/etcdserverpb.KV/Txn", request, kind: .write)
+      due.removeFirst(part.count)
+    }
+  }
+
   private func currentLease() async throws -> Int64 {
     let lifetime: Duration = upstream.settings.recordLifetime
     let replica: ObjectIdentifier? = keeper.served.map { ObjectIdentifier($0.replica) }
@@ -117,6 +159,8 @@ actor SummaryWriter {
       }
     }
     let id: Int64 = try await upstream.client.grantLease(seconds: lifetime.components.seconds).id
+    rosterLease?.renewedAt = nil
+    feed.invalidate()
     registered = [:]
     lease = Lease(id: id, renewedAt: .now, replica: replica)
     return id

@@ -257,6 +257,9 @@ public nonisolated struct Configsync_V1_ReportRequest: Sendable {
 
   public var farewell: Configsync_V1_ReportRequest.Farewell = .none
 
+  /// With EXIT: the reporter's program has ended by itself, and succeeded.
+  public var completed: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public nonisolated enum Farewell: SwiftProtobuf.Enum, Swift.CaseIterable {
@@ -1053,7 +1056,7 @@ nonisolated extension Configsync_V1_RightsResponse.Range: SwiftProtobuf.Message,
 
 nonisolated extension Configsync_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ReportRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reporter\0\u{1}sequence\0\u{1}report\0\u{3}lifetime_seconds\0\u{1}farewell\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reporter\0\u{1}sequence\0\u{1}report\0\u{3}lifetime_seconds\0\u{1}farewell\0\u{1}completed\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1066,6 +1069,7 @@ nonisolated extension Configsync_V1_ReportRequest: SwiftProtobuf.Message, SwiftP
       case 3: try { try decoder.decodeSingularBytesField(value: &self.report) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.lifetimeSeconds) }()
       case 5: try { try decoder.decodeSingularEnumField(value: &self.farewell) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.completed) }()
       default: break
       }
     }
@@ -1087,6 +1091,9 @@ nonisolated extension Configsync_V1_ReportRequest: SwiftProtobuf.Message, SwiftP
     if self.farewell != .none {
       try visitor.visitSingularEnumField(value: self.farewell, fieldNumber: 5)
     }
+    if self.completed != false {
+      try visitor.visitSingularBoolField(value: self.completed, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1096,6 +1103,7 @@ nonisolated extension Configsync_V1_ReportRequest: SwiftProtobuf.Message, SwiftP
     if lhs.report != rhs.report {return false}
     if lhs.lifetimeSeconds != rhs.lifetimeSeconds {return false}
     if lhs.farewell != rhs.farewell {return false}
+    if lhs.completed != rhs.completed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

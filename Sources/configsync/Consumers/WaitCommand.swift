@@ -143,7 +143,7 @@ struct WaitCommand: AsyncParsableCommand {
         note("consumers use a manual write to \(key) instead of the commit's value", progress)
         return false
       }
-      return try await relaysDeliver(to: consumers, client, progress)
+      return try await isEveryoneCounted(under: consumers, client, progress)
     } catch let error as ClientError where error.kind != .refused {
       try Task.checkCancellation()
       progress.obstacle.withLock { $0 = error.description }
@@ -158,25 +158,39 @@ struct WaitCommand: AsyncParsableCommand {
     }
   }
 
-  /// Returns false if a relay may hide consumers of a prefix, or keep commits from them.
-  private func relaysDeliver(to prefix: String, _ client: ConfigClient, _ progress: Progress)
+  /// Returns false if instances of a prefix have vanished, or if a relay may hide some.
+  private func isEveryoneCounted(under prefix: String, _ client: ConfigClient, _ progress: Progress)
     async throws -> Bool
   {
     let reports: ReadableReports = try await client.readableReports(
       user: cluster.operatorName, consistency: .linearizable)
-    let problems: [HealthProblem] = reports.relays.filter { $0.mayServe(ConfigKeys.folder(prefix)) }
-      .compactMap { $0.problem(now: ReconcilerClock.system.now()) }
-    if let obstacle: HealthProblem = problems.first(where: { $0.cause != .relayCertificate }) {
-      progress.obstacle.withLock { $0 = "\(obstacle.message): \(obstacle.fix)" }
+    let folder: String = ConfigKeys.folder(prefix)
+    // A roster can't show who is missing among instances that a summary only counts.
+    let isSampled: Bool =
+      reports.consumers?.contains { $0.instances != nil && $0.prefix.hasPrefix(folder) } == true
+    var obstacles: [HealthProblem] = []
+    var notes: [String] = []
+    for relay in reports.relays where relay.mayServe(folder) {
+      guard let problem: HealthProblem = relay.problem(now: ReconcilerClock.system.now()) else {
+        continue
+      }
+      if problem.cause == .relayCertificate || relay.keepsRosters == true && !isSampled {
+        notes.append(problem.message)
+      } else {
+        obstacles.append(problem)
+      }
+    }
+    obstacles += reports.rosters.filter { $0.prefix.hasPrefix(folder) }.compactMap(\.problem)
+    if let obstacle: HealthProblem = obstacles.first {
+      note((notes + ["\(obstacle.message): \(obstacle.fix)"]).joined(separator: "; "), progress)
       return false
     }
-    if !reports.includesSharedRelays {
-      printError(
-        "configsync: shared relays were not checked, so consumers behind a failed one are not counted. "
-          + "If you use relays, let this user read \(ReservedKeys.consumers())RELAY_PREFIX/\(RelayRecord.directory)"
+    if isSampled, !reports.includesSharedRelays {
+      notes.append(
+        "shared relays were not checked, so consumers behind a failed one may not be counted. Let this user read \(ReservedKeys.consumers())RELAY_PREFIX/\(RelayRecord.directory)"
       )
     }
-    for problem in problems { printError("configsync: " + printableLine(problem.message)) }
+    for text in notes { printError("configsync: " + printableLine(text)) }
     return true
   }
 

@@ -87,7 +87,10 @@ struct RolloutControl: Sendable {
         guard try await control.reject(commit, of: source, by: by, reason: reason) else {
           return change("abort", commit, "rejected \(commit.short) before its rollout started")
         }
-      default: throw try await refusal(of: commit, "is not staged")
+      default:
+        guard try await control.finishAbort(of: commit, in: source) else {
+          throw try await refusal(of: commit, "is not staged")
+        }
       }
     }
     try await awaitWithdrawal()
@@ -111,7 +114,7 @@ struct RolloutControl: Sendable {
         rollout.phase == .failed
       else { return }
       var remaining: Int = 0
-      for followed in rollout.record.prefixes {
+      for followed in rollout.record.prefixes where followed.instances > 0 {
         do {
           remaining += try await client.range(.key(CandidateKeys.selection(for: followed.prefix)))
             .items.count
@@ -126,7 +129,8 @@ struct RolloutControl: Sendable {
     throw CommandFailure(
       .unknown,
       "the commit is rejected and won't go live, but no reconciler withdrew it within "
-        + "\(options.timeout). Canaries keep it until a reconciler runs or their selection expires")
+        + "\(options.timeout). Canaries keep it until a reconciler runs, an administrator repeats this command, or their selection expires"
+    )
   }
 
   /// Returns the commit that a retry without one is for.

@@ -132,7 +132,9 @@ extension RolloutOutcome {
   var summary: String {
     let cause: String = reason.map { ": \($0)" } ?? ""
     return switch result {
-    case .passed: "rollout passed" + (by.map { ", approved by \($0)" } ?? "") + cause
+    case .passed:
+      "rollout passed\(untried.map { ", untried for " + $0.joined(separator: ", ") } ?? "")"
+        + (by.map { ", approved by \($0)" } ?? "") + cause
     case .skipped: "rollout skipped" + (by.map { " by \($0)" } ?? "") + cause
     case .reverted: "applied without a rollout: it restores an earlier live state"
     }

@@ -61,6 +61,7 @@ struct DelCommand: AsyncParsableCommand {
     // Deleting a relay's registration retires it. The lists of running relays share its directory.
     if prefix || key.hasSuffix(RelayRecord.suffix)
       || !RelayRecord.isRegistration(key: bytes) && key != BackupRecord.key
+        && !RecentInstance.isKey(bytes)
     {
       try refuseReserved(prefix ? .prefix(bytes) : .key(bytes))
     }

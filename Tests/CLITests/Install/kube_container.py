@@ -72,6 +72,7 @@ class Container:
 
     def __init__(self, container: Document, environment: dict[str, str], pod: Sandbox) -> None:
         self.address = pod.address
+        self.start = time.strftime("%FT%TZ", time.gmtime())
         words = [str(word) for word in container["command"]] or ["configsync"]
         words += [str(word) for word in container["args"]]
         words = [re.sub(r"\$\((\w+)\)", lambda m: environment.get(m[1], m[0]), w) for w in words]

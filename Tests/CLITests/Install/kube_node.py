@@ -13,6 +13,7 @@ import itertools
 import subprocess
 import sys
 import time
+from collections import Counter
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -59,7 +60,8 @@ class Pod:
         self.stages.append(list(self.spec["containers"]))
         self.running: dict[str, Container] = {}
         self.phase = "Pending"
-        self.reported: tuple[str, bool] | None = None
+        self.exits: Counter[str] = Counter()
+        self.reported: object = None
         self.deadline: float | None = None
 
     def fetch(self, kind: str, name: Document) -> Document:
@@ -124,6 +126,7 @@ class Pod:
         else:
             print(f"{self.name}: {name} exited with {code}", flush=True)
             del self.running[name]
+            self.exits[name] += 1
             if code == 0 and len(self.stages) > 1:
                 self.stages.pop(0)
             elif str(self.spec["restartPolicy"]) == "Never":
@@ -134,12 +137,27 @@ class Pod:
         """Supervises the containers, and reports the pod's status."""
         readiness = [self.supervise(each) for each in self.stages[0]]
         is_ready = all(readiness)
-        if self.reported != (self.phase, is_ready):
+        containers = [self.status(each, is_ready) for each in self.stages[-1]]
+        if self.reported != (self.phase, containers):
             now = datetime.now(UTC).isoformat(timespec="seconds")
             ready = {"type": "Ready", "status": str(is_ready), "lastTransitionTime": now}
             status = {"phase": self.phase, "podIP": self.address, "conditions": [ready]}
-            api.call("PATCH", f"{self.path}/status", {"status": status})
-            self.reported = (self.phase, is_ready)
+            body = {"status": {**status, "containerStatuses": containers}}
+            api.call("PATCH", f"{self.path}/status", body)
+            self.reported = (self.phase, containers)
+
+    def status(self, spec: Document, is_ready: bool) -> dict[str, object]:
+        """Returns the status of a container."""
+        name = str(spec["name"])
+        container = self.running.get(name)
+        return {
+            "name": name,
+            "image": str(spec["image"]),
+            "imageID": "",
+            "ready": is_ready,
+            "restartCount": max(0, self.exits[name] - (container is None)),
+            "state": {"running": {"startedAt": container.start}} if container else {"waiting": {}},
+        }
 
     def stop(self) -> bool:
         """Terminates the pod, and returns True once it is gone."""

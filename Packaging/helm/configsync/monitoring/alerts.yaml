@@ -186,6 +186,13 @@ groups:
         annotations:
           summary: A consumer has rejected the latest configuration and is still using the previous one.
           description: Run 'configsync status' to see the reason, and push a fix or run 'configsync rollback'.
+      - alert: ConsumerOutOfSync
+        expr: max by (cluster, namespace, cause) (configsync_health_problems{cause=~"consumer_missing|consumer_behind"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A consumer may be missing commits ({{ $labels.cause }}).
+          description: Run 'configsync status' to see which one.
       - alert: DatabaseNearQuota
         expr: |
           etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*configsync.*"} / etcd_server_quota_backend_bytes > 0.8

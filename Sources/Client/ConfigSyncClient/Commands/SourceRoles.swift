@@ -41,9 +41,13 @@ package struct SourceRoles: Sendable {
     return try await apply(roles.grants(), with: client)
   }
 
-  /// Like `apply(with:)`, but leaves the source's own roles alone.
+  /// Like `apply(with:)`, but changes the source's own roles only so that its operators can end the consumers' trials.
   package func applyConsumers(with client: ConfigClient) async throws -> [String: [String]] {
-    try await apply(grants().filter { $0.role.hasPrefix("consumer-") }, with: client)
+    let operators: [Grant] = try await client.roles().filter(
+      ["operator-\(source)", secretlessRole].contains
+    ).map { Grant(role: $0, permissions: selections, users: []) }
+    return try await apply(
+      grants().filter { $0.role.hasPrefix("consumer-") } + operators, with: client)
   }
 
   private func apply(_ grants: [Grant], with client: ConfigClient) async throws -> [String:
@@ -125,11 +129,15 @@ package struct SourceRoles: Sendable {
     ] + (prefix == "/" ? [] : [one(String(prefix.dropLast()))])
   }
 
+  /// Operators can't write candidates, or they could give canaries values that no commit has.
+  /// A selection has no values, and deleting it returns the canaries to the live keys.
+  private var selections: [ClientPermission] {
+    byPrefix(consumer).map(\.0).filter { $0.hasPrefix(prefix) }.map {
+      ClientPermission(.write, .key(CandidateKeys.selection(for: $0)))
+    }
+  }
+
   package func grants() -> [Grant] {
-    // Operators can't write candidates, or they could give canaries values that no commit has.
-    // A selection has no values, and deleting it returns the canaries to the live keys.
-    let selections: [ClientPermission] = byPrefix(consumer).map(\.0).filter { $0.hasPrefix(prefix) }
-      .map { ClientPermission(.write, .key(CandidateKeys.selection(for: $0))) }
     let controls: [ClientPermission] =
       [
         one(ReservedKeys.suspension(of: source)),

@@ -1,4 +1,5 @@
 import GRPCCore
+import NIOConcurrencyHelpers
 import StoreModel
 
 extension ConfigClient {
@@ -71,6 +72,8 @@ extension ConfigClient {
   func callLoggedIn<Response>(
     on connection: Connection, _ call: Call<Response>
   ) async throws -> Response {
+    connection.silence.withLockedValue { $0.beginCall() }
+    defer { connection.silence.withLockedValue { $0.endCall() } }
     try await login.ensure(on: connection)
     do {
       return try await call(connection)

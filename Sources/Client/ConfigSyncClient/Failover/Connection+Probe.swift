@@ -1,5 +1,6 @@
 import EtcdProtos
 import GRPCCore
+import NIOConcurrencyHelpers
 import StoreModel
 
 extension Connection {
@@ -18,6 +19,8 @@ extension Connection {
   ///
   /// - Returns: the reason why the member can't serve; nil if it can.
   func probe(for requirement: Requirement) async -> ClientError? {
+    silence.withLockedValue { $0.beginCall() }
+    defer { silence.withLockedValue { $0.endCall() } }
     do {
       _ = try await RequestProgress.$current.withValue(nil) {
         try await Grpc_Health_V1_Health.Client(wrapping: client).check(

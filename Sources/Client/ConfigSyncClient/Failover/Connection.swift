@@ -2,6 +2,7 @@ import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import Identity
+import NIOConcurrencyHelpers
 import NIOCore
 import Synchronization
 
@@ -20,7 +21,7 @@ final class Connection: Sendable {
 
   /// Time without received data after which the connection is probed by a ping, and the time that
   /// the other side has to answer. etcd's servers accept a ping every five seconds.
-  private static let quietTime = Duration.seconds(30)
+  private static let quietTime = Duration.seconds(10)
   private static let answerTime = Duration.seconds(120)
 
   /// Refused calls after which a relay replaces a connection. etcd resets the stream of each, and gRPC's library takes
@@ -42,6 +43,7 @@ final class Connection: Sendable {
   let socket: SocketState
   let recipient: TokenRecipient
   let client: GRPCClient<ConnectionTransport>
+  let silence = NIOLockedValueBox(SilenceWatch())
   private let login: Login
   private let use: Mutex<Use> = Mutex(Use())
   private let lastConfirmation: Mutex<ContinuousClock.Instant?> = Mutex(nil)
@@ -84,10 +86,17 @@ final class Connection: Sendable {
     socket.onRetirement { client.beginGracefulShutdown() }
     // The task is unstructured so that closing a client never waits for a silent peer. It ends
     // with the socket.
-    Task.detached {
+    Task.detached { [silence] in
       await withDiscardingTaskGroup { group in
         // The calls on this connection report its errors.
         group.addTask { try? await client.runConnections() }
+        group.addTask {
+          await every(SilenceWatch.tick) {
+            if silence.withLockedValue({ $0.isDead(havingReceived: socket.receivedBytes) }) {
+              socket.close()
+            }
+          }
+        }
         await socket.waitUntilClosed()
         client.beginGracefulShutdown()
         group.cancelAll()

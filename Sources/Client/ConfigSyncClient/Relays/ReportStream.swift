@@ -91,6 +91,7 @@ package final class ReportStream: Sendable {
     var request: Configsync_V1_ReportRequest = Configsync_V1_ReportRequest()
     request.reporter = id
     request.farewell = farewell == .crash ? .crash : .exit
+    request.completed = farewell == .completion
     var options: CallOptions = .defaults
     options.timeout = ConsumerLimits.farewell
     // A task of its own does not inherit the cancellation.

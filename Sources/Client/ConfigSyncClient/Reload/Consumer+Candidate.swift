@@ -13,7 +13,9 @@ extension Consumer {
     guard let live: ConfigKeys = trial.withLockedValue({ $0.reading?.keys }) else { return }
     if let keys: ConfigKeys = trial.withLockedValue({ $0.candidate }) {
       let isRefresh: Bool = state.withLockedValue { $0.takeRefresh() }
-      if isRefresh || trial.withLockedValue({ $0.isDue(keys, at: .now) }) {
+      if isProgram, trial.withLockedValue({ $0.waitsForJob(at: .now) }) {
+        if isRefresh { state.withLockedValue { $0.requestRefresh() } }
+      } else if isRefresh || trial.withLockedValue({ $0.isDue(keys, at: .now) }) {
         await offer(candidate: keys)
       }
       if isInUse(keys), trial.withLockedValue({ $0.canary?.report?.verdict == .accepted }) {
@@ -28,6 +30,33 @@ extension Consumer {
     }
     await returnToLiveKeys(live)
     publish()
+  }
+
+  /// Starts a program directly on the candidate if it is selected. A job then runs only once, and a service that fails
+  /// on the live keys gets its fix.
+  ///
+  /// - Returns: false if the program has yet to be offered the live keys.
+  func startOnCandidate(_ client: ConfigClient) async -> Bool {
+    let reader = PrefixReader(client: client, settings: settings)
+    // After any failure, the program starts on the live keys.
+    guard isProgram, await reader.isSelected(),
+      let reading: PrefixReader.Reading = try? await reader.load()
+    else { return false }
+    trial.withLockedValue { trial in
+      trial.canary?.noteLive(.pending)
+      trial.observe(reading)
+    }
+    publish()
+    let deadline: ContinuousClock.Instant = .now + ConsumerLimits.markerTime
+    while trial.withLockedValue({ $0.canary?.marker != nil && $0.candidate == nil }),
+      .now < deadline
+    {
+      guard (try? await Task.sleep(for: ConsumerLimits.markerTime / 100)) != nil else { break }
+    }
+    guard trial.withLockedValue({ $0.candidate != nil }) else { return false }
+    await advanceTrial()
+    publish()
+    return hasCandidate || state.withLockedValue { $0.record.accepted != nil }
   }
 
   /// Stops waiting for the verdict on a candidate that a reading no longer has, unless it was promoted.
@@ -84,8 +113,13 @@ extension Consumer {
       guard !Task.isCancelled else { return }
       var cause: any Error = error
       if case ConsumerDecision.reject(let rejection, _) = error { cause = rejection }
+      var blame: CanaryState.Blame = .certain
+      if case ConsumerDecision.doubt(let rejection) = error {
+        cause = rejection
+        blame = .ifRepeated
+      }
       let reason: ConfigRejection = ConfigRejection(cause, about: marked(keys))
-      trial.withLockedValue { $0.canary?.reject(because: "\(reason)") }
+      trial.withLockedValue { $0.canary?.reject(because: "\(reason)", blame: blame) }
       monitor.raise(.rejected(revision: keys.revision, reason: reason, cause: cause), about: commit)
     }
   }

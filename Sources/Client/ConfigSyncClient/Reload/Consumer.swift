@@ -2,7 +2,7 @@ import Foundation
 import HostSystem
 import Logging
 import NIOConcurrencyHelpers
-import RecordModel
+package import RecordModel
 import ServiceLifecycle
 import StoreModel
 import Synchronization
@@ -14,7 +14,7 @@ package final class Consumer: Sendable {
   /// Puts keys to use, or rejects them by an error.
   package typealias Use = @Sendable (ConfigKeys, ConfigOrigin) async throws -> Void
 
-  private let settings: ConsumerSettings
+  let settings: ConsumerSettings
   let kind: ConsumerKind
   let use: Use
   let monitor: ConsumerMonitor
@@ -70,7 +70,7 @@ package final class Consumer: Sendable {
     }
     // The lease is no longer renewed, so after a slow reload command the marker would look like a crash.
     async let restored: Void = restoreLiveFiles()
-    await publisher?.withdraw(shared)
+    await publisher?.withdraw(shared, as: settings.isPermanent ? .handover : .exit)
     await restored
   }
 
@@ -98,7 +98,12 @@ package final class Consumer: Sendable {
       if keys.isStale, let cached, cached.cluster == keys.cluster, cached.revision > keys.revision {
         throw ClientError(.unreachable, "the relay can't reach the cluster", cause: .noLeader)
       }
-      guard let rejection = await receive(keys) else { return }
+      if !keys.isStale, await startOnCandidate(client) { return }
+      // A program that has failed on the candidate has been offered the live keys already.
+      let earlier: ConfigRejection? = state.withLockedValue { $0.record.reason }.map {
+        ConfigRejection($0)
+      }
+      guard let rejection = await receive(keys) ?? (isProgram ? earlier : nil) else { return }
       cause = rejection
     } catch {
       cause = error
@@ -116,10 +121,16 @@ package final class Consumer: Sendable {
   }
 
   /// Removes the record, even if the task is cancelled.
-  package func withdraw() async { await publisher?.withdraw(nil) }
-
-  /// Removes the record but not the trial markers, which tells the reconciler that the candidate has caused a crash.
-  package func reportCrash() async { await publisher?.withdraw(nil, markers: .kept) }
+  package func withdraw(as farewell: ReportTable.Farewell = .exit) async {
+    // A program that fails on the live keys just as it is selected must not blame the candidate.
+    var last: RecordPublisher.Publication = publication
+    if !hasCandidate {
+      last.marker = nil
+      last.record.candidate = nil
+    }
+    publisher?.publish(last)
+    await publisher?.withdraw(nil, as: farewell)
+  }
 
   /// Sends the last record of an instance that exits because of its rejection. It stays until its lease expires.
   package func leaveRejection(_ client: ConfigClient) async {
@@ -309,6 +320,8 @@ package final class Consumer: Sendable {
     amend(&publication.record)
     publisher?.publish(publication)
   }
+
+  var isProgram: Bool { if case .program = kind { true } else { false } }
 
   var now: String { Date().formatted(.iso8601) }
 }

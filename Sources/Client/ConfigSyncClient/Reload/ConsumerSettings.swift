@@ -51,6 +51,8 @@ public struct ConsumerSettings: Sendable {
   package var mayBeCanary: Bool = true
   /// False if the consumer may already have newer keys than a relay that can't reach the cluster.
   package var startsFromStaleKeys: Bool = true
+  /// True if others depend on the instance, so that it is missed until an operator retires it.
+  package var isPermanent: Bool = false
   /// Time after which the record of an instance that has crashed disappears.
   public var recordLifetime = Duration.seconds(30)
   public var cache: Cache?
@@ -130,6 +132,8 @@ enum ConsumerLimits {
   static let reasonBytes = 1024
   /// Delays between attempts to reach the cluster.
   static let backoff: Backoff = Backoff(initial: .milliseconds(200), maximum: .seconds(5))
+  /// Time that a selected program waits for its trial marker before it starts on the live keys.
+  static let markerTime: Duration = .seconds(3)
   /// Failed attempts in a row after which the service is alerted.
   static let failuresUntilAlert = 3
   /// Pause after the store has denied the permission to write the record.

@@ -65,6 +65,22 @@ extension PrefixReader {
     return staged
   }
 
+  /// Returns true if a selection is known to select the instance.
+  func isSelected() async -> Bool {
+    guard let profile: CanaryProfile = settings.canaryProfile else { return false }
+    for scope in settings.scopes {
+      let item: ClientItem? = try? await client.range(
+        .key(CandidateKeys.selection(for: scope.folder))
+      ).items.first
+      if item.flatMap({ try? ReservedKeys.decode(Selection.self, from: $0.value) })?.selects(
+        profile) == true
+      {
+        return true
+      }
+    }
+    return false
+  }
+
   /// Returns once the user may read the selections, or the task is cancelled.
   func waitForCandidateAccess() async {
     let ranges: [ClientRange] = settings.scopes.map {

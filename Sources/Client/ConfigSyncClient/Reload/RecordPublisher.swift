@@ -19,9 +19,6 @@ final class RecordPublisher: Sendable {
     var fence: StoreTransaction.Fence?
   }
 
-  /// The treatment of trial markers when the record is removed.
-  enum Markers { case deleted, kept }
-
   private struct State {
     var publication: Publication?
     /// The keys of all trial markers that may be in the store, under this lease or an earlier one.
@@ -39,9 +36,11 @@ final class RecordPublisher: Sendable {
   private let state = NIOLockedValueBox(State())
   private let wakes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
   private let relay: ReportStream
+  private let roster: RosterEntries
 
   init(_ settings: ConsumerSettings) {
     self.settings = settings
+    roster = RosterEntries(isPermanent: settings.isPermanent)
     relay = ReportStream(lifetime: .seconds(settings.leaseSeconds))
   }
 
@@ -121,24 +120,51 @@ final class RecordPublisher: Sendable {
   }
 
   /// Removes the record, even if the task is cancelled.
-  func withdraw(_ client: ConfigClient?, markers: Markers = .deleted) async {
-    await relay.end(with: markers == .kept ? .crash : .exit)
-    guard let lease = state.withLockedValue({ $0.lease }) else { return }
-    let keys: [[UInt8]] = markers == .kept ? [] : state.withLockedValue { $0.markerKeys }
-    let deletion: ClientTransaction = ClientTransaction(fences: [], puts: [], deletes: keys)
+  func withdraw(_ client: ConfigClient?, as farewell: ReportTable.Farewell = .exit) async {
+    await relay.end(with: farewell)
+    let last: State = state.withLockedValue { $0 }
+    guard let lease: Int64 = last.lease, let publication: Publication = last.publication else {
+      return
+    }
     var settings = settings
     settings.timeout = ConsumerLimits.farewell
     // A task of its own does not inherit the cancellation. If it fails, the record ends with its lease.
     _ = await Task { [settings] in
       try await settings.withClient(client) { client in
-        // A marker without its record would count as a crash.
-        if !keys.isEmpty { _ = try await client.commit(deletion) }
+        let goodbye: ClientTransaction = try self.goodbye(
+          farewell, after: publication, markerKeys: last.markerKeys, lease: lease)
+        // The records must go even if a full store refuses the rest.
+        _ = try? await client.commit(goodbye)
         try await client.revokeLease(lease)
-        // A write that was in flight may have put a marker again. Without the lease, no later one can.
-        if !keys.isEmpty { _ = try await client.commit(deletion) }
+        // A write that was in flight may have put a marker or an entry again. Without the lease, no later one can.
+        _ = try await client.commit(
+          ClientTransaction(fences: [], puts: [], deletes: goodbye.deletes))
       }
     }
     .result
+  }
+
+  private func goodbye(
+    _ farewell: ReportTable.Farewell, after publication: Publication, markerKeys: [[UInt8]],
+    lease: Int64
+  ) throws -> ClientTransaction {
+    let records: [ConsumerRecord] = recordsByPrefix(publication)
+    var transaction = ClientTransaction(
+      fences: [], puts: [],
+      deletes: records.map { Array(ReservedKeys.consumer(of: $0.prefix, lease: lease).utf8) })
+    if farewell != .crash { transaction.deletes += markerKeys }
+    for var marker in farewell == .crash
+      ? publication.marker?.markers(of: publication.record.instance) ?? [] : []
+    {
+      marker.crashed = [lease]
+      transaction.puts.append(
+        (
+          Array(ReservedKeys.trial(of: marker.prefix, lease: lease).utf8),
+          try ReservedKeys.encode(marker)
+        ))
+    }
+    try roster.add(records, after: farewell, to: &transaction)
+    return transaction
   }
 
   /// Reports to the endpoint for as long as `confirmed` returns true, if it is a relay.
@@ -191,10 +217,13 @@ final class RecordPublisher: Sendable {
           try await client.grantLease(seconds: leaseSeconds).id
         }
       state.withLockedValue { $0.lease = lease }
+      if due.lease == nil { roster.invalidate() }
+      try await roster.renew(for: recordsByPrefix(publication), with: client)
       guard due.isUnsent || due.lease == nil else { return nil }
       return try await write(publication, lease: lease, client: client)
     } catch {
       state.withLockedValue { ($0.isUnsent, $0.isRenewalDue, $0.isInDoubt) = (true, true, true) }
+      roster.invalidate()
       throw error
     }
   }
@@ -210,14 +239,17 @@ final class RecordPublisher: Sendable {
         key: Array(ReservedKeys.consumer(of: record.prefix, lease: lease).utf8),
         value: try ReservedKeys.encode(record), lease: lease)
     }
+    var plain = ClientTransaction(fences: [], puts: [], deletes: [])
+    plain.leasedPuts = records
+    try roster.add(recordsByPrefix(publication), to: &plain)
     if var transaction: ClientTransaction = try markerChanges(for: publication, lease: lease) {
-      transaction.leasedPuts = records
+      transaction.leasedPuts = plain.leasedPuts
       if try await client.commit(transaction) != nil {
         state.withLockedValue { $0.markerKeys = transaction.puts.map(\.key) }
         return publication.marker
       }
     }
-    for record in records { _ = try await client.put(record.key, record.value, lease: lease) }
+    _ = try await client.commit(plain)
     return nil
   }
 
@@ -248,7 +280,10 @@ final class RecordPublisher: Sendable {
   /// Returns a record for each prefix, so that `wait` finds the instance under any of them.
   private func recordsByPrefix(_ publication: Publication) -> [ConsumerRecord] {
     let first: ConsumerRecord = publication.record
-    return settings.scopes.enumerated().map { index, scope in
+    // `/api` and `/api/` have the same record, which a transaction may write only once.
+    var folders: Set<String> = []
+    return settings.scopes.enumerated().filter { folders.insert($0.element.folder).inserted }.map {
+      index, scope in
       var record: ConsumerRecord = first
       record.prefix = scope.folder
       record.key = scope.key

@@ -15,6 +15,11 @@ extension RecordReader {
     let rejected: Int64
     /// The revision after which the cause of the rejection lies.
     let lastGood: Int64
+
+    func isChanged(by keys: ChangedKeys) -> Bool {
+      keys.match(KeySpan(prefix: prefix.utf8)) == .yes
+        || key.flatMap { keys.kind(of: Array($0.utf8)) } != nil
+    }
   }
 
   /// Returns the consumers with their `commits`.
@@ -36,6 +41,12 @@ extension RecordReader {
       oldest = entry.revision
 
       let keys: ChangedKeys = entry.changedKeys
+      for standing in open
+      where entry.revision > max(standing.accepted, standing.rejected)
+        && standing.isChanged(by: keys)
+      {
+        found[standing, default: ConsumerCommits()].behindSince = entry.time
+      }
       for standing in open where entry.revision <= max(standing.accepted, standing.rejected) {
         if let commit = ConsumerCommits.Commit(entry, under: standing.prefix),
           Self.note(

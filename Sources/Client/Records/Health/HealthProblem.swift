@@ -16,6 +16,8 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     case hashUnavailable = "hash_unavailable"
     case recordsUnreadable = "records_unreadable"
     case consumerRejected = "consumer_rejected"
+    case consumerMissing = "consumer_missing"
+    case consumerBehind = "consumer_behind"
     case consumerCertificate = "consumer_certificate_expiring"
     case relayMissing = "relay_missing"
     case relayStale = "relay_stale"
@@ -43,7 +45,8 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     package static let ofCluster: [Cause] = [
       .notStarted, .unreachable, .noLeader, .alarm, .quotaFull, .dataDiffer, .memberCertificate,
       .noFaultTolerance, .recordsUnreadable, .consumerRejected, .consumerCertificate, .relayMissing,
-      .relayStale, .relayCertificate, .backupFailed, .backupOverdue,
+      .relayStale, .relayCertificate, .backupFailed, .backupOverdue, .consumerMissing,
+      .consumerBehind,
     ]
 
     /// The causes whose problems name a source.

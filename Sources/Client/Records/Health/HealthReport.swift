@@ -8,7 +8,7 @@ package struct HealthReport: Sendable {
     /// - Parameter consumers: nil if the user may not read their records.
     case read(
       sources: [SourceStatus], consumers: [ConsumerRecord]?, relays: [RelayRecord] = [],
-      backup: BackupRecord? = nil)
+      backup: BackupRecord? = nil, rosters: [Roster] = [])
     case failed(reason: String)
     /// The caller asked only about the members.
     case skipped
@@ -44,7 +44,7 @@ package struct HealthReport: Sendable {
         HealthProblem(
           cause: .recordsUnreadable, message: "the state of sources and consumers can't be read",
           detail: reason, fix: "resolve the problems of the cluster first"))
-    case .read(let sources, let consumers, let relays, let backup):
+    case .read(let sources, let consumers, let relays, let backup, let rosters):
       self.backup = backup
       self.relays = relays
       hasRecords = true
@@ -53,6 +53,7 @@ package struct HealthReport: Sendable {
       problems += [cluster.closedProblem].compactMap(\.self)
       problems += sources.flatMap { $0.problems(now: now) }
       problems += HealthReport.problems(of: consumers ?? [], now: now)
+      problems += rosters.compactMap(\.problem)
       problems += relays.compactMap { $0.problem(now: now) }
       problems += [backup?.problem(now: now)].compactMap(\.self)
       if consumers == nil {
@@ -148,6 +149,20 @@ package struct HealthReport: Sendable {
           cause: .consumerRejected, message: "\(label(of: rejecting)) rejected the latest keys",
           fix: ConsumerCommits.advice(for: rejecting)))
     }
+    let behind: [ConsumerRecord] = consumers.filter { consumer in
+      let grace: Int64 =
+        consumer.pending == nil ? HealthLimits.lagSeconds : HealthLimits.pendingSeconds
+      return consumer.commits?.behindSince.flatMap(secondsSince1970(ofTimestamp:)).map {
+        now - $0 > grace
+      } ?? false
+    }
+    if let since: String = behind.compactMap(\.commits?.behindSince).min() {
+      problems.append(
+        HealthProblem(
+          cause: .consumerBehind,
+          message: "\(label(of: behind)) did not take a change from \(since)",
+          fix: "check the instance's log, and its connection to the cluster or relay"))
+    }
     let expiring: [ConsumerRecord] = consumers.filter { consumer in
       consumer.certificateExpiry.map { CertificateExpiry.isNear($0, now: now) } ?? false
     }
@@ -176,6 +191,9 @@ package struct HealthReport: Sendable {
 
 /// Limits of the messages of a health report.
 enum HealthLimits {
+  /// The time after which a consumer without a change is behind, and the same if it says that it is applying one.
+  static let lagSeconds: Int64 = 60
+  static let pendingSeconds: Int64 = 3_600
   /// The number of consumers that a problem names. Further ones are counted.
   static let namedConsumers: Int = 3
   /// The size at which the name of a process or an author is cut.

@@ -1,6 +1,7 @@
 package import ConfigSyncClient
 import HostProcess
 import Logging
+import RecordModel
 
 /// The `exec` command: a consumer that gives its keys to a program, and accepts them once that is ready.
 package actor ProgramConsumer {
@@ -47,6 +48,8 @@ package actor ProgramConsumer {
         withdrawn: { program.supervisor.abandonCandidate() },
         // If the live keys could not be applied, a program that has failed on the candidate is still down.
         returned: { program.supervisor.end() })
+      var keys: ConsumerSettings = keys
+      keys.mayBeCanary = keys.mayBeCanary && settings.followsChanges
       let consumer: Consumer = Consumer(keys, kind: kind) { found, origin in
         try validate(found)
         try await program.use(found, from: origin)
@@ -62,7 +65,7 @@ package actor ProgramConsumer {
     } catch {
       await gate?.close()
       if isTryingCandidate, error is ProgramError {
-        await consumer.reportCrash()
+        await consumer.withdraw(as: .crash)
       } else {
         await (state.hasStarted ? consumer.withdraw() : consumer.leaveRejection(client))
       }
@@ -71,11 +74,11 @@ package actor ProgramConsumer {
     let wasToldToStop: Bool = await supervisor.wasToldToStop
     let hasFailed: Bool = state.isFailing && settings.followsChanges && !wasToldToStop
     async let closed: Void? = gate?.close()
-    if await !supervisor.hasHadStopSignal, state.blamesCandidate(forExit: status) {
-      await consumer.reportCrash()
-    } else {
-      await (hasFailed ? consumer.leaveRejection(client) : consumer.withdraw())
-    }
+    let farewell: ReportTable.Farewell =
+      await supervisor.hasHadStopSignal ? .exit : ReloadState.farewell(afterExit: status)
+    await
+      (hasFailed && !state.hasCandidate
+      ? consumer.leaveRejection(client) : consumer.withdraw(as: farewell))
     await closed
     return status
   }
@@ -149,7 +152,8 @@ package actor ProgramConsumer {
     isTryingCandidate = keys.isCandidate
     offers += 1
     if watch.take()?.hasFailed == true, keys.isCandidate {
-      throw ConfigRejection("the program stopped passing its readiness check")
+      throw ConsumerDecision.doubt(
+        ConfigRejection("the program stopped passing its readiness check"))
     }
     guard !keys.isCandidate else {
       try await use(candidate: variables, of: keys)
@@ -192,11 +196,13 @@ package actor ProgramConsumer {
     guard plan != .refuse else { throw ConsumerDecision.postpone(retryAfter: nil) }
     if plan == .reload { try await waitForTurn(with: variables, of: keys) }
     var outcome: ReloadState.Outcome = .accept
+    var hasCrashed: Bool = false
     do {
       try await file?.replace(by: variables.scriptBytes, of: keys)
       if plan != .keep {
         let result: TrialResult = await supervisor.apply(candidate: try variables.environment())
         outcome = state.note(result, ofCandidate: variables)
+        if case .exited(let status) = result { hasCrashed = status != 0 }
       }
     } catch {
       await gate?.leave()
@@ -205,8 +211,10 @@ package actor ProgramConsumer {
     await gate?.leave()
     switch outcome {
     case .accept: return
-    case .fail(let reason): throw ConfigRejection(reason)
-    case .complete, .refuse, .undecided:
+    case .fail(let reason) where hasCrashed: throw ConfigRejection(reason)
+    case .fail(let reason): throw ConsumerDecision.doubt(ConfigRejection(reason))
+    case .complete: supervisor.end()
+    case .refuse, .undecided:
       throw ConsumerDecision.postpone(retryAfter: ExecLimits.pausedPollPause)
     }
   }

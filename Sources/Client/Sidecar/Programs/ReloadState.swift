@@ -1,5 +1,6 @@
 import ConfigSyncClient
 import Foundation
+import RecordModel
 
 /// The decisions of `exec` about keys: how to apply them, and whether a trial accepts them.
 /// `ProgramConsumer` carries them out.
@@ -125,11 +126,9 @@ struct ReloadState {
     hasCandidate && lastGood.map(variables.hasValues) == true
   }
 
-  /// Returns true if an exit that no signal to `exec` has asked for counts against the candidate.
-  ///
-  /// Exit code 0 counts, too. Otherwise the next instance would replace this canary, and so on through the fleet.
-  func blamesCandidate(forExit status: Int32) -> Bool {
-    hasCandidate && ![SIGINT, SIGTERM].contains(status - 128)
+  /// Returns the meaning of an exit that no signal to `exec` has asked for. Only a crash counts against a candidate at once.
+  static func farewell(afterExit status: Int32) -> ReportTable.Farewell {
+    status == 0 ? .completion : [SIGINT, SIGTERM].contains(status - 128) ? .exit : .crash
   }
 
   /// Notes that the consumer has finished its start, with or without its cache.

@@ -38,7 +38,9 @@ package struct RolloutReader: SettingsFileReader {
       case "maxFailed": settings.maxFailedPercent = maxFailed(member.value)
       case "timeout": settings.timeoutSeconds = seconds(member, from: 1)
       case "revertWindow": settings.revertWindowSeconds = seconds(member, from: 0)
-      case "withoutConsumers": settings.withoutConsumers = withoutConsumers(member.value)
+      case "withoutConsumers":
+        settings.withoutConsumers = withoutConsumers(member.value)
+        settings.holdsIdle = settings.withoutConsumers == .hold ? true : nil
       default: unknown(member, among: RolloutReader.keys)
       }
     }

@@ -29,7 +29,8 @@ extension ConfigClient {
       cluster: cluster,
       records: .read(
         sources: sources.map { $0.afterRestore(in: origin, now: now) },
-        consumers: consumers, relays: reports.relays, backup: backup ?? nil),
+        consumers: consumers, relays: reports.relays, backup: backup ?? nil,
+        rosters: reports.rosters),
       now: now)
     for part in unchecked { report.noteUnchecked(part) }
     return report

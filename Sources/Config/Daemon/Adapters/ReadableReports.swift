@@ -8,10 +8,16 @@ package struct ReadableReports: Sendable {
   var items: [ClientItem]
 
   /// Nil if the user may read no consumer's record.
-  var consumers: [ConsumerRecord]? {
+  package var consumers: [ConsumerRecord]? {
     guard !consumerPrefixes.isEmpty else { return nil }
     let newestFirst: [ClientItem] = items.sorted { $0.createRevision > $1.createRevision }
     return ConsumerRecord.all(in: newestFirst.map { ($0.key, $0.value, $0.lease) })
+  }
+
+  package var rosters: [Roster] {
+    Roster.all(
+      in: items.lazy.map { ($0.key, $0.value, $0.createRevision, $0.modRevision) },
+      consumers: consumers ?? [])
   }
 
   package var relays: [RelayRecord] {

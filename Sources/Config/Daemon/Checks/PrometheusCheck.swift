@@ -8,6 +8,9 @@ struct PrometheusCheck: Sendable {
   /// The part of a query that the rollout's record keeps.
   private static let recordedCharacters: Int = 2_000
 
+  /// The age from which a sample no longer shows the present, even in a long step.
+  private static let sampleSeconds: Double = 150
+
   var query: QueryTemplate
   var max: Double
 
@@ -37,7 +40,9 @@ struct PrometheusCheck: Sendable {
           "there is no baseline: every instance is a canary, or has a canary's name (see --instance)"
         return reading
       }
-      baseline = QueryTemplate.Baseline(names: canaries, secondsAgo: Swift.max(0, now - start) + 1)
+      baseline = QueryTemplate.Baseline(
+        names: canaries.contains(where: request.former.contains) || request.former.isEmpty
+          ? canaries : request.former, secondsAgo: Swift.max(0, now - start) + 1)
     }
     func text(for names: [String]) -> String {
       query.expanded(folder: request.folder, canaries: names, baseline: baseline)
@@ -50,12 +55,21 @@ struct PrometheusCheck: Sendable {
       for names in isMixed ? [canaries, added] : [canaries] {
         reading.query = String(text(for: names).prefix(Self.recordedCharacters))
         judge(try await fetch(text(for: names)), into: &reading)
-        guard reading.result == .ok else { return reading }
+        guard reading.result == .ok else { break }
       }
-      for name in canaries.prefix(Self.verifiedCanaries)
-      where canaries.count > 1 && query.uses(.canary) {
-        subject = " for canary \(name)"
-        _ = try await fetch(text(for: [name]))
+      guard reading.result != .unknown else { return reading }
+      let isOneByOne: Bool = reading.result == .ok && canaries.count > 1 && query.uses(.canary)
+      for names in isOneByOne ? canaries.prefix(Self.verifiedCanaries).map({ [$0] }) : [canaries] {
+        subject = isOneByOne ? " for canary \(names[0])" : ""
+        if isOneByOne, try await fetch(text(for: names)).contains(where: \.isNaN) {
+          throw PrometheusServer.Failure(reason: "the query returned NaN")
+        }
+        guard let age: Double = try await staleness(of: names, for: request, from: fetch) else {
+          continue
+        }
+        reading.isStale = true
+        reading.reason = oneLine("the latest sample\(subject) is \(age.rounded()) seconds old")
+        break
       }
     } catch {
       reading.result = .unknown
@@ -63,6 +77,17 @@ struct PrometheusCheck: Sendable {
         ((error as? PrometheusServer.Failure)?.reason ?? "\(error)") + subject)
     }
     return reading
+  }
+
+  /// Returns the age of the canaries' latest sample if it is too old. Prometheus repeats a sample for five minutes.
+  private func staleness(
+    of names: [String], for request: CheckRequest, from fetch: (String) async throws -> [Double]
+  ) async throws -> Double? {
+    guard let seconds: Double = request.stepSeconds,
+      let text: String = query.ageQuery(folder: request.folder, canaries: names)
+    else { return nil }
+    // A query that has a result without any series, as for a counter of errors, has said what that means.
+    return try await fetch("(\(text)) or vector(0)").first { $0 > min(seconds, Self.sampleSeconds) }
   }
 
   /// The worst series decides, so that a healthy canary can't hide a failing one.

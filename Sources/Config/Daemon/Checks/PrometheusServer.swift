@@ -61,7 +61,8 @@ struct PrometheusServer: Sendable {
         default: ""
         }
       throw Failure(
-        reason: "Prometheus responded with HTTP \(response.status)" + quoted(body?.error?.text)
+        reason: "Prometheus responded with HTTP \(response.status)"
+          + quoted((body?.error ?? body?.message)?.text)
           + hint)
     }
     guard let body, body.status == "success", let result: Body.Result = body.data else {
@@ -135,6 +136,8 @@ private struct Body: Decodable {
 
   var status: String?
   var error: Message?
+  /// AWS explains a refusal here.
+  var message: Message?
   /// VictoriaMetrics sets this instead of a warning.
   var isPartial: Bool?
   var warnings: [String]?

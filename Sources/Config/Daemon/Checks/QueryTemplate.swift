@@ -32,9 +32,13 @@ struct QueryTemplate: Sendable {
 
   /// The most instances in a placeholder. Further ones are left out.
   static let instanceLimit: Int = 200
+  /// The same for the baseline. VictoriaMetrics allows a query 16 KiB.
+  private static let baselineLimit: Int = 50
   private static let byteLimit: Int = 4_096
 
   private var parts: [Part] = []
+  /// The parts of each selector with labels, other than those of the baseline.
+  private var selectors: [[Part]] = []
   /// False if `{{baseline}}` is not in a selector, or if that has its own `offset` or `@`.
   private(set) var canShiftBaseline: Bool = true
 
@@ -48,6 +52,7 @@ struct QueryTemplate: Sendable {
     var literal: Literal?
     var lead: Character?
     var isInBaseline: Bool = false
+    var selectorStart: Int?
     while let next: Character = rest.first {
       if let match = rest.prefixMatch(of: /\{\{ *([A-Za-z_.][A-Za-z0-9_.-]*) *\}\}/) {
         parts.append(try QueryTemplate.placeholder(String(match.output.1), in: literal))
@@ -61,6 +66,16 @@ struct QueryTemplate: Sendable {
         isInBaseline = false
         if rest.prefixMatch(of: /\s*(?:offset|@)/) != nil { canShiftBaseline = false }
         continue
+      }
+      if literal == nil, let opening = rest.prefixMatch(of: /(?:[A-Za-z_:][A-Za-z0-9_:]*)?\{(?!\{)/)
+      {
+        selectorStart = parts.count
+        parts.append(.text(opening.output))
+        rest = rest[opening.range.upperBound...]
+        continue
+      }
+      if literal == nil, next == "}", let start: Int = selectorStart.take() {
+        selectors.append(parts[start...] + [.text("}")])
       }
       var length: Int = 1
       if let open: Literal = literal {
@@ -83,6 +98,19 @@ struct QueryTemplate: Sendable {
     parts.contains { if case .placeholder(wanted, _) = $0 { true } else { false } }
   }
 
+  /// Returns a query for the age of the latest sample in seconds, by the server's clock; nil without a selector.
+  /// Only the canaries' selectors count if there are any, since other series say nothing about them.
+  func ageQuery(folder: String, canaries: [String]) -> String? {
+    let ages: [String] = selectors.compactMap { parts in
+      var selector: QueryTemplate = self
+      selector.parts = parts
+      guard selector.uses(.canary) == uses(.canary) else { return nil }
+      return
+        "max(timestamp(\(selector.expanded(folder: folder, canaries: canaries, baseline: Baseline(names: [])))))"
+    }
+    return ages.isEmpty ? nil : "time() - (\(ages.joined(separator: " or ")))"
+  }
+
   /// Returns the query for a prefix and its instances.
   func expanded(folder: String, canaries: [String], baseline: Baseline) -> String {
     parts.map { (part: Part) -> String in
@@ -94,7 +122,8 @@ struct QueryTemplate: Sendable {
           switch placeholder {
           case .folder: literal.lead == "~" ? QueryTemplate.pattern(matching: folder) : folder
           case .canary: QueryTemplate.pattern(matchingAnyOf: canaries)
-          case .baseline: QueryTemplate.pattern(matchingAnyOf: baseline.names)
+          case .baseline:
+            QueryTemplate.pattern(matchingAnyOf: Array(baseline.names.prefix(Self.baselineLimit)))
           }
         return QueryTemplate.escaped(content, between: literal.quote)
       }

@@ -31,7 +31,9 @@ extension SourceOperator {
         let ring: SyncRecord = SyncRecord(requestedAt: now, by: by)
         transaction.puts.append(
           (Array(ReservedKeys.ring(of: name).utf8), try ReservedKeys.encode(ring)))
-        if case .applied = try await self.commit(failing: transaction) { return true }
+        if case .applied = try await self.commit(failing: transaction, of: stored.record) {
+          return true
+        }
       }
     } catch let error as StoreFailure {
       throw ReconcileError.target(error)
@@ -41,15 +43,42 @@ extension SourceOperator {
         kind: .unavailable, cause: .overloaded, description: "the rollout keeps changing"))
   }
 
-  /// Commits a failure. Operators may not write candidates, since they could send any value to canaries.
-  /// The reconciler then deletes the candidate when it sees the failed record.
-  private func commit(failing transaction: StoreTransaction) async throws -> CommitOutcome {
-    do {
-      return try await target.commit(transaction)
-    } catch let error as StoreFailure where error.cause == .permissionDenied {
-      var reduced: StoreTransaction = transaction
-      reduced.deletedRanges = []
-      return try await target.commit(reduced)
+  /// Ends the trial of a commit whose abort has left canaries selected.
+  ///
+  /// - Returns: false if there is no such trial.
+  package func finishAbort(of commit: CommitID, in name: String) async throws -> Bool {
+    guard let stored = try await StoredRollout.read(of: name, from: target),
+      stored.record.failure?.commit == commit
+    else { return false }
+    for followed in stored.record.prefixes
+    where try await target.item(CandidateKeys.selection(for: followed.prefix)) != nil {
+      var deletion = StoreTransaction(fences: stored.fences, puts: [], deletes: [])
+      deletion.deletedRanges = stored.record.candidateSpans
+      return try await self.commit(failing: deletion, of: stored.record) != .fenced
     }
+    return false
+  }
+
+  /// Commits a failure. Operators may not write candidates, since they could send any value to canaries, but deleting
+  /// the selections ends the trial, too. The reconciler deletes the rest when it sees the failed record.
+  private func commit(failing transaction: StoreTransaction, of record: RolloutRecord) async throws
+    -> CommitOutcome
+  {
+    var reduced: StoreTransaction = transaction
+    reduced.deletedRanges = []
+    var releasing: StoreTransaction = reduced
+    releasing.deletes += record.prefixes.filter { $0.instances > 0 || $0.lost > 0 }.map {
+      CandidateKeys.selection(for: $0.prefix)
+    }
+    for attempt in [transaction, releasing] {
+      do {
+        return try await target.commit(attempt)
+      } catch let error as StoreFailure
+        where [.permissionDenied, .tooManyOperations].contains(error.cause)
+      {
+        continue
+      }
+    }
+    return try await target.commit(reduced)
   }
 }

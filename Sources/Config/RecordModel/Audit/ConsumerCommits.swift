@@ -23,6 +23,8 @@ package struct ConsumerCommits: Hashable, Sendable, Codable {
   package var suspects: [Commit] = []
   /// True if other commits may have caused it, too.
   package var hasMore: Bool = false
+  /// The time of the first change to its keys that the consumer has neither accepted nor rejected.
+  package var behindSince: String?
 
   package init() {}
 

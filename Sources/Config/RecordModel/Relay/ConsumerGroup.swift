@@ -56,6 +56,8 @@ package enum SummaryLimits {
   static let instances: Int = 100_000_000
   /// Relays that a summary lists. Further sidecars are left out.
   static let relays: Int = 500
+  /// Farewells in a summary. The instances of further ones count as vanished.
+  static let departures: Int = 10_000
   /// Lost canaries that a relay remembers for a prefix. Further ones are dropped.
   static let lostCanaries: Int = 10_000
 }

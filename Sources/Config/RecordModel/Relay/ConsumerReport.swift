@@ -5,6 +5,14 @@ package struct ConsumerReport: Hashable, Sendable, Codable {
   /// The sender and the relays below it; empty for a consumer.
   package var relays: [RelayRecord]
 
+  /// The instances below a relay that have recently said goodbye; nil if there are none.
+  package var departures: [Departure]?
+
+  package struct Departure: Hashable, Sendable, Codable {
+    package let id: Int64
+    package let farewell: ReportTable.Farewell
+  }
+
   package init(
     records: [ConsumerRecord] = [], markers: [TrialMarker] = [], relays: [RelayRecord] = []
   ) {

@@ -30,6 +30,8 @@ package struct RelayRecord: Hashable, Sendable, Codable {
   package var certificateExpiry: String?
   /// In a stored registration: the prefix under which the top relay lists this one while it runs.
   package var listedUnder: String?
+  /// In a stored registration: true if the top relay enters instances in their rosters.
+  package var keepsRosters: Bool?
 
   package init(name: String, prefixes: [String], labels: [String: String]) {
     self.name = name
@@ -46,6 +48,7 @@ package struct RelayRecord: Hashable, Sendable, Codable {
   package var registration: RelayRecord {
     var record = RelayRecord(name: name, prefixes: prefixes, labels: labels)
     record.presence = .missing
+    record.keepsRosters = keepsRosters
     return record
   }
 

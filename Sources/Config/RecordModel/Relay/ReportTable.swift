@@ -1,7 +1,7 @@
 /// A relay's knowledge of its consumers and child relays. Times are on any monotonic clock.
 ///
 /// A reporter that falls silent is forgotten after its lifetime. If it had a trial marker, the marker stays without
-/// a record, which tells the reconciler of a crash.
+/// a record, which tells the reconciler that the canary is lost.
 package struct ReportTable: Sendable {
   /// A process. The user is part of its identity, so that no other user can speak for it.
   package struct Reporter: Hashable, Comparable, Sendable {
@@ -18,7 +18,15 @@ package struct ReportTable: Sendable {
     }
   }
 
-  package enum Farewell: Sendable { case exit, crash }
+  package enum Farewell: String, Sendable, Codable {
+    case exit
+    /// The program has ended by itself, and succeeded.
+    case completion
+    case crash
+    case silence
+    /// The instance may continue at another relay, or as another process.
+    case handover
+  }
 
   private struct Entry: Sendable {
     var report: ConsumerReport
@@ -27,6 +35,7 @@ package struct ReportTable: Sendable {
     var heardAt: Duration
     /// True if the stream broke without a farewell.
     var isInterrupted: Bool = false
+    var farewell: Farewell?
   }
 
   /// A number that grows with each change of the summary.
@@ -75,8 +84,12 @@ package struct ReportTable: Sendable {
   /// Forgets a reporter. Reports that are still in flight are ignored for its lifetime.
   package mutating func remove(_ reporter: Reporter, after farewell: Farewell) {
     guard let entry: Entry = entries[reporter] else { return }
-    if farewell == .crash { noteLost(entry.report, from: reporter) }
+    if farewell == .crash || farewell == .silence {
+      noteLost(entry.report, from: reporter, after: farewell)
+    }
     entries[reporter]?.report = ConsumerReport()
+    entries[reporter]?.report.departures = entry.report.departures
+    entries[reporter]?.farewell = farewell
     if farewell == .exit, var relay: RelayRecord = entry.report.relays.first, relay.presence != nil
     {
       relay.presence = .stopped
@@ -90,7 +103,7 @@ package struct ReportTable: Sendable {
     let silent: [Reporter] = entries.filter { now - $0.value.heardAt > $0.value.lifetime }.map(
       \.key)
     for reporter in silent.sorted() {
-      remove(reporter, after: .crash)
+      remove(reporter, after: .silence)
       entries[reporter] = nil
     }
   }
@@ -117,7 +130,12 @@ package struct ReportTable: Sendable {
     var groups: [ExactText: [ConsumerGroup]] = [:]
     var markers: [ExactText: TrialMarker] = lost
     var relays: [RelayRecord] = [relay]
+    var departures: [ConsumerReport.Departure] = []
     for (reporter, entry) in entries.sorted(by: { $0.key < $1.key }) {
+      departures += entry.report.departures ?? []
+      if let farewell: Farewell = entry.farewell {
+        departures.append(.init(id: reporter.id, farewell: farewell))
+      }
       for record in ReportTable.records(of: entry) {
         groups[ExactText(record.prefix), default: []] += record.asGroups(id: reporter.id)
       }
@@ -143,9 +161,12 @@ package struct ReportTable: Sendable {
     let registered: [RelayRecord] = relays.dropFirst(SummaryLimits.relays).filter {
       $0.presence != nil
     }
-    return ConsumerReport(
+    var summary = ConsumerReport(
       records: records, markers: marked.filter { $0.canaries?.isEmpty == false },
       relays: relays.prefix(SummaryLimits.relays) + registered)
+    summary.departures =
+      departures.isEmpty ? nil : Array(departures.prefix(SummaryLimits.departures))
+    return summary
   }
 
   // MARK: - Records
@@ -187,6 +208,7 @@ package struct ReportTable: Sendable {
       var listed: TrialMarker = marker
       listed.canaries = marker.canaries ?? [.init(id: reporter.id, instance: marker.instance)]
       listed.instance = ""
+      listed.crashed = marker.canaries == nil ? [] : marker.crashed ?? []
       return listed
     }
   }
@@ -196,16 +218,20 @@ package struct ReportTable: Sendable {
     let prefix: ExactText = ExactText(marker.prefix)
     if markers[prefix]?.attempt == marker.attempt {
       markers[prefix]?.canaries? += marker.canaries ?? []
+      markers[prefix]?.crashed? += marker.crashed ?? []
     } else if markers[prefix]?.attempt ?? .min < marker.attempt {
       markers[prefix] = marker
     }
   }
 
-  private mutating func noteLost(_ report: ConsumerReport, from reporter: Reporter) {
-    for marker in ReportTable.markers(of: report, from: reporter)
+  private mutating func noteLost(
+    _ report: ConsumerReport, from reporter: Reporter, after farewell: Farewell
+  ) {
+    for var marker in ReportTable.markers(of: report, from: reporter)
     where lost[ExactText(marker.prefix)]?.canaries?.count ?? 0 < SummaryLimits.lostCanaries
       || lost[ExactText(marker.prefix)]?.attempt != marker.attempt
     {
+      if farewell == .crash { marker.crashed = marker.canaries?.map(\.id) }
       ReportTable.add(marker, to: &lost)
     }
   }

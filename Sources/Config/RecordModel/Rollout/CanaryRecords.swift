@@ -47,6 +47,8 @@ package struct CandidateReport: Hashable, Sendable, Codable {
   package var reason: String?
   /// The latest `Selection.rollCall` that the instance has seen.
   package var rollCall: Int?
+  /// True if the instance is trying the candidate again, after a failure that may have had another cause.
+  package var isRetry: Bool?
 
   package init(of selection: Selection, verdict: Verdict, reason: String? = nil) {
     source = selection.source
@@ -60,7 +62,7 @@ package struct CandidateReport: Hashable, Sendable, Codable {
 
 /// The record that a canary writes before it uses a candidate, and deletes when it stops using it.
 ///
-/// It has no lease, so a marker without its consumer record is evidence of a crash.
+/// It has no lease, so a marker without its consumer record shows that the canary is lost.
 package struct TrialMarker: Hashable, Sendable, Codable {
   /// The end of a marker's key. The rest is the key of the consumer record.
   package static let suffix: String = ".trial"
@@ -72,6 +74,8 @@ package struct TrialMarker: Hashable, Sendable, Codable {
   package var commit: CommitID
   /// The canaries behind a relay, in the relay's marker; nil in that of a single instance.
   package var canaries: [ConsumerGroup.Member]?
+  /// The canaries that have reported a crash; nil if the writer can't tell a crash from silence.
+  package var crashed: [Int64]? = []
 
   package init(instance: String, prefix: String, of selection: Selection) {
     self.instance = instance
@@ -87,8 +91,15 @@ package struct TrialMarker: Hashable, Sendable, Codable {
   ///   - hasRecord: true if the key beside the marker exists.
   ///   - running: the ids of the prefix's consumers, through whichever relay; nil if some are unnamed.
   package func lostCanaries(hasRecord: Bool, running: Set<Int64>?) -> [String] {
-    guard let canaries else { return hasRecord ? [] : [instance] }
-    return canaries.filter { running?.contains($0.id) == false }.map(\.instance)
+    losses(hasRecord: hasRecord, running: running).map(\.name)
+  }
+
+  /// Returns the same canaries, each with whether it is known to have crashed.
+  package func losses(hasRecord: Bool, running: Set<Int64>?) -> [(name: String, hasCrashed: Bool)] {
+    guard let canaries else { return hasRecord ? [] : [(instance, crashed?.isEmpty != true)] }
+    return canaries.filter { running?.contains($0.id) == false }.map {
+      ($0.instance, crashed?.contains($0.id) ?? true)
+    }
   }
 }
 

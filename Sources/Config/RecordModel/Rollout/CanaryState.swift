@@ -43,11 +43,19 @@ package struct CanaryState: Sendable {
     }
   }
 
+  /// The weight of a service's failure with a candidate.
+  package enum Blame: Sendable {
+    case certain
+    /// An outage of a dependency would look the same, so the instance tries once more.
+    case ifRepeated
+  }
+
   private struct Rejection: Sendable {
     var trial: Trial
     var reason: String
     /// True until the live keys have been checked again, since they may be the cause.
     var isWithheld: Bool
+    var isRetried: Bool
   }
 
   package let profile: CanaryProfile
@@ -59,6 +67,8 @@ package struct CanaryState: Sendable {
   private var isComplete: Bool = false
   private var isAccepted: Bool = false
   private var rejection: Rejection?
+  /// The trial that has had its second chance.
+  private var retried: Trial?
   /// The trial whose markers the store has confirmed.
   private var marked: Trial?
   /// The service's last verdict on live keys; nil before the first.
@@ -85,7 +95,9 @@ package struct CanaryState: Sendable {
       return CandidateReport(of: trial.selection, verdict: .rejected, reason: rejection.reason)
     }
     let isInUse: Bool = isAccepted && !overlay.isEmpty
-    return CandidateReport(of: trial.selection, verdict: isInUse ? .accepted : .pending)
+    var report = CandidateReport(of: trial.selection, verdict: isInUse ? .accepted : .pending)
+    if retried?.matches(trial.selection) == true { report.isRetry = true }
+    return report
   }
 
   /// The time at which `expire` drops the candidate; nil while the cluster is reachable.
@@ -121,16 +133,21 @@ package struct CanaryState: Sendable {
   package mutating func accept() { isAccepted = given != nil }
 
   /// Notes that the service has rejected the candidate. The owner must then give it the live keys.
-  package mutating func reject(because reason: String) {
+  package mutating func reject(because reason: String, blame: Blame = .certain) {
     guard let given else { return }
-    rejection = Rejection(trial: given, reason: reason, isWithheld: isAccepted)
+    let isRetried: Bool = blame == .ifRepeated && retried?.matches(given.selection) != true
+    if isRetried { retried = given }
+    rejection = Rejection(
+      trial: given, reason: reason, isWithheld: isAccepted || isRetried, isRetried: isRetried)
     isAccepted = false
   }
 
   /// Notes that the service was given the live keys, and has accepted or rejected them.
   package mutating func noteLive(_ verdict: CandidateReport.Verdict) {
     // A rejection says little if the instance was rejecting everything at the time, so it tries again.
-    if liveVerdict == .rejected, verdict == .accepted { rejection = nil }
+    if liveVerdict == .rejected || rejection?.isRetried == true, verdict == .accepted {
+      rejection = nil
+    }
     rejection?.isWithheld = false
     liveVerdict = verdict
     given = nil
@@ -148,7 +165,7 @@ package struct CanaryState: Sendable {
     forgetObsoleteMarker()
   }
 
-  /// The trial, unless the instance must stay on the live keys. An instance always starts on those.
+  /// The trial, unless the instance must stay on the live keys.
   private var usable: Trial? {
     guard let trial, isComplete, liveVerdict != nil else { return nil }
     return rejection?.trial.matches(trial.selection) == true ? nil : trial

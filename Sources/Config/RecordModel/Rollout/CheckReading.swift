@@ -9,6 +9,9 @@ package struct CheckRequest: Hashable, Sendable {
   package var added: [String] = []
   /// The start of the rollout, in the format of RFC 3339.
   package var startedAt: String = ""
+  /// Instances from before the rollout, and the healthy time of the step so far; nil if any sample counts.
+  package var former: [String] = []
+  package var stepSeconds: Double?
 
   package init(name: String, folder: String, canaries: [String], baseline: [String]) {
     self.name = name
@@ -45,6 +48,8 @@ package struct CheckReading: Hashable, Sendable, Codable {
   package var strikes: Int = 0
   /// The latest readings since one exceeded `max`, oldest first: true for those that did.
   package var recent: [Bool]?
+  /// True if the samples are from before the step, or have stopped arriving. Such a reading shows nothing.
+  package var isStale: Bool?
 
   package init(name: String, folder: String, result: Result) {
     self.name = name

@@ -68,6 +68,8 @@ package struct RolloutOutcome: Hashable, Sendable, Codable {
   package var reason: String?
   /// True if consumers had rejected the values that the commit replaced; otherwise nil.
   package var replacesRejected: Bool?
+  /// The folders that passed without a canary; nil if there are none.
+  package var untried: [String]?
 
   package init(folders: [String], before: CommitID, result: Result) {
     self.folders = folders

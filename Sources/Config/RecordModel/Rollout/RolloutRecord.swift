@@ -71,11 +71,25 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     /// The recent exits of canaries and of other instances; nil if there were none.
     package var exits: Int?
     package var otherExits: Int?
+    /// The canaries' exits that a deployment explains.
+    package var excusedExits: Int?
+    /// See `SetbackTally`; nil if there were none.
+    package var setbacks: Setbacks?
 
     package init(prefix: String, commit: CommitID) {
       self.prefix = prefix
       self.commit = commit
     }
+  }
+
+  package struct Setbacks: Hashable, Sendable, Codable {
+    /// The canaries that have fallen silent, and those that are trying again.
+    package var silent: Int = 0
+    package var retrying: Int = 0
+    /// The separate occasions on which canaries fell silent since the last whole bake.
+    package var rounds: Int = 0
+
+    package init() {}
   }
 
   /// A process that runs the candidate.
@@ -153,6 +167,10 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
   package var lease: Int64?
   package var prefixes: [Prefix] = []
   package var checks: [CheckReading] = []
+  /// For checks: some instances of each staged folder from when the rollout began.
+  package var baselines: [String: [String]]?
+  /// The staged folders that no canary has tried so far, sorted; nil if there are none.
+  package var untried: [String]?
   /// The `ChangesRecord.clearSecrets` of all commits of the batch: empty if the store encrypts every
   /// secret of the candidate. If it is nil, readers treat each of the candidate's values as a secret.
   package var clearSecrets: [String]?

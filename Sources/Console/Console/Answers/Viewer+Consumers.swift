@@ -62,10 +62,13 @@ extension Viewer {
     let consumers: [ConsumerRecord] = consumerRecords(in: items)
     return .read(
       sources: sources.map(\.status),
-      consumers: consumers.contains { $0.rejected != nil }
-        ? try await addingCommits(to: consumers) : consumers,
+      consumers: try await addingCommits(to: consumers),
       relays: relayRecords(in: items),
-      backup: backup.first.map { BackupRecord(stored: $0.content.bytes) })
+      backup: backup.first.map { BackupRecord(stored: $0.content.bytes) },
+      rosters: Roster.all(
+        in: items.lazy.map { ($0.key, $0.content.bytes, $0.createRevision, $0.modRevision) },
+        consumers: consumers
+      ).filter { readable.contains(Array($0.prefix.utf8)) })
   }
 
   private func relayRecords(in items: [StoredItem]) -> [RelayRecord] {

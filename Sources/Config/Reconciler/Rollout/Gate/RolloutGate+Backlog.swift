@@ -41,7 +41,9 @@ extension RolloutGate {
       var examined: RolloutQueue = try await builder.makeQueue(
         of: &backlog, under: settings ?? RolloutSettings(folders: [], steps: []), after: files)
       complete(&backlog, from: examined)
-      revisions = backlog.revisions()
+      let passed: [CommitID] =
+        records.rollout?.phase == .passed ? records.rollout?.commits.map(\.commit) ?? [] : []
+      revisions = examined.replacingCandidates(in: backlog.revisions(), except: Set(passed))
       if backlog.catchUpCount == 0 { examined.supersession = examined.findSupersession() }
       if let refusal: RolloutQueue.Refusal = examined.join(into: revisions) {
         builder.refused[refusal.facts.commit] = refusal.diagnostics

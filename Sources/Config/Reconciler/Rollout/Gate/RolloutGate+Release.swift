@@ -53,6 +53,8 @@ extension RolloutGate {
       }
       outcome?.by = record.skip?.by ?? (approvers.isEmpty ? nil : approvers.joined(separator: ", "))
       outcome?.reason = record.skip?.reason
+      let untried: [String] = record.untried?.filter(listed.folders.contains) ?? []
+      if record.skip == nil, !untried.isEmpty { outcome?.untried = untried }
       // A skip may include commits that change the candidate's keys again. Canaries must not mix the two.
       if record.skip != nil { record.candidateKeys = 0 }
       var edits: StoreTransaction =

@@ -2,7 +2,7 @@ import RecordModel
 
 /// The proof, for each prefix, that one process has run the candidate for a step's whole bake.
 ///
-/// That process must be one that the step added, must then answer a roll call, and must have been
+/// That process must be one that the step added, if it added any, must then answer a roll call, and must have been
 /// measured by every check. Durations are the step's healthy time.
 struct BakeEvidence: Sendable {
   /// The start of each running canary's bake, by its lease.
@@ -11,8 +11,12 @@ struct BakeEvidence: Sendable {
   private var ends: [Int64: (time: Duration, rollCall: Int)] = [:]
   /// The canary that has proven each prefix.
   private var witnesses: [String: String] = [:]
-  /// The prefixes in which the step has added a canary. Their need for proof outlasts that canary.
+  /// The prefixes in which the step has had a canary. Their need for proof outlasts that canary.
   private var expected: Set<String> = []
+
+  /// The time of the last observation, and of the last one before a setback.
+  private var latest: Duration = .zero
+  private(set) var restartedAt: Duration = .zero
 
   init() {}
 
@@ -39,7 +43,11 @@ struct BakeEvidence: Sendable {
     var running: [Int64: Duration] = [:]
     var finished: [Int64: (time: Duration, rollCall: Int)] = [:]
     for group in census.groups {
-      if group.isStaged, group.instances.contains(where: \.isAdded) {
+      if census.isIdle(group) {
+        expected.remove(group.prefix)
+      } else if group.isStaged,
+        group.instances.contains(where: { census.isInStep(group) ? $0.isSelected : $0.isAdded })
+      {
         expected.insert(group.prefix)
       }
       for canary in group.instances where canary.hasAccepted {
@@ -51,6 +59,7 @@ struct BakeEvidence: Sendable {
     }
     starts = running
     ends = finished
+    latest = healthy
   }
 
   /// Notes the prefixes that are proven. Call it only while nothing casts doubt on the step.
@@ -58,6 +67,10 @@ struct BakeEvidence: Sendable {
   /// - Parameter isMeasured: returns whether every check has a reading from a monotonic time or later.
   mutating func conclude(_ census: CanaryCensus, exits: ExitTally, isMeasured: (Duration) -> Bool) {
     for group in census.groups where needsProof(group) {
+      if let job: String = group.roster?.witness(of: census.rollout.attempt, now: census.now) {
+        witnesses[group.prefix] = oneLine(job, bytes: 100)
+        continue
+      }
       func hasProof(_ canary: CanaryCensus.Instance) -> Bool {
         ends[canary.lease].map { canary.repeats($0.rollCall) && isMeasured($0.time) } == true
       }
@@ -71,6 +84,16 @@ struct BakeEvidence: Sendable {
       witnesses[group.prefix] = group.witnesses.first(where: hasProof).map { Self.name(of: $0) }
     }
   }
+
+  /// Discards the bake of a prefix.
+  mutating func restart(_ group: CanaryCensus.Group) {
+    witnesses[group.prefix] = nil
+    restartedAt = latest
+    if group.isStaged { expected.insert(group.prefix) }
+    for instance in group.instances { starts[instance.lease] = nil }
+  }
+
+  func hasProof(of group: CanaryCensus.Group) -> Bool { witnesses[group.prefix] != nil }
 
   func needsProof(_ group: CanaryCensus.Group) -> Bool {
     group.isStaged && expected.contains(group.prefix) && witnesses[group.prefix] == nil
@@ -103,13 +126,14 @@ struct BakeEvidence: Sendable {
 
 extension CanaryCensus.Group {
   /// The running canaries that can prove the step: those that it added or, after the fleet has
-  /// shrunk to the earlier steps' canaries, those that it selects too.
+  /// shrunk to the earlier steps' canaries, those that it selects too, or else all.
   fileprivate var witnesses: [CanaryCensus.Instance] {
     if instances.contains(where: \.isAdded) {
       return instances.filter { $0.isAdded && $0.hasAccepted }
     }
-    return instances.filter { instance in
-      instance.hasAccepted && instance.profile.flatMap { entries.last?.entry.selects($0) } != false
+    let own: [CanaryCensus.Instance] = instances.filter {
+      $0.profile.flatMap { entries.last?.entry.selects($0) } == true
     }
+    return (own.isEmpty ? instances : own).filter(\.hasAccepted)
   }
 }

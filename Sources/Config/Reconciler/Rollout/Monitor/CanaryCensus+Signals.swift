@@ -23,14 +23,16 @@ struct RolloutDoubt {
 extension CanaryCensus.Group {
   /// The counts for the record; nil if the prefix has no consumers.
   var counts: RolloutRecord.Prefix? {
-    guard let commit, !instances.isEmpty || !lost.isEmpty else { return nil }
+    guard let commit, !instances.isEmpty || !lost.isEmpty || !silent.isEmpty || roster != nil else {
+      return nil
+    }
     var counts = RolloutRecord.Prefix(prefix: prefix, commit: commit)
     counts.instances = instances.count { $0.profile != nil }
     counts.unsupported = instances.count - counts.instances
     counts.selected = instances.count(where: \.isSelected)
     counts.accepted = instances.count(where: \.hasAccepted)
     counts.rejected = instances.count(where: \.hasRejected)
-    counts.lost = lost.count
+    counts.lost = lost.count + silent.count
     return counts
   }
 }
@@ -54,7 +56,7 @@ extension CanaryCensus {
         let name: String = quoted(group.lost.first ?? "")
         return RolloutFault(
           .crashed, of: commit,
-          "canary \(name) of \(group.prefix) crashed or lost contact with the cluster\(more)")
+          "canary \(name) of \(group.prefix) crashed\(more)")
       }
       let cause: String = first.report?.reason.map { ": " + quoted($0) } ?? ""
       return RolloutFault(
@@ -75,12 +77,16 @@ extension CanaryCensus {
     }
     var doubts: [RolloutDoubt] = rollout.commits.flatMap { commit in
       commit.folders.compactMap { folder in
-        (gap(in: folder) ?? missingLabels(in: folder)).map {
-          RolloutDoubt(reason: $0, commit: commit.commit)
-        }
+        var doubt: RolloutDoubt? =
+          absence(in: folder)
+          ?? (gap(in: folder) ?? missingLabels(in: folder)).map { RolloutDoubt(reason: $0) }
+        doubt?.commit = commit.commit
+        return doubt
       }
     }
-    if rollout.bakeSeconds > 0, !hasCanary, rollout.deferred == nil {
+    if rollout.bakeSeconds > 0, !hasCanary, rollout.deferred == nil,
+      !groups.filter(isInStep).allSatisfy(mayBeIdle)
+    {
       doubts.append(RolloutDoubt(reason: "all canaries of step \(rollout.step) have exited"))
     }
     for group in groups {
@@ -148,12 +154,13 @@ extension CanaryCensus {
           name: name, folder: folder, canaries: canaries.sorted(), baseline: baseline.sorted())
         request.added = added
         request.startedAt = rollout.startedAt
+        request.former = rollout.baselines?[folder] ?? []
         return request
       }
     }
   }
 
-  private func instances(of folder: String) -> some Collection<Instance> {
+  func instances(of folder: String) -> some Collection<Instance> {
     groups.map(\.instances).joined().lazy.filter { $0.folders.contains(folder) }
   }
 
@@ -172,7 +179,10 @@ extension CanaryCensus {
     if instances.contains(where: { $0.record.canaryName != nil && torn.contains($0.lease) }) {
       return start + "its consumers also follow the changes of another commit of the batch"
     }
-    guard rollout.settings.withoutConsumers == .hold else { return nil }
+    let followed: [Group] = groups.filter { $0.folders.contains(folder) }
+    guard rollout.settings.withoutConsumers == .hold,
+      followed.isEmpty || !followed.allSatisfy(isIdle)
+    else { return nil }
     if instances.isEmpty { return start + "no running consumer follows its changed keys" }
     if instances.allSatisfy({ $0.profile == nil }) {
       return start + "its consumers are too old for rollouts, or may not read "
@@ -202,7 +212,7 @@ extension CanaryCensus {
     return doubt
   }
 
-  private func quoted(_ text: String) -> String { oneLine(text, bytes: MonitorLimits.quotedBytes) }
+  func quoted(_ text: String) -> String { oneLine(text, bytes: MonitorLimits.quotedBytes) }
 }
 
 extension CanaryCensus.Instance {

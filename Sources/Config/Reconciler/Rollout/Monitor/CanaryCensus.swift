@@ -38,7 +38,7 @@ struct CanaryCensus {
     var isAdded: Bool = false
     /// True if the monitor has seen this process accept the live keys.
     var wasHealthy: Bool = false
-    /// All prefixes that the instance follows, which identify its service.
+    /// The prefixes that identify the instance's service.
     var service: Set<ExactText> = []
 
     var hasAccepted: Bool { isSelected && report?.verdict == .accepted }
@@ -54,8 +54,14 @@ struct CanaryCensus {
     var commit: CommitID?
     var isStaged: Bool
     var instances: [Instance] = []
-    /// The names of the canaries whose marker has outlived their record, sorted.
+    /// The names of the canaries that have crashed, and of those whose marker has only outlived their record; sorted.
     var lost: [String] = []
+    var silent: [String] = []
+    var roster: Roster?
+    /// True if instances exit on the live keys, and none runs on them.
+    var isBroken: Bool = false
+    /// The staged folders whose changes the prefix shows.
+    var folders: Set<String> = []
     /// A relay that has counted instances without naming them. It names them once it sees a selection.
     var terseRelay: String?
     /// See `CanaryChoice.sharedName`.
@@ -66,10 +72,8 @@ struct CanaryCensus {
 
   /// The groups, sorted by prefix.
   private(set) var groups: [Group] = []
-  /// True if the current step selects an instance.
+  /// True if a prefix to which the current step applies has a canary, of this step or an earlier one.
   private(set) var hasCanary: Bool = false
-  /// True if the current step selects an instance that no earlier step does.
-  private(set) var addsCanary: Bool = false
   /// The instances that would see several commits, and are therefore never selected.
   private(set) var torn: Set<Int64> = []
   /// The instances that some step of the rollout can select.
@@ -77,6 +81,8 @@ struct CanaryCensus {
   /// True if a consumer of the source has the current step's labels.
   private(set) var knowsLabels: Bool = false
   let rollout: RolloutRecord
+  /// Seconds since 1970.
+  let now: Int64
   private let source: String
   private let onceHealthy: Set<Int64>
 
@@ -86,39 +92,32 @@ struct CanaryCensus {
   ///   - onceHealthy: the `healthySoFar` of the previous census.
   init(
     of rollout: RolloutRecord, source: String, candidate: CandidateIndex, items: [StoredItem],
-    seniority: [Int64: Duration] = [:], onceHealthy: Set<Int64> = []
+    seniority: [Int64: Duration] = [:], onceHealthy: Set<Int64> = [], now: Int64 = 0
   ) {
+    self.now = now
     self.onceHealthy = onceHealthy
     self.rollout = rollout
     self.source = source
-    var consumers: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = [:]
-    for item in items {
-      var found: [(id: Int64, record: ConsumerRecord)] = ConsumerRecord.identified(
-        key: item.key, value: item.value, lease: item.lease)
-      found.removeAll { $0.record.hasEnded == true }
-      // The consumers of one key have the same prefix.
-      guard let prefix: String = found.first?.record.prefix else { continue }
-      consumers[Array(prefix.utf8), default: []] += found
-    }
-    let lost: [[UInt8]: Set<String>] = lostCanaries(in: items, among: consumers)
-    let prefixes: Set<[UInt8]> = Set(consumers.keys).union(candidate.selections.keys)
-      .union(lost.keys)
+    let fleet = FleetReading(of: items, during: rollout, source: source)
+    let consumers: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = fleet.consumers
+    let services: [Int64: Set<ExactText>] = fleet.services(under: rollout.settings)
     var commits: [Int64: CommitID] = [:]
-    var services: [Int64: Set<ExactText>] = [:]
-    for (prefix, found) in consumers {
-      let own: Set<ExactText> = [ExactText(String(decoding: prefix, as: UTF8.self))]
-      services.merge(found.lazy.map { ($0.id, own) }) { $0.union($1) }
-    }
-    for prefix in prefixes.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+    for prefix in fleet.prefixes.union(candidate.selections.keys).sorted(by: {
+      $0.lexicographicallyPrecedes($1)
+    }) {
       guard var group: Group = group(of: prefix, consumers[prefix] ?? [], candidate) else {
         continue
       }
       for index in group.instances.indices {
         group.instances[index].service = services[group.instances[index].lease] ?? []
       }
-      group.lost = lost[prefix, default: []].sorted()
+      group.lost = fleet.crashed[prefix, default: []].sorted()
+      group.silent = fleet.silent[prefix, default: []].sorted()
+      group.roster = fleet.rosters[prefix]
+      group.isBroken =
+        fleet.failing.contains(prefix) && !group.instances.contains(where: \.record.isHealthy)
       // A canary in a crash loop has a record for each start. It counts once, as failed.
-      group.instances.removeAll { lost[prefix]?.contains($0.record.instance) == true }
+      group.instances.removeAll { fleet.crashed[prefix]?.contains($0.record.instance) == true }
       let starts: [Duration] = group.instances.map { seniority[$0.lease] ?? .seconds(Int32.max) }
       group.instances = starts.indices.sorted { starts[$0] < starts[$1] }.map {
         group.instances[$0]
@@ -140,6 +139,8 @@ struct CanaryCensus {
 
   var step: RolloutSettings.Step { rollout.settings.steps[rollout.step - 1] }
 
+  func isInStep(_ group: Group) -> Bool { group.isStaged && step.applies(to: group.prefix) }
+
   /// The leases of the running instances that have accepted the live keys at some time.
   var healthySoFar: Set<Int64> {
     Set(groups.lazy.flatMap(\.instances).filter(\.wasHealthy).map(\.lease))
@@ -156,29 +157,12 @@ struct CanaryCensus {
         step: rollout.step, entries: group.entries.map(\.entry),
         ttlSeconds: ttlSeconds)
       selection.rollCall = rollCall == 0 ? nil : rollCall
+      selection.jobSeconds = group.roster?.jobSeconds
       return (group.prefix, selection)
     }
   }
 
   // MARK: - Reading
-
-  private func lostCanaries(
-    in items: [StoredItem], among consumers: [[UInt8]: [(id: Int64, record: ConsumerRecord)]]
-  ) -> [[UInt8]: Set<String>] {
-    let keys: Set<[UInt8]> = Set(items.map(\.key))
-    var lost: [[UInt8]: Set<String>] = [:]
-    for item in items {
-      guard let marker: TrialMarker = TrialMarker(key: item.key, value: item.value),
-        marker.source == source, marker.attempt == rollout.attempt
-      else { continue }
-      let prefix: [UInt8] = Array(marker.prefix.utf8)
-      let names: [String] = marker.lostCanaries(
-        hasRecord: keys.contains(item.key.dropLast(TrialMarker.suffix.utf8.count)),
-        running: marker.canaries == nil ? nil : consumers[prefix, default: []].ids)
-      if !names.isEmpty { lost[prefix, default: []].formUnion(names) }
-    }
-    return lost
-  }
 
   /// Returns nil if the prefix is outside the source, or if the batch does not change it.
   private func group(
@@ -192,13 +176,14 @@ struct CanaryCensus {
     let changed: Set<CandidateIndex.Area> = candidate.changedAreas(
       under: prefix,
       includesOwnKey: candidate.selections[prefix] != nil
-        || consumers.contains { $0.record.key != nil })
+        || consumers.isEmpty || consumers.contains { $0.record.key != nil })
     guard !changed.isEmpty else { return nil }
     let commits: Set<CommitID?> = Set(changed.map(\.commit))
     var group: Group = Group(
       prefix: String(decoding: prefix, as: UTF8.self),
       commit: commits.count == 1 ? commits.first ?? nil : nil,
       isStaged: changed.contains { $0.folder != nil })
+    group.folders = Set(changed.compactMap(\.folder))
     var areas: [Bool: (isChanged: Bool, folders: Set<String>)] = [:]
     group.instances.reserveCapacity(consumers.count)
     for (lease, record) in consumers {
@@ -253,6 +238,8 @@ struct CanaryCensus {
           for: step, among: group.terseRelay == nil ? matching : [], after: previous)
         var entry: Selection.Entry =
           group.terseRelay == nil ? choice.entry : previous ?? choice.entry
+        // An instance that exits at its start is never there to be chosen, and has nothing to lose.
+        if group.isBroken { entry = Selection.Entry(labels: step.labels, threshold: .max) }
         // A crashed canary is not replaced, or a bad commit would go from one instance to the next.
         if !group.lost.isEmpty, let previous {
           entry.threshold = min(entry.threshold, previous.threshold)
@@ -270,9 +257,11 @@ struct CanaryCensus {
         }
       }
     }
-    hasCanary = !current.isEmpty
-    addsCanary = !current.isSubset(of: earlier)
+
     let selected: Set<Int64> = earlier.union(current)
+    hasCanary = groups.contains {
+      isInStep($0) && $0.instances.contains { selected.contains($0.lease) }
+    }
     for index in groups.indices {
       for position in groups[index].instances.indices {
         let lease: Int64 = groups[index].instances[position].lease

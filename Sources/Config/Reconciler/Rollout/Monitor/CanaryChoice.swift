@@ -86,15 +86,10 @@ struct CanaryChoice {
 }
 
 extension [CanaryCensus.Instance] {
-  /// The instances of each service, in no order; none if all follow the same prefixes. A single instance
-  /// is no service of its own, since each host may follow a private prefix, unless others only add to its prefixes.
+  /// The instances of each service, in no order; none if all follow the same prefixes.
   var services: [[CanaryCensus.Instance]] {
     guard contains(where: { $0.service != first?.service }) else { return [] }
-    let groups: [Set<ExactText>: [CanaryCensus.Instance]] = Dictionary(
-      grouping: self, by: \.service)
-    let common: Set<ExactText> = groups.keys.reduce(self[0].service) { $0.intersection($1) }
-    return groups.filter { $0.key == common || Set($0.value.compactMap(\.profile?.name)).count > 1 }
-      .map(\.value)
+    return [[CanaryCensus.Instance]](Dictionary(grouping: self, by: \.service).values)
   }
 
   fileprivate var draws: [Draw] { compactMap(\.profile?.draw) }

@@ -43,7 +43,10 @@ struct CheckSchedule: Sendable {
     var reading: CheckReading = result
     reading.name = query.request.name
     reading.folder = query.request.folder
-    if [.waiting, .skipped].contains(reading.result) || reading.value?.isFinite == false {
+    if reading.isStale == true {
+      reading.result = .waiting
+      reading.value = nil
+    } else if [.waiting, .skipped].contains(reading.result) || reading.value?.isFinite == false {
       reading.result = .unknown
       reading.value = nil
     }
@@ -54,7 +57,8 @@ struct CheckSchedule: Sendable {
       case .unknown, .waiting: probe.reading.strikes
       case .ok, .skipped: 0
       }
-    let latest: [Bool] = reading.result == .unknown ? [] : [reading.result == .exceeded]
+    let latest: [Bool] =
+      [.unknown, .waiting].contains(reading.result) ? [] : [reading.result == .exceeded]
     let recent: [Bool] = ((probe.reading.recent ?? []) + latest).suffix(
       MonitorLimits.recentReadings)
     reading.recent = recent.contains(true) ? recent : nil
@@ -96,16 +100,24 @@ struct CheckSchedule: Sendable {
     }
   }
 
-  /// Returns the checks that have exceeded their maximum too often of late for the step to pass.
+  /// Returns the checks that lack new samples, or have exceeded their maximum too often of late for the step to pass.
   func doubtsAfterBake(about rollout: RolloutRecord) -> [RolloutDoubt] {
-    readings.filter { $0.excesses(inLast: MonitorLimits.calmReadings) > 1 }.map { reading in
+    let stale: [RolloutDoubt] = readings.filter { $0.isStale == true }.map { reading in
       RolloutDoubt(
         reason:
-          "check '\(reading.name)' for \(reading.folder) keeps exceeding its maximum now and then",
+          "check '\(reading.name)' for \(reading.folder) has no result: \(reading.reason ?? "")",
         commit: rollout.commit(changing: Array(reading.folder.utf8))?.commit,
-        grace: (checks[reading.name]?.interval ?? .zero) * MonitorLimits.calmReadings
-          + MonitorLimits.checkTimeout)
+        grace: MonitorLimits.responseGrace + (checks[reading.name]?.interval ?? .zero))
     }
+    return stale
+      + readings.filter { $0.excesses(inLast: MonitorLimits.calmReadings) > 1 }.map { reading in
+        RolloutDoubt(
+          reason:
+            "check '\(reading.name)' for \(reading.folder) keeps exceeding its maximum now and then",
+          commit: rollout.commit(changing: Array(reading.folder.utf8))?.commit,
+          grace: (checks[reading.name]?.interval ?? .zero) * MonitorLimits.calmReadings
+            + MonitorLimits.checkTimeout)
+      }
   }
 
   /// Returns true if every check has a reading that was requested at or after a time.
@@ -133,7 +145,7 @@ struct CheckSchedule: Sendable {
         continue
       }
       var wait: Duration = probe.readAt.map { $0 + check.interval - now } ?? .zero
-      if probe.reading.result == .waiting { wait = check.delay - healthy }
+      if probe.reading.result == .waiting, probe.readAt == nil { wait = check.delay - healthy }
       if let bakedAt, let readAt: Duration = probe.readAt, readAt < bakedAt,
         [.ok, .skipped].contains(probe.reading.result)
       {
@@ -151,7 +163,9 @@ struct CheckSchedule: Sendable {
       var probe: Probe = probe(for: $0.request)
       probe.pending = (lastSerial, now)
       probes[[$0.request.name, $0.request.folder]] = probe
-      return CheckQuery(request: $0.request, serial: lastSerial)
+      var request: CheckRequest = $0.request
+      request.stepSeconds = healthy / .seconds(1)
+      return CheckQuery(request: request, serial: lastSerial)
     }
     return (queries, pause)
   }

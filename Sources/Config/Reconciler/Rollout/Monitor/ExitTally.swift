@@ -35,13 +35,28 @@ struct ExitTally: Sendable {
   private static let shortestWindow: Duration = .seconds(600)
 
   private var tallies: [String: Tally] = [:]
+  private var saved: [String: Tally] = [:]
+
+  init() {}
+
+  /// Continues with the counts that any reconciler has saved.
+  init(of record: RolloutRecord, at now: Duration) {
+    for prefix in record.prefixes {
+      let canaries: Int = min(Self.exitLimit, max(0, prefix.exits ?? 0))
+      var tally = Tally(starts: prefix.excusedExits ?? 0)
+      tally.exits = (0..<canaries + min(Self.exitLimit, max(0, prefix.otherExits ?? 0))).map {
+        (Process(name: "", isCanary: $0 < canaries, isNew: $0 >= tally.starts), now)
+      }
+      saved[prefix.prefix] = tally
+    }
+  }
 
   /// Notes an observation, and returns a fault for each prefix whose canaries exit too often.
   mutating func observe(_ census: CanaryCensus, at now: Duration) -> [RolloutFault] {
     let window: Duration = max(Self.shortestWindow, .seconds(3 * census.rollout.bakeSeconds))
     return census.groups.filter { $0.terseRelay == nil }.compactMap { group in
       let last: Tally? = tallies[group.prefix]
-      var tally: Tally = last ?? Tally()
+      var tally: Tally = last ?? saved[group.prefix] ?? Tally()
       tally.running = [:]
       for instance in group.instances {
         let known: Process? = last?.running[instance.lease]
@@ -58,7 +73,9 @@ struct ExitTally: Sendable {
       tally.canaries = max(tally.canaries, selected)
       tally.share = max(tally.share, Double(selected) / Double(max(1, group.instances.count)))
       tallies[group.prefix] = tally
-      guard let commit: CommitID = group.commit, !gone.isEmpty, Self.hasExcess(tally) else {
+      guard let commit: CommitID = group.commit, !gone.isEmpty, Self.hasExcess(tally),
+        !Self.areJobs(in: tally, of: group, census: census)
+      else {
         return nil
       }
       return RolloutFault(
@@ -81,6 +98,19 @@ struct ExitTally: Sendable {
     guard let tally: Tally = tallies[counts.prefix], !tally.exits.isEmpty else { return }
     counts.exits = tally.exited(canaries: true).count
     counts.otherExits = tally.exited(canaries: false).count
+    counts.excusedExits = min(tally.starts, tally.exited(canaries: true).count { !$0.isNew })
+  }
+
+  /// Returns true if the canaries that exit are jobs: they run for as long as usual, or come and go beside a canary that lasts.
+  private static func areJobs(in tally: Tally, of group: CanaryCensus.Group, census: CanaryCensus)
+    -> Bool
+  {
+    guard let roster: Roster = group.roster, roster.hasCompletion(of: census.rollout.attempt) else {
+      return false
+    }
+    return roster.witness(of: census.rollout.attempt, now: census.now) != nil
+      || tally.running.values.contains { $0.isCanary && !$0.isNew }
+        && (roster.jobSeconds != nil || tally.exited(canaries: true).allSatisfy(\.isNew))
   }
 
   private static func hasExcess(_ tally: Tally) -> Bool {

@@ -21,7 +21,7 @@ struct RolloutState: Sendable {
     /// Monotonic times before and after the reads.
     var start: Duration
     var end: Duration
-    /// The time in the format of RFC 3339. It is only written into records.
+    /// The time in the format of RFC 3339.
     var time: String
   }
 
@@ -51,6 +51,7 @@ struct RolloutState: Sendable {
   private var bakedAt: Duration?
   private var rollCall: RollCall = RollCall()
   private var exits = ExitTally()
+  private var setbacks = SetbackTally()
   private var onceHealthy: Set<Int64> = []
   private var evidence = BakeEvidence()
   /// Time for which only later commits of the batch have kept the step from passing.
@@ -75,7 +76,7 @@ struct RolloutState: Sendable {
   /// Decides about a rollout that has neither passed nor failed.
   mutating func step(_ seen: Observation) throws -> Step {
     let stored: RolloutRecord = seen.rollout.record
-    adopt(stored, seen.candidate)
+    adopt(stored, seen.candidate, at: seen.end)
     guard seen.lease != nil, !seen.rollout.isSuspended, seen.rollout.head == stored.base,
       seen.candidate.changes == changes
     else { return Step(transaction: seen.rollout.withdrawing()) }
@@ -85,8 +86,11 @@ struct RolloutState: Sendable {
     rollCall.observe(stored: seen.candidate.rollCall)
     var next: RolloutRecord = stored
     next.checks = checks.readings
+    next.untried = census.untried
+    next.baselines = census.baselines
     let faults: [RolloutFault] =
       census.faults + exits.observe(census, at: seen.end) + checks.faults(of: stored)
+      + setbacks.observe(census, evidence: &evidence, at: seen.end)
     next.prefixes = counts(of: census)
     for commit in stored.commits {
       if let fault = faults.first(where: { $0.failure.commit == commit.commit }) {
@@ -95,7 +99,7 @@ struct RolloutState: Sendable {
     }
     let answer: PendingApproval? = seen.approval?.answered(in: &next)
     if let abort = try answer?.abort(of: seen.rollout) { return Step(transaction: abort) }
-    if stored.lease == nil || stored.bakeSeconds == 0 && census.addsCanary {
+    if stored.lease == nil || stored.bakeSeconds == 0 && census.hasCanary {
       return try enter(step: stored.step, of: next, answer, seen)
     }
     if stored.bakeSeconds > 0 { next.bakeSeconds = max(stored.bakeSeconds, census.leaseSeconds) }
@@ -130,14 +134,17 @@ struct RolloutState: Sendable {
 
   /// Continues from the record. Saved time and this monitor's own count are both lower bounds of the true healthy
   /// time, so the greater one holds. They are never added.
-  private mutating func adopt(_ record: RolloutRecord, _ candidate: CandidateIndex) {
+  private mutating func adopt(
+    _ record: RolloutRecord, _ candidate: CandidateIndex, at now: Duration
+  ) {
     let current: Stage = Stage(
       attempt: record.attempt, step: record.step,
       isBaked: record.lease != nil && record.bakeSeconds > 0)
     if current.attempt != stage?.attempt {
       changes = candidate.changes
       rollCall = RollCall()
-      exits = ExitTally()
+      exits = ExitTally(of: record, at: now)
+      setbacks = SetbackTally(of: record, at: now)
     }
     let saved: Duration = .seconds(record.elapsedSeconds ?? record.healthySeconds)
     if current != stage || saved > healthy.total {
@@ -174,7 +181,9 @@ struct RolloutState: Sendable {
     if doubt == nil { stalled = Stopwatch() } else { stalled.run(from: seen.start, to: seen.end) }
     if let doubt, record.phase == .stalled || stalled.total >= doubt.grace {
       record.phase = .stalled
-    } else if record.phase != .approval || record.unapproved.isEmpty || bakedAt == nil {
+    } else if record.phase != .approval || record.unapproved.isEmpty || bakedAt == nil
+      || census.groups.contains(where: evidence.needsProof)
+    {
       record.phase = .baking
     }
     record.healthySeconds = min(
@@ -194,7 +203,9 @@ struct RolloutState: Sendable {
       census.doubtsAfterBake(by: rollCall) + checks.doubtsAfterBake(about: record)
     if doubts.isEmpty { evidence.conclude(census, exits: exits, isMeasured: checks.hasReadings) }
     rollCall.call(atLeast: evidence.latestEnd?.rollCall ?? 0)
-    guard healthy.total >= .seconds(record.bakeSeconds * MonitorLimits.bakeAttempts),
+    guard
+      healthy.total - evidence.restartedAt
+        >= .seconds(record.bakeSeconds * MonitorLimits.bakeAttempts),
       checks.hasReadings(since: .zero)
     else { return doubts }
     for group in census.groups where evidence.needsProof(group) {
@@ -215,6 +226,7 @@ struct RolloutState: Sendable {
       guard var counts: RolloutRecord.Prefix = group.counts else { return nil }
       evidence.write(to: &counts, of: group, limit: limit)
       exits.write(to: &counts)
+      setbacks.write(to: &counts)
       return counts
     }
   }
@@ -265,7 +277,7 @@ struct RolloutState: Sendable {
     return Step(transaction: transaction)
   }
 
-  /// Starts a step, or the bake of a step that had no canary of its own so far.
+  /// Starts a step, or the bake of a step that had no canary so far.
   private mutating func enter(
     step: Int, of record: RolloutRecord, _ answer: PendingApproval?, _ seen: Observation
   ) throws -> Step {
@@ -279,8 +291,13 @@ struct RolloutState: Sendable {
     next.stalledSeconds = 0
     next.bakeSeconds = 0
     let census: CanaryCensus = seen.census(of: next, by: evidence, onceHealthy: onceHealthy)
-    next.prefixes = census.groups.compactMap(\.counts)
-    if census.addsCanary {
+    next.prefixes = counts(of: census).map { prefix in
+      var unproven: RolloutRecord.Prefix = prefix
+      unproven.canaries = nil
+      unproven.provenBy = nil
+      return unproven
+    }
+    if census.hasCanary {
       next.bakeSeconds = max(next.settings.steps[step - 1].bakeSeconds, census.leaseSeconds)
       next.checks = census.checkRequests.map {
         CheckReading(name: $0.name, folder: $0.folder, result: .waiting)
@@ -358,22 +375,5 @@ struct RolloutState: Sendable {
     transaction.leasedPuts = selections
     try answer?.add(to: &transaction, of: seen.rollout.source)
     return transaction
-  }
-}
-
-extension RolloutState.Observation {
-  fileprivate func census(
-    of record: RolloutRecord, by evidence: BakeEvidence, onceHealthy: Set<Int64>
-  ) -> CanaryCensus {
-    CanaryCensus(
-      of: record, source: rollout.source, candidate: candidate, items: consumers,
-      seniority: evidence.starts, onceHealthy: onceHealthy)
-  }
-
-  /// The reasons why the observation is incomplete. `withoutConsumers: pass` does not excuse them.
-  fileprivate var doubts: [RolloutDoubt] {
-    if let denial { return [RolloutDoubt(reason: "can't read the consumer records: \(denial)")] }
-    guard candidate.changes.count != rollout.record.candidateKeys else { return [] }
-    return [RolloutDoubt(reason: "another client has changed the candidate")]
   }
 }

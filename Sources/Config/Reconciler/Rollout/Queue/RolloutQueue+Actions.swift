@@ -132,6 +132,31 @@ extension RolloutQueue {
     return nil
   }
 
+  /// Joins each revision with the earlier ones whose staged keys it changes again, so that a value that was corrected
+  /// never goes live.
+  ///
+  /// - Parameter passed: the commits whose rollout has passed, which nothing replaces any more.
+  func replacingCandidates(in revisions: [[CommitID]], except passed: Set<CommitID>) -> [[CommitID]]
+  {
+    var groups: [(commits: [CommitID], staged: Set<MarkSubject>)] = []
+    var rest: ArraySlice<Entry> = entries[...]
+    for revision in revisions {
+      let parts: ArraySlice<Entry> = rest.prefix(revision.count)
+      rest = rest.dropFirst(revision.count)
+      let staged = Set(parts.filter { !$0.passesAtOnce }.flatMap(\.staged))
+      let first: Int = groups.firstIndex { !$0.staged.isDisjoint(with: staged) } ?? groups.count
+      groups[first...] = [
+        (
+          groups[first...].flatMap(\.commits) + revision,
+          groups[first...].reduce(staged) { $0.union($1.staged) }
+        )
+      ]
+      guard !passed.isDisjoint(with: revision) else { continue }
+      for index in groups.indices { groups[index].staged = [] }
+    }
+    return groups.map(\.commits)
+  }
+
   private func steps(of entry: Entry) -> [RolloutSettings.Step] {
     let staged: [String] = entry.folders.map(\.inside)
     return settings.resolved(for: staged).steps.filter { staged.contains(where: $0.concerns) }

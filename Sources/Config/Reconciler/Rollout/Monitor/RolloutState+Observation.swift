@@ -1,0 +1,20 @@
+import ConfigModel
+import RecordModel
+
+extension RolloutState.Observation {
+  func census(
+    of record: RolloutRecord, by evidence: BakeEvidence, onceHealthy: Set<Int64>
+  ) -> CanaryCensus {
+    CanaryCensus(
+      of: record, source: rollout.source, candidate: candidate, items: consumers,
+      seniority: evidence.starts, onceHealthy: onceHealthy,
+      now: secondsSince1970(ofTimestamp: time) ?? 0)
+  }
+
+  /// The reasons why the observation is incomplete. `withoutConsumers: pass` does not excuse them.
+  var doubts: [RolloutDoubt] {
+    if let denial { return [RolloutDoubt(reason: "can't read the consumer records: \(denial)")] }
+    guard candidate.changes.count != rollout.record.candidateKeys else { return [] }
+    return [RolloutDoubt(reason: "another client has changed the candidate")]
+  }
+}

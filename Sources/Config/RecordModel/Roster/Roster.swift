@@ -1,0 +1,117 @@
+import ConfigModel
+
+/// The recent instances of a prefix. It tells an idle service from a broken one and from an unreachable one,
+/// for `status`, `wait` and rollouts alike.
+package struct Roster: Sendable {
+  package typealias Item = (key: [UInt8], value: [UInt8], createRevision: Int64, modRevision: Int64)
+
+  private struct Entry {
+    let instance: RecentInstance
+    let start: Int64
+    let lastWrite: Int64
+  }
+
+  /// Instances that start within this time of each other are peers, and don't replace each other.
+  private static let peerSeconds: Int64 = 3
+  /// The longest run that counts as a job's.
+  private static let longestJobSeconds: Int64 = 600
+
+  package let prefix: String
+  /// The instances that stopped reporting without a farewell, and that no later one has replaced; sorted by name.
+  package private(set) var vanished: [RecentInstance] = []
+  /// The same for instances whose service has failed.
+  package private(set) var failed: [RecentInstance] = []
+  private let instances: [RecentInstance]
+
+  /// Returns the rosters among the keys of the consumers' folder, sorted by prefix.
+  ///
+  /// - Parameter consumers: the records among the same keys.
+  package static func all(in items: some Sequence<Item>, consumers: some Sequence<ConsumerRecord>)
+    -> [Roster]
+  {
+    let entries: [Entry] = items.compactMap { item in
+      // A service may write into its own folder, so an entry for another prefix does not count.
+      guard RecentInstance.isKey(item.key),
+        let found: RecentInstance = try? ReservedKeys.decode(from: item.value),
+        item.key.elementsEqual(found.key.utf8)
+      else { return nil }
+      return Entry(
+        instance: found, start: found.hasLeft ? item.modRevision : item.createRevision,
+        lastWrite: item.modRevision)
+    }
+    guard !entries.isEmpty else { return [] }
+    var names: [String: Set<String>] = [:]
+    var terse: Set<String> = []
+    for record in consumers where record.hasEnded != true {
+      if record.instances == nil {
+        names[record.prefix, default: []].insert(record.stableName)
+      } else {
+        terse.insert(record.prefix)
+      }
+    }
+    return Dictionary(grouping: entries, by: \.instance.prefix).sorted { $0.key < $1.key }.map {
+      prefix, entries in
+      Roster(of: prefix, entries: entries) {
+        names[prefix]?.contains($0.name) == true || $0.relay != nil && terse.contains(prefix)
+      }
+    }
+  }
+
+  private init(of prefix: String, entries: [Entry], isRunning: (RecentInstance) -> Bool) {
+    self.prefix = prefix
+    instances = entries.map(\.instance)
+    var successors: [Entry] = entries.sorted {
+      ($0.start, $0.instance.name) < ($1.start, $1.instance.name)
+    }
+    let missing: [Entry] = entries.filter { !$0.instance.hasLeft && !isRunning($0.instance) }
+    for entry in missing.sorted(by: { $0.instance.name < $1.instance.name }) {
+      if let index: Int = successors.firstIndex(where: {
+        $0.start > entry.lastWrite && $0.instance.since >= entry.instance.seen &+ Self.peerSeconds
+      }) {
+        successors.remove(at: index)
+      } else if entry.instance.state == .failed {
+        failed.append(entry.instance)
+      } else {
+        vanished.append(entry.instance)
+      }
+    }
+  }
+
+  /// The time from which a prefix without instances is idle, and not just between two starts; nil if an instance is
+  /// unaccounted for, or if none has ever left.
+  package var idleSince: Int64? {
+    guard vanished.isEmpty, failed.isEmpty else { return nil }
+    return instances.filter(\.hasLeft).map { $0.seen &+ Int64($0.leaseSeconds ?? 0) }.max()
+  }
+
+  /// The time within which the prefix's programs end by themselves; nil unless one has.
+  package var jobSeconds: Int64? {
+    last(.completed).flatMap {
+      (0...Self.longestJobSeconds).contains($0.runSeconds)
+        ? 2 * $0.runSeconds + Self.peerSeconds : nil
+    }
+  }
+
+  /// Returns true if a program has ended by itself with a candidate.
+  package func hasCompletion(of attempt: Int64) -> Bool { last(.tried)?.attempt == attempt }
+
+  /// Returns true if the last instance that was stopped had a candidate.
+  package func hasDeparture(during attempt: Int64) -> Bool { last(.left)?.attempt == attempt }
+
+  /// Returns a job that has run with a candidate for about as long as the last one without it. Nil if an
+  /// instance has outlived such a run, since that one can prove a whole bake.
+  package func witness(of attempt: Int64, now: Int64) -> String? {
+    guard let usual: RecentInstance = last(.completed), let limit: Int64 = jobSeconds,
+      let tried: RecentInstance = last(.tried),
+      tried.attempt == attempt, tried.runSeconds >= usual.runSeconds / 2,
+      !instances.contains(where: {
+        $0.state == .running && now &- $0.since > limit && !vanished.contains($0)
+      })
+    else { return nil }
+    return tried.name
+  }
+
+  private func last(_ state: RecentInstance.State) -> RecentInstance? {
+    instances.first { $0.state == state }
+  }
+}

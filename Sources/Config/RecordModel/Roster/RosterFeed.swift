@@ -1,0 +1,77 @@
+import ConfigModel
+
+/// Turns a top relay's summaries into writes to the rosters.
+package struct RosterFeed: Sendable {
+  private struct Tracked: Sendable {
+    var id: Int64
+    var entry: RecentInstance
+    /// The revision that the instance had when its entry was written.
+    var revision: Int64?
+    var missingSince: Int64?
+  }
+
+  /// The written entries of running and vanished instances, by key.
+  private var tracked: [String: Tracked] = [:]
+
+  package init() {}
+
+  /// Returns the entry for each key that must change, or nil to delete it. Only a few instances of a prefix are entered.
+  ///
+  /// - Parameter now: seconds since 1970.
+  package mutating func changes(for report: ConsumerReport, now: Int64) -> [String: RecentInstance?]
+  {
+    var changes: [String: RecentInstance?] = [:]
+    let present: [String: Tracked] = instances(in: report, now: now)
+    let farewells: [Int64: ReportTable.Farewell] = Dictionary(
+      (report.departures ?? []).map { ($0.id, $0.farewell) }
+    ) { $1 }
+    for (key, old) in tracked.sorted(by: { $0.key < $1.key }) where present[key]?.id != old.id {
+      if let last: RecentInstance = farewells[old.id].flatMap({
+        old.entry.ending(with: $0, at: now)
+      }) {
+        changes[key] = .some(nil)
+        changes[last.key] = last
+        tracked[key] = last.hasLeft ? nil : Tracked(id: 0, entry: last, missingSince: now)
+      } else if now - (old.missingSince ?? now) > RecentInstance.lifetimeSeconds {
+        changes[key] = .some(nil)
+        tracked[key] = nil
+      } else {
+        tracked[key]?.missingSince = old.missingSince ?? now
+      }
+    }
+    for (key, new) in present {
+      let old: Tracked? = tracked.updateValue(new, forKey: key)
+      if old?.id != new.id || old?.revision != new.revision || old?.entry.state != new.entry.state
+        || old?.missingSince != nil
+      {
+        changes[key] = new.entry
+      }
+    }
+    return changes
+  }
+
+  /// Makes the next changes include all running instances, as after the loss of their lease.
+  package mutating func invalidate() {
+    for index in tracked.indices { tracked.values[index].revision = -1 }
+  }
+
+  private func instances(in report: ConsumerReport, now: Int64) -> [String: Tracked] {
+    let starts: [Int64: Int64] = Dictionary(
+      tracked.values.map { ($0.id, $0.entry.since) }, uniquingKeysWith: min)
+    var found: [String: Tracked] = [:]
+    for summary in report.records {
+      let named: [(id: Int64, record: ConsumerRecord)] = summary.expanded(lease: 0).filter {
+        $0.record.instances == nil
+      }
+      let ordered =
+        named.filter { starts[$0.id] != nil }
+        + named.lazy.filter { starts[$0.id] == nil }.prefix(SummaryLimits.namedInstances)
+      for (id, record) in ordered.prefix(SummaryLimits.namedInstances) {
+        let entry = RecentInstance(of: record, since: starts[id] ?? now, now: now)
+        found[entry.key] =
+          found[entry.key] ?? Tracked(id: id, entry: entry, revision: record.accepted?.revision)
+      }
+    }
+    return found
+  }
+}

@@ -1,0 +1,74 @@
+import RecordModel
+
+/// A process under `exec`, with the real `CanaryState`. It writes the records that `exec` writes.
+struct ModelInstance {
+  let lease: Int64
+  let start: Int64
+  /// The time since which the program runs the candidate.
+  private(set) var since: Int64?
+  private var record: ConsumerRecord
+  private var published: ConsumerRecord?
+  private var canary: CanaryState
+
+  init(name: String, prefix: String, draw: Draw, lease: Int64, at now: Int64) {
+    let profile = CanaryProfile(
+      name: name, draw: draw, labels: [:], leaseSeconds: MonitoredFleet.leaseSeconds)
+    self.lease = lease
+    start = now
+    canary = CanaryState(profile: profile)
+    canary.noteLive(.pending)
+    record = ConsumerRecord(instance: name, prefix: prefix)
+    record.canary = profile
+    record.accepted = .init(revision: 1, keys: 1, since: "")
+  }
+
+  private var markerKey: String { ReservedKeys.trial(of: record.prefix, lease: lease) }
+  private var marker: TrialMarker? {
+    canary.marker.map {
+      TrialMarker(instance: record.instance, prefix: record.prefix, of: $0.selection)
+    }
+  }
+
+  /// Follows the selection, and reports the program's readiness.
+  mutating func advance(isReady: Bool, in fleet: MonitoredFleet, at now: Int64) throws {
+    let selection: Selection? = try fleet.read(CandidateKeys.prefix + record.prefix)
+    canary.observe([.init(name: record.prefix, selection: selection, changes: .readable)])
+    if let trial: CanaryState.Trial = canary.marker { canary.confirm(marker: trial) }
+    let mayBeJob: Bool = since == nil && now > start && now < start + (selection?.jobSeconds ?? 0)
+    if canary.overlay.isEmpty || mayBeJob {
+      since = nil
+      canary.noteLive(isReady ? .accepted : .rejected)
+      record.rejected = isReady ? nil : record.accepted
+    } else if isReady {
+      since = since ?? now
+      canary.begin()
+      canary.accept()
+      record.rejected = nil
+    } else {
+      since = nil
+      canary.begin()
+      canary.reject(because: "not ready", blame: .ifRepeated)
+    }
+    record.candidate = canary.report
+    guard record != published else { return }
+    published = record
+    try fleet.put(record, at: ReservedKeys.consumer(of: record.prefix, lease: lease), lease: lease)
+    if let marker { try fleet.put(marker, at: markerKey) } else { fleet.target.remove(markerKey) }
+    let entry = RecentInstance(of: record, since: start, now: now)
+    try fleet.put(entry, at: entry.key)
+  }
+
+  func end(with farewell: ReportTable.Farewell, in fleet: MonitoredFleet, at now: Int64) throws {
+    fleet.target.remove(ReservedKeys.consumer(of: record.prefix, lease: lease))
+    var last: ConsumerRecord = record
+    if since == nil { last.candidate = nil }
+    guard
+      let entry = RecentInstance(of: last, since: start, now: now).ending(with: farewell, at: now)
+    else { return }
+    if entry.hasLeft { fleet.target.remove(entry.slotKey) }
+    try fleet.put(entry, at: entry.key)
+    guard farewell == .crash, var marker else { return fleet.target.remove(markerKey) }
+    marker.crashed = [lease]
+    try fleet.put(marker, at: markerKey)
+  }
+}
