@@ -47,7 +47,9 @@ struct SmallServices {
     for service in 0..<20 { add(service: service) }
     // A job is harmed early in its run, since a late clean exit looks like its normal end.
     delay = number(
-      in: 0...min(Self.bake - Self.tick, slots[0].runSeconds.map { $0 / 2 - 2 * Self.tick } ?? .max)
+      in:
+        0...min(
+          Self.bake - Self.tick, slots[0].runSeconds.map { max(0, $0 / 2 - 2 * Self.tick) } ?? .max)
     )
   }
 

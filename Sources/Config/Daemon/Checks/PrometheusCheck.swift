@@ -33,16 +33,14 @@ struct PrometheusCheck: Sendable {
       return reading
     }
     if baseline.names.isEmpty, query.uses(.baseline) {
-      guard let start: Int64 = secondsSince1970(ofTimestamp: request.startedAt),
-        query.canShiftBaseline
+      guard
+        let earlier: QueryTemplate.Baseline = earlierBaseline(of: canaries, for: request, now: now)
       else {
         reading.reason =
           "there is no baseline: every instance is a canary, or has a canary's name (see --instance)"
         return reading
       }
-      baseline = QueryTemplate.Baseline(
-        names: canaries.contains(where: request.former.contains) || request.former.isEmpty
-          ? canaries : request.former, secondsAgo: Swift.max(0, now - start) + 1)
+      baseline = earlier
     }
     func text(for names: [String]) -> String {
       query.expanded(folder: request.folder, canaries: names, baseline: baseline)
@@ -77,6 +75,19 @@ struct PrometheusCheck: Sendable {
         ((error as? PrometheusServer.Failure)?.reason ?? "\(error)") + subject)
     }
     return reading
+  }
+
+  /// Returns the canaries, or the instances that they replaced, as they were before the rollout.
+  private func earlierBaseline(of canaries: [String], for request: CheckRequest, now: Int64)
+    -> QueryTemplate.Baseline?
+  {
+    guard let start: Int64 = secondsSince1970(ofTimestamp: request.startedAt),
+      query.canShiftBaseline
+    else { return nil }
+    let ranBefore: Bool =
+      canaries.contains(where: request.former.contains) || request.former.isEmpty
+    return QueryTemplate.Baseline(
+      names: ranBefore ? canaries : request.former, secondsAgo: Swift.max(0, now - start) + 1)
   }
 
   /// Returns the age of the canaries' latest sample if it is too old. Prometheus repeats a sample for five minutes.
