@@ -18,6 +18,7 @@ enum Group: String {
   case config = "Sources/Config"
   case client = "Sources/Client"
   case console = "Sources/Console"
+  case relay = "Sources/Relay"
   case shared = "Sources/Shared"
   case top = "Sources"
   case tests = "Tests"
@@ -76,6 +77,7 @@ let hummingbird = Target.Dependency.product(name: "Hummingbird", package: "hummi
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioLocks = Target.Dependency.product(name: "NIOConcurrencyHelpers", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
+let nioHTTP2 = Target.Dependency.product(name: "NIOHTTP2", package: "swift-nio-http2")
 let nioWebSocket = Target.Dependency.product(name: "NIOWebSocket", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
 let protobuf = Target.Dependency.product(name: "SwiftProtobuf", package: "swift-protobuf")
@@ -148,7 +150,7 @@ targets += module(
 
 // Layer 3: edge.
 targets += module("EtcdBackup", in: .member, ["BinaryCoding", "EtcdProtos", "Store", protobuf])
-targets += module("OutboundHTTP", in: .shared, ["Identity", nioCore, nioHTTP1, nioPosix])
+targets += module("OutboundHTTP", in: .shared, ["Identity", nioCore, nioHTTP1, nioHTTP2, nioPosix])
 targets += module("OpenID", in: .shared, ["HostSystem", "OutboundHTTP", "TextCoding", crypto])
 targets += module(
   "KeyServices", in: .shared, ["HostProcess", "HostSystem", "Identity", "OutboundHTTP", crypto])
@@ -227,9 +229,9 @@ targets += module(
   "Operations", in: .config,
   ["Compiler", "Daemon", "GitSource", "Reconciler", "RecordModel", "Records", "StoreModel"],
   testing: ["Console"])
-targets += module("RelayCore", in: .top, ["ConfigModel", "RecordModel", "Store"])
+targets += module("RelayCore", in: .relay, ["ConfigModel", "RecordModel", "Store"])
 targets += module(
-  "Relay", in: .top,
+  "Relay", in: .relay,
   [
     "RelayCore", "BinaryCoding", "ConfigModel", "RecordModel", "ConfigSyncClient", "EtcdAPI",
     "EtcdProtos",
@@ -272,7 +274,7 @@ targets += module(
   [
     "ConfigModel", "RecordModel", "ConfigSyncClient", "HostSystem", "KeyServices", "MetricsText",
     "OutboundHTTP",
-    "Sidecar", logging,
+    "Records", "Sidecar", "StoreModel", crypto, logging,
   ], testing: ["Compiler"])
 
 targets += module(
@@ -345,7 +347,7 @@ targets += [
       "Identity", "JSONSchema", "Records", "ServerSettings", "Sidecar", "TestSupport",
     ],
     exclude: [
-      "Access", "Audit", "Console", "Consumers", "Daemon", "Failover", "Forges", "Health", "Import",
+      "Access", "Audit", "Commands", "Console", "Consumers", "Daemon", "Failover", "Forges", "Health", "Import",
       "Install",
       "Members",
       "Recovery",
@@ -412,6 +414,7 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
     .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+    .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
     .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
     .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0"),
     .package(url: "https://github.com/groue/GRDB.swift", from: "7.10.0"),

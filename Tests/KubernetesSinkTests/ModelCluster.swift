@@ -3,7 +3,6 @@ import ConfigSyncClient
 @testable import KubernetesSink
 
 /// Two objects and two workloads, with a sink that can be interrupted between any two writes.
-/// Pods crash if the first object has the value 0.
 struct ModelCluster {
   static let sink: Sink = .init(
     name: "api", namespace: "shop",
@@ -12,15 +11,28 @@ struct ModelCluster {
     },
     workloads: ["x", "y"].map { Resource(kind: .deployment, name: $0) }, readyTimeout: .seconds(20))
 
-  var snapshot: SinkSnapshot = .init(
-    objects: [nil, nil],
-    workloads: .init(repeating: Workload(inputs: Set(sink.objects.map(\.resource))), count: 2))
+  var snapshot: SinkSnapshot = .init(objects: [nil, nil])
+  var deployments: [ModelDeployment?] = [ModelDeployment(name: "x"), ModelDeployment(name: "y")]
+  var showsPods: Bool = true
+  /// True if the goal is a rollback.
+  var isFinal: Bool = false
+  private(set) var fallbacks: Int = 0
   /// For each workload, the values of both objects at each of its restarts.
   private(set) var restarts: [[[UInt8?]]] = [[], []]
   private var state: SinkState = .init(sink)
   private var now: Duration = .zero
 
   var values: [UInt8?] { snapshot.objects.map { $0?.data["v"]?.first } }
+
+  var instances: [ModelDeployment.Instance] { deployments.flatMap { $0?.instances ?? [] } }
+
+  /// Lets the cluster move on without the sink.
+  mutating func tick() {
+    now += SinkLimits.pollInterval
+    let read: [UInt8?] = values
+    let time = Int(now.components.seconds)
+    for index in deployments.indices { deployments[index]?.step(reading: read, at: time) }
+  }
 
   mutating func restartProcess() { state = SinkState(Self.sink) }
 
@@ -31,8 +43,10 @@ struct ModelCluster {
   mutating func poll(_ value: UInt8?, isCandidate: Bool = false, writes: Int = .max) -> SinkState
     .Verdict?
   {
-    now += SinkLimits.pollInterval
-    let goal = SinkState.Goal(
+    tick()
+    snapshot.workloads = deployments.map { $0?.status }
+    for index in deployments.indices where !showsPods { snapshot.workloads[index]?.pods = nil }
+    var goal = SinkState.Goal(
       data: value.map { .success([["v": [$0]], ["v": [$0]]]) }
         ?? .failure(ConfigRejection("invalid")),
       revision: Int64(value ?? 0), isCandidate: isCandidate, freshStamp: "\(now)")
@@ -40,22 +54,39 @@ struct ModelCluster {
     for revision in state.revisionsToRecall(for: goal, in: snapshot) where revision >= 0 {
       snapshot.history[revision] = [["v": [UInt8(revision)]], ["v": [UInt8(revision)]]]
     }
+    goal.isFinal = isFinal && state.fallback(for: goal, in: snapshot) != nil
     let plan: SinkState.Plan = state.plan(for: goal, in: snapshot, at: now)
+    if plan.purpose == .fallback { fallbacks += 1 }
     for index in plan.objects.prefix(writes) {
       snapshot.objects[index] = LiveObject(
         data: plan.version.data[index], owner: "api", stamp: plan.version.stamp,
         memo: index == 0 ? plan.memo : SinkMemo())
     }
     let read: [UInt8?] = values
-    for index in plan.workloads.prefix(max(0, writes - plan.objects.count)) {
-      snapshot.workloads[index]?.stamp = plan.version.stamp
-      snapshot.workloads[index]?.generation += 1
-      snapshot.workloads[index]?.available = read[0] == 0 ? 0 : 1
+    guard plan.objects.count <= writes else { return nil }
+    let restarted = Array(plan.workloads.prefix(writes - plan.objects.count))
+    for index in restarted {
+      deployments[index]?.stamp = plan.version.stamp
       restarts[index].append(read)
     }
-    guard plan.objects.count + plan.workloads.count <= writes else { return nil }
-    state.complete(plan, at: now)
+    state.complete(restarting: restarted)
+    guard restarted == plan.workloads else { return nil }
     return plan.verdict
+  }
+
+  /// Returns a cluster whose pods all run a value.
+  static func running(_ value: UInt8, replicas: Int = 1) -> ModelCluster {
+    var cluster = ModelCluster()
+    for index in 0...1 { cluster.deployments[index]?.desired = replicas }
+    cluster.settle(value)
+    return cluster
+  }
+
+  /// Polls for several times `readyTimeout`, and returns the verdict then.
+  @discardableResult
+  mutating func outlast(_ value: UInt8, isCandidate: Bool = false) -> String {
+    for _ in 0..<40 { poll(value, isCandidate: isCandidate) }
+    return settle(value, isCandidate: isCandidate)
   }
 
   /// Polls until there is a verdict, and returns it in words.
@@ -66,6 +97,7 @@ struct ModelCluster {
       case .accepted: return "accepted"
       case .blocked(let reason): return "blocked: " + reason
       case .rejected(let reason): return "rejected: \(reason)"
+      case .stuck(let reason): return "stuck: " + reason
       case .rollingOut, nil: continue
       }
     }

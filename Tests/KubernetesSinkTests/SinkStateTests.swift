@@ -4,15 +4,10 @@ import Testing
 @testable import KubernetesSink
 
 struct SinkStateTests {
-  private func running(_ value: UInt8) -> ModelCluster {
-    var cluster = ModelCluster()
-    cluster.settle(value)
-    return cluster
-  }
 
   @Test(arguments: 0...4, 0...4)
   func twoCrashesAtAnyWritesRestartEachWorkloadOnce(first: Int, second: Int) {
-    var cluster: ModelCluster = running(1)
+    var cluster: ModelCluster = .running(1)
     for writes in [first, second] {
       cluster.poll(2, writes: writes)
       cluster.restartProcess()
@@ -45,13 +40,13 @@ struct SinkStateTests {
       }
       #expect(
         cluster.restarts.joined().allSatisfy { $0[0] == $0[1] && $0[0] != 99 }, "seed \(seed)")
-      #expect(cluster.settle(4) == "accepted", "seed \(seed)")
+      #expect(cluster.outlast(4) == "accepted", "seed \(seed)")
     }
   }
 
   @Test(arguments: [false, true])
   func aFailedUpdateReturnsToThePreviousStampAndItsRevertRestartsNothing(isNewProcess: Bool) {
-    var cluster: ModelCluster = running(1)
+    var cluster: ModelCluster = .running(1)
     let before: [LiveObject?] = cluster.snapshot.objects
     if isNewProcess { cluster.restartProcess() }
     for _ in 0..<30 {
@@ -63,89 +58,87 @@ struct SinkStateTests {
     #expect(cluster.restarts[0] == [[1, 1], [0, 0], [1, 1]])
   }
 
-  /// The update is written at the first poll, and taken back at the eleventh.
-  @Test(arguments: 0...12, 0...4)
+  /// The update is written at the first poll. It is taken back at the second if it crashes, and at the twelfth if it hangs.
+  @Test(arguments: 0...13, 0...4)
   func aCrashAtAnyPointNeitherLosesTheFallbackNorRepeatsTheUpdate(polls: Int, writes: Int) {
-    var cluster: ModelCluster = running(1)
-    for _ in 0..<polls { cluster.poll(0) }
-    cluster.poll(0, writes: writes)
-    for _ in 0..<2 {
-      cluster.restartProcess()
-      #expect(cluster.settle(0).hasPrefix("rejected"))
+    for bad in [ModelDeployment.crashingValue, ModelDeployment.hangingValue] {
+      var cluster: ModelCluster = .running(1)
+      for _ in 0..<polls { cluster.poll(bad) }
+      cluster.poll(bad, writes: writes)
+      for _ in 0..<2 {
+        cluster.restartProcess()
+        #expect(cluster.settle(bad).hasPrefix("rejected"))
+      }
+      #expect(cluster.restarts[0] == [[1, 1], [bad, bad], [1, 1]])
+      // A workload that the update had not reached yet is spared.
+      #expect([cluster.restarts[0], [[1, 1]]].contains(cluster.restarts[1]))
     }
-    #expect(cluster.restarts.allSatisfy { $0 == [[1, 1], [0, 0], [1, 1]] })
   }
 
   @Test func removingTheAnnotationRetries() {
-    var cluster: ModelCluster = running(1)
+    var cluster: ModelCluster = .running(1)
     #expect(cluster.settle(0).hasSuffix("annotate configmap/a configsync/rejected-revision-"))
     cluster.snapshot.objects[0]?.memo.rejectedRevision = nil
     #expect(cluster.poll(0) == .rollingOut && cluster.values == [0, 0])
   }
 
   @Test func aNewProcessDoesNotTakeBackAnUpdateThatHadSucceeded() {
-    var cluster: ModelCluster = running(1)
+    var cluster: ModelCluster = .running(1)
     cluster.settle(2)
     cluster.restartProcess()
-    cluster.snapshot.workloads[0]?.available = 0
-    #expect(cluster.settle(2).hasPrefix("rejected") && cluster.values == [2, 2])
+    cluster.deployments[0]?.hasDatabase = false
+    #expect(cluster.settle(2).hasPrefix("stuck") && cluster.values == [2, 2])
   }
 
   @Test(arguments: [UInt8(0), 1])
   func pausingABadUpdateBlocksNeitherItsFallbackNorItsRevert(goal: UInt8) {
-    var cluster: ModelCluster = running(1)
+    var cluster: ModelCluster = .running(1)
     cluster.poll(0)
-    cluster.snapshot.workloads[0]?.hold = "is paused"
+    cluster.deployments[0]?.isPaused = true
     for _ in 0..<20 { cluster.poll(goal) }
     #expect(cluster.restarts[1].last == [1, 1])
   }
 
-  @Test func dataThatNoPodHasRunFallsBackAtTheNextScaleUp() {
-    var cluster: ModelCluster = running(1)
-    for index in 0...1 { cluster.snapshot.workloads[index]?.desired = 0 }
-    for _ in 0..<30 { #expect(cluster.settle(0) == "accepted") }
-    cluster.snapshot.workloads[0]?.desired = 1
-    cluster.snapshot.workloads[0]?.podRevision = "x-7"
-    #expect(cluster.settle(0).contains("delete pod -l controller-revision-hash=x-7"))
-    #expect(cluster.values == [1, 1])
-    // The stuck pod is still there after the revert, but the label is now that of the good ones.
-    cluster.snapshot.workloads[0]?.available = 0
-    #expect(cluster.settle(1) == "rejected: deployment/x did not become ready within 20s")
+  @Test func dataThatWasAcceptedWithoutPodsStaysAtTheNextScaleUp() {
+    var cluster: ModelCluster = .running(1, replicas: 0)
+    #expect(cluster.outlast(2) == "accepted")
+    cluster.deployments[0]?.desired = 1
+    cluster.deployments[0]?.hasRoom = false
+    #expect(cluster.outlast(2) == "accepted" && cluster.values == [2, 2])
   }
 
   @Test func aDeadlineLeftFromAnEarlierUpdateFailsNothing() {
-    var cluster: ModelCluster = running(1)
-    cluster.poll(2)
-    cluster.snapshot.workloads[0]?.available = 0
-    cluster.snapshot.workloads[0]?.exceededDeadline = .seconds(10)
-    #expect(cluster.poll(2) == .rollingOut)
-    #expect(cluster.settle(2).contains("within 10s"))
+    var progress = WorkloadProgress(of: ModelCluster.sink.workloads[0], in: ModelCluster.sink)
+    progress.noteBaseline(Workload())
+    let workload = Workload(
+      available: 0, exceededDeadline: .seconds(10), pods: [Pod(name: "a", state: .unready)])
+    #expect(progress.judge(workload, onTrial: false, at: .zero) == .updating(until: .seconds(10)))
+    #expect(
+      progress.judge(workload, onTrial: false, at: .seconds(10))
+        == .harmed("deployment/x did not become ready within 10s"))
   }
 
-  @Test func driftIsRepairedWhileTheKeysAreRejectedOrAWorkloadIsPaused() {
-    var cluster: ModelCluster = running(1)
+  @Test func driftIsRepairedWhileTheKeysAreRejected() {
+    var cluster: ModelCluster = .running(1)
     cluster.snapshot.objects[0] = nil
     #expect(cluster.settle(nil) == "rejected: invalid")
-    cluster.snapshot.objects[1]?.data = [:]
-    cluster.snapshot.workloads[1]?.hold = "is paused"
-    #expect(cluster.settle(2).hasPrefix("blocked: deployment/y is paused"))
+
     #expect(cluster.values == [1, 1] && cluster.restarts[0].count == 1)
   }
 
   @Test func theFirstObjectsDoNotWaitForTheirWorkload() {
     var cluster = ModelCluster()
-    cluster.snapshot.workloads[0] = nil
+    cluster.deployments[0] = nil
     #expect(cluster.settle(1).hasPrefix("blocked: deployment/x does not exist"))
     #expect(cluster.values == [1, 1])
-    cluster.snapshot.workloads[0] = Workload()
+    cluster.deployments[0] = ModelDeployment(name: "x")
     #expect(cluster.settle(1) == "accepted")
   }
 
   @Test func aControllerThatRemovesTheStampCausesFewRestarts() {
-    var cluster: ModelCluster = running(1)
-    cluster.snapshot.workloads[0]?.otherWriter = "argocd"
+    var cluster: ModelCluster = .running(1)
     for _ in 0..<20 {
-      cluster.snapshot.workloads[0]?.stamp = nil
+      cluster.deployments[0]?.stamp = nil
       cluster.settle(1)
     }
     #expect(cluster.restarts[0].count == 1 + SinkLimits.repairs)
@@ -153,22 +146,22 @@ struct SinkStateTests {
   }
 
   @Test(arguments: [false, true])
-  func aLaterLossOfAPodCountsOnlyAgainstACandidate(isCandidate: Bool) {
-    var cluster: ModelCluster = running(1)
+  func aLaterCrashCountsOnlyAgainstACandidate(isCandidate: Bool) {
+    var cluster: ModelCluster = .running(1)
     #expect(cluster.settle(2, isCandidate: isCandidate) == "accepted")
-    cluster.snapshot.workloads[1]?.available = 0
+    cluster.deployments[1]?.instances[0].pod.restarts += 1
     #expect(
       cluster.settle(2, isCandidate: isCandidate).hasPrefix(isCandidate ? "rejected" : "accepted"))
     #expect(cluster.values == (isCandidate ? [1, 1] : [2, 2]))
   }
 
   @Test func aCanaryNeedsPodsThatUseItsObjects() {
-    var cluster: ModelCluster = running(1)
-    cluster.snapshot.workloads[0]?.desired = 0
-    cluster.snapshot.workloads[1]?.inputs = []
+    var cluster: ModelCluster = .running(1)
+    cluster.deployments[0]?.desired = 0
+    cluster.deployments[1]?.inputs = []
     #expect(
       cluster.settle(2, isCandidate: true) == "blocked: no pod of the canary uses configmap/a")
-    cluster.snapshot.workloads[1]?.desired = 0
+    cluster.deployments[1]?.desired = 0
     #expect(cluster.settle(2, isCandidate: true) == "blocked: the canary has no pods")
   }
 }

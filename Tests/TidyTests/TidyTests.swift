@@ -40,7 +40,7 @@ import Testing
       "HostSystem", "Logging", "Crypto", "Foundation", "NIOCore", "NIOSSL", "NIOTLS", "SwiftASN1",
       "X509", "CryptoExtras",
     ],
-    "OutboundHTTP": ["Foundation", "Identity", "NIOCore", "NIOHTTP1", "NIOPosix"],
+    "OutboundHTTP": ["Foundation", "Identity", "NIOCore", "NIOHTTP1", "NIOHTTP2", "NIOPosix"],
     "KeyServices": [
       "HostProcess", "HostSystem", "Crypto", "Foundation", "Identity", "OutboundHTTP",
     ],
@@ -132,7 +132,7 @@ import Testing
     "KubernetesSink": [
       "ConfigModel", "RecordModel", "ConfigSyncClient", "Foundation", "HostSystem", "KeyServices",
       "Logging",
-      "MetricsText", "OutboundHTTP", "Sidecar",
+      "MetricsText", "OutboundHTTP", "Sidecar", "Crypto", "Records", "StoreModel",
     ],
     "configsync": [
       "Operations",
@@ -200,7 +200,7 @@ import Testing
 
   /// Returns the files of all targets but the tests. Each path begins with its target's name.
   private static func targetSources() throws -> [Source] {
-    let groups: [String] = ["Client", "Config", "Console", "Member", "Shared"]
+    let groups: [String] = ["Client", "Config", "Console", "Member", "Relay", "Shared"]
     let grouped: [Source] = try groups.flatMap { try sources(in: "Sources/\($0)") }
     let command: [Source] = try sources(in: "Sources").filter { !groups.contains($0.target) }
     let support: [Source] = try sources(in: "Tests").filter {

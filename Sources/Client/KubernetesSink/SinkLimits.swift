@@ -17,10 +17,23 @@ enum SinkLimits {
   /// Time for which a restarted workload must stay available. Without a readiness probe, a container
   /// that crashes at startup is briefly ready.
   static let settleTime: Duration = .seconds(5)
-  /// Pause between polls of a workload that is rolling out, or that runs a candidate.
+  /// Audit entries, or else states of its keys, in which a sink looks for a rollback. It ignores older ones.
+  static let trailEntries: Int = 500
+  static let earlierStates: Int = 8
+  /// Pods in one response. A workload with more takes further requests.
+  static let podPage: Int = 200
+  /// Time in which further changes share one read of a sink's objects and workloads.
+  static let changePause: Duration = .milliseconds(500)
+  /// Seconds after which the API server ends a watch. Each renewal costs a read.
+  static let watchSeconds: ClosedRange<Int> = 14_400...28_800
+  /// The longest pause before a watch is retried. The sink polls in the meantime.
+  static let watchRetry: Duration = .seconds(300)
+  /// The longest `Retry-After` that is obeyed in full.
+  static let retryAfterSeconds: Int = 120
+  /// Pause between polls during an update or a trial, if the sink can't watch.
   static let pollInterval: Duration = .seconds(2)
 
-  /// Requests per second of an idle process. Drift checks are spread out to stay within it.
+  /// Requests per second of an idle process that can't watch. Polls are spread out to stay within it.
   static let idleRate: Int = 8
   /// Requests per second at any time. Further ones wait, and each sink has at most one.
   static let peakRate: Int = 50

@@ -27,10 +27,12 @@ package struct SinkService: Sendable {
       settings.labels = sink.labels
       settings.secrets = sink.secrets
       settings.mayBeCanary = sink.isCanary
+      settings.isPermanent = true
+      settings.startsFromStaleKeys = false
       settings.logger[metadataKey: "sink"] = "\(sink.name)"
-      let writer = SinkWriter(sink, api: api, logger: settings.logger) { [settings] in
-        try await client.keys(of: settings, at: $0)
-      }
+      let writer = SinkWriter(
+        history: SinkHistory(sink: sink, settings: settings, client: client), api: api,
+        logger: settings.logger)
       // The consumer would log every drift check as an applied configuration.
       settings.logger.logLevel = max(settings.logger.logLevel, .notice)
       return (writer, Consumer(settings, kind: .files) { keys, _ in try await writer.use(keys) })
@@ -43,6 +45,8 @@ package struct SinkService: Sendable {
       for (index, sink) in sinks.enumerated() {
         group.addTask {
           async let _: Void = poll(sink, after: repairInterval * (index + 1) / sinks.count)
+          async let _: Void = refreshAfterChanges(sink)
+          defer { sink.writer.watches.follow([]) }
           try await sink.consumer.run(client)
         }
       }
@@ -65,13 +69,23 @@ package struct SinkService: Sendable {
       ).text
   }
 
-  /// Checks for drift at each interval. Pods that run a candidate are watched more closely.
+  private func refreshAfterChanges(_ sink: (writer: SinkWriter, consumer: Consumer)) async {
+    for await _ in sink.writer.watches.changes {
+      sink.consumer.refresh()
+      guard (try? await Task.sleep(for: SinkLimits.changePause)) != nil else { return }
+    }
+  }
+
+  /// Retries failed requests, and stands in for watches that aren't open.
   private func poll(_ sink: (writer: SinkWriter, consumer: Consumer), after delay: Duration) async {
     var due: ContinuousClock.Instant = .now + delay
-    let pause: Duration = sink.writer.sink.isCanary ? SinkLimits.pollInterval : repairInterval
-    while (try? await Task.sleep(until: min(due, .now + pause))) != nil {
-      guard .now >= due || sink.writer.standing.isCandidate else { continue }
-      due = .now + repairInterval
+    while (try? await Task.sleep(for: min(SinkLimits.pollInterval, repairInterval))) != nil {
+      let standing: SinkWriter.Standing = sink.writer.standing
+      let isDue: Bool = .now >= due
+      if isDue { due = .now + repairInterval }
+      guard standing.hasFailed || !sink.writer.watches.isComplete, isDue || standing.isUrgent else {
+        continue
+      }
       sink.consumer.refresh()
     }
   }

@@ -8,103 +8,182 @@ final class SinkWriter: Sendable {
   struct Standing: Equatable, Sendable {
     var verdict: SinkState.Verdict = .rollingOut
     var isCandidate: Bool = false
+    /// True if a request has failed. No watch shows when a retry would succeed.
+    var hasFailed: Bool = false
+
+    /// True if the verdict may change at any moment.
+    var isUrgent: Bool {
+      switch verdict {
+      case .rollingOut, .stuck: true
+      case .accepted, .blocked, .rejected: isCandidate
+      }
+    }
+
+    /// True while the verdict depends on single pods.
+    var needsPods: Bool { verdict != .accepted || isCandidate }
   }
 
-  /// Returns the sink's keys at an earlier revision; nil if the store doesn't have it.
-  typealias History = @Sendable (Int64) async throws -> ConfigKeys?
+  /// The facts of earlier reads.
+  private struct Memory {
+    var pods: [Resource: ObjectSelection] = [:]
+    var secretTypes: [Resource: String] = [:]
+    var lacksPods: Bool = false
+  }
 
-  let sink: Sink
-  private let history: History
+  let watches: WatchSet
+  private let history: SinkHistory
   private let api: KubernetesClient
   private let logger: Logger
   private let start: ContinuousClock.Instant = .now
   private let state: Mutex<SinkState>
   private let last: Mutex<Standing> = .init(Standing())
+  private let memory: Mutex<Memory> = .init(Memory())
 
-  init(_ sink: Sink, api: KubernetesClient, logger: Logger, history: @escaping History) {
+  init(history: SinkHistory, api: KubernetesClient, logger: Logger) {
     self.history = history
-    self.sink = sink
     self.api = api
     self.logger = logger
-    state = Mutex(SinkState(sink))
+    watches = WatchSet(api: api, logger: logger)
+    state = Mutex(SinkState(history.sink))
   }
 
+  var sink: Sink { history.sink }
   var standing: Standing { last.withLock { $0 } }
 
   /// Brings the cluster closer to the keys, and returns if it has reached them.
   ///
-  /// - Throws: `ConsumerDecision`. A rejection is retried at the next drift check.
+  /// - Throws: `ConsumerDecision`.
   func use(_ keys: ConfigKeys) async throws {
-    var verdict: SinkState.Verdict = .rollingOut
+    var standing = Standing(isCandidate: keys.isCandidate)
+    var failures: [KubernetesError] = []
+    var pause: Duration?
     do {
-      verdict = try await reconcile(keys)
+      let plan: SinkState.Plan = try await reconcile(keys, failures: &failures)
+      standing.verdict = plan.verdict
+      pause = plan.wakeTime.map { max(.zero, start + $0 - .now) }
     } catch {
       try Task.checkCancellation()
-      if (error as? KubernetesError)?.isConflict != true { verdict = .blocked("\(error)") }
+      failures.insert(
+        error as? KubernetesError ?? KubernetesError(isTemporary: true, description: "\(error)"),
+        at: 0)
     }
-    let standing = Standing(verdict: verdict, isCandidate: keys.isCandidate)
+    if let failure: KubernetesError = failures.first {
+      standing.hasFailed = true
+      standing.verdict = standing.verdict.after(failure)
+    }
     let isNew: Bool = last.withLock { exchange(&$0, with: standing) != standing }
-    switch verdict {
+    let named: [ObjectSelection] = (sink.objects.map(\.resource) + sink.workloads).map {
+      ObjectSelection($0, in: sink.namespace)
+    }
+    watches.follow(
+      Set(named).union(standing.needsPods ? memory.withLock { Array($0.pods.values) } : []))
+    var obstacle: String?
+    switch standing.verdict {
     case .accepted:
       if isNew { logger.info("in sync", metadata: facts(of: keys)) }
-    case .rollingOut: throw ConsumerDecision.postpone(retryAfter: SinkLimits.pollInterval)
-    case .blocked(let reason) where keys.isCandidate:
-      if isNew { logger.warning("can't test the candidate", metadata: ["reason": "\(reason)"]) }
-      throw ConsumerDecision.postpone(retryAfter: SinkLimits.pollInterval)
-    case .blocked(let reason):
-      throw ConsumerDecision.reject(ConfigRejection(reason), retryAfter: nil)
-    case .rejected(let rejection): throw ConsumerDecision.reject(rejection, retryAfter: nil)
+      return
+    case .rollingOut: break
+    case .rejected(let rejection): throw ConsumerDecision.reject(rejection, retryAfter: pause)
+    case .blocked(let reason) where !keys.isCandidate:
+      throw ConsumerDecision.reject(ConfigRejection(reason), retryAfter: pause)
+    case .blocked(let reason), .stuck(let reason):
+      if isNew {
+        logger.warning(
+          keys.isCandidate ? "can't test the candidate" : "the update is stuck",
+          metadata: ["reason": "\(reason)"])
+      }
+      obstacle = reason
     }
+    throw keys.isCandidate
+      ? ConsumerDecision.postpone(retryAfter: pause)
+      : .withhold(obstacle: obstacle, retryAfter: pause)
   }
 
-  private func reconcile(_ keys: ConfigKeys) async throws -> SinkState.Verdict {
-    var snapshot = SinkSnapshot()
-    for object in sink.objects {
-      snapshot.objects.append(try await api.get(object.resource, in: sink.namespace)?.object)
-    }
-    for resource in sink.workloads {
-      let found: Manifest? = try await api.get(resource, in: sink.namespace)
-      snapshot.workloads.append(found?.workload(annotation: sink.restartAnnotation))
-    }
-    let goal = SinkState.Goal(
+  /// - Parameter failures: gets the errors about single workloads, which don't hold up the others.
+  private func reconcile(_ keys: ConfigKeys, failures: inout [KubernetesError]) async throws
+    -> SinkState.Plan
+  {
+    var snapshot: SinkSnapshot = try await read(failures: &failures)
+    var goal = SinkState.Goal(
       data: sink.render(keys), revision: keys.revision, isCandidate: keys.isCandidate,
       freshStamp: String(UInt64.random(in: 1 << 63 ... .max), radix: 16))
     var next: SinkState = state.withLock { $0 }
     for revision in next.revisionsToRecall(for: goal, in: snapshot) {
-      if case .success(let data) = try await history(revision).map(sink.render) {
-        snapshot.history[revision] = data
-      }
+      snapshot.history[revision] = try await history.data(at: revision)
+    }
+    if let previous: [ObjectData] = next.fallback(for: goal, in: snapshot) {
+      goal.isFinal = try await history.isFinal(keys, after: previous)
     }
     let plan: SinkState.Plan = next.plan(for: goal, in: snapshot, at: .now - start)
-    if plan.purpose == .update { try await write(plan, over: snapshot, .dryRun) }
+    if plan.purpose == .update { try await writeObjects(of: plan, over: snapshot, .dryRun) }
     defer { state.withLock { [next] in $0 = next } }
-    try await write(plan, over: snapshot, .real)
-    next.complete(plan, at: .now - start)
-    if plan.hasWrites {
-      var metadata: Logger.Metadata = facts(of: keys)
-      metadata["for"] = "\(plan.purpose.rawValue)"
-      metadata["objects"] = .array(plan.objects.map { "\(sink.objects[$0].resource)" })
-      metadata["restarted"] = .array(plan.workloads.map { "\(sink.workloads[$0])" })
-      if plan.purpose == .repair, plan.workloads.isEmpty {
-        logger.warning(
-          "restored drifted objects; pods that started in the meantime may have the edited data",
-          metadata: metadata)
-      } else {
-        logger.info("wrote to Kubernetes", metadata: metadata)
+    try await writeObjects(of: plan, over: snapshot, .real)
+    let restart: Patch = .restart(annotation: sink.restartAnnotation, stamp: plan.version.stamp)
+    var restarted: [Int] = []
+    for index in plan.workloads {
+      do {
+        try await api.patch(sink.workloads[index], in: sink.namespace, with: restart, .real)
+        restarted.append(index)
+      } catch {
+        failures.append(error)
       }
     }
-    // This is no obstacle, because a service may read its objects through the API.
-    for index in plan.workloads
-    where snapshot.workloads[index]?.inputs.isDisjoint(with: sink.objects.map(\.resource)) == true {
-      logger.warning(
-        "the pod template refers to none of the sink's objects",
-        metadata: ["workload": "\(sink.workloads[index])"])
-    }
-    return plan.verdict
+    next.complete(restarting: restarted)
+    guard !plan.objects.isEmpty || !restarted.isEmpty else { return plan }
+    var metadata: Logger.Metadata = facts(of: keys)
+    metadata["for"] = "\(plan.purpose.rawValue)"
+    metadata["objects"] = .array(plan.objects.map { "\(sink.objects[$0].resource)" })
+    metadata["restarted"] = .array(restarted.map { "\(sink.workloads[$0])" })
+    logger.log(
+      level: plan.purpose == .repair ? .warning : .info, "wrote to Kubernetes", metadata: metadata)
+    return plan
   }
 
-  private func write(
-    _ plan: SinkState.Plan, over snapshot: SinkSnapshot, _ mode: KubernetesClient.Mode
+  /// Pods are read first, so that intact objects vouch for all containers in the snapshot.
+  private func read(failures: inout [KubernetesError]) async throws -> SinkSnapshot {
+    var snapshot = SinkSnapshot()
+    for resource in sink.workloads {
+      do {
+        snapshot.workloads.append(try await workload(resource))
+      } catch {
+        guard !error.isTemporary else { throw error }
+        failures.append(error)
+        snapshot.workloads.append(nil)
+      }
+    }
+    for resource in sink.objects.map(\.resource) {
+      let object: LiveObject? = try await api.get(resource, in: sink.namespace)?.object
+      if let type: String = object?.secretType {
+        memory.withLock { $0.secretTypes[resource] = type }
+      }
+      snapshot.objects.append(object)
+    }
+    return snapshot
+  }
+
+  private func workload(_ resource: Resource) async throws(KubernetesError) -> Workload? {
+    guard let manifest: Manifest = try await api.get(resource, in: sink.namespace) else {
+      return nil
+    }
+    let selection = ObjectSelection(podsMatching: manifest.podSelector, in: sink.namespace)
+    var workload: Workload = manifest.workload(annotation: sink.restartAnnotation)
+    workload.pods = try await api.pods(
+      of: resource, in: selection, annotation: sink.restartAnnotation)
+    let lacksPods: Bool = workload.pods == nil
+    let lacked: Bool = memory.withLock { memory in
+      memory.pods[resource] = lacksPods ? nil : selection
+      return exchange(&memory.lacksPods, with: lacksPods)
+    }
+    if lacksPods, !lacked {
+      logger.warning(
+        "the sink's Role doesn't let it list pods, so it can't take back data that crashes them",
+        metadata: ["fix": "upgrade the chart, or grant list and watch on pods"])
+    }
+    return workload
+  }
+
+  private func writeObjects(
+    of plan: SinkState.Plan, over snapshot: SinkSnapshot, _ mode: KubernetesClient.Mode
   ) async throws(KubernetesError) {
     for index in plan.objects {
       let resource: Resource = sink.objects[index].resource
@@ -114,7 +193,9 @@ final class SinkWriter: Sendable {
       annotations[LiveObject.stampAnnotation] = plan.version.stamp
       let apply: Patch = .apply(
         data, to: resource, annotations: annotations,
-        resourceVersion: snapshot.objects[index]?.resourceVersion)
+        resourceVersion: snapshot.objects[index]?.resourceVersion,
+        secretType: sink.objects[index].secretType(
+          for: data, previous: memory.withLock { $0.secretTypes[resource] }))
       var result: LiveObject = try await api.patch(resource, in: sink.namespace, with: apply, mode)
         .object
       let surplus: [String] = result.data.keys.filter { data[$0] == nil }
@@ -128,13 +209,17 @@ final class SinkWriter: Sendable {
           description: "an admission webhook or policy changes '\(key)' in \(resource)")
       }
     }
-    let restart: Patch = .restart(annotation: sink.restartAnnotation, stamp: plan.version.stamp)
-    for index in plan.workloads {
-      try await api.patch(sink.workloads[index], in: sink.namespace, with: restart, mode)
-    }
   }
 
   private func facts(of keys: ConfigKeys) -> Logger.Metadata {
     ["revision": "\(keys.revision)", "keys": keys.isCandidate ? "candidate" : "live"]
+  }
+}
+
+extension SinkState.Verdict {
+  fileprivate func after(_ failure: KubernetesError) -> SinkState.Verdict {
+    if case .rejected = self { return self }
+    if failure.isConflict { return .rollingOut }
+    return failure.isTemporary ? .stuck(failure.description) : .blocked(failure.description)
   }
 }

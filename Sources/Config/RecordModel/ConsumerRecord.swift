@@ -52,6 +52,9 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
     (self.instance, self.prefix) = (instance, prefix)
   }
 
+  /// The reason why the pending revision makes no progress; nil if the instance knows of none.
+  package var obstacle: String? { rejected == nil && pending != nil ? reason : nil }
+
   /// Returns true if the instance follows a key.
   package func follows(key other: [UInt8]) -> Bool {
     other.starts(with: prefix.utf8) || key?.utf8.elementsEqual(other) == true

@@ -10,23 +10,27 @@ struct Exchange: Sendable {
   let target: Origin
   let proxy: Proxy?
   /// Nil for `http`.
-  let identity: TLSIdentity?
+  var identity: TLSIdentity?
   let maxResponseBytes: Int
 
   /// Starts the exchange. Completing `result` early, as a timeout does, closes the connection.
   func start(result: EventLoopPromise<OutboundResponse>, timeout: TimeAmount) {
+    connect(until: result, timeout: timeout).flatMap { send(over: $0) }.cascade(to: result)
+  }
+
+  /// Returns a connection to the target, which is closed when `result` completes.
+  func connect(until result: EventLoopPromise<some Sendable>, timeout: TimeAmount)
+    -> EventLoopFuture<any Channel>
+  {
     let peer: Origin = proxy?.origin ?? target
-    ClientBootstrap(group: result.futureResult.eventLoop)
+    return ClientBootstrap(group: result.futureResult.eventLoop)
       .connectTimeout(timeout)
       .connect(host: peer.host, port: peer.port)
       .flatMapErrorThrowing { throw connectionFailure($0) }
-      .flatMap { (channel: any Channel) -> EventLoopFuture<OutboundResponse> in
+      .flatMap { (channel: any Channel) -> EventLoopFuture<any Channel> in
         result.futureResult.whenComplete { _ in channel.close(promise: nil) }
-        return tunnel(through: channel)
-          .flatMap { secure(channel, result: result) }
-          .flatMap { send(over: channel) }
+        return tunnel(through: channel).flatMap { secure(channel, result: result) }.map { channel }
       }
-      .cascade(to: result)
   }
 
   /// Describes a timeout, which names the proxy because it may be the cause.
@@ -55,7 +59,7 @@ struct Exchange: Sendable {
   }
 
   private func secure(
-    _ channel: any Channel, result: EventLoopPromise<OutboundResponse>
+    _ channel: any Channel, result: EventLoopPromise<some Sendable>
   ) -> EventLoopFuture<Void> {
     guard let identity else { return channel.eventLoop.makeSucceededVoidFuture() }
     let failure: @Sendable (any Error) -> OutboundFailure = { error in
@@ -74,7 +78,7 @@ struct Exchange: Sendable {
       .flatMapErrorThrowing { throw failure($0) }
   }
 
-  private func send(over channel: any Channel) -> EventLoopFuture<OutboundResponse> {
+  var head: HTTPRequestHead {
     let path: String = request.url.path(percentEncoded: true)
     var head = HTTPRequestHead(
       version: .http1_1, method: HTTPMethod(rawValue: request.method),
@@ -96,7 +100,11 @@ struct Exchange: Sendable {
         head.headers.add(name: "Proxy-Authorization", value: credentials)
       }
     }
-    return roundTrip(
+    return head
+  }
+
+  private func send(over channel: any Channel) -> EventLoopFuture<OutboundResponse> {
+    roundTrip(
       head: head, body: request.body, needsOnlyStatus: request.needsOnlyStatus, over: channel)
   }
 

@@ -9,9 +9,9 @@ import NIOPosix
 /// `Identity` does. Each request reads the TLS files and has its own connection. Retries and redirects
 /// are left to the caller, who knows which hosts may see its credentials.
 package struct OutboundClient: Sendable {
-  private var tls: TLSSettings
+  var tls: TLSSettings
   private let environment: [String: String]
-  private let timeout: Duration
+  let timeout: Duration
   private let maxResponseBytes: Int
 
   /// - Parameters:
@@ -47,19 +47,13 @@ package struct OutboundClient: Sendable {
 
   /// Sends the request once. A redirect is returned like any other response.
   package func send(_ request: OutboundRequest) async throws(OutboundFailure) -> OutboundResponse {
-    guard let target = Origin(request.url) else {
-      throw OutboundFailure(.settings, "the URL is not http://HOST or https://HOST")
-    }
-    try OutboundClient.check(headers: request.headers)
-    let exchange = Exchange(
-      request: request, target: target,
-      proxy: try Proxy.choose(for: target, environment: environment),
-      identity: target.usesTLS ? try loadIdentity() : nil, maxResponseBytes: maxResponseBytes)
+    var exchange: Exchange = try exchange(for: request)
+    if exchange.target.usesTLS { exchange.identity = try loadIdentity() }
     let cancelled = OutboundFailure(.cancelled, "the request was cancelled")
     guard !Task.isCancelled else { throw cancelled }
     let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
     let result = loop.makePromise(of: OutboundResponse.self)
-    let timer: Scheduled<Void> = loop.scheduleTask(in: TimeAmount(timeout)) {
+    let timer: Scheduled<Void> = loop.scheduleTask(in: TimeAmount(timeout)) { [exchange] in
       result.fail(exchange.timeoutFailure(after: timeout))
     }
     defer { timer.cancel() }
@@ -75,7 +69,19 @@ package struct OutboundClient: Sendable {
     }
   }
 
-  private func loadIdentity() throws(OutboundFailure) -> TLSIdentity {
+  /// Returns an exchange that has yet to get its TLS identity.
+  func exchange(for request: OutboundRequest) throws(OutboundFailure) -> Exchange {
+    guard let target = Origin(request.url) else {
+      throw OutboundFailure(.settings, "the URL is not http://HOST or https://HOST")
+    }
+    try OutboundClient.check(headers: request.headers)
+    return Exchange(
+      request: request, target: target,
+      proxy: try Proxy.choose(for: target, environment: environment),
+      maxResponseBytes: maxResponseBytes)
+  }
+
+  func loadIdentity() throws(OutboundFailure) -> TLSIdentity {
     do {
       return try TLSIdentity(tls)
     } catch {

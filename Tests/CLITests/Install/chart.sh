@@ -147,12 +147,20 @@ assert not any(pod["automountServiceAccountToken"] for pod in pods)
 (member,) = (pod for pod in pods if pod["containers"][0]["name"] == "member")
 assert member["topologySpreadConstraints"][0]["topologyKey"] == "topology.kubernetes.io/zone"
 (role,) = (item for item in made if item["kind"] == "Role")
-assert role["rules"] == [{"apiGroups": [""], "resources": ["secrets"], "resourceNames": ["a"], "verbs": ["get", "create", "patch"]}]
+assert role["rules"] == [{"apiGroups": [""], "resources": ["secrets"], "resourceNames": ["a"], "verbs": ["get", "watch", "create", "patch"]}]
 END
 done
 mv kept.yaml all.yaml
 says 1 "repository's URL" template -f "$chart/presets/one-pod.yaml"
 says 1 'requires auth.sink.existingSecret' template "${sinks[@]}"
+with_sink() { template "${sinks[@]}" --set auth.sink.existingSecret=sink "${@/#/--set=sinks[0].}"; }
+says 0 'resources: [pods]' with_sink readyTimeout=1h30m 'restart[0]=deployment/a'
+says 0 'readyTimeout: 90' with_sink readyTimeout=90
+for timeout in 15min 2s 25h; do says 1 readyTimeout with_sink readyTimeout=$timeout; done
+says 1 "needs 'restart'" with_sink canary=true
+says 1 variableCase with_sink 'objects[0].env.variableCase=lower'
+says 1 'needs a format' with_sink 'objects[1].'{secret=b,files.settings.prefix=/a/}
+says 0 settings with_sink 'objects[1].'{secret=b,files.settings.prefix=/a}
 
 # `helm upgrade --reuse-values` omits the defaults of values that the previous chart lacked.
 cp -r "$chart" reused

@@ -30,7 +30,7 @@ set_pool 0
 says 1 'deployment/canary did not become ready' delivered
 is configmap/canary-env .data.POOL 10
 set_pool 1
-retry says 1 'has become unavailable' delivered
+retry says 1 'has crashed' delivered
 is configmap/canary-env .data.POOL 10
 same "$(versions configmap/api-env deployment/api)" "$before"
 passed 'values that crash at once or during the bake are withdrawn, and the main object never changes'

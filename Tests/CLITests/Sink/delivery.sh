@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A commit reaches an unchanged Deployment, and a crashing value is taken back. `make sink` runs the other scenarios, too.
+# A commit reaches an unchanged Deployment, and a crashing value is taken back. `make scenario NAME='Sink/*'` runs the other scenarios, too.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnmp --kill-child --mount-proc bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -17,7 +17,7 @@ sinks:
     namespace: acme
     objects:
       - {configMap: api-env, env: {prefix: /production/api/}}
-      - {secret: api-files, files: {database.json: {prefix: /production/database/}}}
+      - {secret: api-files, indirect: true, files: {database.json: {prefix: /production/database/}}}
     restart: [deployment/api]
 END
 start_sink
@@ -30,13 +30,12 @@ same "$(generation deployment/api)" 3
 says 1 no kubectl auth can-i list secrets --as system:serviceaccount:acme:configsync-sink
 passed "with only the chart's Role, a commit writes both objects and restarts the pod"
 
-kubectl patch deployment/api -p '{"spec": {"progressDeadlineSeconds": 6}}' >/dev/null
 pods() { kubectl get pods -l app=api -o name; }
 has_pods() { same "$(pods | wc -l)" "$1"; }
 retry has_pods 1
 good=$(pods)
 set_pool 0
-says 1 'deployment/api did not become ready within 6s' delivered
+says 1 'deployment/api did not become ready, because its new pods crash' delivered
 is configmap/api-env .data.POOL 20
 retry has_pods 1
 same "$(pods)" "$good"
@@ -46,3 +45,10 @@ set_pool 20
 recovered >/dev/null
 same "$(generation deployment/api)" "$before"
 passed 'a crashing value fails the wait, and the old ReplicaSet and data return'
+
+stop sink
+reports consumer_missing
+says 2 'stopped reporting' delivered /production/ --at-least 0 --timeout 8s
+for prefix in api database; do configsync del "/.configsync/consumers/production/$prefix/@recent/sink-api" >/dev/null; done
+retry configsync status
+passed 'a dead sink is a problem until it is retired'

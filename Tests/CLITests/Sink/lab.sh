@@ -5,7 +5,7 @@
 source "$project/Tests/CLITests/Install/kube-cluster.sh"
 
 # Prints a workload that knows nothing of configsync. It reads the ConfigMap NAME-env, and logs $POOL. It crashes at once if
-# that is 0, and after 12 seconds if it is 1.
+# that is 0, and after 12 seconds if it is 1. With 2, it never becomes ready.
 manifest() { # NAME [KIND]
   cat <<END
 apiVersion: apps/v1
@@ -32,6 +32,7 @@ spec:
               print("pool", pool := int(os.environ["POOL"]))
               if pool == 0: time.sleep(3); os._exit(1)
               if pool == 1: signal.alarm(12)
+              if pool == 2: signal.pause()
               server = socket.create_server(("", 8080))
               while True:
                   with server.accept()[0] as client: client.recv(999); client.send(b"HTTP/1.0 200 OK\r\n\r\n")
@@ -73,7 +74,4 @@ reports() { retry says 1 "$1" configsync status -o json; }
 generation() { field "$1" .metadata.generation; }
 versions() { kubectl get "$@" -o json | jq -r '(.items // [.])[].metadata | "\(.name) \(.resourceVersion)"'; }
 requests() { curl -fs 127.0.0.1:2384/metrics | awk '$1 == "configsync_sink_requests_total" { print $2 }'; }
-has_requests() { (($(requests) >= $1)); }
-# Waits for several drift checks.
-let_it_poll() { retry has_requests $(($(requests) + 20)); }
 passed() { echo "ok: $* ($SECONDS s)"; }

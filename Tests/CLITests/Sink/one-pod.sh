@@ -29,7 +29,7 @@ sinks:
     namespace: acme
     objects:
       - {configMap: api-env, env: {prefix: /production/api/, allowEmpty: true}}
-      - {secret: api-database, env: {prefix: /production/database/, allowEmpty: true}}
+      - {secret: api-database, indirect: true, env: {prefix: /production/database/, allowEmpty: true}}
     restart: [deployment/api]
 END
 helm install configsync "$chart" -f "$chart/presets/one-pod.yaml" -f values.yaml >helm.log \
@@ -51,7 +51,7 @@ before=$(versions configmap/api-env secret/api-database deployment/api)
 mv "$(volume_of git)"/HEAD{,.away}
 kubectl delete --wait=false pvc/data-configsync-0 >/dev/null
 kubectl delete pod/configsync-0 >/dev/null
-reports 'the store has no key at /production/api/'
+reports source_stale
 mv "$(volume_of git)"/HEAD{.away,}
 recovered >/dev/null
 says 1 '' configsync get /manual

@@ -65,8 +65,8 @@ same "$(generation deployment/api) $(cat api-*.log | grep -cx 'pool 20')" '3 1'
 passed 'after a kill between the write and the restart, the workload restarts exactly once'
 
 # The deadline is ten minutes, which is longer than the scenario waits.
-set_pool 0
-retry sh -c 'grep -qx "pool 0" api-*.log'
+set_pool 2
+retry sh -c 'grep -qx "pool 2" api-*.log'
 git -C repository revert --no-edit HEAD >/dev/null
 delivered >/dev/null
 is configmap/api-env .data.POOL 20
@@ -100,6 +100,5 @@ reports "the field manager 'rival' keeps reverting"
 stop rival
 retry is configmap/api-env .data.POOL 20
 recovered >/dev/null
-let_it_poll
 same "$(rollouts) $(template)" "$before"
 passed 'both apply modes, helm upgrade and drift cause no restart, and a competing writer is named'

@@ -17,7 +17,7 @@ retry has /production/s1/key1 'value 1'
   echo sinks:
   for n in {1..200}; do
     echo "  - {name: s$n, namespace: acme, restart: [deployment/s$n], objects: [
-      {configMap: s$n-env, env: {prefix: /production/s$n/}}, {secret: s$n-files, files: {a.json: {prefix: /production/s$n/}}}]}"
+      {configMap: s$n-env, env: {prefix: /production/s$n/}}, {secret: s$n-files, indirect: true, files: {a.json: {prefix: /production/s$n/}}}]}"
   done
 } | configure_sinks
 background sink "$program" sink --config sinks.yaml --listen-metrics 127.0.0.1:2384
@@ -30,11 +30,12 @@ echo 'pool: 2' >>repository/production/s77.yaml && ship
 delivered /production/s77/
 same "$(versions configmaps,secrets,deployments | grep -vxFf before | cut -d ' ' -f 1 | xargs)" 's77-env s77-files s77'
 
-# One round of drift checks reads all 600 objects.
+# This is a measurement, so it takes a fixed time: after the watches have opened, twice the interval of a sink that polls.
+sleep 60
 first=$(requests) began=$SECONDS
-retry has_requests $((first + 600))
+sleep 200
 tenths=$((($(requests) - first) * 10 / (SECONDS - began)))
 megabytes=$(awk '/^VmRSS/ { print int($2 * 1024 / 1e6) }' "/proc/${pids[sink]}/status")
 echo "idle: $((tenths / 10)).$((tenths % 10)) requests per second, $megabytes MB resident"
-((tenths < 100 && megabytes < 100))
+((tenths < 10 && megabytes < 100))
 passed 'a commit writes only the objects of its sink, and the idle process stays within its budget'

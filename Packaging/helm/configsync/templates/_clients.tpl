@@ -95,7 +95,7 @@
 {{- include "items" (.Values.sink).extraVolumes }}
 {{- end }}
 
-{{- /* The records of a dead sink expire, and only the chart knows that one should be running. */}}
+{{- /* Only the chart knows about a sink that has never started. */}}
 {{- define "sinkDownGroup" -}}
 name: configsync-sink-presence
 rules:

@@ -36,7 +36,10 @@ rules:
   - apiGroups: [{{ ternary "" "apps" $isData | quote }}]
     resources: [{{ $resource }}]
     resourceNames: {{ sortAlpha $names | toJson }}
-    verbs: [get, {{ if $isData }}create, {{ end }}patch]
+    verbs: [get, watch, {{ if $isData }}create, {{ end }}patch]
+  {{- end }}
+  {{- if omit $resources "configmaps" "secrets" }}
+  - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

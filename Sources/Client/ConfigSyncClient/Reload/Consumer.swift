@@ -251,6 +251,12 @@ package final class Consumer: Sendable {
         state.postpone(keys)
       }
       return nil
+    } catch ConsumerDecision.withhold(let obstacle, let pause) {
+      state.withLockedValue { state in
+        state.retryTime = pause.map { .now + $0 }
+        state.withhold(keys, because: obstacle)
+      }
+      return nil
     } catch ConsumerDecision.reject(let rejection, let pause) {
       return await reject(keys, because: rejection, retryAfter: pause)
     } catch {

@@ -6,4 +6,8 @@ package enum ConsumerDecision: Error, Equatable {
   case reject(ConfigRejection, retryAfter: Duration?)
   /// The service has failed with a candidate, which need not be the cause.
   case doubt(ConfigRejection)
+
+  /// Like `postpone`, but the keys don't count as in use even if they were accepted before. An obstacle is a
+  /// health problem, for which the keys are not blamed.
+  case withhold(obstacle: String?, retryAfter: Duration?)
 }

@@ -69,7 +69,7 @@ public struct ConsumerSettings: Sendable {
   }
 
   /// The folder of each prefix, and its key if that is followed too.
-  var scopes: [(folder: String, key: String?)] {
+  package var scopes: [(folder: String, key: String?)] {
     ([prefix] + otherPrefixes).map { given in
       let folder: String = ConfigKeys.folder(given)
       return (folder, includesOwnKeys && folder.utf8.count > given.utf8.count ? given : nil)

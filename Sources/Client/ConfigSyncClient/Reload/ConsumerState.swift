@@ -78,6 +78,13 @@ struct ConsumerState {
     (record.pending, record.rejected, record.reason) = (keys.revision, nil, nil)
   }
 
+  /// Notes that the latest keys are not, or no longer, in use everywhere.
+  mutating func withhold(_ keys: ConfigKeys, because obstacle: String?) {
+    postpone(keys)
+    record.reason = obstacle.map { oneLine($0, bytes: ConsumerLimits.reasonBytes) }
+    if record.accepted?.revision == keys.revision { record.accepted = nil }
+  }
+
   /// Notes that the service has rejected the newest keys.
   ///
   /// - Returns: false if it has rejected them for this reason before.

@@ -158,11 +158,17 @@ struct PrefixReader: Sendable {
 
 extension ConfigClient {
   /// Reads the keys that a consumer got at an earlier revision; nil if the store doesn't have it.
-  package func keys(of consumer: ConsumerSettings, at revision: Int64) async throws -> ConfigKeys? {
+  ///
+  /// - Returns: also the last revision that put one of them.
+  package func keys(of consumer: ConsumerSettings, at revision: Int64) async throws -> (
+    keys: ConfigKeys, lastPut: Int64
+  )? {
     var settings: ConsumerSettings = consumer
     settings.mayBeCanary = false
     do {
-      return try await PrefixReader(client: self, settings: settings).loadOnce(at: revision).keys
+      let reading: PrefixReader.Reading = try await PrefixReader(client: self, settings: settings)
+        .loadOnce(at: revision)
+      return (reading.keys, reading.lastPut)
     } catch let error as ClientError where error.kind == .refused {
       return nil
     }

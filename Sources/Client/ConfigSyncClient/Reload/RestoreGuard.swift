@@ -68,7 +68,7 @@ extension PrefixReader.Reading {
 }
 
 extension ConfigKeys {
-  fileprivate var valuesByKey: [[UInt8]: [UInt8]] {
+  package var valuesByKey: [[UInt8]: [UInt8]] {
     var values: [[UInt8]: [UInt8]] = [:]
     for keys in all {
       for (name, entry) in keys.entries { values[keys.prefix.utf8 + name.bytes] = entry.bytes }

@@ -55,6 +55,10 @@ final class RosterEntries: Sendable {
   }
 
   private func entries(of records: [ConsumerRecord]) -> [RecentInstance] {
-    records.map { RecentInstance(of: $0, since: start, now: Int64(Date().timeIntervalSince1970)) }
+    records.map { record in
+      var entry = RecentInstance(of: record, since: start, now: Int64(Date().timeIntervalSince1970))
+      entry.isPermanent = isPermanent ? true : nil
+      return entry
+    }
   }
 }

@@ -31,10 +31,12 @@ struct KubernetesConnection: Sendable {
 struct KubernetesError: Error, CustomStringConvertible {
   /// True if the object has changed since it was read.
   var isConflict: Bool = false
+  /// True if a retry may succeed without an operator.
+  var isTemporary: Bool = false
   var description: String
 }
 
-/// Reads and patches named objects, which is all that a Role with `resourceNames` allows.
+/// Reads, watches and patches named objects, as a Role with `resourceNames` allows, and lists pods.
 final class KubernetesClient: Sendable {
   enum Mode: Sendable { case dryRun, real }
 
@@ -42,8 +44,11 @@ final class KubernetesClient: Sendable {
 
   private let connection: KubernetesConnection
   private let http: OutboundClient
+  private let streams: StreamPool
   private let slots: RequestSlots = .init(count: SinkLimits.openRequests)
   private let nextTurn: Mutex<ContinuousClock.Instant> = .init(.now)
+  /// The end of the last `Retry-After`.
+  private let pauseEnd: Mutex<ContinuousClock.Instant> = .init(.now)
   private let sent: Synchronization.Atomic<Int> = .init(0)
 
   /// - Throws: an error if the CA or the token can't be read.
@@ -52,6 +57,7 @@ final class KubernetesClient: Sendable {
     http = OutboundClient(
       caFile: connection.caFile, timeout: SinkLimits.requestTimeout,
       maxResponseBytes: SinkLimits.responseBytes)
+    streams = StreamPool(like: http)
     try http.checkTLSFiles()
     _ = try PrivateFile.word(in: connection.tokenFile)
   }
@@ -63,6 +69,46 @@ final class KubernetesClient: Sendable {
     let url: URL = connection.server.appending(path: resource.path(in: namespace))
     let response: OutboundResponse = try await send(OutboundRequest(url: url))
     return response.status == 404 ? nil : try Self.manifest(in: response, verb: "get", of: resource)
+  }
+
+  /// Returns a workload's pods; nil if the sink may not list them.
+  func pods(of workload: Resource, in selection: ObjectSelection, annotation: String)
+    async throws(KubernetesError) -> [Pod]?
+  {
+    var pods: [Pod] = []
+    var token: String? = ""
+    while let start: String = token {
+      let url: URL = selection.url(
+        at: connection.server, with: ["limit": "\(SinkLimits.podPage)", "continue": start])
+      let response: OutboundResponse = try await send(OutboundRequest(url: url))
+      if response.status == 403 { return nil }
+      guard response.status == 200,
+        let page = try? JSONDecoder().decode(PodList.self, from: response.body)
+      else {
+        throw KubernetesError(
+          isTemporary: true,
+          description: "can't list the pods of \(workload): "
+            + Self.cause(of: response.status, message: ""))
+      }
+      pods += page.pods(of: workload, annotation: annotation)
+      token = page.next
+    }
+    return pods
+  }
+
+  /// Calls `changed` once the watch is open, and then after each change. Returns the status with which it has ended.
+  func watch(_ selection: ObjectSelection, changed: @escaping @Sendable () -> Void) async throws
+    -> Int
+  {
+    let request = OutboundRequest(
+      url: selection.url(
+        at: connection.server,
+        with: [
+          "watch": "true", "resourceVersion": "0",
+          "timeoutSeconds": "\(Int.random(in: SinkLimits.watchSeconds))",
+        ]),
+      headers: [("Accept", "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1")])
+    return try await streams.listen(to: admit(request), activity: changed)
   }
 
   /// Returns the object as it is, or would be, after a patch.
@@ -95,11 +141,14 @@ final class KubernetesClient: Sendable {
     do {
       return try await sendOnce(request)
     } catch {
-      throw KubernetesError(description: "can't reach the Kubernetes API server: \(error)")
+      throw KubernetesError(
+        isTemporary: true, description: "can't reach the Kubernetes API server: \(error)")
     }
   }
 
-  private func sendOnce(_ request: OutboundRequest) async throws -> OutboundResponse {
+  /// Waits for the request's turn, and adds the token.
+  private func admit(_ request: OutboundRequest) async throws -> OutboundRequest {
+    try await Task.sleep(until: pauseEnd.withLock { $0 })
     let turn: ContinuousClock.Instant = nextTurn.withLock { next in
       exchange(&next, with: max(next, .now) + .seconds(1) / SinkLimits.peakRate)
     }
@@ -109,9 +158,19 @@ final class KubernetesClient: Sendable {
     request.headers.append(
       ("Authorization", "Bearer " + (try PrivateFile.word(in: connection.tokenFile))))
     sent.add(1, ordering: .relaxed)
+    return request
+  }
+
+  private func sendOnce(_ request: OutboundRequest) async throws -> OutboundResponse {
+    let request: OutboundRequest = try await admit(request)
     await slots.acquire()
     do {
       let response: OutboundResponse = try await http.send(request)
+      if let seconds: Int = response.header("Retry-After").flatMap({ Int($0) }), seconds > 0 {
+        pauseEnd.withLock {
+          $0 = max($0, .now + .seconds(min(seconds, SinkLimits.retryAfterSeconds)))
+        }
+      }
       await slots.release()
       return response
     } catch {
@@ -137,6 +196,7 @@ final class KubernetesClient: Sendable {
     let isSafe: Bool = resource.kind != .secret && !message.isEmpty
     throw KubernetesError(
       isConflict: response.status == 409,
+      isTemporary: [401, 408, 429].contains(response.status) || response.status >= 500,
       description: "can't \(verb) \(resource): "
         + (isSafe ? oneLine(message) : cause(of: response.status, message: message)))
   }

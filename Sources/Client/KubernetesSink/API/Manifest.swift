@@ -1,8 +1,10 @@
+import Crypto
 import Foundation
 
 /// The fields of a ConfigMap, a Secret or a workload that the sink reads.
 struct Manifest: Decodable, Sendable {
   private struct Metadata: Decodable {
+    var name: String?
     var resourceVersion: String?
     var generation: Int?
     var annotations: [String: String]?
@@ -20,7 +22,26 @@ struct Manifest: Decodable, Sendable {
     var paused: Bool?
     var progressDeadlineSeconds: Int?
     var updateStrategy: Strategy?
+    var selector: Selector?
     var template: Template
+  }
+
+  private struct Selector: Decodable {
+    struct Expression: Decodable {
+      var key: String
+      var `operator`: String
+      var values: [String]?
+
+      var text: String {
+        guard let values, !values.isEmpty else {
+          return (self.operator == "Exists" ? "" : "!") + key
+        }
+        return "\(key) \(self.operator.lowercased()) (\(values.joined(separator: ",")))"
+      }
+    }
+
+    var matchLabels: [String: String]?
+    var matchExpressions: [Expression]?
   }
 
   private struct Strategy: Decodable {
@@ -31,7 +52,7 @@ struct Manifest: Decodable, Sendable {
 
   private struct Template: Decodable {
     var metadata: Metadata?
-    var spec: Inputs
+    var spec: PodSpec
   }
 
   private struct Status: Decodable {
@@ -43,45 +64,12 @@ struct Manifest: Decodable, Sendable {
     var desiredNumberScheduled: Int?
     var updatedNumberScheduled: Int?
     var numberAvailable: Int?
-    var updateRevision: String?
+
     var conditions: [Condition]?
   }
 
-  /// The references to ConfigMaps and Secrets anywhere in a pod's spec.
-  private struct Inputs: Decodable {
-    private enum Field: String, CodingKey {
-      case containers, initContainers, env, envFrom, volumes, sources
-      case valueFrom, projected
-      case configMap, configMapRef, configMapKeyRef, secret, secretRef, secretKeyRef
-    }
-
-    private struct Reference: Decodable {
-      var name: String?
-      var secretName: String?
-    }
-
-    var all: Set<Resource> = []
-
-    init(from decoder: any Decoder) throws {
-      let fields = try decoder.container(keyedBy: Field.self)
-      for field in fields.allKeys where try !fields.decodeNil(forKey: field) {
-        switch field {
-        case .containers, .initContainers, .env, .envFrom, .volumes, .sources:
-          all.formUnion(try fields.decode([Inputs].self, forKey: field).flatMap(\.all))
-        case .valueFrom, .projected:
-          all.formUnion(try fields.decode(Inputs.self, forKey: field).all)
-        case .configMap, .configMapRef, .configMapKeyRef, .secret, .secretRef, .secretKeyRef:
-          let reference = try fields.decode(Reference.self, forKey: field)
-          all.insert(
-            Resource(
-              kind: field.rawValue.hasPrefix("secret") ? .secret : .configMap,
-              name: reference.name ?? reference.secretName ?? ""))
-        }
-      }
-    }
-  }
-
   private var kind: String
+  private var type: String?
   private var metadata: Metadata
   private var data: [String: String?]?
   private var binaryData: [String: String?]?
@@ -103,6 +91,7 @@ struct Manifest: Decodable, Sendable {
       stamp: metadata.annotations?[LiveObject.stampAnnotation],
       memo: SinkMemo(annotations: metadata.annotations ?? [:]),
       resourceVersion: metadata.resourceVersion ?? "", isImmutable: immutable == true,
+      secretType: type,
       otherWriter: otherWriter)
   }
 
@@ -113,21 +102,41 @@ struct Manifest: Decodable, Sendable {
     workload.generation = metadata.generation ?? 1
     workload.isObserved = status?.observedGeneration ?? 0 >= workload.generation
     workload.desired = spec?.replicas ?? status?.desiredNumberScheduled ?? 0
-    workload.total = status?.replicas ?? 0
+    workload.total = status?.replicas ?? status?.desiredNumberScheduled ?? 0
     workload.updated = status?.updatedReplicas ?? status?.updatedNumberScheduled ?? 0
     workload.available = status?.availableReplicas ?? status?.numberAvailable ?? 0
     workload.exceededDeadline = isOverdue ? spec?.progressDeadlineSeconds.map { .seconds($0) } : nil
-    workload.podRevision = workload.isObserved ? status?.updateRevision : nil
+    workload.partition = spec?.updateStrategy?.rollingUpdate?.partition ?? 0
+    workload.template = digest(ignoring: [annotation, "kubectl.kubernetes.io/restartedAt"])
     workload.hold = hold
-    workload.inputs = spec?.template.spec.all ?? []
+    workload.inputs = spec?.template.spec.uses ?? []
     workload.otherWriter = otherWriter
     return workload
   }
 
+  /// A workload's selector in the syntax of `labelSelector`.
+  var podSelector: String {
+    let labels: [String] = spec?.selector?.matchLabels?.map { "\($0)=\($1)" } ?? []
+    return (labels.sorted() + (spec?.selector?.matchExpressions?.map(\.text) ?? [])).joined(
+      separator: ",")
+  }
+
+  /// Other annotations count, because charts put the checksums of their own ConfigMaps there.
+  private func digest(ignoring ignored: Set<String>) -> String {
+    let annotations: [String] = (spec?.template.metadata?.annotations ?? [:]).filter {
+      !ignored.contains($0.key)
+    }.map { "\($0)=\($1)" }
+    let parts: [String] =
+      [kind, metadata.name ?? "", spec?.template.spec.canonicalText ?? ""] + annotations.sorted()
+    return SHA256.hash(data: Array(parts.joined(separator: "\n").utf8)).prefix(4).map {
+      String(format: "%02x", $0)
+    }.joined()
+  }
+
   private var hold: String? {
     if spec?.paused == true { return "is paused" }
-    if spec?.updateStrategy?.type == "OnDelete" { return "has the update strategy OnDelete" }
-    return spec?.updateStrategy?.rollingUpdate?.partition ?? 0 > 0 ? "has a partition" : nil
+    return spec?.updateStrategy?.type == "OnDelete"
+      ? "has the update strategy OnDelete, so you must delete its pods" : nil
   }
 
   private var otherWriter: String? {

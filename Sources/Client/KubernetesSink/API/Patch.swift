@@ -16,7 +16,7 @@ struct Patch: Sendable {
   /// - Parameter resourceVersion: the version that was read; nil for a new object.
   static func apply(
     _ data: ObjectData, to resource: Resource, annotations: [String: String],
-    resourceVersion: String?
+    resourceVersion: String?, secretType: String? = nil
   ) -> Patch {
     var plain: [String: String?] = [:]
     var encoded: [String: String?] = [:]
@@ -39,7 +39,8 @@ struct Patch: Sendable {
       kind: .apply,
       body: object([
         "apiVersion": Quoting.double("v1"), "kind": Quoting.double(resource.kind.rawValue),
-        "metadata": metadata, "data": object(isSecret ? encoded : plain),
+        "metadata": metadata, "type": secretType.map(Quoting.double),
+        "data": object(isSecret ? encoded : plain),
         "binaryData": isSecret || encoded.isEmpty ? nil : object(encoded),
       ]))
   }

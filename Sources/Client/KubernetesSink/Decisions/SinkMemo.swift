@@ -3,11 +3,14 @@
 struct SinkMemo: Equatable, Sendable {
   static let rejectedAnnotation: String = "configsync/rejected-revision"
   private static let revisionAnnotation: String = "configsync/previous-revision"
+  private static let templatesAnnotation: String = "configsync/previous-templates"
   private static let stampAnnotation: String = "configsync/previous-stamp"
 
   /// The version to fall back to. It is removed once an update has succeeded.
   var previousRevision: Int64?
   var previousStamp: String?
+  /// The digests of the pod templates that served with that version.
+  var previousTemplates: [String] = []
   /// The revision whose data was taken back. An operator removes it to retry.
   var rejectedRevision: Int64?
 
@@ -15,6 +18,8 @@ struct SinkMemo: Equatable, Sendable {
     [
       Self.revisionAnnotation: previousRevision.map { String($0) },
       Self.stampAnnotation: previousStamp,
+      Self.templatesAnnotation: previousTemplates.isEmpty
+        ? nil : previousTemplates.joined(separator: ","),
       Self.rejectedAnnotation: rejectedRevision.map { String($0) },
     ].compactMapValues(\.self)
   }
@@ -28,6 +33,8 @@ extension SinkMemo {
     self.init(
       previousRevision: revision(Self.revisionAnnotation),
       previousStamp: annotations[Self.stampAnnotation],
+      previousTemplates: annotations[Self.templatesAnnotation]?.split(separator: ",").map(
+        String.init) ?? [],
       rejectedRevision: revision(Self.rejectedAnnotation))
   }
 }

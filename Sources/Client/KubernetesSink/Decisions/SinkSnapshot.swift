@@ -21,39 +21,19 @@ struct LiveObject: Sendable, Equatable {
   var memo: SinkMemo = .init()
   var resourceVersion: String = ""
   var isImmutable: Bool = false
+  var secretType: String?
   /// The field manager, other than the sink, that wrote last.
   var otherWriter: String?
-}
-
-/// An existing Deployment, StatefulSet or DaemonSet.
-struct Workload: Sendable, Equatable {
-  /// The sink's annotation of the pod template.
-  var stamp: String?
-  var generation: Int = 1
-  /// False until the controller has seen this generation. The counts are outdated until then.
-  var isObserved: Bool = true
-  var desired: Int = 1
-  var total: Int = 1
-  var updated: Int = 1
-  var available: Int = 1
-  /// A Deployment's progress deadline, if its status says that it was exceeded.
-  var exceededDeadline: Duration?
-  /// The label value of a StatefulSet's pods that have the current template.
-  var podRevision: String?
-  /// The reason why a new template would not replace all pods, such as "is paused".
-  var hold: String?
-  /// The ConfigMaps and Secrets that the pod template uses.
-  var inputs: Set<Resource> = []
-  var otherWriter: String?
-
-  /// True if all pods have the current template, and are available.
-  var isComplete: Bool { isObserved && updated >= max(desired, total) && available >= desired }
 }
 
 extension Sink {
   /// Returns the reason why the sink must not write its objects; nil if it may.
   func ownershipObstacle(in snapshot: SinkSnapshot) -> String? {
-    for case (let resource, let object?) in zip(objects.map(\.resource), snapshot.objects) {
+    for case (let wanted, let object?) in zip(objects, snapshot.objects) {
+      let resource: Resource = wanted.resource
+      if let type: String = wanted.secretType, type != object.secretType {
+        return "\(resource) does not have the type \(type): delete it, and the sink recreates it"
+      }
       if object.isImmutable {
         return "\(resource) is immutable: delete it, and the sink recreates it"
       }
@@ -66,21 +46,40 @@ extension Sink {
     return nil
   }
 
-  /// Returns the reason why a restart would not reach all pods; nil if it would.
-  func restartObstacle(in snapshot: SinkSnapshot) -> String? {
-    for (resource, workload) in zip(workloads, snapshot.workloads) {
-      guard let workload else { return "\(resource) does not exist in the namespace \(namespace)" }
-      if let hold: String = workload.hold { return "\(resource) \(hold), so it can't be restarted" }
+  /// Returns the reason why restarted pods would not get the data; nil if they would.
+  func usageObstacle(for data: [ObjectData], in snapshot: SinkSnapshot) -> String? {
+    let hint: String = ". If a program reads it in another way, set 'indirect: true' on the object"
+    for case (let resource, let workload?) in zip(workloads, snapshot.workloads)
+    where !isUsed(by: workload) {
+      return "\(resource) does not use \(objects[0].resource)" + hint
+    }
+    guard !workloads.isEmpty, !snapshot.workloads.contains(nil) else { return nil }
+    for (object, values) in zip(objects, data) where !object.isIndirect {
+      let uses: [ObjectUse] = snapshot.workloads.flatMap { $0?.inputs ?? [] }.filter {
+        $0.resource == object.resource
+      }
+      guard !uses.isEmpty else { return "no workload of the sink uses \(object.resource)" + hint }
+      let overridden: ObjectData = values.filter { name, value in
+        uses.allSatisfy { $0.overrides[name]?.utf8.elementsEqual(value) == false }
+      }
+      if let name: String = overridden.keys.min() {
+        return
+          "no pod gets \(name) from \(object.resource), because the pod template sets it under 'env'"
+      }
     }
     return nil
+  }
+
+  func isUsed(by workload: Workload) -> Bool {
+    objects.contains { $0.isIndirect || workload.inputs.map(\.resource).contains($0.resource) }
   }
 
   /// Returns the reason why available pods would say nothing about a candidate; nil if they would.
   func evidenceObstacle(in snapshot: SinkSnapshot) -> String? {
     let running: [Workload] = snapshot.workloads.compactMap(\.self).filter { $0.desired > 0 }
     guard !running.isEmpty else { return "the canary has no pods" }
-    let used = Set(running.flatMap(\.inputs))
-    return objects.first { !used.contains($0.resource) }.map {
+    let used = Set(running.flatMap(\.inputs).map(\.resource))
+    return objects.first { !$0.isIndirect && !used.contains($0.resource) }.map {
       "no pod of the canary uses \($0.resource)"
     }
   }

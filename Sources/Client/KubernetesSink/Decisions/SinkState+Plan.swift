@@ -12,7 +12,9 @@ extension SinkState {
   enum Verdict: Equatable, Sendable {
     case accepted
     case rollingOut
-    /// Something other than the keys is in the way, which says nothing about a candidate.
+    /// The update makes no progress, and nothing shows that the keys are the cause.
+    case stuck(String)
+    /// A setting or a permission is in the way, which says nothing about a candidate.
     case blocked(String)
     case rejected(ConfigRejection)
   }
@@ -37,6 +39,8 @@ extension SinkState {
     /// Indexes into the sink's objects and workloads.
     var objects: [Int] = []
     var workloads: [Int] = []
+    /// The time at which the verdict can change without a change in the cluster.
+    var wakeTime: Duration?
 
     var hasWrites: Bool { !objects.isEmpty || !workloads.isEmpty }
   }
@@ -46,6 +50,8 @@ extension SinkState {
     var data: Result<[ObjectData], ConfigRejection>
     var revision: Int64
     var isCandidate: Bool = false
+    /// True for a rollback or a secret refresh, from which there is no falling back.
+    var isFinal: Bool = false
     /// The stamp to use if the data has changed. It is random, since a hash would let the readers
     /// of a workload guess a weak secret.
     var freshStamp: String

@@ -5,27 +5,38 @@ import ConfigSyncClient
 /// Objects and pod templates carry a stamp that changes with the data. A restart is due exactly while
 /// the stamps differ, so a crash neither loses nor repeats one.
 struct SinkState: Sendable {
-  private enum Phase: Equatable, Sendable {
-    case writing
-    case rolling(since: Duration, availableSince: Duration?)
-    case settled(generations: [Int?])
-  }
-
   private let sink: Sink
   /// The version that the objects must have.
   private var current: Version?
   /// The revisions whose live keys render to `current` and `lastGood`; nil if none is known.
   private var revisions: (current: Int64?, lastGood: Int64?)
   private var holdsCandidate: Bool = false
-  private var phase: Phase = .writing
-  /// The last live version that the workloads ran with.
+  /// True until all objects have had `current`. A difference is drift from then on.
+  private var isWriting: Bool = true
+  private var workloads: [WorkloadProgress]
+  /// The last live version that must not be taken back.
   private var lastGood: Version?
   /// The data that was taken back. It isn't tried again until the goal changes, or an operator
   /// asks for it.
   private var failure: (data: [ObjectData], revision: Int64?, reason: String)?
-  private var repairs: (count: Int, last: Duration) = (0, .zero)
+  private var drift: DriftState = .init()
 
-  init(_ sink: Sink) { self.sink = sink }
+  init(_ sink: Sink) {
+    self.sink = sink
+    workloads = sink.workloads.map { WorkloadProgress(of: $0, in: sink) }
+  }
+
+  /// Returns the data that a failure of the goal would restore; nil if `plan` doesn't need `isFinal`.
+  func fallback(for goal: Goal, in snapshot: SinkSnapshot) -> [ObjectData]? {
+    guard case .success(let data) = goal.data, !goal.isCandidate, !workloads.isEmpty else {
+      return nil
+    }
+    var state: SinkState = self
+    if current == nil { state.recover(from: snapshot, wanting: data) }
+    let isKnown: Bool =
+      data == state.current?.data && !holdsCandidate || data == state.failure?.data
+    return isKnown ? nil : state.lastGood?.data
+  }
 
   /// Returns the revisions whose data `plan` needs in the snapshot's `history`.
   func revisionsToRecall(for goal: Goal, in snapshot: SinkSnapshot) -> [Int64] {
@@ -46,33 +57,33 @@ struct SinkState: Sendable {
     if current == nil, case .success(let data) = goal.data {
       recover(from: snapshot, wanting: data)
     }
+    if current == lastGood || current == nil && snapshot.memo.previousTemplates.isEmpty {
+      for index in workloads.indices { workloads[index].noteBaseline(snapshot.workloads[index]) }
+    }
     let before: Version? = current
     // While the goal is out of reach, the current version is still watched and repaired.
     let refusal: Verdict? = pursue(goal, in: snapshot)
-    guard let version: Version = current else { return Plan(verdict: refusal ?? .rollingOut) }
+    guard var version: Version = current else { return Plan(verdict: refusal ?? .rollingOut) }
+    let purpose: Plan.Purpose =
+      version != before
+      ? .update : noteDrift(from: version, in: snapshot, at: now) ? .repair : .resume
+    if drift.needsRestart(in: snapshot, at: now) {
+      version.stamp = goal.freshStamp
+      if lastGood == current { lastGood = version }
+      begin(version)
+    }
     var plan: Plan = differences(from: version, in: snapshot)
-    plan.purpose = version != before ? .update : phase == .writing ? .resume : .repair
-    if plan.purpose == .repair, plan.hasWrites,
-      let conflict: String = noteDrift(plan, in: snapshot, at: now)
-    {
-      // Another restart would only be reverted again.
-      plan.workloads = []
-      plan.verdict = .blocked(conflict)
-    } else if sink.workloads.isEmpty {
-      plan.verdict = .accepted
-    } else if plan.workloads.isEmpty, plan.purpose == .repair || !plan.hasWrites {
-      plan.verdict = progress(in: snapshot, at: now)
+    plan.purpose = purpose
+    judge(&plan, in: snapshot, at: now)
+    if case .rejected(let reason) = plan.verdict, let good: Version = lastGood {
+      plan = fallBack(to: good, because: reason.problem, in: snapshot, freshStamp: goal.freshStamp)
     }
-    if case .rejected(let reason) = plan.verdict, let good: Version = lastGood,
-      good.data != version.data
-    {
-      plan = fallBack(from: version, to: good, because: reason.problem, in: snapshot)
+    if case .rejected(var rejection) = refusal, case .stuck(let reason) = plan.verdict {
+      rejection.problem = reason + "; " + rejection.problem
+      plan.verdict = .rejected(rejection)
+    } else {
+      plan.verdict = refusal ?? plan.verdict
     }
-    if case .settled = phase, plan.verdict == .accepted, !holdsCandidate {
-      lastGood = version
-      revisions.lastGood = revisions.current ?? revisions.lastGood
-    }
-    plan.verdict = refusal ?? plan.verdict
     plan.memo = memo
     if plan.memo != snapshot.memo, !plan.objects.contains(0) {
       if !plan.hasWrites { plan.purpose = .annotations }
@@ -81,10 +92,10 @@ struct SinkState: Sendable {
     return plan
   }
 
-  /// Notes that all writes of a plan have succeeded.
-  mutating func complete(_ plan: Plan, at now: Duration) {
-    guard plan.version == current, phase == .writing || !plan.workloads.isEmpty else { return }
-    phase = .rolling(since: now, availableSince: nil)
+  /// Notes that all objects of a plan are written, and which of its workloads.
+  mutating func complete(restarting restarted: [Int]) {
+    isWriting = current == nil
+    for index in restarted { workloads[index].isStamped = true }
   }
 
   private var memo: SinkMemo {
@@ -92,7 +103,14 @@ struct SinkState: Sendable {
     return SinkMemo(
       previousRevision: revisions.lastGood,
       previousStamp: revisions.lastGood == nil ? nil : lastGood?.stamp,
+      previousTemplates: current == lastGood ? [] : workloads.compactMap(\.servingTemplate),
       rejectedRevision: failure?.revision)
+  }
+
+  private mutating func begin(_ version: Version) {
+    current = version
+    isWriting = true
+    for index in workloads.indices { workloads[index].restart() }
   }
 
   /// Learns what an earlier process has written.
@@ -103,8 +121,16 @@ struct SinkState: Sendable {
       let found = Version(data: objects.map(\.data), stamp: objects[0].stamp)
       if found.data == data, found.stamp != nil {
         current = found
-      } else if snapshot.workloads.allSatisfy({ $0?.stamp == found.stamp }) {
+      } else if memo.previousTemplates.isEmpty {
         lastGood = found
+      }
+    }
+    for case (let index, let workload?) in snapshot.workloads.enumerated() {
+      if memo.previousTemplates.contains(workload.template) {
+        workloads[index].servingTemplate = workload.template
+      }
+      if memo == SinkMemo(), let current, workload.stamp == current.stamp {
+        workloads[index].resume(with: workload)
       }
     }
     // After a restore, the revision may have other keys. The goal must not inherit the old stamp.
@@ -112,6 +138,7 @@ struct SinkState: Sendable {
       lastGood = Version(data: previous, stamp: memo.previousStamp)
       revisions.lastGood = memo.previousRevision
     }
+    if lastGood == nil { lastGood = current }
     guard current == nil, lastGood != nil, let revision: Int64 = memo.rejectedRevision,
       snapshot.history[revision] == data
     else { return }
@@ -133,7 +160,7 @@ struct SinkState: Sendable {
     let data: [ObjectData]
     do { data = try goal.data.get() } catch { return .rejected(error) }
     let isRetry: Bool =
-      failure?.revision != nil && phase != .writing && snapshot.objects[0] != nil
+      failure?.revision != nil && !isWriting && snapshot.objects[0] != nil
       && snapshot.memo.rejectedRevision == nil
     if let failure, failure.data == data, !isRetry {
       return .rejected(ConfigRejection(failure.reason))
@@ -143,24 +170,16 @@ struct SinkState: Sendable {
       return .blocked(obstacle)
     }
     if data != current?.data {
-      // The first objects may be needed before their workload can be installed. And pausing a bad
-      // update must not keep its revert out.
-      let mustWrite: Bool =
-        snapshot.objects.allSatisfy { $0 == nil } || current != nil && current != lastGood
-        || current == nil && snapshot.memo.previousRevision != nil
-      if !mustWrite, let obstacle: String = sink.restartObstacle(in: snapshot) {
-        return .blocked(obstacle)
-      }
       // The revision at which the good data was first read may have been compacted long ago.
       if let lastGood, snapshot.history[goal.revision - 1] == lastGood.data {
         revisions.lastGood = goal.revision - 1
       }
-      current = Version(data: data, stamp: goal.freshStamp)
-      phase = .writing
-      repairs.count = 0
+      begin(Version(data: data, stamp: goal.freshStamp))
+      drift = DriftState()
     }
     revisions.current = goal.isCandidate ? nil : goal.revision
     holdsCandidate = goal.isCandidate && data != lastGood?.data
+    if goal.isFinal || data == lastGood?.data { keepCurrent() }
     return nil
   }
 
@@ -176,78 +195,102 @@ struct SinkState: Sendable {
       })
   }
 
-  /// Counts a repair, and describes the competing writer once there have been too many.
-  private mutating func noteDrift(_ plan: Plan, in snapshot: SinkSnapshot, at now: Duration)
-    -> String?
-  {
-    repairs = (now - repairs.last > SinkLimits.repairMemory ? 1 : repairs.count + 1, now)
-    guard repairs.count > SinkLimits.repairs else { return nil }
-    let changed: [(resource: Resource, writer: String?)] =
-      plan.objects.map { (sink.objects[$0].resource, snapshot.objects[$0]?.otherWriter) }
-      + plan.workloads.map { (sink.workloads[$0], snapshot.workloads[$0]?.otherWriter) }
-    let writer: String = changed[0].writer.map { "the field manager '\($0)'" } ?? "another client"
-    return "\(writer) keeps reverting the sink's changes to \(changed[0].resource)"
+  /// Rules out a fallback from the current version, unless it is a candidate.
+  private mutating func keepCurrent() {
+    guard !holdsCandidate else { return }
+    revisions.lastGood =
+      revisions.current ?? (lastGood?.data == current?.data ? revisions.lastGood : nil)
+    lastGood = current
   }
 
-  /// Returns the verdict on workloads that all have the current stamp.
-  private mutating func progress(in snapshot: SinkSnapshot, at now: Duration) -> Verdict {
-    let generations: [Int?] = snapshot.workloads.map { $0?.generation }
-    let unready: [(resource: Resource, status: Workload)] = zip(sink.workloads, snapshot.workloads)
-      .compactMap { resource, status in status.flatMap { $0.isComplete ? nil : (resource, $0) } }
-    if case .settled(let known) = phase, !generations.contains(nil) {
-      // Later failures of live data have other causes, but a candidate is on trial until it is live.
-      guard holdsCandidate, let first = unready.first else {
-        phase = .settled(generations: generations)
-        return .accepted
-      }
-      if known == generations {
-        return .rejected(ConfigRejection("a pod of \(first.resource) has become unavailable"))
-      }
+  /// Returns true if another client has changed something that the sink had written.
+  private mutating func noteDrift(
+    from version: Version, in snapshot: SinkSnapshot, at now: Duration
+  ) -> Bool {
+    let found: Plan = differences(from: version, in: snapshot)
+    if !isWriting, let index: Int = found.objects.first {
+      let editsData: Bool = !workloads.isEmpty && snapshot.objects.map { $0?.data } != version.data
+      drift.noteRepair(
+        of: sink.objects[index].resource, by: snapshot.objects[index]?.otherWriter,
+        editsData: editsData, at: now)
+      return true
     }
-    let obstacle: String? = sink.restartObstacle(in: snapshot)
-    // Without pods there is nothing to wait for, but the data stays on trial until some have run it.
-    let hasNoPods: Bool = unready.isEmpty && snapshot.workloads.allSatisfy { $0?.desired == 0 }
-    guard case .rolling(let since, let availableSince) = phase, obstacle == nil || !unready.isEmpty,
-      !hasNoPods
-    else {
-      phase = .rolling(since: now, availableSince: nil)
-      return obstacle.map(Verdict.blocked) ?? (hasNoPods ? .accepted : .rollingOut)
+    guard let index: Int = found.workloads.first(where: { workloads[$0].isStamped }) else {
+      return false
     }
-    if unready.isEmpty, let availableSince, now - availableSince >= SinkLimits.settleTime {
-      phase = .settled(generations: generations)
-      return .accepted
-    }
-    phase = .rolling(since: since, availableSince: unready.isEmpty ? availableSince ?? now : nil)
-    for (resource, status) in unready {
-      // A Deployment's condition may be left from an earlier update, so the time must have passed, too.
-      let limit: Duration = min(sink.readyTimeout, status.exceededDeadline ?? sink.readyTimeout)
-      guard now - since >= limit else { continue }
-      // A StatefulSet never replaces a pod that isn't ready, and the sink may not delete pods.
-      // After a fallback or a revert, the current template is that of the healthy pods.
-      let isSuspect: Bool = lastGood != nil && lastGood?.data != current?.data
-      let hint: String =
-        (isSuspect ? status.podRevision : nil).map {
-          " (remove its stuck pods with 'kubectl -n \(sink.namespace) delete pod -l controller-revision-hash=\($0)')"
-        } ?? ""
-      return .rejected(
-        ConfigRejection(
-          "\(resource) did not become ready within \(limit.components.seconds)s\(hint)"))
-    }
-    return obstacle.map(Verdict.blocked) ?? .rollingOut
+    drift.noteRepair(
+      of: sink.workloads[index], by: snapshot.workloads[index]?.otherWriter, editsData: false,
+      at: now)
+    return true
   }
 
-  /// The earlier stamp returns a Deployment to its old ReplicaSet, whose pods keep running.
+  /// Judges each workload by itself, and gives the plan the verdict on all of them.
+  private mutating func judge(_ plan: inout Plan, in snapshot: SinkSnapshot, at now: Duration) {
+    // Another restart would only be reverted again.
+    if drift.conflict != nil { plan.workloads.removeAll { workloads[$0].isStamped } }
+    var times: [Duration] = [drift.doubtEnd].compactMap(\.self)
+    var stuck: [String] = []
+    var harm: [String] = []
+    var users: [WorkloadProgress] = []
+    for (index, workload) in snapshot.workloads.enumerated() {
+      if workload == nil || plan.workloads.contains(index) { workloads[index].restart() }
+      guard let workload, workload.stamp == plan.version.stamp else { continue }
+      switch workloads[index].judge(workload, onTrial: holdsCandidate, at: now) {
+      case .done: break
+      case .updating(let time): times.append(time)
+      case .harmed(let reason) where sink.isUsed(by: workload): harm.append(reason)
+      case .harmed(let reason), .stuck(let reason): stuck.append(reason)
+      }
+      if workload.desired > workload.partition, sink.isUsed(by: workload) {
+        users.append(workloads[index])
+      }
+    }
+    if users.contains(where: { $0.settled?.available ?? 0 > 0 })
+      || workloads.allSatisfy({ $0.servingTemplate == nil }) || lastGood == nil
+    {
+      keepCurrent()
+    }
+    if !plan.workloads.isEmpty { times.append(now + SinkLimits.pollInterval) }
+    plan.wakeTime = times.min()
+    let missing: String? = snapshot.workloads.firstIndex(of: nil).map {
+      "\(sink.workloads[$0]) does not exist in the namespace \(sink.namespace)"
+    }
+    // A workload that has just completed its update may be about to settle.
+    let mayFallBack: Bool =
+      holdsCandidate || current != lastGood && users.allSatisfy { $0.completeSince == nil }
+    if let conflict: String = drift.conflict {
+      plan.verdict = .blocked(conflict)
+    } else if let reason: String = harm.first, mayFallBack {
+      plan.verdict = .rejected(ConfigRejection(reason))
+    } else if !harm.isEmpty || !stuck.isEmpty {
+      plan.verdict = .stuck((harm + stuck).joined(separator: "; "))
+    } else if times.isEmpty {
+      plan.verdict =
+        (missing ?? sink.usageObstacle(for: plan.version.data, in: snapshot)).map(Verdict.blocked)
+        ?? .accepted
+    }
+  }
+
+  /// The earlier stamp returns a Deployment to its old ReplicaSet, whose pods keep running. If one of them runs with
+  /// the failed data, all must restart.
   private mutating func fallBack(
-    from failed: Version, to good: Version, because reason: String, in snapshot: SinkSnapshot
+    to good: Version, because reason: String, in snapshot: SinkSnapshot, freshStamp: String
   ) -> Plan {
     let report: String =
       reason + ", so the previous data was restored" + (revisions.current == nil ? "" : retryHint)
-    failure = (failed.data, revisions.current, report)
+    failure = current.map { ($0.data, revisions.current, report) }
     revisions.current = revisions.lastGood
-    current = good
+    let isTainted: Bool = snapshot.workloads.compactMap(\.self).contains { workload in
+      workload.pods?.contains {
+        $0.stamp == good.stamp && [.ready, .unready].contains($0.state)
+          && workload.mayHaveNewData($0)
+      } == true
+    }
+    let version = Version(data: good.data, stamp: isTainted ? freshStamp : good.stamp)
+    lastGood = version
     holdsCandidate = false
-    phase = .writing
-    var plan: Plan = differences(from: good, in: snapshot)
+    begin(version)
+    var plan: Plan = differences(from: version, in: snapshot)
     plan.purpose = .fallback
     plan.verdict = .rejected(ConfigRejection(report))
     return plan

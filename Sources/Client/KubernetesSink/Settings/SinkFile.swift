@@ -8,7 +8,7 @@ package struct SinkFile: Sendable {
 
   /// Returns the pause between two drift checks of a sink, lengthened to spare the API server.
   func repairInterval(atLeast wanted: Duration) -> Duration {
-    let reads: Int = sinks.reduce(0) { $0 + $1.objects.count + $1.workloads.count }
+    let reads: Int = sinks.reduce(0) { $0 + $1.objects.count + 2 * $1.workloads.count }
     return max(wanted, .seconds(reads) / SinkLimits.idleRate)
   }
 }
@@ -49,8 +49,10 @@ struct Resource: Hashable, Sendable, CustomStringConvertible {
   /// The form that `kubectl` takes, such as `deployment/api`.
   var description: String { "\(kind.rawValue.lowercased())/\(name)" }
 
-  func path(in namespace: String) -> String {
+  func path(in namespace: String) -> String { collection(in: namespace) + "/" + name }
+
+  func collection(in namespace: String) -> String {
     let group: String = Kind.workloads.contains(kind) ? "apis/apps/v1" : "api/v1"
-    return "\(group)/namespaces/\(namespace)/\(kind.rawValue.lowercased())s/\(name)"
+    return "\(group)/namespaces/\(namespace)/\(kind.rawValue.lowercased())s"
   }
 }

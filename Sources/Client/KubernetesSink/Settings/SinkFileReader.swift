@@ -87,10 +87,7 @@ package struct SinkFileReader: SettingsFileReader {
           sink.labels[entry.key] = text(entry.value, "a label")
         }
       case "canary":
-        sink.isCanary = member.value.content == .boolean(true)
-        if !sink.isCanary, member.value.content != .boolean(false) {
-          invalid(member.value.span, "canary must be true or false")
-        }
+        sink.isCanary = boolean(member)
       default: unknown(member, among: Self.sinkKeys)
       }
     }
@@ -126,6 +123,8 @@ package struct SinkFileReader: SettingsFileReader {
   private mutating func object(_ value: ConfigValue) -> SinkObject? {
     var target: Resource?
     var content: SinkObject.Content?
+    var isIndirect: Bool = false
+    var type: String?
     for member in members(value, "an object") {
       switch member.key {
       case "configMap", "secret":
@@ -134,7 +133,10 @@ package struct SinkFileReader: SettingsFileReader {
         }
       case "env": content = .environment(output(member, keys: Self.environmentKeys))
       case "files": content = .files(files(member.value))
-      default: unknown(member, among: ["configMap", "env", "files", "secret"])
+      case "indirect": isIndirect = boolean(member)
+      case "type" where value["secret"] == nil: invalid(member.keySpan, "only a secret has a type")
+      case "type": type = text(member.value, member.key)
+      default: unknown(member, among: ["configMap", "env", "files", "indirect", "secret", "type"])
       }
     }
     for (one, other) in [("configMap", "secret"), ("env", "files")]
@@ -142,7 +144,7 @@ package struct SinkFileReader: SettingsFileReader {
       invalid(value.span, "an object needs exactly one of '\(one)' and '\(other)'")
     }
     guard let target, let content else { return nil }
-    return SinkObject(resource: target, content: content)
+    return SinkObject(resource: target, content: content, isIndirect: isIndirect, secretType: type)
   }
 
   private mutating func files(_ value: ConfigValue) -> [RenderOutput] {
@@ -192,6 +194,12 @@ package struct SinkFileReader: SettingsFileReader {
       return nil
     }
     return Resource(kind: kind, name: name)
+  }
+
+  private mutating func boolean(_ member: ConfigValue.Member) -> Bool {
+    if case .boolean(let value) = member.value.content { return value }
+    invalid(member.value.span, "\(member.key) must be true or false")
+    return false
   }
 
   private mutating func label(_ member: ConfigValue.Member) -> String {

@@ -19,6 +19,10 @@ struct SinkObject: Sendable {
 
   var resource: Resource
   var content: Content
+  /// True if no pod template needs to refer to the object, as when a program reads it through the API.
+  var isIndirect: Bool = false
+  /// Nil to keep the type of an existing Secret.
+  var secretType: String?
 
   var outputs: [RenderOutput] {
     switch content {
@@ -30,6 +34,13 @@ struct SinkObject: Sendable {
   static func isDataKey(_ name: String) -> Bool {
     name != "." && !name.hasPrefix("..") && (1...253).contains(name.utf8.count)
       && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-._".contains($0)) }
+  }
+
+  /// Returns the type with which to write the data; nil for a ConfigMap.
+  func secretType(for data: ObjectData, previous: String?) -> String? {
+    guard resource.kind == .secret else { return nil }
+    return secretType ?? previous
+      ?? (data[".dockerconfigjson"] == nil ? "Opaque" : "kubernetes.io/dockerconfigjson")
   }
 
   /// Renders the object's data.

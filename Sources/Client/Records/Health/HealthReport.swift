@@ -150,6 +150,7 @@ package struct HealthReport: Sendable {
           fix: ConsumerCommits.advice(for: rejecting)))
     }
     let behind: [ConsumerRecord] = consumers.filter { consumer in
+      guard consumer.obstacle == nil else { return false }
       let grace: Int64 =
         consumer.pending == nil ? HealthLimits.lagSeconds : HealthLimits.pendingSeconds
       return consumer.commits?.behindSince.flatMap(secondsSince1970(ofTimestamp:)).map {
@@ -162,6 +163,16 @@ package struct HealthReport: Sendable {
           cause: .consumerBehind,
           message: "\(label(of: behind)) did not take a change from \(since)",
           fix: "check the instance's log, and its connection to the cluster or relay"))
+    }
+    let stuck: [ConsumerRecord] = consumers.filter { $0.obstacle != nil }
+    if !stuck.isEmpty {
+      problems.append(
+        HealthProblem(
+          cause: .consumerBehind,
+          message: "\(label(of: stuck)) can't finish delivering the latest keys",
+          fix:
+            "resolve the cause that 'configsync status' shows below the consumers; delivery then continues"
+        ))
     }
     let expiring: [ConsumerRecord] = consumers.filter { consumer in
       consumer.certificateExpiry.map { CertificateExpiry.isNear($0, now: now) } ?? false

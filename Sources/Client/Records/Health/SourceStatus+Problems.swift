@@ -110,7 +110,7 @@ extension SourceStatus {
 
 extension RefusedCommit {
   /// The first diagnostic, with its position.
-  var firstFinding: String? {
+  package var firstFinding: String? {
     record.findings.first.map { "\($0.file):\($0.line):\($0.column): \($0.message)" }
   }
 }

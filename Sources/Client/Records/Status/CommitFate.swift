@@ -69,13 +69,19 @@ extension RecordReader {
   /// Returns the fate of the commit whose id begins with `prefix`. If several sources follow its
   /// branch, it is live only once all of them have applied it.
   ///
-  /// - Parameter source: nil for all sources.
+  /// - Parameters:
+  ///   - source: nil for all sources.
+  ///   - unaffected: sources that the commit is known not to change.
   /// - Complexity: four requests per source while the commit is pending. If it is superseded, a few
   ///   more for each later rewrite of the branch.
-  package func fate(ofCommit prefix: String, in source: String? = nil) async throws -> CommitFate {
+  package func fate(
+    ofCommit prefix: String, in source: String? = nil, except unaffected: Set<String> = []
+  ) async throws -> CommitFate {
     let prefix: String = prefix.lowercased()
     let names: [String] = if let source { [source] } else { try await sources() }
-    let traces: [Trace] = try await collect(from: names) { [try await trace(of: prefix, in: $0)] }
+    let traces: [Trace] = try await collect(from: names.filter { !unaffected.contains($0) }) {
+      [try await trace(of: prefix, in: $0)]
+    }
     let applied: StoredRecord? = traces.compactMap(\.applied).max {
       $0.modRevision < $1.modRevision
     }
@@ -97,15 +103,18 @@ extension RecordReader {
   /// Does the same as `fate(ofCommit:in:)`, but also finds a commit that went live with a later one.
   ///
   /// - Parameter limit: the number of recent entries that are searched for that one; nil for a full page.
-  package func fate(ofCommit prefix: String, in source: String?, searching limit: Int?) async throws
+  package func fate(
+    ofCommit prefix: String, in source: String?, searching limit: Int?,
+    except unaffected: Set<String> = []
+  ) async throws
     -> CommitFate
   {
-    let own: CommitFate = try await fate(ofCommit: prefix, in: source)
+    let own: CommitFate = try await fate(ofCommit: prefix, in: source, except: unaffected)
     guard own == .pending,
       let carrier: CommitID = try await entry(
         carrying: prefix.lowercased(), of: source, limit: limit)?.writtenCommit
     else { return own }
-    return try await fate(ofCommit: carrier.text, in: source)
+    return try await fate(ofCommit: carrier.text, in: source, except: unaffected)
   }
 
   /// Returns the keys of the records that begin with `prefix`.

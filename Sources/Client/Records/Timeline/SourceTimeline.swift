@@ -32,7 +32,7 @@ package struct SourceTimeline: Sendable {
     private let undone: [ClosedRange<Int64>]
 
     /// - Returns: nil if the entry starts no state.
-    init?(_ entry: AuditEntry) {
+    package init?(_ entry: AuditEntry) {
       let emergency: EmergencyRecord? = entry.correction?.emergency
       let record: CommitRecord? = entry.applied
       guard record != nil || emergency != nil, let files: LiveFiles = entry.files,

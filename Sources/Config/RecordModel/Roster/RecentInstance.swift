@@ -33,6 +33,8 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   /// The top relay that has written the entry; nil if the instance has.
   package let relay: String?
   package var attempt: Int64?
+  /// True for a sink. Its entry has its own key and no lease, and no other instance replaces it.
+  package var isPermanent: Bool?
 
   package init(of record: ConsumerRecord, since: Int64, now: Int64) {
     name = record.stableName
@@ -50,7 +52,10 @@ package struct RecentInstance: Hashable, Sendable, Codable {
     String(
       name.utf8.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 } % Self.slots)
   }
-  package var slotKey: String { ReservedKeys.consumers(of: prefix) + Self.directory + slot }
+  package var slotKey: String {
+    ReservedKeys.consumers(of: prefix) + Self.directory
+      + (isPermanent == true ? "sink-" + name : slot)
+  }
   package var hasLeft: Bool { state != .running && state != .failed }
   package var key: String {
     hasLeft ? ReservedKeys.consumers(of: prefix) + Self.directory + state.rawValue : slotKey

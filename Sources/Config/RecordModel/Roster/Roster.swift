@@ -65,9 +65,11 @@ package struct Roster: Sendable {
     }
     let missing: [Entry] = entries.filter { !$0.instance.hasLeft && !isRunning($0.instance) }
     for entry in missing.sorted(by: { $0.instance.name < $1.instance.name }) {
-      if let index: Int = successors.firstIndex(where: {
-        $0.start > entry.lastWrite && $0.instance.since >= entry.instance.seen &+ Self.peerSeconds
-      }) {
+      if entry.instance.isPermanent != true,
+        let index: Int = successors.firstIndex(where: {
+          $0.start > entry.lastWrite && $0.instance.since >= entry.instance.seen &+ Self.peerSeconds
+        })
+      {
         successors.remove(at: index)
       } else if entry.instance.state == .failed {
         failed.append(entry.instance)

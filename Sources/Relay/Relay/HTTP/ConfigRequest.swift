@@ -6,8 +6,11 @@ import RecordModel
 import RelayCore
 import TextCoding
 
-/// An HTTP error of `/config/v1`.
+/// An error of the HTTP APIs.
 struct ConfigProblem: Error, Sendable, Equatable, CustomStringConvertible {
+  static let forbiddenSecrets = ConfigProblem(
+    .forbidden, "the prefix has secrets, which this user may not read")
+
   var status: HTTPResponseStatus
   var message: String
 
@@ -48,7 +51,7 @@ struct ConfigRequest: Sendable {
         let name: Substring = item.prefix { $0 != "=" }
         let value = String(item.dropFirst(name.count + 1))
         switch (name, Duration(text: value), Int64(value)) {
-        case ("wait", let time?, _) where time >= .zero: wait = min(time, RelayLimits.longestWait)
+        case ("wait", let time?, _) where time >= .zero: wait = RelayLimits.wait(for: time)
         case ("maxStale", let time?, _) where time >= .zero: maxStale = time
         case ("minRevision", _, let revision?) where revision >= 0: minRevision = revision
         case ("raw", _, _) where value.isEmpty || value == "true": isRaw = true
@@ -58,17 +61,14 @@ struct ConfigRequest: Sendable {
             .badRequest, "the parameters are like wait=60s, maxStale=5m, minRevision=42 and raw")
         }
       }
-      if wait >= RelayLimits.proxyTimeout { wait -= RelayLimits.proxyMargin }
+
     }
   }
 
   /// The prefix with a final slash, or the key of a raw request.
   let subject: String
   let query: Query
-  let credential: Credential
-  /// The encoded user and password of Basic authentication.
-  let login: String?
-  let acceptsGzip: Bool
+  let caller: HTTPCaller
   /// The ID that a candidate's ETag has given to the client's process.
   let process: Int64?
   let held: Delivery.Held
@@ -92,17 +92,9 @@ struct ConfigRequest: Sendable {
       throw ConfigProblem(.badRequest, "raw needs the path of a key, without a final slash")
     }
     subject = query.isRaw ? path : ConfigKeys.folder(path)
-    acceptsGzip = headers[canonicalForm: "accept-encoding"].contains { coding in
-      coding.hasPrefix("gzip") && coding.split(separator: "=").last.flatMap { Double($0) } != 0
-    }
+    caller = HTTPCaller(of: request)
     farewell = headers.first(name: "configsync-exit")?.lowercased() == "failure" ? .crash : .exit
-    let token: String? = headers.first(name: "authorization").map { value in
-      value.lowercased().hasPrefix("bearer ") ? String(value.dropFirst("bearer ".count)) : value
-    }
-    login = token.flatMap {
-      $0.lowercased().hasPrefix("basic ") ? String($0.dropFirst("basic ".count)) : nil
-    }
-    credential = Credential(token: login == nil ? token : nil, peer: request.peer)
+
     instance = headers.first(name: "configsync-instance").map { oneLine($0) }
     guard instance.map({ (1...RelayLimits.nameBytes).contains($0.utf8.count) }) != false else {
       throw ConfigProblem(

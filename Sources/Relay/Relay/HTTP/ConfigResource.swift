@@ -66,19 +66,30 @@ struct ConfigResource: Sendable {
       throw ConfigProblem(
         .notFound, "the relay does not follow \(oneLine(request.folder)): see its --prefix")
     }
-    var shown: Credential = request.credential
-    if let login: String = request.login { shown = try await logins.credential(for: login) }
-    let credential: Credential = await relay.authority.pinned(shown)
+    let credential: Credential = try await credential(of: request.caller)
     let generation: UInt64 = relay.authority.generation
     let access: Access = try await access(of: credential, to: request)
     guard http.method != .DELETE else { return try remove(request, with: access) }
-    guard let ticket: PollBoard.Ticket = polls.enter(for: request.subject) else {
-      throw ConfigProblem(.serviceUnavailable, relay.clientLog.refuse(at: .waitingRequests))
-    }
+    let ticket: PollBoard.Ticket = try ticket(for: request.subject)
     defer { polls.leave(ticket) }
-    var poll = LongPoll(
+    var poll = ConfigPoll(
       request, at: self, as: credential, granted: (access, generation), ticket: ticket)
     return try await poll.run()
+  }
+
+  /// Returns a credential that stays valid while a request waits.
+  func credential(of caller: HTTPCaller) async throws(ConfigProblem) -> Credential {
+    guard let login: String = caller.login else {
+      return await relay.authority.pinned(caller.credential)
+    }
+    return await relay.authority.pinned(try await logins.credential(for: login))
+  }
+
+  func ticket(for subject: String) throws(ConfigProblem) -> PollBoard.Ticket {
+    guard let ticket: PollBoard.Ticket = polls.enter(for: subject) else {
+      throw ConfigProblem(.serviceUnavailable, relay.clientLog.refuse(at: .waitingRequests))
+    }
+    return ticket
   }
 
   private func remove(_ request: ConfigRequest, with access: Access) throws(ConfigProblem)
@@ -94,15 +105,25 @@ struct ConfigResource: Sendable {
     return Response(status: .noContent)
   }
 
+  /// Returns false if the caller may read a range only without its secrets.
+  ///
+  /// - Throws: a denial if it may not read the range at all.
+  func readsSecrets(in range: KeyRange, as credential: Credential) async throws(GRPCStatus) -> Bool
+  {
+    if case .all = try await relay.authority.check(.range(RangeQuery(range)), of: credential) {
+      true
+    } else {
+      false
+    }
+  }
+
   func access(of credential: Credential, to request: ConfigRequest)
     async throws(ConfigProblem)
     -> Access
   {
     let authority: Authority = relay.authority
     func readsAll(of folder: String) async throws(GRPCStatus) -> Bool {
-      let sight: Permit.Sight = try await authority.check(
-        .range(RangeQuery(KeyRange(subject: folder))), of: credential)
-      if case .all = sight { return true } else { return false }
+      try await readsSecrets(in: KeyRange(subject: folder), as: credential)
     }
     do throws(GRPCStatus) {
       var access: Access = Access(

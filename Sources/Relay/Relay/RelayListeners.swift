@@ -7,7 +7,7 @@ import Identity
 import NIOHTTP1
 import Synchronization
 
-/// The listeners of a relay: for the etcd API, for `/config/v1`, and for health and metrics.
+/// The listeners of a relay: for the etcd API, for `/config/v1` and Consul's API, and for health and metrics.
 final class RelayListeners: Sendable {
   let identity: TLSIdentity?
   private let settings: RelaySettings
@@ -59,6 +59,8 @@ final class RelayListeners: Sendable {
       // After an error the response is incomplete, and the server closes the connection.
       if request.path.hasPrefix(ConfigRequest.root) {
         try? await relay.resource.answer(request, writer)
+      } else if request.path.hasPrefix("/v1/") {
+        try? await ConsulResource(shared: relay.resource).answer(request, writer)
       } else {
         try? await pages.answer(request, writer)
       }

@@ -179,7 +179,7 @@ final class Follower: Sendable {
       return served.replica.newest
     }
     // The cached responses must be gone before a reader is told that the replica is current.
-    changed(.revisions(batches))
+    changed(keeper.served?.canary?.takeSwitch() == true ? .everything : .revisions(batches))
     keeper.noteApplied(revision)
     if let newest, !batches.isEmpty { try state.withLock { try $0.checkSize(of: newest) } }
   }

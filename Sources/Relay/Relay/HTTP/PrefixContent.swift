@@ -15,28 +15,19 @@ struct PrefixContent: PollContent, Sendable {
   final class Version: Identifiable, Sendable {
     /// The hash in the ETag, which is the same on all relays.
     let tag: String
-    let body: [UInt8]
+    let body: SharedBody
     let keys: ConfigKeys
     let hasSecrets: Bool
-    private let cache = Mutex<[UInt8]?>(nil)
 
     init(tag: String, body: [UInt8], keys: ConfigKeys) {
       self.tag = tag
-      self.body = body
+      self.body = SharedBody(body)
       self.keys = keys
       hasSecrets = keys.hasSecrets
     }
 
     var id: String { tag }
 
-    /// Nil if the body is too small to gain from compression.
-    var gzipped: [UInt8]? {
-      guard body.count >= RelayLimits.compressedBytes else { return nil }
-      return cache.withLock { cache in
-        cache = cache ?? gzip(body)
-        return cache
-      }
-    }
   }
 
   let position: ConsumerRecord.Position
@@ -68,7 +59,7 @@ struct PrefixContent: PollContent, Sendable {
     var opened: ConfigKeys = keys(\.opened)
     var hashed: ConfigKeys =
       opened.hasSecrets
-      ? keys { $0.hashed(of: replica.cluster ^ replica.secretsEpoch.load(ordering: .acquiring)) }
+      ? keys { $0.hashed(in: replica) }
       : opened
     hasSecrets = opened.hasSecrets
     position = ConsumerRecord.Position(
@@ -89,7 +80,7 @@ struct PrefixContent: PollContent, Sendable {
     _ = hashed.apply(
       candidate: changes.map {
         $0.hashed(
-          of: replica.cluster ^ replica.secretsEpoch.load(ordering: .acquiring), keepingTag: true)
+          in: replica, keepingTag: true)
       })
     candidate = PrefixContent.version(of: opened, hashing: hashed, for: subject)
   }
@@ -165,9 +156,10 @@ extension ReplicaItem {
   /// Returns the item with its revision in place of a secret, since a hash would let anyone test guesses of the value.
   ///
   /// - Parameter keepingTag: true for a candidate's value, whose first byte is not part of the secret.
-  fileprivate func hashed(of cluster: UInt64, keepingTag: Bool = false) -> ClientItem {
+  func hashed(in replica: Replica, keepingTag: Bool = false) -> ClientItem {
     var hashed: ClientItem = opened
     guard secret != nil else { return hashed }
+    let cluster: UInt64 = replica.cluster ^ replica.secretsEpoch.load(ordering: .acquiring)
     hashed.value =
       hashed.value.prefix(keepingTag ? 1 : 0) + Array("\(cluster).\(item.modRevision)".utf8)
     return hashed

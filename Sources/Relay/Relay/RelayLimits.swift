@@ -74,4 +74,9 @@ enum RelayLimits {
   /// The size of an instance's name, and of all its labels. A request with more is refused.
   static let nameBytes: Int = 256
   static let labelBytes: Int = 1024
+
+  /// Returns how long a request waits that has asked for a time.
+  static func wait(for asked: Duration) -> Duration {
+    min(asked, longestWait) - (asked >= proxyTimeout ? proxyMargin : .zero)
+  }
 }

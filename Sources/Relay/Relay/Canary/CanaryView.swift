@@ -16,6 +16,7 @@ final class CanaryView: Sendable {
     /// The position of each prefix.
     var positions: [ConsumerRecord.Position]
     var hasObserved: Bool = false
+    var hasSwitched: Bool = false
     /// The keys that an earlier view may have shown with the candidate. The next revision has an event for each.
     var doubtful: Set<Key>
     /// True if reads are forwarded for a secret, so that clients would not get a candidate.
@@ -75,6 +76,9 @@ final class CanaryView: Sendable {
     }
   }
 
+  /// Returns true once after the view has changed keys that no revision names.
+  func takeSwitch() -> Bool { state.withLock { exchange(&$0.hasSwitched, with: false) } }
+
   /// Applies the revisions that the source has just applied.
   func follow(_ batches: [ReplicaBatch], through last: Revision, of source: Replica) {
     state.withLock { state in
@@ -115,6 +119,7 @@ final class CanaryView: Sendable {
         of: key, from: shown.item(key), to: wanted, at: batch.revision,
         isForced: doubtful.contains(key))
       {
+        state.hasSwitched = true
         changes.append(change)
       }
       if let wanted, state.overlay[key] == nil { restored.append(wanted) }

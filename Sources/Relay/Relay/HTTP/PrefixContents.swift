@@ -1,56 +1,55 @@
+import EtcdAPI
 import NIOHTTP1
 import RecordModel
 import Store
-import Synchronization
 
 /// The cache of the prefixes that clients have asked for over HTTP.
 final class PrefixContents: Sendable {
-  /// The first request that needs a content builds it, and the others wait for that.
-  private final class Slot: Sendable {
-    let content: Mutex<PrefixContent?> = Mutex(nil)
-  }
 
   private let relay: RelayParts
-  private let slots: Mutex<[ExactText: Slot]> = Mutex([:])
+  private let prefixes = FolderCache<String, PrefixContent>()
+  private let consul = FolderCache<ConsulContent.Selection, ConsulContent>()
 
   init(relay: RelayParts) { self.relay = relay }
 
   func content(of folder: String) throws(ConfigProblem) -> PrefixContent {
-    let slot: Slot = slots.withLock { slots in
-      if let slot: Slot = slots[ExactText(folder)] { return slot }
-      if slots.count >= RelayLimits.cachedPrefixes { slots = [:] }
-      let slot: Slot = Slot()
-      slots[ExactText(folder)] = slot
-      return slot
-    }
-    // The replica is read after the slot exists, so a later change removes the slot.
-    let content: PrefixContent? = slot.content.withLock { content in
-      if content == nil, let replica: Replica = relay.keeper.served?.replica,
+    let content: PrefixContent? = prefixes.content(named: folder, in: folder) {
+      guard let replica: Replica = relay.keeper.served?.replica,
         replica.covers(KeyRange(subject: folder))
-      {
-        content = PrefixContent(of: folder, in: replica, settings: relay.settings)
-        content?.knowsSecrets = !relay.authority.followsEtcd
-      }
+      else { return nil }
+      var content = PrefixContent(of: folder, in: replica, settings: relay.settings)
+      content.knowsSecrets = !relay.authority.followsEtcd
       return content
     }
-    guard let content else {
-      throw ConfigProblem(
-        .serviceUnavailable,
-        relay.obstacle ?? "the replica lacks these keys: \(relay.keeper.problem)")
-    }
+    guard let content else { throw lackingKeys }
     guard let seconds: Int = content.staged?.selection?.ttlSeconds else { return content }
     return relay.keeper.trustsSelection(lasting: seconds) ? content : content.withoutCandidate
   }
 
+  /// Consul's clients report nothing, so they get a candidate only from a relay that is a canary itself.
+  func content(of selection: ConsulContent.Selection, in folder: String) throws(ConfigProblem)
+    -> ConsulContent
+  {
+    let content: ConsulContent? = consul.content(named: selection, in: folder) {
+      guard let replica: Replica = relay.keeper.served?.replica(for: .opened),
+        selection.ranges.allSatisfy(replica.covers)
+      else { return nil }
+      return ConsulContent(of: selection, in: replica)
+    }
+    guard let content else { throw lackingKeys }
+    return content
+  }
+
+  private var lackingKeys: ConfigProblem {
+    ConfigProblem(
+      .serviceUnavailable, relay.obstacle ?? "the replica lacks these keys: \(relay.keeper.problem)"
+    )
+  }
+
   /// - Parameter folders: nil for all.
   func remove(_ folders: Set<ExactText>?) {
-    slots.withLock { slots in
-      guard let folders else {
-        slots = [:]
-        return
-      }
-      for folder in folders { slots[folder] = nil }
-    }
+    prefixes.remove(folders)
+    consul.remove(folders)
   }
 
   /// Returns the prefixes and keys whose content depends on a changed key.

@@ -5,27 +5,20 @@ import RelayCore
 import Store
 
 /// A GET of `/config/v1`, which may wait for a change.
-struct LongPoll {
+struct ConfigPoll: LongPoll {
   private typealias Response = ConfigResource.Response
 
-  private enum Step {
-    case respond(Response)
-    /// Wait for a change, and respond with this at the deadline.
-    case wait(Result<Response, ConfigProblem>)
-    case confirm
-  }
-
   private let request: ConfigRequest
-  private let resource: ConfigResource
+  let resource: ConfigResource
   private let credential: Credential
-  private let ticket: PollBoard.Ticket
+  let ticket: PollBoard.Ticket
   /// Nil if the client is no instance.
   private let poll: PollTable.Request?
-  private let arrival: ContinuousClock.Instant = .now
+  let arrival: ContinuousClock.Instant = .now
   private var granted: (access: ConfigResource.Access, generation: UInt64)
-  private var wait: Duration
+  private(set) var wait: Duration
 
-  private var relay: RelayParts { resource.relay }
+  var subject: String { request.subject }
 
   init(
     _ request: ConfigRequest, at resource: ConfigResource, as credential: Credential,
@@ -42,32 +35,7 @@ struct LongPoll {
     wait = request.query.wait
   }
 
-  mutating func run() async throws(ConfigProblem) -> ConfigResource.Response {
-    var outcome: Result<Response, ConfigProblem> = .success(Response(status: .notModified))
-    var wasOnline: Bool = false
-    let firstRevision: Revision = relay.keeper.applied
-    for await _ in ticket.wakes {
-      let contact: Delivery.Contact = relay.keeper.contact(since: arrival)
-      // A new version needs a confirmation anyway. Getting it first saves choosing the version twice.
-      let expectsChange: Bool =
-        wasOnline && .now < arrival + wait && relay.keeper.applied != firstRevision
-      var step: Step =
-        expectsChange && contact == .online ? .confirm : try await look(with: contact)
-      if case .confirm = step {
-        let isConfirmed: Bool = (try? await relay.keeper.confirmed()) != nil
-        step = try await look(with: isConfirmed ? .confirmed : .offline)
-      }
-      if case .respond(let response) = step { return response }
-      if case .wait(let latest) = step { outcome = latest }
-      // A client learns of an outage at once, since it may have another relay.
-      guard .now < arrival + wait, relay.keeper.isOnline || !wasOnline else { break }
-      wasOnline = relay.keeper.isOnline
-      resource.polls.wake(ticket, at: arrival + wait)
-    }
-    return try outcome.get()
-  }
-
-  private mutating func look(with contact: Delivery.Contact) async throws(ConfigProblem) -> Step {
+  mutating func look(with contact: Delivery.Contact) async throws(ConfigProblem) -> PollStep {
     if let limit: Duration = request.query.maxStale, relay.keeper.staleness > limit {
       if contact == .online { return .confirm }
       guard relay.keeper.isOnline else { throw unavailable("its data is older than maxStale") }
@@ -111,27 +79,12 @@ struct LongPoll {
     }
   }
 
-  private func deliver(
-    at revision: Int64, over held: Delivery.Held, with contact: Delivery.Contact,
-    isTrial: Bool = false, _ step: () -> Step
-  ) throws(ConfigProblem) -> Step {
-    let isLagging: Bool =
-      contact != .offline && !isTrial && relay.keeper.origin.isLagging(under: request.subject)
-    return switch Delivery(of: revision, over: held, contact: isLagging ? .lagging : contact) {
-    case .send: step()
-    case .confirm: .confirm
-    case .withhold where isLagging:
-      .wait(.failure(ConfigProblem(.serviceUnavailable, RestoreWait.reason)))
-    case .withhold: throw unavailable("its version may be older than the client's")
-    }
-  }
-
   private func choose(from content: PrefixContent) throws(ConfigProblem) -> (
     Result<PrefixContent.Version, ConfigProblem>, PollTable.Terms
   ) {
     let access: ConfigResource.Access = granted.access
     guard access.readsSecrets || !content.hasSecrets else {
-      throw ConfigProblem(.forbidden, "the prefix has secrets, which this user may not read")
+      throw .forbiddenSecrets
     }
     guard let poll, access.mayReport else { return (content.live, PollTable.Terms()) }
     return try resource.polls.choose(
@@ -153,7 +106,7 @@ struct LongPoll {
   }
 
   private func response(with version: PrefixContent.Version, _ headers: HTTPHeaders) -> Response {
-    var response = Response(status: .ok, headers: headers, body: version.body)
+    var response: Response = version.body.response(with: headers, for: request.caller)
     if request.query.isRaw {
       response.headers.add(name: "content-type", value: "application/octet-stream")
       response.headers.add(name: "x-content-type-options", value: "nosniff")
@@ -161,11 +114,7 @@ struct LongPoll {
       response.headers.add(name: "configsync-types", value: "guessed")
       relay.clientLog.noteGuessedTypes(of: request.folder)
     }
-    if request.acceptsGzip, let body: [UInt8] = version.gzipped {
-      response.headers.add(name: "content-encoding", value: "gzip")
 
-      response.body = body
-    }
     if version.hasSecrets {
       relay.clientLog.noteSecretRead(
         of: KeyRange(subject: request.subject), by: granted.access.user)
@@ -173,8 +122,4 @@ struct LongPoll {
     return response
   }
 
-  private func unavailable(_ reason: String) -> ConfigProblem {
-    ConfigProblem(
-      .serviceUnavailable, "the relay is out of sync, and \(reason): \(relay.keeper.problem)")
-  }
 }

@@ -88,7 +88,8 @@ struct RelayPages: Sendable {
       gauge("connections", "Open connections of the fullest listener.", open),
       gauge("max_connections", "The limit of each listener's connections.", limit),
       gauge("watches", "Watches that the replica serves.", watches),
-      gauge("waiting_requests", "Open requests to /config/v1.", running.polls.waiterCount),
+      gauge(
+        "waiting_requests", "Open requests to /config/v1 and /v1/kv.", running.polls.waiterCount),
       gauge(
         "consumers", "Consumers that report to this relay directly.",
         running.reports.latest?.report.relays.first?.consumers ?? 0),

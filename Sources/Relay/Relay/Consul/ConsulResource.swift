@@ -1,0 +1,68 @@
+import GRPCServer
+import NIOHTTP1
+import RecordModel
+
+/// The routes under `/v1/`: Consul's KV reads, and the three routes without which its clients don't start.
+struct ConsulResource: Sendable {
+  /// The logins, permissions, cache and waiting requests are those of `/config/v1`.
+  let shared: ConfigResource
+
+  func answer(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async throws {
+    var response: ConfigResource.Response
+    do throws(ConfigProblem) {
+      response = try await self.response(to: request)
+    } catch {
+      response = .init(
+        status: error.status == .unauthorized ? .forbidden : error.status,
+        headers: ["content-type": "text/plain; charset=utf-8"],
+        body: Array("configsync: \(error.message)\n".utf8))
+      if error.status == .methodNotAllowed {
+        response.headers.add(name: "allow", value: "GET, HEAD")
+      }
+    }
+    response.headers.add(name: "cache-control", value: "no-store")
+    response.headers.add(name: "x-content-type-options", value: "nosniff")
+    try await writer.respond(response.status, response.headers, response.body)
+  }
+
+  private func response(to http: HTTPRequest) async throws(ConfigProblem) -> ConfigResource.Response
+  {
+    let isKV: Bool = (http.path + "/").hasPrefix(ConsulRequest.root + "/")
+    let fixed: String? = isKV ? nil : try fixedBody(for: http)
+    guard http.method == .GET || http.method == .HEAD else {
+      throw ConfigProblem(.methodNotAllowed, "the configuration is read-only: change it in Git")
+    }
+    if let fixed {
+      if let obstacle: String = shared.relay.obstacle {
+        throw ConfigProblem(.serviceUnavailable, obstacle)
+      }
+      return .init(
+        status: .ok,
+        headers: [
+          "content-type": "application/json", "X-Consul-Index": "1",
+          "X-Consul-KnownLeader": "\(shared.relay.keeper.isOnline)", "X-Consul-LastContact": "0",
+        ], body: Array(fixed.utf8))
+    }
+    let request = try ConsulRequest(http)
+    let credential: Credential = try await shared.credential(of: request.caller)
+    let ticket: PollBoard.Ticket = try shared.ticket(for: request.folder)
+    defer { shared.polls.leave(ticket) }
+    var poll = ConsulPoll(request, at: shared, as: credential, ticket: ticket)
+    return try await poll.run()
+  }
+
+  private func fixedBody(for http: HTTPRequest) throws(ConfigProblem) -> String {
+    switch http.path {
+    case "/v1/status/leader":
+      Quoting.double(http.headers.first(name: "host") ?? shared.relay.settings.name)
+    case "/v1/agent/self":
+      #"{"Config":{"NodeName":\#(Quoting.double(shared.relay.settings.name))}}"#
+    // A client that watches the catalog wants service discovery, and would spin on an immediate response.
+    case "/v1/catalog/services" where !http.query.contains("index="): "{}"
+    default:
+      throw ConfigProblem(
+        .notImplemented,
+        "a relay serves only Consul's KV reads; discovery, sessions and transactions need Consul")
+    }
+  }
+}
