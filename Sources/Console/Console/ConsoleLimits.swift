@@ -1,5 +1,7 @@
 /// The limits of the console.
 package enum ConsoleLimits {
+  /// Other environments on a service's page. Further ones can be compared in pairs.
+  static let environments: Int = 12
   /// The rows of a page, and the folders of one. The next page has the rest.
   static let rows = 200
   static let folders = 100

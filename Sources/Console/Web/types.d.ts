@@ -126,6 +126,14 @@ type Consumer = {
   canary?: string;
   reason?: string;
 };
+type Environment = { name: string; path: string; rows: KeyRow[]; isComplete: boolean };
+type Service = {
+  environment?: string;
+  others: Environment[];
+  instances: Answers['consumers'];
+  source?: string;
+  waiting: Staged[];
+};
 type Relay = {
   name: string;
   /** The relay that it reports to; missing if that is the cluster. */
@@ -283,6 +291,7 @@ type Answers = {
   prefixes: PrefixComparison;
   source: { source: Source; sync?: Sync };
   rollout: RolloutPage;
+  service: Service;
   keys: KeyList;
   blame: KeyList;
   key: KeyPage;

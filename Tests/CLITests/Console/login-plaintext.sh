@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A login never reaches a plaintext endpoint outside the loopback range. The scenario has a network of its own, in which
-# its member also listens on a documentation address. `make sso` runs this.
+# its member also listens on a documentation address. `make scenario NAME='Console/{sso,login}-*' ROTATIONS=3` runs this.
 [ -n "${IS_ISOLATED-}" ] || IS_ISOLATED=1 exec unshare -rn bash "$0" "$@"
 ip link set lo up && ip address add 192.0.2.1/32 dev lo
 # shellcheck source=Tests/CLITests/Console/sso.sh

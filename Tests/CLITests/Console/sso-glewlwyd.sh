@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Glewlwyd as the issuer: key rotations with roles from a group, the device flow, and a client that is registered
-# only for HTTP Basic although the issuer advertises both methods. `make sso` runs this.
+# only for HTTP Basic although the issuer advertises both methods. `make scenario NAME='Console/{sso,login}-*' ROTATIONS=3` runs this.
 # shellcheck source=Tests/CLITests/Console/sso.sh
 source "${0%/*}/sso.sh"
 root=$("$project/Scripts/glewlwyd.sh")

@@ -4,8 +4,12 @@ import StoreModel
 
 extension Viewer {
   /// Answers `consumers?offset`: a page of all consumers, compared with the live keys.
-  func allConsumers(from offset: Int) async throws -> ConsumerList {
-    let records: [ConsumerRecord] = try await addingCommits(to: consumerRecords())
+  func allConsumers(from offset: Int, overlapping span: KeySpan = .all) async throws -> ConsumerList
+  {
+    let records: [ConsumerRecord] = try await addingCommits(
+      to: consumerRecords().filter {
+        $0.follows(key: span.start) || span.contains(Array($0.prefix.utf8)) || span == .all
+      })
     let ordered: [ConsumerRecord] =
       records.filter { $0.rejected != nil } + records.filter { $0.rejected == nil }
     let start: Int = min(max(0, offset), ordered.count)

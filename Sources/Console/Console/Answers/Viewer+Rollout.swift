@@ -126,7 +126,7 @@ extension Viewer {
     readable.covers(KeySpan(prefix: folder.utf8))
   }
 
-  private static func brief(_ commit: RolloutRecord.Commit) -> RolloutRecord.Commit {
+  static func brief(_ commit: RolloutRecord.Commit) -> RolloutRecord.Commit {
     RolloutRecord.Commit(
       commit: commit.commit, subject: oneLine(commit.subject, bytes: CommitRow.subjectBytes),
       author: oneLine(commit.author, bytes: CommitRow.subjectBytes), folders: [])

@@ -151,6 +151,7 @@ final class Routes: Sendable {
       try await viewer.commit(String(path.trimmingPrefix("commits/")))
     case "changes": try await viewer.changes(query)
     case "prefixes": try await viewer.prefixes(query)
+    case "service": try await viewer.service(query)
     case "source": try await viewer.source(query, health.withLock { $0 })
     case "rollout": try await viewer.rollout(query)
     case "keys": try await viewer.level(query)

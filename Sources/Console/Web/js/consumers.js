@@ -22,7 +22,8 @@ function loaded(one) {
 
 /** @param {Consumer} one */
 function verdict(one) {
-  if (one.rejected === undefined) return one.state === 'behind' ? h('span.amber', 'Behind') : 'Up to date';
+  if (one.rejected === undefined)
+    return one.state === 'behind' ? [h('span.amber', 'Behind'), h('p.dim', one.reason)] : 'Up to date';
   return [
     h('span.state.refused', icon('refused'), 'Rejected the latest keys'),
     h('p.dim', one.reason),
@@ -33,7 +34,7 @@ function verdict(one) {
         'p',
         h('a', { href: `#/commits/${one.rejectedCommit}` }, 'View the commit'),
         ' · ',
-        h('a', { href: `#/commits/${one.rejectedCommit}/rollback` }, 'Roll it back'),
+        h('a.button', { href: `#/commits/${one.rejectedCommit}/rollback` }, icon('back'), 'Roll it back'),
       ),
   ];
 }

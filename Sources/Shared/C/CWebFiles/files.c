@@ -25,6 +25,9 @@ static const unsigned char js_app_js[] = {
 static const unsigned char js_consumers_js[] = {
 #embed "../../../Console/Web/js/consumers.js"
 };
+static const unsigned char js_service_js[] = {
+#embed "../../../Console/Web/js/service.js"
+};
 static const unsigned char js_diff_js[] = {
 #embed "../../../Console/Web/js/diff.js"
 };
@@ -103,6 +106,7 @@ static const struct cwebfiles_file files[] = {
     {"js/api.js", js_api_js, sizeof js_api_js},
     {"js/app.js", js_app_js, sizeof js_app_js},
     {"js/consumers.js", js_consumers_js, sizeof js_consumers_js},
+    {"js/service.js", js_service_js, sizeof js_service_js},
     {"js/diff.js", js_diff_js, sizeof js_diff_js},
     {"js/dom.js", js_dom_js, sizeof js_dom_js},
     {"js/frame.js", js_frame_js, sizeof js_frame_js},

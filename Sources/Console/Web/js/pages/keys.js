@@ -4,6 +4,7 @@ import { get, queryText } from '../api.js';
 import { consumers } from '../consumers.js';
 import { all, copyButton, h, icon, more } from '../dom.js';
 import { byline, keyPage, placeLink, subjectLink, table } from '../parts.js';
+import { comparisons, instances, otherValues, recentChanges, rollbackButton, waiting } from '../service.js';
 import { pane } from '../tree.js';
 import { beforeAfter, hasLines, isEditable, lines, plainValue, pretty, textOf, typeNote } from '../values.js';
 import { count, number } from '../words.js';
@@ -50,12 +51,23 @@ function heading(path, at, more) {
   );
 }
 
-/** @type {(found: KeyList, under: string, at: number) => Child} */
-const listing = (found, under, at) => [
+/**
+ * Returns the rows, and one for each key that only another environment has.
+ * @type {(found: KeyList, under: string, others: Environment[]) => KeyRow[]}
+ */
+function withMissing({ rows, total }, under, others) {
+  if (rows.length < total) return rows;
+  const paths = new Set(others.flatMap((other) => other.rows.map((row) => under + row.path)));
+  for (const { path } of rows) paths.delete(path);
+  return [...rows, ...[...paths].sort().map((path) => ({ path }))];
+}
+
+/** @type {(found: KeyList, under: string, at: number, service?: Partial<Service>) => Child} */
+const listing = (found, under, at, { environment = 'Value', others = [] } = {}) => [
   table(
     'blame',
-    ['Name', 'Value', 'Last change', 'By'],
-    found.rows.map((row) =>
+    ['Name', environment, ...others.map(({ name }) => name), 'Last change', 'By'],
+    withMissing(found, under, others).map((row) =>
       h(
         'tr',
         h(
@@ -67,27 +79,37 @@ const listing = (found, under, at) => [
           ),
         ),
         row.keys
-          ? h('td.num.dim', { colspan: 3 }, count(row.keys, 'key'))
+          ? h('td.num.dim', { colspan: 3 + others.length }, count(row.keys, 'key'))
           : [
-              h('td.value', h('code', plainValue(row.value))),
-              h('td', subjectLink(row.commit)),
-              h('td.dim', byline(row.commit)),
+              row.commit ? h('td.value', h('code', plainValue(row.value))) : h('td.dim', 'not set'),
+              otherValues(others, row.path.slice(under.length), row.value),
+              h('td', row.commit && subjectLink(row.commit)),
+              h('td.dim', row.commit && byline(row.commit)),
             ],
       ),
     ),
   ),
-  found.next && more('Show more', async () => listing(await get('blame', { under, at, after: found.next }), under, at)),
+  found.next &&
+    more('Show more', async () =>
+      listing(await get('blame', { under, at, after: found.next }), under, at, { environment, others }),
+    ),
 ];
 
-/** @param {string} under @param {number} at */
-async function folderView(under, at) {
-  const found = await get('blame', { under, at });
+/** @type {(under: string, at: number, status: Status) => Promise<Child>} */
+async function folderView(under, at, status) {
+  const isService = !at && under.length > 1;
+  const [found, service] = await Promise.all([
+    get('blame', { under, at }),
+    isService ? get('service', { path: under }) : undefined,
+  ]);
   return h(
     'div',
-    heading(under, at, h('p.dim', count(found.total, 'key'))),
+    heading(under, at, h('p.dim', count(found.total, 'key'), service && comparisons(service, under))),
+    service && waiting(service, status),
     found.total
-      ? listing(found, under, at)
+      ? h('.sideways', listing(found, under, at, service))
       : h('.empty', h('h2', 'No keys'), h('p.dim', 'This prefix has no keys that you can read.')),
+    service && instances(service),
   );
 }
 
@@ -138,6 +160,7 @@ async function layers(key) {
 async function keyView(key, at, status) {
   const found = await get('key', { key, at });
   const last = found.history[0]?.commit;
+  const service = !at && found.value !== null && (await get('service', { path: key }));
   const whole = typeof found.value === 'string' && found.value;
   const source = status.sources.find(({ name }) => name === found.source);
   const value =
@@ -164,6 +187,18 @@ async function keyView(key, at, status) {
       ),
     at > 0 && h('p.blue', 'Current value: ', h('code', plainValue(found.live))),
     last && h('p.by', 'Last change: ', subjectLink(last), h('br'), h('span.dim', byline(last))),
+    service && last && h('p.by', rollbackButton(last)),
+    service &&
+      service.others.length > 0 &&
+      h(
+        'section.apart',
+        h('h2', 'Other environments'),
+        table(
+          'others',
+          service.others.map(({ name }) => name),
+          [h('tr', otherValues(service.others, '', found.value))],
+        ),
+      ),
     h(
       '.two',
       (last || found.note) && h('section', h('h2', 'History'), h('ol.rail.brief', history(found, key))),
@@ -193,12 +228,23 @@ export async function keys(visit) {
   const { query, status, live } = visit;
   const [path, at] = [visit.part || status.root, Number(query.get('at')) || null];
   const wasInTree = Boolean(document.activeElement.closest('.tree'));
-  const draw = (now = status) => (/(^|\/)$/.test(path) ? folderView(path, at) : keyView(path, at, now));
-  const [side, content] = await Promise.all([pane({ path, at }, visit), at ? draw() : live(draw)]);
+  const draw = (now = status) => (/(^|\/)$/.test(path) ? folderView(path, at, now) : keyView(path, at, now));
+  // A search by path reads many commits, so it is repeated only when a source has moved.
+  let recent = { heads: '', commits: /** @type {Commit[]} */ ([]) };
+  const drawChanges = async (now = status) => {
+    const heads = JSON.stringify(now.sources.map(({ head, state }) => [head?.revision, state]));
+    if (heads !== recent.heads) recent = { heads, commits: (await get('commits', { path })).commits };
+    return recentChanges(recent.commits, path);
+  };
+  const [side, content, changes] = await Promise.all([
+    pane({ path, at }, visit),
+    at ? draw() : live(draw),
+    !at && /.\/$/.test(path) && live(drawChanges),
+  ]);
   requestAnimationFrame(() => {
     const [chosen] = all('[aria-current]', side);
     chosen?.scrollIntoView({ block: 'nearest' });
     if (wasInTree) chosen?.focus();
   });
-  return h(`.explorer${at ? '.past' : ''}`, side, h('.detail', travel(path, at, status), content));
+  return h(`.explorer${at ? '.past' : ''}`, side, h('.detail', travel(path, at, status), content, changes));
 }

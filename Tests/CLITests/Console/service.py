@@ -1,0 +1,29 @@
+"""Looks at the page of a service, against the cluster of service.sh."""
+
+from browser import inspect, opened, shows, sign_in, visit
+from playwright.sync_api import Page, expect
+
+
+def check_page(page: Page, user: str, environments: list[str]) -> None:
+    """The page has the environments that the user may read, and nothing of another service."""
+    visit(page, "/keys/production/checkout/", "Sign in")
+    sign_in(page, user, user + "pw")
+    shows(page, "1 commit is waiting", "Move to the new region", "2 instances", "Canary for")
+    expect(page.locator(".blame thead th")).to_have_text(
+        ["Name", *environments, "Last change", "By"]
+    )
+    expect(page.locator(".blame tr", has_text="replicas").locator("mark").last).to_have_text("2")
+    expect(page.locator(".blame tr", has_text="debug")).to_have_count(
+        environments.count("development")
+    )
+    for hidden in ("canary-secret", "search-1", "Index faster"):
+        assert hidden not in page.content(), hidden
+    inspect(page, "service-" + user)
+    page.locator(".recent tr", has_text="Scale up").get_by_role("link", name="Roll back").click()
+    shows(page, "Rolling back changes 1 key")
+
+
+with opened() as tab:
+    check_page(tab, "root", ["production", "development", "staging"])
+    tab.context.clear_cookies()
+    check_page(tab, "guest", ["production", "staging"])
