@@ -66,7 +66,7 @@ def run(program: str, *arguments: str) -> str:
 
 def sections(program: str, path: tuple[str, ...]) -> list[str]:
     """Returns the paragraphs of a command's help, without the flags of every command."""
-    lines = [line.rstrip() for line in run(program, "help", *path).split("\n")]
+    lines = [line.rstrip() for line in run(program, "help", *(path or ["--all"])).split("\n")]
     text = "\n".join(line for line in lines if not line.startswith(EVERYWHERE)).strip()
     return [part for part in text.split("\n\n") if part != "OPTIONS:"]
 
@@ -86,6 +86,15 @@ def without_shared(parts: list[str], cluster: str, variables: list[str]) -> list
     return result
 
 
+def once(part: str, command: str, first_use: dict[str, str]) -> str:
+    """Replaces a group of flags that an earlier command has, too, with a reference."""
+    title, _, flags = part.partition("\n")
+    if title == "OPTIONS:" or not flags.startswith("  -"):
+        return part
+    first = first_use.setdefault(part, command)
+    return part if first == command else f"{title} see 'configsync {first}'."
+
+
 def main() -> int:
     """Prints the page."""
     if len(sys.argv) != 2:
@@ -98,10 +107,11 @@ def main() -> int:
     sample = sections(program, ("get",))
     cluster = next(part for part in sample if part.startswith("CLUSTER:"))
     print(f"```text\n{cluster}\n\n{sample[-1]}\n```\n")
+    first_use: dict[str, str] = {}
     for path in commands(tool):
         heading = "#" * (2 + max(0, len(path) - 1))
         parts = without_shared(sections(program, path), cluster, sample[-1].split("\n"))
-        text = "\n\n".join(parts)
+        text = "\n\n".join(once(part, " ".join(path), first_use) for part in parts)
         print(f"{heading} configsync {' '.join(path)}".rstrip())
         print(f"\n```text\n{text}\n```\n")
     return 0

@@ -41,6 +41,6 @@ END
 [ ${#ports[@]} -gt 0 ] || read -ra ports < <(free_ports)
 
 tools=$project/.build-etcd
-export PATH=$tools/clients/secrets/bin:$tools/vault/bin:$tools/traefik/bin:$tools/helm/bin:$tools/prometheus/usr/bin:$PATH:/usr/sbin
+export PATH=$tools/clients/secrets/bin:$tools/vault/bin:$tools/traefik/bin:$tools/consul/bin:$tools/helm/bin:$tools/prometheus/usr/bin:$PATH:/usr/sbin
 # Scenarios change directory, so the path must be absolute. Standard input is an empty pipe, never a terminal.
 exec bash "$project/Tests/CLITests/$name.sh" "$(realpath -s "$program")" "${ports[@]}" < <(:)

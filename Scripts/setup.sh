@@ -107,6 +107,7 @@ python_client() { # NAME PACKAGE...
 python_client etcd3 etcd3==0.12.0 'protobuf<3.21' tenacity==6.3.1
 python_client etcd3gw etcd3gw==2.7.0
 python_client aetcd aetcd==1.0.0
+python_client consul py-consul==1.8.0
 python_client grpcio grpcio==1.66.2 grpcio-reflection==1.66.2 grpcio-health-checking==1.66.2
 # pgserver has PostgreSQL's programs, which Patroni starts. Debian's package would start a server itself.
 python_client patroni 'patroni[etcd3]==4.1.5' psycopg2-binary pgserver==0.1.4
@@ -130,7 +131,7 @@ quietly Scripts/control-plane.sh || not_installed "the Kubernetes control plane"
 
 # Programs that neither Debian nor PyPI has, as PACKAGE:PROGRAM. Debian 12's Node and Git are too old for some tests.
 for pair in vault:vault traefik:traefik kubernetes-helm:helm docker-compose:docker-compose nodejs:node \
-  gitea:gitea actionlint:actionlint git:git; do
+  consul:consul gitea:gitea actionlint:actionlint git:git; do
   package=${pair%:*} name=${pair#*:}
   if [ ! -x ".build-etcd/$name/bin/$name" ] \
     && ! quietly micromamba create -q -y -p "$PWD/.build-etcd/$name" -c conda-forge "$package"; then

@@ -73,7 +73,7 @@ struct ConfigSync: AsyncParsableCommand {
       CommandGroup(name: "Other", subcommands: [CompletionCommand.self, VersionCommand.self]),
     ])
 
-  static let version = "0.11.0"
+  static let version = "0.12.0"
 
   /// The version, the build of the program, and the formats that it reads and writes.
   static var versionText: String {
@@ -92,7 +92,6 @@ struct ConfigSync: AsyncParsableCommand {
     _ = Inheritance.descriptors
     ProcessOne.prepareIfNeeded()
     var arguments = Array(CommandLine.arguments.dropFirst())
-    if arguments.first == ValidateCommand.configuration.commandName { ValidateCommand.preload() }
     CrashDumps.forbid()
     do {
       if arguments.first == ProgramGuard.argument {
@@ -102,6 +101,7 @@ struct ConfigSync: AsyncParsableCommand {
       if arguments.first == Completer.argument {
         return await Completer.run(Array(arguments.dropFirst()))
       }
+      if let text: String = Help.overview(for: arguments) { return print(text) }
       arguments = CommandNames.movingLeadingFlags(arguments)
       try CommandNames.check(arguments)
       if arguments.first == ServerCommand.configuration.commandName {
@@ -135,8 +135,7 @@ struct ConfigSync: AsyncParsableCommand {
       guard exitCode(for: error) == .success else {
         fail(UsageAdvice.error(for: text, arguments))
       }
-      // The library adds a word to the name of each group.
-      print(text.replacing(" SUBCOMMANDS:", with: ":") + HelpVariables.text(for: text))
+      print(Help.arranged(text))
       Foundation.exit(0)
     }
   }

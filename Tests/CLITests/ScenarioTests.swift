@@ -231,8 +231,18 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
 }
 
 @Suite(.serialized) struct RelayedServiceScenarioTests {
-  @Test(arguments: ["http", "languages", "python-rejects"])
+  @Test(arguments: ["http", "languages", "python-rejects", "consul"])
   func overHTTP(_ name: String) async throws { try await run("Relays/" + name) }
+
+@Test(.enabled(if: ["consul", "traefik", "vault"].allSatisfy(isInstalled) && pythonOfClient("consul") != nil), .needsNamespaces)
+func consulClients() async throws { try await run("Relays/consul-clients") }
+}
+
+@Suite(.serialized) struct CommandScenarioTests {
+@Test(arguments: ["Commands/arguments", "Consumers/roster"])
+func alone(_ name: String) async throws { try await run(name) }
+
+@Test(.needsNamespaces) func recommendedCommands() async throws { try await run("Commands/recommended") }
 }
 
 struct ImportScenarioTests {
@@ -249,7 +259,7 @@ struct ImportScenarioTests {
   }
 }
 
-/// `make sink` runs the other scenarios of the Kubernetes sink.
+/// `make scenario NAME='Sink/*'` runs the other scenarios of the Kubernetes sink.
 struct SinkScenarioTests {
   @Test(
     .enabled(
@@ -293,7 +303,7 @@ struct SinkScenarioTests {
 @Suite(.serialized) struct ConsoleScenarioTests {
   @Test(
     .enabled(if: pythonOfClient("browser") != nil),
-    arguments: ["cluster", "signin", "etcd", "sources"])
+    arguments: ["cluster", "signin", "etcd", "sources", "service"])
   func inChromium(_ name: String) async throws { try await run("Console/" + name) }
 
   @Test func endpoints() async throws { try await run("Console/endpoints") }

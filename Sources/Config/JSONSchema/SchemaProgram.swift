@@ -46,9 +46,6 @@ public struct SchemaProgram: Sendable {
     return (SchemaProgram(compiler), problems)
   }
 
-  /// Compiles the default metaschema, which the first call of `compile` would otherwise wait for.
-  package static func preloadMetaschema() { _ = Metaschemas.program2020 }
-
   init(_ compiler: SchemaCompiler) {
     nodes = compiler.nodes
     dynamicAnchors = compiler.dynamicAnchors

@@ -75,6 +75,7 @@ private final class OutputCollector: Sendable {
   let child: ChildProcess
   private let readEnds: [Int32]
   private let limit: Int
+  private let deadline: ContinuousClock.Instant?
   private let killTime = Mutex<ContinuousClock.Instant?>(nil)
 
   init(_ words: [String], options: ChildProcess.Options, limit: Int) throws(ProgramError) {
@@ -95,6 +96,7 @@ private final class OutputCollector: Sendable {
     }
     self.readEnds = [output[0], errors[0]]
     self.limit = limit
+    self.deadline = options.deadline
   }
 
   func cancel() {
@@ -110,6 +112,7 @@ private final class OutputCollector: Sendable {
     var chunk: [UInt8] = Array(repeating: 0, count: OutputCollector.chunkBytes)
     var isOverLimit: Bool { streams.contains { $0.count > limit } }
     while !isOverLimit, killTime.withLock({ $0.map { .now < $0 } ?? true }) {
+      if let deadline, .now >= deadline { child.send(SIGKILL) }
       // The check precedes the poll, so that the poll sees everything that the program wrote.
       let isLastRound: Bool = hasExited
       let isOpen: Bool = pipes.contains { $0.fd >= 0 }

@@ -56,9 +56,11 @@ package final class ChildProcess: Sendable {
     /// Descriptors beyond the standard streams that stay open in the program. It inherits no others.
     package var descriptors: [Int32] = []
     /// A further descriptor, and the number that it has in the program.
-    var control: (source: Int32, number: Int32)?
+    package var control: (source: Int32, number: Int32)?
     /// True to kill what remains of the program's own process group when the program exits.
     package var endsGroup: Bool = false
+    /// The time at which `output(of:options:limit:)` kills the program.
+    package var deadline: ContinuousClock.Instant?
 
     package init() {}
   }

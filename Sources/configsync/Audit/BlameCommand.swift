@@ -1,6 +1,7 @@
 import ArgumentParser
 import Compiler
 import ConfigSyncClient
+import Operations
 import RecordModel
 import Records
 
@@ -17,16 +18,21 @@ struct BlameCommand: AsyncParsableCommand {
         configsync blame /production/
       """)
 
-  @Argument(help: "The key prefix. Default: all keys.")
-  var prefix = "/"
+  @OptionGroup var keys: PrefixOptions
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    let bytes = Array(prefix.utf8)
+    let argument: KeyArgument = keys.argument ?? KeyArgument("/")
     let rows: [Row] = try await cluster.withReadingClient { client in
-      let versions: [KeyVersion] = try await client.range(.prefix(bytes), secrets: .hidden).items
-        .filter { !ReservedKeys.contains($0.key) }.map {
+      guard let selection: KeySelection = try await argument.selection(in: client) else {
+        await argument.warnOfNoMatch(in: client)
+        return []
+      }
+      let versions: [KeyVersion] = try await client.range(
+        .prefix(Array(selection.prefix.utf8)), secrets: .hidden
+      ).items
+        .filter { !ReservedKeys.contains($0.key) && selection.contains($0.key) }.map {
           KeyVersion(key: $0.key, revision: $0.modRevision)
         }
       let entries = try await client.records().entries(at: Set(versions.map(\.revision)))

@@ -1,4 +1,5 @@
 import ConfigSyncClient
+import Operations
 import RecordModel
 import Records
 import StoreModel
@@ -6,12 +7,14 @@ import StoreModel
 /// The latest entries of the audit trail that meet some conditions.
 struct FilteredLog: Sendable {
   struct Filter: Sendable {
-    var prefix: [UInt8]?
+    var keys: KeySelection?
     var source: String?
     var author: String?
     var first: Int64 = 1
     var last: Int64 = .max - 1
     var includesCorrections: Bool
+
+    fileprivate var prefix: [UInt8]? { keys.map { Array($0.prefix.utf8) } }
 
     fileprivate func admits(_ entry: AuditEntry) -> Bool {
       let isListed: Bool =
@@ -28,6 +31,11 @@ struct FilteredLog: Sendable {
   private(set) var hasMore: Bool = false
   /// Revisions of commits whose history was compacted, and whose records list only some of their keys.
   private(set) var undecided: [Int64] = []
+
+  /// True if no commit meets the conditions.
+  var isEmpty: Bool { entries.isEmpty && undecided.isEmpty && !hasMore }
+
+  init() {}
 
   /// Reads the records backward until `limit` entries are found.
   init(_ filter: Filter, limit: Int, from client: ConfigClient) async throws {
@@ -64,10 +72,11 @@ struct FilteredLog: Sendable {
     var cursor: AuditCursor = client.records().entries(
       .older, than: min(filter.last, .max - 1) + 1, of: sources, pageSize: min(limit, .max - 1) + 1)
     var isRetained: Bool = true
+    let spans: [KeySpan]? = filter.keys?.spans
     while let entry = try await cursor.next(), entry.revision >= filter.first {
       guard filter.admits(entry) else { continue }
-      var match: ChangedKeys.Match =
-        filter.prefix.map { entry.changedKeys.match(KeySpan(prefix: $0)) } ?? .yes
+      let matches: [ChangedKeys.Match] = spans?.map(entry.changedKeys.match) ?? [.yes]
+      var match: ChangedKeys.Match = [.yes, .unknown].first(where: matches.contains) ?? .no
       if match == .unknown, isRetained, let prefix: [UInt8] = filter.prefix {
         let didChange: Bool? = try await client.didChange(prefix, at: entry.revision)
         match = didChange.map { $0 ? .yes : .no } ?? .unknown

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Compiler
 import ConfigSyncClient
+import Operations
 import RecordModel
 import Records
 import StoreModel
@@ -29,7 +30,9 @@ struct HistoryCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    let bytes = Array(key.utf8)
+    let bytes: [UInt8] = try await cluster.withReadingClient { [self] in
+      try await resolveKey(in: $0)
+    }
     var (history, lineage, changes, types) = try await cluster.withReadingClient { client in
       let history = try await KeyHistory(of: bytes, in: client)
       let revisions: [Int64] = history.versions.map(\.revision)
@@ -52,6 +55,16 @@ struct HistoryCommand: AsyncParsableCommand {
       try form.show(rows) { printVersions(values, types: types, by: changes) }
     }
     try reportGaps(in: history)
+  }
+
+  private func resolveKey(in client: ConfigClient) async throws -> [UInt8] {
+    let found: KeySelection? =
+      key.hasPrefix("/")
+      ? nil
+      : try await KeyArgument(key).selection {
+        try await !KeyHistory(of: Array($0.prefix.utf8), in: client).versions.isEmpty
+      }
+    return Array((found?.prefix ?? key).utf8)
   }
 
   private func printVersions(
@@ -90,7 +103,9 @@ struct HistoryCommand: AsyncParsableCommand {
     warnOfUndecided(history.undecided, changing: "'\(key)'")
     guard history.versions.isEmpty else { return }
     guard history.horizon > 0 else {
-      throw CommandFailure(.no, "the key \(name) has never existed")
+      throw CommandFailure(
+        .no,
+        "the key \(name) has never existed. For a prefix or a file, use 'configsync log PREFIX'")
     }
     throw CommandFailure(
       history.compacted > 0 ? .unknown : .no,

@@ -22,8 +22,8 @@ extension HistoryPoint {
   /// Returns the commit that a name has in a clone; nil if there is no clone, or it lacks the name.
   static func commit(named name: String, in options: RepositoryOptions? = nil) -> CommitID? {
     guard
-      let repository = try? GitRepository(
-        options?.repo ?? environment("REPO", "."), directory: options?.path ?? .root)
+      let repository = options.map({ try? $0.openNearest() })
+        ?? (try? GitRepository(environment("REPO", ".")))
     else { return nil }
     return try? DirectoryHistory(of: repository).nearest(to: repository.resolve(name))
   }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ConfigSyncClient
+import Operations
 import RecordModel
 import Records
 
@@ -12,14 +13,14 @@ struct LogCommand: AsyncParsableCommand {
 
       Examples:
         configsync log -n 5
+        configsync log HEAD~3..HEAD
         configsync log /production/payments/ --since 7d --author ada
       """)
 
   /// The number of merged commits that are listed below a revision.
   private static let includedCommits: Int = 5
 
-  @Argument(help: "Only list commits that changed a key with this prefix.")
-  var prefix: String?
+  @OptionGroup var keys: PrefixOptions
   @Option(help: "Only list commits from this source.")
   var source: String?
   @Option(help: "Start at this revision, commit or time.")
@@ -39,11 +40,21 @@ struct LogCommand: AsyncParsableCommand {
   @OptionGroup var color: ColorOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
+  /// The ends of an argument such as `HEAD~2..HEAD`.
+  private var range: (after: String, until: String)? {
+    guard let text: String = keys.positional, !text.hasPrefix("/"), !text.contains("../"),
+      let dots: Range<String.Index> = text.firstRange(of: ".."), dots.lowerBound > text.startIndex
+    else { return nil }
+    return (String(text[..<dots.lowerBound]), String(text[dots.upperBound...].drop { $0 == "." }))
+  }
+
   func run() async throws {
     let (rows, rest) = try await cluster.withReadingClient { [self] client in
-      let log = try await FilteredLog(filter(in: client), limit: limit, from: client)
-      warnOfUndecided(log.undecided, changing: "keys under '\(prefix ?? "")'")
-      return try await (self.rows(of: log, in: client), self.rest(of: log, in: client))
+      let (log, selection): (FilteredLog, KeySelection?) = try await read(from: client)
+      warnOfUndecided(log.undecided, changing: "keys under '\(selection?.prefix ?? "")'")
+      return try await (
+        self.rows(of: log, about: selection, in: client), self.rest(of: log, in: client)
+      )
     }
     try form.show(rows.map(\.change)) {
       let details: [[String]] = rows.map { change, _ in
@@ -65,24 +76,53 @@ struct LogCommand: AsyncParsableCommand {
     }
   }
 
+  private func read(from client: ConfigClient) async throws -> (FilteredLog, KeySelection?) {
+    var filter: FilteredLog.Filter = try await filter(in: client)
+    var log = FilteredLog()
+    if range == nil, let argument: KeyArgument = keys.argument {
+      // A deleted key is only in the log.
+      _ = try await argument.selection { selection in
+        filter.keys = selection
+        log = try await FilteredLog(filter, limit: limit, from: client)
+        return !log.isEmpty
+      }
+      if log.isEmpty, try await argument.selection(in: client) == nil {
+        await argument.warnOfNoMatch(in: client)
+        return (log, nil)
+      }
+    } else {
+      log = try await FilteredLog(filter, limit: limit, from: client)
+    }
+    if log.isEmpty, log.decisions.isEmpty { printError("configsync: no applied commit matches") }
+    return (log, filter.keys)
+  }
+
   private func filter(in client: ConfigClient) async throws -> FilteredLog.Filter {
     if let source {
       try await client.checkSource(source, or: "run 'configsync source list' to see all sources")
     }
     var filter = FilteredLog.Filter(
-      prefix: prefix.map { Array($0.utf8) }, source: source, author: author,
+      source: source, author: author,
       includesCorrections: all)
+    if let range {
+      filter.first = try await client.lastRevision(until: range.after, of: source) + 1
+      if !range.until.isEmpty {
+        filter.last = try await client.lastRevision(until: range.until, of: source)
+      }
+    }
     if let since { filter.first = try await client.firstRevision(since: since, of: source) }
     if let until { filter.last = try await client.lastRevision(until: until, of: source) }
     return filter
   }
 
-  private func rows(of log: FilteredLog, in client: ConfigClient) async throws -> [(
-    change: PrintedCommit, counts: String
-  )] {
+  private func rows(of log: FilteredLog, about selection: KeySelection?, in client: ConfigClient)
+    async throws -> [(
+      change: PrintedCommit, counts: String
+    )]
+  {
     var manual: [Int64: KeyVersion] = [:]
     for correction in log.entries.compactMap(\.correction) where correction.isRefresh != true {
-      for drifted in correction.keys where drifted.key.hasPrefix(prefix ?? "") {
+      for drifted in correction.keys where selection?.contains(drifted.key.utf8) != false {
         guard let revision: Int64 = drifted.revision else { continue }
         manual[revision] = KeyVersion(key: Array(drifted.key.utf8), revision: revision)
       }
@@ -99,7 +139,7 @@ struct LogCommand: AsyncParsableCommand {
   /// Returns a line about the older entries; nil if there are none.
   private func rest(of log: FilteredLog, in client: ConfigClient) async throws -> String? {
     guard log.hasMore else { return nil }
-    guard !all, [prefix, since, until, author].allSatisfy({ $0 == nil }) else {
+    guard !all, [keys.argument?.text, since, until, author].allSatisfy({ $0 == nil }) else {
       return "… and more"
     }
     let total: Int = try await client.records().latestCommits(0, of: source).total

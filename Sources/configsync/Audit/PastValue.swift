@@ -68,7 +68,7 @@ struct CommitValues {
   /// - Throws: `CommandFailure` if a repository was named and can't be opened.
   init(_ options: RepositoryOptions) throws {
     // The current directory need not be a repository.
-    repository = options.repo == "." ? try? options.open() : try options.open()
+    repository = options.repo == "." ? try? options.openNearest() : try options.openNearest()
   }
 
   /// Returns the keys of a commit; nil if the repository lacks it, or if it no longer compiles.

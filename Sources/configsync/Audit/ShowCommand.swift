@@ -40,6 +40,7 @@ struct ShowCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "show", abstract: "Show the changes in a revision or commit.",
     discussion: """
+      The commit may be applied, merged or refused. Without one, shows the latest change. \
       Compacted values are read from the repository, if it contains their commits.
 
       Examples:
@@ -47,8 +48,7 @@ struct ShowCommand: AsyncParsableCommand {
         configsync show 3f2a91c
       """)
 
-  @Argument(help: "A revision, a time, or an applied, merged or refused commit.")
-  var name: String
+  @OptionGroup var point: PointOptions
   @OptionGroup var repository: RepositoryOptions
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
@@ -170,6 +170,13 @@ struct ShowCommand: AsyncParsableCommand {
   /// Returns the revision of the named point. A commit that has none may have been refused or merged.
   private func revision(in client: ConfigClient) async throws -> Int64 {
     let records: RecordReader = client.records()
+    guard let name: String = point.name else {
+      let log = try await FilteredLog(.init(includesCorrections: false), limit: 1, from: client)
+      guard let latest: AuditEntry = log.entries.first else {
+        throw CommandFailure(.no, "no commit has been applied yet")
+      }
+      return latest.revision
+    }
     var id: String = name.lowercased()
     if case .name = HistoryPoint(name) {
       id = HistoryPoint.commit(named: name, in: repository)?.text ?? id

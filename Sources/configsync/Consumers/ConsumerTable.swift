@@ -8,7 +8,7 @@ func printConsumers(
   _ records: [ConsumerRecord], _ style: HumanRenderer.Style, atMost mostConsumers: Int = 20
 ) {
   guard !records.isEmpty else { return }
-  let shown = (records.filter { $0.rejected != nil } + records.filter { $0.rejected == nil })
+  let shown = (records.filter(\.needsAttention) + records.filter { !$0.needsAttention })
     .prefix(mostConsumers)
   let rows = shown.map { record -> [String] in
     let revision: String? = record.accepted.map {
@@ -35,12 +35,14 @@ func printConsumers(
   }
   var told: Set<String> = []
   for record in shown {
-    guard let reason = record.reason, record.rejected != nil, told.insert(reason).inserted
+    guard let reason = record.reason, record.needsAttention, told.insert(reason).inserted
     else { continue }
     let others = records.filter { $0.reason == reason }.map(\.weight).reduce(0, +) - record.weight
     let who = printableLine(record.instance) + (others > 0 ? " and \(others) more" : "")
     print()
-    print(style.red("\(who) rejected \(record.rejectedChange):"))
+    print(
+      style.red(
+        record.rejected == nil ? "\(who) is stuck:" : "\(who) rejected \(record.rejectedChange):"))
     print("  \(printableLine(reason))")
     for commit in record.commits?.suspects ?? [] {
       print("  changed by " + printableLine(commit.text))
@@ -50,6 +52,8 @@ func printConsumers(
 }
 
 extension ConsumerRecord {
+  fileprivate var needsAttention: Bool { rejected != nil || obstacle != nil }
+
   fileprivate var rejectedChange: String {
     guard let commits, let latest = commits.suspects.first else {
       return "revision \(rejected?.revision ?? 0)"

@@ -9,8 +9,8 @@ struct SinkCommand: AsyncParsableCommand {
     commandName: "sink",
     abstract: "Keep ConfigMaps and Secrets in sync with keys, and restart workloads.",
     discussion: """
-      Each sink of the config file is a consumer in 'status' and 'wait'. If a restarted workload \
-      doesn't become ready, its objects get their previous data back. Runs until interrupted.
+      Each sink of the config file is a consumer in 'status' and 'wait'. If new data makes a \
+      healthy workload fail, its objects get their previous data back. Runs until interrupted.
 
       Example:
         configsync sink --config sinks.yaml
@@ -19,7 +19,7 @@ struct SinkCommand: AsyncParsableCommand {
   @Option(help: "The config file that lists the sinks.") var config: String
   @Option(
     help: """
-      How often to restore edited or deleted objects, and to retry after an error. With many sinks, \
+      How often to retry after an error, and to poll if the sink can't watch. With many sinks, \
       it is lengthened to spare the API server.
       """)
   var repairInterval: TimeSpan = .init(.seconds(30))

@@ -2,6 +2,8 @@ import ArgumentParser
 import Compiler
 import ConfigSyncClient
 import Daemon
+import GitSource
+import Operations
 import Reconciler
 import RecordModel
 import Records
@@ -14,22 +16,17 @@ struct WaitCommand: AsyncParsableCommand {
     commandName: "wait",
     abstract: "Wait for a revision or commit to reach the store and its consumers.",
     discussion: """
+      The default is HEAD. \
       A staged commit counts only once it is promoted, so allow for its bake time in --timeout.
 
       Exits with 1 if the commit was refused, its rollout failed, or a consumer rejected its keys. \
       Exits with 2 on timeout.
 
       Example:
-        configsync wait --revision HEAD --consumers /production/ --at-least 3
+        configsync wait HEAD --consumers /production/ --at-least 3
       """)
 
-  @Option(
-    help:
-      """
-      A revision, a time, or a commit on the source's branch, such as HEAD.
-      """
-  )
-  var revision: String
+  @OptionGroup var point: PointOptions
 
   @Option(help: "Only wait for this source. Default: every source in the commit's repository.")
   var source: String?
@@ -46,6 +43,9 @@ struct WaitCommand: AsyncParsableCommand {
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
+  /// The time after which a commit that no source has seen is worth a note.
+  private static let quietPeriod: Duration = .seconds(5)
+
   /// The state after the last look, which is shown when the time is over.
   private final class Progress: Sendable {
     let rollout = Mutex<Adoption?>(nil)
@@ -54,6 +54,11 @@ struct WaitCommand: AsyncParsableCommand {
     let stage: Mutex<String?> = Mutex(nil)
     /// The commit of the revision, and the consumers that are not ready, with their commits.
     let names: Mutex<(commit: CommitID?, consumers: [ConsumerRecord]?)> = Mutex((nil, nil))
+    let clone: GitRepository? = try? GitRepository(environment("REPO", "."))
+    let start: ContinuousClock.Instant = .now
+    let notes = Mutex<Set<String>>([])
+    /// The result of the one sync that a source is asked for.
+    let syncs = Mutex<[String: Bool]>([:])
     private let looks = Mutex<Int>(0)
 
     /// A commit that stays unknown may have shared a revision long ago, so one look searches far back.
@@ -65,17 +70,18 @@ struct WaitCommand: AsyncParsableCommand {
     }
   }
 
+  private var revision: String { point.name ?? "HEAD" }
   private var mayBeCommit: Bool { revision.count >= 7 && revision.allSatisfy(\.isHexDigit) }
 
   private var isTime: Bool { if case .time = HistoryPoint(revision) { true } else { false } }
 
   mutating func validate() throws {
     if case .name = HistoryPoint(revision), let commit = HistoryPoint.commit(named: revision) {
-      revision = commit.text
+      point.positional = commit.text
     }
     guard Int64(revision) ?? 0 > 0 || mayBeCommit || isTime else {
       throw ValidationError(
-        "--revision must be a revision number, a time, a name in the current Git repository, or at "
+        "the argument must be a revision number, a time, a name in the current Git repository, or at "
           + "least 7 digits of a commit ID")
     }
     guard atLeast.map({ $0 >= 0 && consumers != nil }) ?? true else {
@@ -129,6 +135,10 @@ struct WaitCommand: AsyncParsableCommand {
       var known = progress.rollout.withLock { $0 }
       if known == nil { known = try await reached(client, progress).map(Adoption.init) }
       guard var rollout = known else { return false }
+      var consumers: String? = consumers
+      if let typed: String = consumers, !typed.hasPrefix("/") {
+        consumers = try await KeyArgument(typed).selection(in: client)?.prefix ?? typed
+      }
       if let consumers { try await rollout.look(at: consumers, client) }
       progress.rollout.withLock { [rollout] in $0 = rollout }
       let wanted = consumers == nil ? 0 : atLeast ?? 1
@@ -137,7 +147,16 @@ struct WaitCommand: AsyncParsableCommand {
         ? "expected \(counted(wanted, "consumer")) of \(consumers ?? ""), found \(rollout.readyInstances)"
         : "still waiting for \(counted(ConsumerRecord.countInstances(of: rollout.behind), "consumer"))"
       progress.obstacle.withLock { $0 = obstacle }
-      guard rollout.isDecided(minimumInstances: wanted) else { return false }
+      guard rollout.isDecided(minimumInstances: wanted) else {
+        if let stuck: ConsumerRecord = rollout.behind.first(where: { $0.obstacle != nil }) {
+          note("\(stuck.instance) is stuck: \(stuck.obstacle ?? "")", progress)
+        } else if let consumers, rollout.behind.isEmpty, .now > progress.start + Self.quietPeriod,
+          try await isEveryoneCounted(under: consumers, client, progress)
+        {
+          note(obstacle, progress)
+        }
+        return false
+      }
       guard rollout.rejecting.isEmpty, let consumers else { return true }
       if let key: String = try await rollout.overwrittenKey(in: client) {
         note("consumers use a manual write to \(key) instead of the commit's value", progress)
@@ -190,7 +209,9 @@ struct WaitCommand: AsyncParsableCommand {
         "shared relays were not checked, so consumers behind a failed one may not be counted. Let this user read \(ReservedKeys.consumers())RELAY_PREFIX/\(RelayRecord.directory)"
       )
     }
-    for text in notes { printError("configsync: " + printableLine(text)) }
+    for text in notes where progress.notes.withLock({ $0.insert(text).inserted }) {
+      printError("configsync: " + printableLine(text))
+    }
     return true
   }
 
@@ -198,10 +219,14 @@ struct WaitCommand: AsyncParsableCommand {
   private func reached(_ client: ConfigClient, _ progress: Progress) async throws -> Int64? {
     if isTime { return try await client.revision(named: revision, of: source) }
     let commit: Substring = revision.prefix(9)
-    switch mayBeCommit
-      ? try await client.records().fate(
-        ofCommit: revision, in: source, searching: progress.nextSearchLimit()) : .pending
-    {
+    let tracker = CommitTracker(
+      of: revision, in: source, records: client.records(), clone: progress.clone)
+    let fate: CommitFate =
+      mayBeCommit
+      ? try await tracker.fate(searching: progress.nextSearchLimit()) {
+        await isInSync($0, client, progress)
+      } : .pending
+    switch fate {
     case .staged(let rollout):
       let id: CommitID? = rollout.record.commits.map(\.commit).first {
         $0.text.hasPrefix(revision.lowercased())
@@ -209,9 +234,10 @@ struct WaitCommand: AsyncParsableCommand {
       note("\(commit) is staged, not live: \(rollout.description(of: id))", progress)
       return nil
     case .undecided(let other):
+      let problems: String? = try await client.records().status(of: other)?.obstacles
       note(
-        "source \(other) follows the same repository and has not applied \(commit). If the commit "
-          + "doesn't change that source, select one with --source", progress)
+        "source \(other) follows the same repository and has not applied \(commit)"
+          + (problems.map { ": " + $0 } ?? ""), progress)
       return nil
     case .queued:
       note("\(commit) is queued behind the rollout of an earlier commit", progress)
@@ -223,7 +249,14 @@ struct WaitCommand: AsyncParsableCommand {
       printError("configsync: the store has later commits than \(commit)")
       return applied
     case .refused:
-      throw CommandFailure(.no, "the commit \(commit) was refused: 'configsync status' shows why")
+      let finding: String? = try await tracker.statuses().flatMap(\.openRefusals).first {
+        $0.record.facts.commit.text.hasPrefix(revision.lowercased())
+      }?.firstFinding
+      throw CommandFailure(
+        .no,
+        printableLine(
+          "the commit \(commit) was refused: " + (finding.map { $0 + "; " } ?? "")
+            + "'configsync show \(commit)' has the details"))
     case .withdrawn:
       throw CommandFailure(.no, "the commit \(commit) was undone by an emergency rollback")
     case .removed:
@@ -233,10 +266,48 @@ struct WaitCommand: AsyncParsableCommand {
         .no, "the store has a later commit, and its source is stopped: \(printableLine(reason))")
     case .pending:
       progress.obstacle.withLock { $0 = "the store has not reached \(revision)" }
-      guard let number = Int64(revision), String(number) == revision else { return nil }
+      guard let number = Int64(revision), String(number) == revision else {
+        try await explainAbsence(from: tracker.statuses(), progress)
+        return nil
+      }
       let now: Int64 = try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision
       return number <= now ? number : nil
     }
+  }
+
+  /// Says what `status` knows about sources that have not seen the commit.
+  private func explainAbsence(from sources: [SourceStatus], _ progress: Progress) {
+    let start: String = "the store has not reached \(revision.prefix(9)): "
+    let obstacles: [String] = sources.compactMap(\.obstacles)
+    guard obstacles.isEmpty else {
+      return note(start + obstacles.joined(separator: "; "), progress)
+    }
+    let states: [String] = sources.map { status in
+      "source \(status.name) is at \(status.head?.commit.short ?? "no commit")"
+        + (status.reconciler == nil
+          ? ", and has no reconciler, so run 'configsync apply'"
+          : ". Check that the commit is pushed to \(status.branch.flatMap { $0 == "HEAD" ? nil : $0 } ?? "its branch"); 'configsync sync' polls at once")
+    }
+    let text: String =
+      start
+      + (sources.isEmpty
+        ? "it has no source\(source.map { " '\($0)'" } ?? "") yet; see 'configsync source list'"
+        : states.joined(separator: "; "))
+    progress.obstacle.withLock { $0 = text }
+    if .now > progress.start + Self.quietPeriod { note(text, progress) }
+  }
+
+  private func isInSync(_ name: String, _ client: ConfigClient, _ progress: Progress) async -> Bool
+  {
+    if let known: Bool = progress.syncs.withLock({ $0[name] }) { return known }
+    note(
+      "source \(name) follows the same repository and has not applied \(revision.prefix(9)). Outside a clone, only a sync can show whether it has to",
+      progress)
+    // A user who may not ask for a sync keeps waiting.
+    let result: SyncRecord.Result? = try? await client.sync(
+      name, by: cluster.operatorName, timeout: RollbackCommand.syncTimeout)
+    progress.syncs.withLock { $0[name] = result?.outcome == .synced }
+    return result?.outcome == .synced
   }
 
   /// Prints the state of the commit's rollout if it has changed.

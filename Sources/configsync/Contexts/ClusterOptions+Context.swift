@@ -22,6 +22,12 @@ extension ClusterOptions {
     return "note: this command used context '\(name)' (\(used.endpoints))"
   }
 
+  /// The cluster, for a question after the command has connected.
+  var label: String {
+    "the cluster at \(endpoints)"
+      + (Self.firstUsed.withLock { $0?.contextName }.map { " (context '\($0)')" } ?? "")
+  }
+
   /// Warns if other commands would go to the current context instead of the cluster at `endpoints`.
   static func warnAboutCurrentContext(besides endpoints: [String], to logger: Logger) {
     // The commands that use the file report its errors.

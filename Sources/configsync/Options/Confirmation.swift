@@ -5,12 +5,18 @@ struct Confirmation {
   let warning: String
   let question: String
 
+  /// False in a script or a background job. CI systems allocate terminals at which nobody sits.
+  static var canAsk: Bool {
+    isatty(STDOUT_FILENO) == 1 && isatty(STDERR_FILENO) == 1
+      && ProcessInfo.processInfo.environment["CI"] == nil
+      && [-1, getpgrp()].contains(tcgetpgrp(STDERR_FILENO))
+  }
+
   /// - Throws: `CommandFailure` unless the person at the terminal agrees.
   func ask() throws {
     printError("configsync: warning: " + printableLine(warning))
-    // Standard input may be a pipe with a secret. CI systems allocate terminals at which nobody sits.
-    guard isatty(STDOUT_FILENO) == 1, isatty(STDERR_FILENO) == 1,
-      ProcessInfo.processInfo.environment["CI"] == nil,
+    // Standard input may be a pipe with a secret.
+    guard Self.canAsk,
       let terminal: FileHandle = isatty(STDIN_FILENO) == 1
         ? .standardInput : FileHandle(forReadingAtPath: "/dev/tty")
     else { return }

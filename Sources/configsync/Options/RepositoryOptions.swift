@@ -22,7 +22,18 @@ struct RepositoryOptions: ParsableArguments {
   @Option(help: "The Git repository: a path or a file:// URL.")
   var repo = environment("REPO", ".")
 
-  @Option(help: SourceDirectory.help) var path: SourceDirectory = .root
+  @Option(name: .customLong("path"), help: SourceDirectory.help)
+  var givenPath: SourceDirectory?
+
+  var path: SourceDirectory { givenPath ?? .root }
+
+  /// Opens the source for a command that changes nothing: without `--path`, the one nearest to `repo`.
+  func openNearest() throws -> GitRepository {
+    let opened: GitRepository = try open()
+    var nearest: RepositoryOptions = self
+    nearest.givenPath = givenPath ?? opened.nearestSource(to: repo)
+    return nearest.path == path ? opened : try nearest.open()
+  }
 
   func open() throws -> GitRepository {
     do {
@@ -35,7 +46,9 @@ struct RepositoryOptions: ParsableArguments {
 
 /// The repository of commands that take its folder as an argument, too.
 struct FolderOptions: ParsableArguments {
-  @Argument(help: "The repository directory, as an alternative to --repo.")
+  @Argument(
+    help: ArgumentHelp(
+      "A file or directory of the source. Default: the current directory.", valueName: "path"))
   var folder: String?
 
   @OptionGroup var repository: RepositoryOptions
@@ -43,21 +56,14 @@ struct FolderOptions: ParsableArguments {
   func open() throws -> GitRepository {
     var repository = repository
     if let folder { repository.repo = folder }
-    let opened: GitRepository = try repository.open()
-    if opened.directory.isRoot { noteNestedSource(at: repository.repo, in: opened) }
-    return opened
+    return try repository.openNearest()
   }
 
-  /// Points to `--path` if the user has named a source's directory, since Git then finds the whole repository.
-  private func noteNestedSource(at location: String, in repository: GitRepository) {
-    guard let given: String = realPath(of: location).map({ $0 + "/" }),
-      let root: String = repository.workingDirectory, given.hasPrefix(root), given != root,
-      FileManager.default.fileExists(atPath: given + Settings.fileName)
-    else { return }
-    let path: String = String(given.dropFirst(root.count).dropLast())
-    printError(
-      "configsync: note: reading the whole repository. For the source in this directory, pass "
-        + "--path \(printableLine(path))")
+  /// The argument, if it names a file.
+  var file: String? {
+    folder.flatMap {
+      FileStatus(resolving: $0)?.kind == .directory || $0.hasPrefix("file://") ? nil : $0
+    }
   }
 }
 

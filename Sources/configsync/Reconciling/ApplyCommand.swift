@@ -66,6 +66,7 @@ struct ApplyCommand: AsyncParsableCommand {
       repository: source.repository, style: color.style(of: STDERR_FILENO),
       isSilent: form.output == .json)
     let report = try await cluster.withClient { client in
+      try await cluster.confirmBranch(of: source, named: chosen.name, in: client)
       ProgressLine.show("reading the repository")
       return try await source.withLatestCommits {
         let progress = ProgressLine("applying")

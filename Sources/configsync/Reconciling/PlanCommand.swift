@@ -7,6 +7,7 @@ import HostSystem
 import Operations
 import Reconciler
 import RecordModel
+import Records
 
 struct PlanCommand: AsyncParsableCommand {
   enum Format: String, ExpressibleByArgument, CaseIterable {
@@ -19,6 +20,7 @@ struct PlanCommand: AsyncParsableCommand {
     commandName: "plan", abstract: "Show what 'apply' would change in the store.",
     discussion: """
       Compares against the store or, with --base, against a commit, which requires no cluster. \
+      On a feature branch, it predicts the merge. \
       'configsync apply FILE' applies exactly the plan saved with --out, or nothing.
 
       Exits with 0 if there are no changes, and 1 if there are changes or a commit would be \
@@ -60,6 +62,51 @@ struct PlanCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    var command: PlanCommand = self
+    // A saved plan must be for the source and the commits that 'apply' takes with the same flags.
+    if out == nil, let local = try? GitRepository(repository.repo) {
+      command.repository.givenPath =
+        repository.givenPath ?? local.nearestSource(to: repository.repo)
+      if base == nil, !arguments.acceptRewrite {
+        command.base = try await command.branchToMergeInto()
+      }
+    }
+    try await command.printPlan()
+  }
+
+  /// Returns the source's branch if the commits are on another one.
+  private func branchToMergeInto() async throws -> String? {
+    var opened = GitConfigSource(
+      try GitRepository(repository.repo, directory: repository.path), branch: rev)
+    opened.presumesDefaultBranch = true
+    let local: GitRepository = opened.repository
+    guard let tip: CommitID = try? local.resolve(rev) else { return nil }
+    let live: CommitRecord? = try await cluster.withClient { [opened, arguments] client in
+      let reconciler = SourceReconciler(
+        source: opened, target: EtcdConfigTarget(client), clock: .system)
+      return try await client.records().status(of: reconciler.name(arguments.options()))?.headRecord
+    }
+    guard let live, let follows: String = opened.otherBranch(than: live.branch) else { return nil }
+    // Scripts name the source, and get the store's plan as long as it is that of the merge.
+    if arguments.name != nil,
+      opened.branch == nil || (try? local.isAncestor(live.facts.commit, of: tip)) == true
+    {
+      return nil
+    }
+    let branches: [String] = ["origin/" + follows] + (follows == "HEAD" ? [] : [follows])
+    guard
+      let branch: String = (branches + [live.facts.commit.text]).first(where: {
+        (try? local.isAncestor(live.facts.commit, of: local.resolve($0))) == true
+      })
+    else {
+      throw CommandFailure(
+        .unknown, "this clone lacks the live commit \(live.facts.commit.short): run 'git fetch'")
+    }
+    printError("configsync: note: predicting the merge into \(printableLine(branch))")
+    return branch
+  }
+
+  private func printPlan() async throws {
     let cache: CompileCache = try cache.makeCache()
     let (plan, source, merge) = try await make(cache: cache)
     let warnings: [Diagnostic] =
@@ -102,7 +149,9 @@ struct PlanCommand: AsyncParsableCommand {
     guard rev == "HEAD", let local = try? GitRepository(repository.repo),
       let hasChanges = try? local.hasUncommittedChanges(), hasChanges
     else { return }
-    printError("configsync: note: uncommitted changes are not part of the plan")
+    printError(
+      "configsync: note: uncommitted changes are not part of the plan; 'configsync diff' shows them"
+    )
   }
 
   private func make(cache: CompileCache) async throws -> (
@@ -240,43 +289,6 @@ private struct NoTarget: ConfigTarget {
   func watch(under prefix: String, _ changed: @escaping @Sendable (Int64, [[UInt8]]) -> Void)
     async throws
   {}
-}
-
-/// Reads and writes a plan as a JSON file.
-enum PlanFile {
-  private static let maximumBytes = 1 << 30
-
-  static func write(_ plan: ReconcilePlan, to path: String) throws {
-    do {
-      let encoder = JSONEncoder()
-      encoder.outputFormatting = [.sortedKeys]
-      // The plan holds values. The file is created with mode 0600, so that no other user can ever
-      // read it.
-      try StagedFile(Array(try encoder.encode(plan)), for: path, .ownerOnly).commit()
-    } catch let problem as FileProblem {
-      throw CommandFailure(.unknown, "\(problem)")
-    } catch {
-      throw CommandFailure(.unknown, "can't write '\(path)': \(error.localizedDescription)")
-    }
-  }
-
-  static func read(_ path: String) throws -> ReconcilePlan {
-    let size = (try? FileManager.default.attributesOfItem(atPath: path)[.size] as? Int) ?? 0
-    guard size <= maximumBytes, let data = FileManager.default.contents(atPath: path) else {
-      throw CommandFailure(.unknown, "'\(path)' can't be read, or is not a plan file")
-    }
-    do {
-      let plan = try JSONDecoder().decode(ReconcilePlan.self, from: data)
-      guard plan.version == ReconcilePlan.currentVersion else {
-        throw CommandFailure(.unknown, "'\(path)' has an unsupported plan version: \(plan.version)")
-      }
-      return plan
-    } catch let failure as CommandFailure {
-      throw failure
-    } catch {
-      throw CommandFailure(.unknown, "'\(path)' is not a plan file, or is corrupt")
-    }
-  }
 }
 
 /// JSON output of `plan`.

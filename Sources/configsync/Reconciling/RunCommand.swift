@@ -32,7 +32,9 @@ struct RunCommand: AsyncParsableCommand {
   @OptionGroup(title: "Repository") var repository: SourceOptions
   @OptionGroup var cache: CacheOptions
 
-  @Option(help: "The branch, tag or commit to follow. Default: the checked-out branch.")
+  @Option(
+    help:
+      "The branch, tag or commit to follow. HEAD is the branch that is checked out at the start.")
   var rev = environment("REV") ?? environment("BRANCH", "HEAD")
 
   /// Name of `--rev` in released versions.
@@ -116,6 +118,8 @@ struct RunCommand: AsyncParsableCommand {
     let logger = logging.makeLogger("configsync.run")
     DescriptorLimit.raise()
     let daemon = try daemon(logger)
+    if Confirmation.canAsk { try await confirmBranch() }
+    async let _: Void? = Confirmation.canAsk ? nil : try? confirmBranch()
     let (cluster, seconds) = (cluster, Int64(leaseTtl.seconds.rounded(.up)))
     try await runService(logger, console: consoleSettings()) { console in
       try await cluster.withClient { client in
@@ -125,6 +129,21 @@ struct RunCommand: AsyncParsableCommand {
         try await lease.whileKept { try await daemon.run(client, lease: lease) }
       }
     }
+  }
+
+  /// A reconciler must start although the cluster is down, so only the person's refusal is an error.
+  private func confirmBranch() async throws {
+    guard let name: String = arguments.name, let local = try? GitRepository(repository.repo) else {
+      return
+    }
+    let source = GitConfigSource(local, branch: formerRev ?? rev)
+    let refusal: CommandFailure? = try? await cluster.withClient { [cluster] client in
+      do {
+        try await cluster.confirmBranch(of: source, named: name, in: client)
+        return nil
+      } catch { return error as? CommandFailure }
+    }
+    if let refusal { throw refusal }
   }
 
   private func consoleSettings() throws -> ConsoleSettings? {

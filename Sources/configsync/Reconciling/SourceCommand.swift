@@ -51,6 +51,11 @@ struct SourceCommand: AsyncParsableCommand {
       let by = cluster.operatorName
       let count = try await cluster.withClient { client in
         try await client.checkSource(name, or: "run 'configsync source list' to see all sources")
+        try Confirmation(
+          warning:
+            "this deletes the \(keepsKeys ? "" : "keys, roles and ")audit trail of source \(name) from \(cluster.label)",
+          question: "Remove the source"
+        ).ask()
         return try await SourceOperator(EtcdConfigTarget(client), clock: .system)
           .remove(name, keepingKeys: keepsKeys, by: by, reason: reason)
       }

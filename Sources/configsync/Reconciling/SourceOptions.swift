@@ -9,7 +9,8 @@ struct SourceOptions: ParsableArguments {
   @Option(help: "The Git repository: a path, or a URL (https, ssh, git, file).")
   var repo = environment("REPO", ".")
 
-  @Option(help: SourceDirectory.help) var path: SourceDirectory = .root
+  @Option(name: .customLong("path"), help: SourceDirectory.help)
+  var givenPath: SourceDirectory?
 
   @OptionGroup var git: GitCredentialOptions
 
@@ -29,6 +30,7 @@ struct SourceOptions: ParsableArguments {
     }
   }
 
+  var path: SourceDirectory { givenPath ?? .root }
   var credentials: GitCredentials { git.credentials }
 
   /// Opens the repository. Nothing is fetched yet.

@@ -196,9 +196,9 @@ extension ConfigClient {
   func checkSource(_ name: String, or way: String) async throws {
     let known = try await records().sources()
     guard !known.contains(name) else { return }
-    let near = Spelling.nearest(to: name, among: known).map { "did you mean '\($0)'? " } ?? ""
-    throw CommandFailure(
-      .unknown, "the store has no source '\(name)': \(near)\(way)")
+    let near: String =
+      Spelling.nearest(to: name, among: known).map { " (did you mean '\($0)'?)" } ?? ""
+    throw CommandFailure(.unknown, "the store has no source '\(name)'\(near): \(way)")
   }
 }
 

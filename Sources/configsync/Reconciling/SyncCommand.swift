@@ -24,13 +24,36 @@ struct SyncCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    let result: SyncRecord.Result = try await cluster.withClient { client in
+    let (result, obstacles): (SyncRecord.Result, String?) = try await cluster.withClient { client in
       let name: String = if let source { source } else { try await client.defaultSource() }
       try await client.checkSource(name, or: "no sync was requested")
-      return try await client.sync(name, by: cluster.operatorName, timeout: timeout)
+      if let status: SourceStatus = try await client.records().status(of: name),
+        status.reconciler == nil
+      {
+        printError(
+          printableLine(
+            "configsync: "
+              + (status.obstacles
+                ?? "source \(name) has no reconciler: start 'configsync run', or use 'configsync apply'")
+          ))
+      }
+      let result: SyncRecord.Result = try await client.sync(
+        name, by: cluster.operatorName, timeout: timeout)
+      return (
+        result,
+        result.outcome == .synced ? nil : try await client.records().status(of: name)?.obstacles
+      )
     }
     try form.show(result) { print(result.summary) }
-    if result.outcome != .synced { throw CommandFailure(.no, "") }
+    if result.outcome != .synced { throw CommandFailure(.no, printableLine(obstacles ?? "")) }
+  }
+}
+
+extension SourceStatus {
+  /// The problems that `status` shows for the source, with their fixes; nil if it has none.
+  var obstacles: String? {
+    let found: [HealthProblem] = problems(now: Int64(Date().timeIntervalSince1970))
+    return found.isEmpty ? nil : found.map { "\($0.text) (fix: \($0.fix))" }.joined(separator: "; ")
   }
 }
 

@@ -3,6 +3,7 @@ import Compiler
 import Daemon
 import Foundation
 import GitSource
+import Operations
 import RecordModel
 import Sidecar
 
@@ -54,7 +55,9 @@ struct BuildCommand: AsyncParsableCommand {
       throw CommandFailure(.no, "the configuration is invalid; nothing was built")
     }
     if let explain { return try show(explanationOf: explain, in: tree, compilation) }
-    let items = keySpace.items.filter { $0.key.text.utf8.starts(with: prefix.utf8) }
+    let selection: KeySelection = try await KeyArgument(prefix.isEmpty ? folder.file ?? "" : prefix)
+      .selection(among: keySpace.items.lazy.map(\.key.text))
+    let items = keySpace.items.filter { selection.contains($0.key.text.utf8) }
     switch output {
     case .text:
       for (path, item) in items {
@@ -71,16 +74,19 @@ struct BuildCommand: AsyncParsableCommand {
           Array(String(decoding: $0.value.value.filter { $0 != 0 }, as: UTF8.self).utf8)
         )
       }
-      print(try Variables(texts, below: prefix).script, terminator: "")
+      print(try Variables(texts, below: selection.prefix).script, terminator: "")
     }
   }
 
   private func show(
     explanationOf key: String, in tree: SourceTree, _ compilation: Compilation
   ) throws {
-    let explanations = Compiler.explain(ConfigPath(key: key), in: tree, compilation)
+    let explanations =
+      KeySelection.prefixes(for: key).map {
+        Compiler.explain(ConfigPath(key: $0.prefix), in: tree, compilation)
+      }.first { !$0.isEmpty } ?? []
     guard !explanations.isEmpty else {
-      throw CommandFailure(.no, "no file defines '\(key)'")
+      throw CommandFailure(.no, "no file defines '\(key)': 'configsync build' lists all keys")
     }
     for (index, explanation) in explanations.enumerated() {
       if index > 0 { print() }

@@ -3,6 +3,7 @@ import Compiler
 import ConfigModel
 import Foundation
 import GitSource
+import Operations
 
 struct DiffCommand: AsyncParsableCommand {
   enum Format: String, ExpressibleByArgument, CaseIterable { case text, json, markdown }
@@ -44,7 +45,22 @@ struct DiffCommand: AsyncParsableCommand {
   @OptionGroup var color: ColorOptions
 
   func run() async throws {
-    let (repository, cache) = (try repository.open(), try cache.makeCache())
+    let opened: GitRepository = try repository.openNearest()
+    var command: DiffCommand = self
+    command.repository.givenPath = opened.directory
+    // As in Git, a path alone limits the uncommitted changes.
+    let namesCommits: Bool =
+      range.contains("..") && !range.hasPrefix("../") || (try? opened.resolve(range)) != nil
+    if otherPrefix == nil, prefix.isEmpty, !namesCommits,
+      range.hasPrefix("/") || access(range, F_OK) == 0
+    {
+      command.range = "HEAD"
+      command.prefix = range
+    }
+    try await command.run(in: opened, cache: cache.makeCache())
+  }
+
+  private func run(in repository: GitRepository, cache: CompileCache) async throws {
     if let otherPrefix { return try await compare(range, with: otherPrefix, in: repository, cache) }
     let (from, to) = try await ends(in: repository)
     // The old side may be from before the directory was created.
@@ -77,8 +93,10 @@ struct DiffCommand: AsyncParsableCommand {
     var access = AccessRights(new.settings.access).differences(
       from: AccessRights(old.settings.access))
     if !prefix.isEmpty {
-      changes.removeAll { !$0.key.text.utf8.starts(with: prefix.utf8) }
-      access.removeAll { !$0.prefix.bytes.starts(with: prefix.utf8) }
+      let selection: KeySelection = try await KeyArgument(prefix).selection(
+        among: [old, new].flatMap { $0.keySpace.items.map(\.key.text) })
+      changes.removeAll { !selection.contains($0.key.text.utf8) }
+      access.removeAll { !selection.contains($0.prefix.bytes) }
     }
     try show(changes, access)
     if !declassified.isEmpty {
@@ -97,11 +115,19 @@ struct DiffCommand: AsyncParsableCommand {
     guard !compiled.diagnostics.hasPlaintextInSOPS else {
       throw CommandFailure(.no, "a SOPS file has plaintext: see 'configsync validate'")
     }
-    let paths: [ConfigPath] = [first, second].map { ConfigPath(key: $0).folder }
-    for path in paths
-    where !compiled.keySpace.items.contains(where: { $0.key == path || $0.key.isInside(path) }) {
-      throw CommandFailure(
-        .unknown, "there are no keys under '\(path.inside)'; to compare commits, write A..B")
+    var paths: [ConfigPath] = []
+    for text in [first, second] {
+      let found: KeySelection? = try await KeyArgument(text).selection { selection in
+        let path: ConfigPath = ConfigPath(key: selection.prefix).folder
+        return compiled.keySpace.items.contains { $0.key == path || $0.key.isInside(path) }
+      }
+      guard let found else {
+        throw CommandFailure(
+          .unknown,
+          "there are no keys under '\(ConfigPath(key: text).folder.inside)'; to compare commits, write A..B, and limit the keys with --prefix"
+        )
+      }
+      paths.append(ConfigPath(key: found.prefix).folder)
     }
     let diff = KeySpaceDiff(
       from: paths[0], to: paths[1], in: compiled.keySpace, settings: compiled.settings)

@@ -48,7 +48,7 @@ extension InitCommand {
     """#
 
   private static let actionsSetup: String = """
-          - uses: actions/checkout@v4
+          - uses: actions/checkout@v5
             with: {fetch-depth: 0, persist-credentials: false}
           - uses: ./.github/actions/setup-configsync
             with:
@@ -98,6 +98,7 @@ extension InitCommand {
 
   private static let baseBranch: String = #""refs/remotes/origin/$GITHUB_BASE_REF""#
 
+  /// Older runners of Gitea lack Node 24, which the later checkout action needs.
   private static let giteaWorkflow: String = #"""
     # Validates each pull request and shows what it would change. Needs no access to the cluster.
     # Set the binary's URL and checksum in .ci/configsync.pin.
@@ -108,7 +109,7 @@ extension InitCommand {
       configsync:
         runs-on: ubuntu-latest
         steps:
-    \#(actionsSetup)
+    \#(actionsSetup.replacing("checkout@v5", with: "checkout@v4"))
           - name: Plan
             run: |
               configsync plan --base \#(baseBranch) -o markdown > "$RUNNER_TEMP/plan.md" || [ $? -eq 1 ]

@@ -4,6 +4,7 @@ import Daemon
 import Foundation
 import GitSource
 import HostSystem
+import Operations
 import RecordModel
 
 struct ValidateCommand: AsyncParsableCommand {
@@ -77,6 +78,7 @@ struct ValidateCommand: AsyncParsableCommand {
     let review = TreeReview(
       of: judged.tree, judged.compilation.settings, judged.compilation.keySpace)
     let compilation = reviewed(judged.compilation, review)
+    noteIfUnused(in: repository, compilation)
     var qualified: Compilation = compilation
     qualified.diagnostics = compilation.diagnostics.map(repository.directory.qualified)
     switch output {
@@ -99,6 +101,17 @@ struct ValidateCommand: AsyncParsableCommand {
       }
     }
     return !compilation.diagnostics.hasErrors
+  }
+
+  /// Warns if the argument is a file that no rule reads, since "valid" then says nothing about it.
+  private func noteIfUnused(in repository: GitRepository, _ compilation: Compilation) {
+    guard let file: String = folder.file, let keys: KeySpace = compilation.keySpace,
+      !file.hasSuffix(Settings.fileName),
+      KeySelection(ofFile: file, in: repository, keys: keys) == nil
+    else { return }
+    printError(
+      "configsync: note: no key comes from '\(printableLine(file))'. If one should, check 'root' and 'ignore' in configsync.yaml"
+    )
   }
 
   /// Returns the compilation with the warnings of the review. With `--strict`, warnings become

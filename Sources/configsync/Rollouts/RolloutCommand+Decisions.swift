@@ -48,7 +48,7 @@ extension RolloutCommand {
         Examples:
           configsync rollout promote 9c1f2ab
           configsync rollout promote 9c1f2ab --skip --reason 'fixes incident 42'
-        """)
+        """, aliases: ["approve"])
 
     @Argument(help: "A commit ID, or any name that resolves to one in the repository.")
     var commit: String

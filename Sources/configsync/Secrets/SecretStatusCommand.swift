@@ -36,10 +36,11 @@ struct SecretStatusCommand: AsyncParsableCommand {
   @OptionGroup var form: OutputOptions
 
   func run() async throws {
-    let folder = try SealingFolder(repository.open())
+    let opened: GitRepository = try repository.openNearest()
+    let folder = try SealingFolder(opened)
     let compilation = compileValues(folder.tree)
     guard let keySpace = compilation.keySpace else {
-      printError(render(compilation, of: folder.tree, in: repository.path, .plain))
+      printError(render(compilation, of: folder.tree, in: opened.directory, .plain))
       throw CommandFailure(.no, "the configuration is invalid")
     }
     var opener = keys.secretKey.isEmpty ? nil : SecretOpener(try keys.settings())

@@ -59,7 +59,7 @@ enum CommandNames {
     let advice: String =
       Habit.advice(forCommand: path + words.dropFirst(path.count))
       ?? Spelling.nearest(to: word, among: known).map { "Did you mean '\(parent)\($0)'?" }
-      ?? "See 'configsync \(parent)--help'"
+      ?? (path.isEmpty ? "See 'configsync help --all'" : "See 'configsync \(parent)--help'")
     throw CommandFailure(.unknown, "unknown command '\(parent)\(printableLine(word))'. \(advice)")
   }
 

@@ -5,5 +5,11 @@ struct VersionCommand: ParsableCommand {
     commandName: "version", abstract: "Print the version of this binary.",
     discussion: "For the versions of the members, run 'configsync endpoint status'.")
 
-  func run() { print(ConfigSync.versionText) }
+  @OptionGroup var form: OutputOptions
+
+  func run() throws {
+    try form.show(["version": ConfigSync.version, "description": ConfigSync.versionText]) {
+      print(ConfigSync.versionText)
+    }
+  }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ConfigSyncClient
 import Foundation
+import Operations
 import RecordModel
 import Records
 import Sidecar
@@ -30,7 +31,7 @@ struct GetCommand: AsyncParsableCommand {
   @Flag(name: [.long, .customShort("p")], help: "Treat KEY as a prefix.")
   var prefix = false
 
-  @Option(help: "Read at this revision, commit or time.")
+  @Option(name: [.customLong("rev"), .long], help: "Read at this revision, commit or time.")
   var at: String?
 
   @Option(help: "The maximum number of keys to print. 0: unlimited.")
@@ -60,6 +61,18 @@ struct GetCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    var command: GetCommand = self
+    var selection: KeySelection?
+    if prefix, !key.hasPrefix("/"), !key.isEmpty {
+      selection = try await cluster.withReadingClient { [self] in
+        try await KeyArgument(key).selection(in: $0, serializable ? .serializable : .linearizable)
+      }
+      command.key = selection?.prefix ?? key
+    }
+    try await command.run(selecting: selection)
+  }
+
+  private func run(selecting selection: KeySelection?) async throws {
     let bytes = Array(key.utf8)
     let (found, marks, advice) = try await cluster.withReadingClient {
       [self] client -> ([ClientItem], [[UInt8]: TypeMark], String) in
@@ -75,13 +88,18 @@ struct GetCommand: AsyncParsableCommand {
       if let at, case .time(let time) = HistoryPoint(at) {
         try await warnOfManualWrites(around: time, since: result, in: client)
       }
-      var items: [ClientItem] = result.items
+      var items: [ClientItem] = result.items.filter { selection?.contains($0.key) != false }
+      if prefix, items.isEmpty { await KeyArgument(key).warnOfNoMatch(in: client) }
       if mayHide { items = Array(items.filter { !$0.isRecord }.prefix(Int(limit))) }
       let marks: [[UInt8]: TypeMark] =
         items.isEmpty
         ? [:] : try await readMarks(at: revision == 0 ? result.revision : revision, from: client)
       return (items, marks, items.isEmpty && !prefix ? try await suggestion(client) : "")
     }
+    try report(found, marks: marks, advice: advice)
+  }
+
+  private func report(_ found: [ClientItem], marks: [[UInt8]: TypeMark], advice: String) throws {
     let items = found.filter {
       $0.isReadable && (isAsked || !$0.key.starts(with: TypeMark.prefix.utf8))
     }

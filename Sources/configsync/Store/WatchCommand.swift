@@ -2,6 +2,7 @@ import ArgumentParser
 import ConfigSyncClient
 import Foundation
 import HostProcess
+import Operations
 import RecordModel
 import Records
 import Synchronization
@@ -66,7 +67,13 @@ struct WatchCommand: AsyncParsableCommand {
 
   func run() async throws {
     if let name: String = program.first { try ChildProcess.checkExecutable(name) }
-    let bytes = Array(key.utf8)
+    var selection: KeySelection?
+    if prefix, !key.hasPrefix("/") {
+      selection = try await cluster.withClient { [key] in
+        try await KeyArgument(key).selection(in: $0)
+      }
+    }
+    let bytes = Array((selection?.prefix ?? key).utf8)
     let range: ClientRange = prefix ? .prefix(bytes) : .key(bytes)
     let remaining = Counter(count ?? .max)
     let progress = Progress()

@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# The short form of `make record-costs`.
+# The short form of `make bench NAME=record_costs`.
 exec python3 -B "${0%/*}/../../Benchmarks/record_costs.py" --program "$1" --short 60 --long 3000

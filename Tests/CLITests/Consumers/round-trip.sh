@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Documents come back from every format as they were committed, on both stores. `make round-trip` runs more of them.
+# Documents come back from every format as they were committed, on both stores. `make scenario NAME=Consumers/round-trip DOCUMENTS=300` runs more of them.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
 

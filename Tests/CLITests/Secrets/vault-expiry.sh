@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Three members and a reconciler use a real Vault whose tokens last 10 seconds. Secrets must stay readable through key
-# rotations, a raised min_decryption_version, a leader change and a restart. It runs on real timers: `make vault-expiry`.
+# rotations, a raised min_decryption_version, a leader change and a restart. It runs on real timers: `make scenario NAME=Secrets/vault-expiry`.
 #
 # AUTH is `token` (periodic tokens in files) or `approle` (max TTL 30 seconds). DURATION is in seconds.
 # shellcheck source=Tests/CLITests/scenario.sh

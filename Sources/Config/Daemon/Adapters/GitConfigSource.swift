@@ -7,7 +7,9 @@ public import RecordModel
 public struct GitConfigSource: ConfigSource {
   public let repository: GitRepository
   /// Branch, tag or commit that `tip` resolves.
-  private let revision: String
+  private let given: String
+  /// The branch that `HEAD` stood for at the start. The source doesn't follow a checkout to another one.
+  private let pinned: String?
   private let mirror: GitMirror?
   private let verifier: SignatureVerifier
   private let history: DirectoryHistory
@@ -26,7 +28,10 @@ public struct GitConfigSource: ConfigSource {
   ) {
     self.repository = repository
     // As in a mirror, a tag never replaces a followed branch, nor a branch a followed tag.
-    revision = repository.reference(named: branch) ?? branch
+    given = repository.reference(named: branch) ?? branch
+    pinned =
+      branch == "HEAD" && repository.workingDirectory != nil
+      ? repository.branchName(of: branch) : nil
     mirror = nil
     history = DirectoryHistory(of: repository)
     verifier = SignatureVerifier(repository, trusting: signers)
@@ -35,16 +40,23 @@ public struct GitConfigSource: ConfigSource {
   /// Follows the branch, tag or commit of the mirror.
   public init(_ mirror: GitMirror, trusting signers: TrustedSigners) {
     repository = mirror.repository
-    revision = "HEAD"
+    given = "HEAD"
+    pinned = nil
     self.mirror = mirror
     history = DirectoryHistory(of: repository)
     verifier = SignatureVerifier(repository, trusting: signers)
   }
 
-  /// Name of the followed branch. It may change: a user can check out another branch in a local
-  /// repository.
+  private var revision: String {
+    guard let pinned else { return given }
+    let hasNoCommit: Bool =
+      repository.branchName(of: pinned) == nil && repository.branchName(of: given) == pinned
+    return hasNoCommit ? given : "refs/heads/" + pinned
+  }
+
+  /// Name of the followed branch.
   public var branch: String? {
-    if let mirror { mirror.branch } else { repository.branchName(of: revision) }
+    if let mirror { mirror.branch } else { pinned ?? repository.branchName(of: given) }
   }
 
   public var directory: String? { repository.directory.path }

@@ -4,7 +4,7 @@ import HostSystem
 
 /// An exclusive lock on a file (flock(2)), held until `deinit`.
 final class FolderLock: Sendable {
-  private let descriptor: Int32
+  let descriptor: Int32
 
   /// Creates the file if it is missing, and locks it.
   ///

@@ -18,6 +18,7 @@ extension GitMirror {
   }
 
   private func client() async throws -> Client {
+    try await GitVersion.check()
     var file = GitClientFile(for: remote)
     try file.add(credentials, for: remote)
     if let proxy = try await proxy() { file.add(proxy: proxy) }
@@ -146,16 +147,19 @@ extension GitMirror {
     }
     // If this process ends first, Git goes on until its deadline. Until then the lock keeps other
     // fetches from writing to the mirror.
+    let lock: FolderLock
+    do {
+      lock = try FolderLock(folder + "/fetch.lock")
+    } catch {
+      guard access(folder + "/fetch.lock", W_OK) == 0 else { throw error }
+      return ChildProgram.Outcome(code: GitMirror.busyCode, output: [], errorText: "\(error)")
+    }
+    defer { withExtendedLifetime(lock) {} }
+    // Git 3 does not discover a bare repository by itself.
     return try await ChildProgram(
-      purpose: purpose, name: "flock",
-      arguments: [
-        "--no-fork", "--nonblock", "--conflict-exit-code", "\(GitMirror.busyCode)",
-        folder + "/fetch.lock",
-        "prlimit", "--core=0",
-        "--fsize=\(limits.packBytes)",
-        // Git 3 does not discover a bare repository by itself.
-        "git", "--git-dir", (target ?? repository).path,
-      ] + arguments, environment: environment, deadline: limits.deadline
+      purpose: purpose, name: "git",
+      arguments: ["--git-dir", (target ?? repository).path] + arguments, environment: environment,
+      deadline: limits.deadline, lock: lock, fileBytes: Int(limits.packBytes)
     ).run()
   }
 }

@@ -30,6 +30,8 @@ struct ChildProgram: Sendable {
   /// The exit codes after SIGKILL and SIGTERM. BusyBox's timeout(1) reports nothing else.
   private static let killedCodes: [Int32] = [137, 143]
 
+  private static let hasTimeout: Bool = (try? ChildProcess.checkExecutable("timeout")) != nil
+
   /// The purpose of the program for error messages, as it goes on after "can't".
   var purpose: String
   /// The name of the program, which is looked up in `PATH`.
@@ -46,6 +48,10 @@ struct ChildProgram: Sendable {
   /// Largest standard output, and largest error output, in bytes. A program that writes more is
   /// ended, and `run` throws.
   var outputLimit: Int = 1 << 20
+  /// A lock that the program keeps, even if this process ends first.
+  var lock: FolderLock?
+  /// The largest file that the program may write. With a limit, it dumps no core either.
+  var fileBytes: Int?
 
   /// Runs the program in a session of its own. At the deadline, or if the task is cancelled, the
   /// program and the processes that it has started are ended.
@@ -84,7 +90,7 @@ struct ChildProgram: Sendable {
 
   private var isInForeground: Bool { environment == nil && ForegroundGit.isEnabled }
 
-  /// The deadline is enforced by timeout(1), so that it holds even if this process is killed.
+  /// Where there is timeout(1), it enforces the deadline, which then holds even if this process is killed.
   /// BusyBox's has no long options, and some of its builds parse only whole seconds.
   private var words: [String] {
     if isInForeground {
@@ -93,7 +99,15 @@ struct ChildProgram: Sendable {
         name
       ] + arguments
     }
-    return ["timeout", "-k", "2", "\(Int((deadline / .seconds(1)).rounded(.up)))", name] + arguments
+    let timeout: [String] =
+      Self.hasTimeout
+      ? ["timeout", "-k", "2", "\(Int((deadline / .seconds(1)).rounded(.up)))"] : []
+    // POSIX counts blocks of 512 bytes. If a lower limit is in force, it stays.
+    let limits: [String] =
+      fileBytes.map {
+        ["/bin/sh", "-c", #"ulimit -c 0; ulimit -f \#($0 / 512) 2>/dev/null; exec "$@""#, "sh"]
+      } ?? []
+    return limits + timeout + [name] + arguments
   }
 
   private func openInput() throws(GitError) -> Int32 {
@@ -111,6 +125,8 @@ struct ChildProgram: Sendable {
     options.environment = path.merging(environment ?? options.environment) { $1 }
     options.group = isInForeground ? .shared : .session
     options.input = isInForeground && input == nil ? .inherited : .descriptor(descriptor)
+    options.control = lock.map { ($0.descriptor, STDERR_FILENO + 1) }
+    if !Self.hasTimeout, !isInForeground { options.deadline = .now + deadline }
     return options
   }
 

@@ -68,14 +68,15 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
         + "its settings can't be enforced on later commits. Fetch that commit, or also pass "
         + "--accept-lost-head"
     case .unnamed(let name, let others):
-      "the store has no source '\(name)', but has others "
-        + "(\(others.joined(separator: ", "))). Nothing was changed. To create a new source, "
+      "the store has no source '\(name)'; its sources are "
+        + "\(others.joined(separator: ", ")). Nothing was changed. To create a new source, "
         + "pass --source \(name). If the name in configsync.yaml was changed, pass the source's "
         + "existing name with --source"
     case .otherBranch(let source, let follows, let branch):
       "source '\(source)' follows the branch '\(follows)', but the current branch is "
-        + "\(branch.map { "'\($0)'" } ?? "none"). Nothing was changed. To switch branches, pass "
-        + "--source \(source) until a commit from the new branch is applied"
+        + "\(branch.map { "'\($0)'" } ?? "none"). Nothing was changed. Merge your commits into "
+        + "that branch; 'configsync plan' shows their effect. To make the source follow another branch, "
+        + "name both with --source and --rev"
         + (follows == "HEAD"
           ? ". If this is the default branch, run 'git remote set-head origin --auto'" : "")
     case .otherDirectory(let source, let live, let given):

@@ -2,6 +2,15 @@ import Compiler
 import RecordModel
 import Records
 
+extension ConfigSource {
+  /// Returns the branch of the store's record, unless this source is on it.
+  package func otherBranch(than recorded: String?) -> String? {
+    // A remote's default branch has the name 'HEAD' here, and its own name in a clone.
+    recorded == branch || branch == "HEAD" || recorded == "HEAD" && followsDefaultBranch
+      ? nil : recorded
+  }
+}
+
 extension SourceReconciler {
   /// Commits searched for the newest configsync.yaml that can be read.
   private static let settingsSearch = 1000
@@ -60,10 +69,10 @@ extension SourceReconciler {
   private func checkName(_ name: String) async throws {
     let reader = StateReader(target: target, source: name)
     if let head = try await reader.head() {
-      let follows = try await reader.record(of: head.commit)?.branch
-      // A remote's default branch has the name 'HEAD' here, and its own name in a clone.
-      guard let follows, follows != source.branch, source.branch != "HEAD" else { return }
-      if follows == "HEAD", source.followsDefaultBranch { return }
+      guard
+        let follows: String = source.otherBranch(
+          than: try await reader.record(of: head.commit)?.branch)
+      else { return }
       throw ReconcileError.otherBranch(source: name, follows: follows, branch: source.branch)
     }
     let others = try await reader.heads().keys.sorted()

@@ -1,0 +1,99 @@
+package import GitSource
+import RecordModel
+package import Records
+
+/// Follows a commit through all sources of its repository. A source keeps no record of a commit that only changes
+/// other directories, so the clone says which sources those are.
+package struct CommitTracker: Sendable {
+  private let commit: String
+  private let source: String?
+  private let records: RecordReader
+  private let clone: GitRepository?
+
+  /// - Parameter commit: the start of the commit's ID.
+  package init(of commit: String, in source: String?, records: RecordReader, clone: GitRepository?)
+  {
+    self.commit = commit
+    self.source = source
+    self.records = records
+    self.clone = clone
+  }
+
+  /// - Parameter isInSync: returns true if a source has just found nothing to apply. It stands in for the clone.
+  package func fate(searching limit: Int?, isInSync: (String) async -> Bool) async throws
+    -> CommitFate
+  {
+    var unaffected: Set<String> = []
+    var fate: CommitFate = try await records.fate(ofCommit: commit, in: source, searching: limit)
+    while case .undecided(let other) = fate {
+      guard let status: SourceStatus = try await records.status(of: other) else { return fate }
+      if let last: CommitID = lastCommit(for: status) {
+        // An earlier commit of the same push may still be on its way. Another team's trouble is no reason to wait.
+        guard !isOwn(last) else { return fate }
+        if status.state == nil, !status.hasLostReconciler,
+          try await records.fate(ofCommit: last.text, in: other, searching: limit) == .pending
+        {
+          return fate
+        }
+      } else {
+        guard await isInSync(other) else { return fate }
+        if try await records.fate(ofCommit: commit, in: other) != .pending { return fate }
+      }
+      unaffected.insert(other)
+      fate = try await records.fate(
+        ofCommit: commit, in: source, searching: limit, except: unaffected)
+    }
+    return fate == .pending ? try await fateOfUnrelatedCommit(searching: limit) : fate
+  }
+
+  /// Returns the sources that may get the commit.
+  package func statuses() async throws -> [SourceStatus] {
+    if let source { return try await records.status(of: source).map { [$0] } ?? [] }
+    let all: [SourceStatus] = try await records.statuses()
+    let changed: [SourceStatus] = all.filter { lastCommit(for: $0).map(isOwn) ?? true }
+    return changed.isEmpty ? all : changed
+  }
+
+  /// A commit that changes no source is live once each source has what came before it.
+  private func fateOfUnrelatedCommit(searching limit: Int?) async throws -> CommitFate {
+    var revisions: [Int64] = []
+    for status in clone == nil ? [] : try await statuses() {
+      guard let last: CommitID = lastCommit(for: status), !isOwn(last) else { return .pending }
+      guard
+        let revision: Int64 = try await records.fate(
+          ofCommit: last.text, in: status.name, searching: limit
+        ).revision
+      else { return .pending }
+      revisions.append(revision)
+    }
+    // The commit may add a source that the store doesn't know yet.
+    guard !revisions.isEmpty, source != nil || !changesAnySource else { return .pending }
+    return revisions.max().map { .live(revision: $0) } ?? .pending
+  }
+
+  private var changesAnySource: Bool {
+    guard let clone, let tree: SourceTree = try? clone.tree(of: clone.resolve(commit)) else {
+      return true
+    }
+    return tree.files.lazy.map(\.path).filter { ("/" + $0).hasSuffix("/configsync.yaml") }.contains
+    {
+      lastCommit(in: String($0.dropLast("configsync.yaml".count))).map(isOwn) ?? true
+    }
+  }
+
+  private func isOwn(_ id: CommitID) -> Bool { id.text.hasPrefix(commit.lowercased()) }
+
+  /// Returns the last commit up to this one that changes a source; nil if the clone can't tell.
+  private func lastCommit(for status: SourceStatus) -> CommitID? {
+    status.headRecord.flatMap { lastCommit(in: $0.directory ?? "") }
+  }
+
+  private func lastCommit(in path: String) -> CommitID? {
+    guard let clone, let directory = SourceDirectory(path),
+      let part = try? GitRepository(clone.path, directory: directory),
+      let id: CommitID = try? part.resolve(commit),
+      (try? part.shallowCommits().contains(id)) == false
+    else { return nil }
+    return try? DirectoryHistory(of: part).nearest(to: id)
+  }
+}

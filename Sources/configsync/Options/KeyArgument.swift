@@ -1,0 +1,119 @@
+import ArgumentParser
+import Compiler
+import ConfigSyncClient
+import Foundation
+import GitSource
+import Operations
+import RecordModel
+import StoreModel
+
+/// An argument that names keys: a prefix with or without its leading slash, or a file or directory of a source.
+struct KeyArgument: Sendable {
+  /// Keys among which a similar spelling is searched.
+  private static let suggestionKeys: Int64 = 5_000
+
+  let text: String
+
+  init(_ text: String) { self.text = text }
+
+  /// Returns the first meaning for which `matches` is true; nil if there is none.
+  ///
+  /// - Throws: a denial, unless another meaning matches or the user may read the usual one.
+  func selection(where matches: (KeySelection) async throws -> Bool) async throws -> KeySelection? {
+    var denial: ClientError?
+    for selection in KeySelection.prefixes(for: text) {
+      do {
+        if try await matches(selection) { return selection }
+        denial = nil
+      } catch let error as ClientError where error.cause == .permissionDenied {
+        denial = selection.prefix == text || denial != nil ? error : nil
+      }
+    }
+    if let file: KeySelection = fileSelection, try await matches(file) { return file }
+    if let denial { throw denial }
+    return nil
+  }
+
+  /// Returns the meaning that has keys in the store; nil if none has.
+  func selection(
+    in client: ConfigClient, at revision: Int64 = 0,
+    _ consistency: ClientConsistency = .linearizable
+  ) async throws -> KeySelection? {
+    try await selection {
+      try await client.range(
+        .prefix(Array($0.prefix.utf8)), at: revision, limit: 1, consistency, secrets: .hidden
+      ).count > 0
+    }
+  }
+
+  /// Returns the meaning that has one of these keys. If none has, it warns.
+  func selection(among keys: some Collection<String>) async throws -> KeySelection {
+    guard !text.isEmpty else { return KeySelection(prefix: "") }
+    if let found: KeySelection = try await selection(where: { selection in
+      keys.contains { selection.contains($0.utf8) }
+    }) {
+      return found
+    }
+    warnOfNoMatch(among: keys)
+    return KeySelection(prefix: text)
+  }
+
+  func warnOfNoMatch(in client: ConfigClient) async {
+    // A user who may not list all keys gets no suggestion.
+    let all: ClientRangeResult? = try? await client.range(
+      .prefix(Array(absolute.utf8.prefix(2))), limit: Self.suggestionKeys, .serializable,
+      secrets: .hidden)
+    warnOfNoMatch(among: all?.items.map { String(decoding: $0.key, as: UTF8.self) } ?? [])
+  }
+
+  private var absolute: String { text.hasPrefix("/") ? text : "/" + text }
+
+  private func warnOfNoMatch(among keys: some Collection<String>) {
+    let parts: [Substring] = text.split(separator: "/")
+    let known = Set(
+      keys.map { "/" + $0.split(separator: "/").prefix(parts.count).joined(separator: "/") })
+    let near: String? = Spelling.nearest(
+      to: "/" + parts.joined(separator: "/"), among: known.sorted())
+    printError(
+      printableLine(
+        "configsync: warning: no key matches '\(text)'"
+          + (near.map { ". Did you mean '\($0)'?" } ?? "")))
+  }
+
+  /// If the working tree is invalid, as it may be during an incident, the last commit says which keys a file has.
+  private var fileSelection: KeySelection? {
+    guard access(text, F_OK) == 0, let whole = try? GitRepository(text),
+      let source = try? GitRepository(text, directory: whole.nearestSource(to: text))
+    else { return nil }
+    func keys(of tree: SourceTree?) -> KeySpace? {
+      tree.flatMap { compileValues($0, cache: CompileCache()).keySpace }
+    }
+    guard
+      let space: KeySpace = keys(of: try? source.workingTree())
+        ?? keys(of: try? source.tree(of: source.resolve()))
+    else {
+      printError(
+        "configsync: note: the keys of '\(printableLine(text))' are unknown, because its source is invalid: name their prefix instead"
+      )
+      return nil
+    }
+    return KeySelection(ofFile: text, in: source, keys: space)
+  }
+}
+
+/// The keys that a command is limited to, as its argument or as `--prefix`.
+struct PrefixOptions: ParsableArguments {
+  @Argument(
+    help: ArgumentHelp(
+      "A prefix, or a file that stands for its keys. Default: all keys.", valueName: "prefix"))
+  var positional: String?
+
+  @Option(name: [.long, .customShort("p")], help: "The same as the argument.")
+  var prefix: String?
+
+  var argument: KeyArgument? { (positional ?? prefix).map(KeyArgument.init) }
+
+  func validate() throws {
+    guard positional == nil || prefix == nil else { throw ValidationError("name only one prefix") }
+  }
+}

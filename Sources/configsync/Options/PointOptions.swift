@@ -1,0 +1,22 @@
+import ArgumentParser
+
+/// The point in history that a command is about, as its argument or as `--rev`.
+struct PointOptions: ParsableArguments {
+  @Argument(help: ArgumentHelp("A commit, a revision or a time.", valueName: "rev"))
+  var positional: String?
+
+  @Option(help: "The same as the argument.")
+  var rev: String?
+
+  /// The name of `--rev` in released versions of `wait`.
+  @Option(help: .hidden)
+  var revision: String?
+
+  var name: String? { positional ?? rev ?? revision }
+
+  func validate() throws {
+    guard [positional, rev, revision].count(where: { $0 != nil }) <= 1 else {
+      throw ValidationError("name only one commit or revision")
+    }
+  }
+}

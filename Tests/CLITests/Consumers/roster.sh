@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# A roster costs no write per heartbeat, doesn't grow with restarts, and shows an instance that has vanished.
+# shellcheck source=Tests/CLITests/scenario.sh
+source "${0%/*}/../scenario.sh"
+
+echo 'pool: 1' >api.yaml
+serve && publish
+size() { echo "$(configsync get --prefix /.configsync/consumers/ --keys-only | wc -l) $(etcdctl lease list | wc -l)"; }
+job() { configsync exec --prefix /api/ --instance "$1" -- true 2>>"$work/job.log"; }
+job cron
+before=$(size)
+for _ in {1..10}; do job cron; done
+same "$(size)" "$before"
+
+background web "$program" render --prefix /api/ --instance web --out "$work/web.json" --record-ttl 10s
+rollout /api/ >/dev/null
+renewals() { curl -s "$CONFIGSYNC_ENDPOINTS/metrics" | awk '$1 == "etcd_debugging_lease_renewed_total" { print $2 }'; }
+has_renewals() { (($(renewals) >= $1)); }
+revision() { etcdctl get none -w json | jq .header.revision; }
+eventually has_renewals $(($(renewals) + 1))
+before=$(revision)
+eventually has_renewals $(($(renewals) + 3))
+same "$(revision)" "$before"
+
+stop web
+eventually says 1 consumer_missing configsync status -o json
+fix=$(configsync check -o json | jq -r '.issues[0].fix' || true)
+eval "${fix##*run: }" >/dev/null
+says 0 Healthy configsync check
