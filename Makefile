@@ -3,11 +3,9 @@ SHELL := /bin/bash
 SWIFT_FILES = $(shell git ls-files -co --exclude-standard '*.swift' | grep -v '^Sources/Shared/EtcdProtos/')
 # Swift's own libraries are linked in: the program runs where there is no Swift, and calls to them take no detour.
 # With a section for each function, and with none kept for being public, the linker can drop those that nothing calls.
-# Types are not instantiated from their mangled names, for which the runtime scans every conformance in the program.
 RELEASE_FLAGS := -c release --static-swift-stdlib \
 	-Xcc -ffunction-sections -Xcc -fdata-sections \
-	-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link \
-	-Xswiftc -Xfrontend -Xswiftc -disable-concrete-type-metadata-mangled-name-accessors
+	-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link
 RELEASE := swift build $(RELEASE_FLAGS)
 # Clang writes no index for editors, which takes a quarter of its time for BoringSSL. SwiftPM's own switch for that
 # breaks the discovery of tests.
@@ -33,8 +31,8 @@ build: ## Build .build/debug/configsync.
 	@Scripts/setup.sh --build
 	Scripts/with-debug-settings.sh swift build --product configsync
 
-demo: build ## Run a local cluster through a failover and a withdrawn commit.
-	@Scripts/demo.sh
+demo: $(if $(PROGRAM),,build) ## Take changes from pull request to rollback on a local cluster. PROGRAM=BINARY skips the build.
+	@Scripts/demo.sh $(abspath $(PROGRAM))
 
 build-tests: ## Build the program and all tests.
 	@Scripts/setup.sh --test
@@ -46,9 +44,9 @@ test: $(if $(ONLY),,check) build-tests ## Run the linters, unit tests and main s
 integration: setup build-tests ## Install the real neighbors and a browser, and run all other tests. It takes ONLY, too.
 	Scripts/test.py integration
 
-scenario: setup build ## Run one CLI scenario: NAME=Consumers/exec.
-	@Scripts/scenario.sh '$(NAME)'
-	@echo '$(NAME) passed'
+scenario: setup $(if $(PROGRAM),,build) ## Run CLI scenarios: NAME=Consumers/exec or NAME='Sink/*'. PROGRAM=BINARY skips the build.
+	@cd Tests/CLITests && names=$$(awk 'FNR == 1 && /^#!/ { print FILENAME }' $(NAME:.sh=).sh) && [ -n "$$names" ] && for name in $$names; do \
+		../../Scripts/scenario.sh "$$name" $(abspath $(PROGRAM)) && echo "$${name%.sh} passed" || exit; done
 
 check: ## Run only the linters.
 	@Scripts/setup.sh --test
@@ -68,7 +66,7 @@ protos: ## Regenerate the code for Sources/Shared/protos. Needs protoc.
 ##@ Releases
 
 release: ## Build the binaries in dist/.
-	@Scripts/setup.sh --build build-essential pkg-config valgrind
+	@Scripts/setup.sh --build build-essential pkg-config
 	$(RELEASE) --product configsync
 	@Packaging/release.sh
 
@@ -80,22 +78,12 @@ image: release ## Build the container image. Needs root.
 	@Scripts/setup.sh --build buildah mmdebstrap
 	@Packaging/image.sh
 
-arm64: ## Cross-compile for arm64, and test under QEMU. Needs root. Unfinished: see decision 0056.
-	@Scripts/setup.sh --build buildah mmdebstrap qemu-user-static iproute2 etcd-client
-	@Packaging/arm64.sh $(RELEASE_FLAGS)
-	@ARCHITECTURE=arm64 Packaging/image.sh
-	@Tests/Installs/image.sh
-	@Tests/Installs/arm64.sh
-
-installs: package image static-tour ## Test the package, the image and the static binary in new roots. Needs root.
-	@Scripts/setup.sh --build iproute2 systemd-container
+installs: package image ## Test the package, the image and the static binary in new roots. Needs root.
+	@Scripts/setup.sh --build iproute2 systemd-container busybox-static etcd-client
+	@Tests/Installs/static.sh
 	@Tests/Installs/debian.sh bookworm
 	@Tests/Installs/debian.sh trixie
 	@Tests/Installs/image.sh
-
-static-tour: release ## Run the README's tour with the static binary, in a root without libraries. Needs root.
-	@Scripts/setup.sh --build iproute2 busybox-static etcd-client
-	@Tests/Installs/static.sh
 
 production: setup build ## Run the production guides, from bootstrap to restore, on hosts that boot systemd. Needs root.
 	@Scripts/setup.sh --build systemd-container dbus
@@ -144,45 +132,16 @@ coverage: setup ## Fail if the tests of Raft and RaftLog cover less than 95 % of
 
 ##@ Long forms of integration tests
 
-COMMITS ?= 5000
-soak: setup ## Fetch COMMITS commits. Memory and descriptors must stay flat.
-	$(RELEASE) --product configsync
-	@ulimit -n 256 && Tests/Benchmarks/soak.py --commits $(COMMITS)
-
 daemon-history: setup ## Kill and race reconcilers over 500 real commits.
 	LONG_HISTORY=1 Scripts/with-debug-settings.sh swift test --filter DaemonProcessTests
 
-record-costs: setup ## Compare the bytes that commands read at 1,000 and at 100,000 commits.
-	$(RELEASE) --product configsync
-	@Tests/Benchmarks/record_costs.py
-
-teamwork: ## Run the model of a source's whole life with 500 seeds.
+models: ## Run the seeded models with SEEDS seeds, or only one: NAME=FleetModelTests.
 	@Scripts/setup.sh --test
-	MODEL_SEEDS=500 Scripts/with-debug-settings.sh swift test --filter 'SourceModelTests|WorkingTreeModelTests'
-
-fleet-model: ## Run the model of rollouts to a changing fleet with 2,000 seeds.
-	@Scripts/setup.sh --test
-	MODEL_SEEDS=2000 Scripts/with-debug-settings.sh swift test --filter FleetModelTests
-
-forges: setup build ## Run all pull request scenarios against Gitea.
-	@for script in $$(grep -l '^#!' Tests/CLITests/Forges/*.sh); do \
-		Scripts/scenario.sh "Forges/$${script##*/}" && echo "$${script##*/} passed" || exit; done
-
-rollouts: setup $(if $(PROGRAM),,build) ## Run all staged rollout scenarios. PROGRAM=BINARY saves the build.
-	@Scripts/rollouts.sh $(abspath $(PROGRAM))
+	MODEL_SEEDS=$(SEEDS) Scripts/with-debug-settings.sh swift test \
+		--filter '$(or $(NAME),SourceModelTests|WorkingTreeModelTests|FleetModelTests|SinkIncidentTests)'
 
 chaos: setup build ## Run the whole product under kills, pauses, partitions and wiped disks. See FLAGS=--help.
 	@Tests/Chaos/chaos.py .build/debug/configsync $(FLAGS)
-
-rollout-fleet: setup ## Roll out 220 commits to 200 instances while processes are killed.
-	$(RELEASE) --product configsync
-	@Tests/Benchmarks/rollouts.py
-
-round-trip: setup build ## Render random documents, or FILES=DIRECTORY, in every format and read them back.
-	@DOCUMENTS=$(or $(DOCUMENTS),300) SEED=$(or $(SEED),1) FILES='$(abspath $(FILES))' Scripts/scenario.sh Consumers/round-trip
-
-spellings: setup build ## Compare 500 random charts in odd YAML spellings with clean ones, and with Helm.
-	@SEEDS=500 Scripts/scenario.sh Import/spellings
 
 readers: setup release ## Run 32 library clients under the thread sanitizer while leaders are killed.
 	swift build --sanitize thread --scratch-path .build-threads --product reload-bench
@@ -194,51 +153,15 @@ failures: setup build ## Inject failures, and time how soon each is reported.
 kubernetes: setup build ## Run the chart under a real control plane. FORMER=BINARY is the release to upgrade from.
 	@FROM=$(FROM) FORMER='$(abspath $(FORMER))' Scripts/scenario.sh Install/control-plane
 	@CONTROL_PLANE=1 Scripts/manual.py .build/debug/configsync Documentation/kubernetes.md
-
-sink: setup $(if $(PROGRAM),,release) ## Run the Kubernetes sink's scenarios and guide under a real control plane. PROGRAM=BINARY saves the build.
-	@for name in delivery objects restarts canary scale one-pod; do \
-		Scripts/scenario.sh Sink/$$name $(or $(PROGRAM),.build/release/configsync) || exit; done
-	@CONTROL_PLANE=1 Scripts/manual.py $(or $(PROGRAM),.build/release/configsync) Documentation/configmaps.md
+	@CONTROL_PLANE=1 Scripts/manual.py .build/debug/configsync Documentation/configmaps.md
 
 certificates: setup build ## Compare the verdicts of etcd and configsync on generated certificates.
 	@.build-etcd/clients/secrets/bin/python -B Tests/Certificates/differential.py .build/debug/configsync "$$(Scripts/newest-etcd.sh)" $(SETUPS)
 
-sso: export ROTATIONS ?= 3
-sso: setup build ## Sign in at two real OIDC issuers, across key rotations.
-	@Scripts/glewlwyd.sh >/dev/null
-	@Scripts/scenario.sh Console/sso-vault
-	@Scripts/scenario.sh Console/sso-glewlwyd
-	@Scripts/scenario.sh Console/login-plaintext
-	@echo 'single sign-on passed'
-
-vault-expiry: setup build ## Read secrets with Vault tokens that last 10 seconds. DURATION=60 is a shorter run.
-	@AUTH=token Scripts/scenario.sh Secrets/vault-expiry
-	@AUTH=approle Scripts/scenario.sh Secrets/vault-expiry
-
-file-flags: setup build ## Pass a secret to every flag that names a file. CASES=exhaustive tries more.
-	@CASES=$(or $(CASES),all) Scripts/scenario.sh Secrets/file-flags
-
 ##@ Benchmarks
 
-bench: setup release ## Print the targets of Documentation/internals/benchmarks.md. FORMER=BINARY saves a build; see FLAGS=--help.
+bench: setup release ## Print the speed targets, or run another script of Tests/Benchmarks: NAME=fleet. See FLAGS=--help.
 	@Scripts/setup-bench.sh
-	@Tests/Benchmarks/targets.py $(if $(FORMER),--former $(FORMER)) $(FLAGS)
-
-# The console comes last: a slow machine misses its budgets, and that ends the run.
-bench-details: setup ## Print the figures of Documentation/internals/benchmarks.md.
-	@Scripts/setup-bench.sh
-	$(RELEASE) --product configsync
-	$(RELEASE) --product compile-bench
-	$(RELEASE) --product reload-bench
-	@Tests/Benchmarks/configuration.py
-	@Tests/Benchmarks/security.py
-	@Tests/Benchmarks/encryption.py
-	@Tests/Benchmarks/scale.py
-	@Tests/Benchmarks/compile.py
-	@Tests/Benchmarks/latency.py
-	@Tests/Benchmarks/reload.py
-	@.build-etcd/clients/browser/bin/python Tests/Benchmarks/console.py
-
-fleet: setup ## Measure relays with up to 100,000 clients, beside etcd's proxy.
-	$(RELEASE) --product configsync
-	@Tests/Benchmarks/fleet.py
+	$(if $(filter compile reload,$(NAME)),$(RELEASE) --product $(NAME)-bench)
+	@$(if $(filter soak,$(NAME)),ulimit -n 256 &&) $(if $(filter console,$(NAME)),.build-etcd/clients/browser/bin/python) \
+		Tests/Benchmarks/$(or $(NAME),targets).py $(if $(FORMER),--former $(FORMER)) $(FLAGS)

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Writes the SBOM (CycloneDX 1.6) and the notices of all that is linked into a program.
 
+It fails if a Swift package differs from swift-packages.txt, or if a Debian library has an update.
+
 usage: components.py PROGRAM SWIFT_RUNTIME_FOLDER STATIC_LIBRARY...
 """
 
@@ -17,6 +19,7 @@ from urllib.parse import quote
 
 # A library of headers alone, which leaves no archive.
 HEADERS = "/usr/include/toml++/toml.h"
+PINNED = Path(__file__).with_name("swift-packages.txt")
 
 
 class Component(NamedTuple):
@@ -27,6 +30,7 @@ class Component(NamedTuple):
     package: str
     notices: list[Path]
     qualifiers: str = ""
+    debian_source: str = ""
 
 
 def output(*command: str) -> str:
@@ -58,11 +62,13 @@ def swift_packages() -> Iterator[Component]:
 def debian_package(file: str) -> Component:
     """Returns the package that has installed a file."""
     name = output("dpkg-query", "-S", str(Path(file).resolve())).split(":")[0]
-    version, source = output("dpkg-query", "-W", "-f=${Version} ${source:Package}", name).split()
+    fields = "-f=${Version} ${source:Package} ${source:Version}"
+    version, source, source_version = output("dpkg-query", "-W", fields, name).split()
     system = platform.freedesktop_os_release()
     qualifiers = f"?distro={system['ID']}-{system['VERSION_ID']}&upstream={source}"
     notices = [Path("/usr/share/doc", name, "copyright")]
-    return Component(name, version, f"pkg:deb/{system['ID']}/{name}", notices, qualifiers)
+    url = f"pkg:deb/{system['ID']}/{name}"
+    return Component(name, version, url, notices, qualifiers, f"{source} (= {source_version})")
 
 
 def swift_runtime(folder: Path) -> Iterator[Component]:
@@ -83,11 +89,25 @@ def swift_runtime(folder: Path) -> Iterator[Component]:
     )
 
 
+def objections(components: list[Component]) -> Iterator[str]:
+    """Yields the reasons why these components must not be released."""
+    pinned = {line for line in PINNED.read_text().splitlines() if not line.startswith("#")}
+    for one in components:
+        if one.package.startswith("pkg:swift/") and f"{one.name} {one.version}" not in pinned:
+            yield f"{one.name} {one.version} is not listed in {PINNED.name}"
+        if one.debian_source:
+            latest = re.findall(r"Candidate: (\S+)", output("apt-cache", "policy", one.name))[0]
+            if latest != one.version:
+                yield f"{one.name} has an update to {latest}: run 'apt-get install {one.name}'"
+
+
 def main() -> None:
     """Writes both files beside the program."""
     program, runtime, *archives = sys.argv[1:]
     found = [*swift_packages(), *swift_runtime(Path(runtime))]
     found = sorted(found + [debian_package(file) for file in [*archives, HEADERS]])
+    if reasons := [f"release: {reason}" for reason in objections(found)]:
+        sys.exit("\n".join(reasons))
     about = output(program, "--version")
     digest = hashlib.sha256(Path(program).read_bytes()).hexdigest()
     itself = {
@@ -103,6 +123,9 @@ def main() -> None:
             "name": one.name,
             "version": one.version,
             "purl": f"{one.package}@{quote(one.version)}{one.qualifiers}",
+            "properties": [{"name": "debian:source", "value": one.debian_source}]
+            if one.debian_source
+            else [],
         }
         for one in found
     ]

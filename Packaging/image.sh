@@ -2,7 +2,7 @@
 # Builds the Dockerfile into dist/, without an engine and without a registry. Needs root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-architecture=${ARCHITECTURE:-$(dpkg --print-architecture)}
+architecture=$(dpkg --print-architecture)
 version=$(jq -r .metadata.component.version "dist/configsync-linux-$architecture.cdx.json")
 work=$(mktemp -d)
 trap 'rm -rf --one-file-system "$work"' EXIT

@@ -1,33 +1,28 @@
 #!/usr/bin/env bash
 # Links the objects of a release build into two binaries: one that needs only glibc and libgcc, and a fully static
 # one. Writes them to dist/ with debug symbols, notices, SBOMs and checksums. decisions/0023-release.md has the reasons.
-# arm64.sh sets ARCHITECTURE, and SWIFT_RUNTIME to the directory of that architecture's static libraries.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 work=$PWD/.build/packaging
 rm -rf "$work" dist
 mkdir -p "$work/static" dist
-architecture=${ARCHITECTURE:-$(dpkg --print-architecture)}
-triplet=$(dpkg-architecture -a"$architecture" -qDEB_HOST_GNU_TYPE 2>/dev/null)
-export CC="clang --target=$triplet" CXX=$triplet-g++
-own_runtime=$(swiftc -print-target-info -static-stdlib | jq -r '.paths.runtimeLibraryPaths[0]')
-runtime=${SWIFT_RUNTIME:-$own_runtime}
+trap '(($? == 0)) || rm -rf dist' EXIT
+# components.py compares the bundled libraries with these lists.
+$([ "$(id -u)" = 0 ] || echo sudo) apt-get update -qq --error-on=any
+architecture=$(dpkg --print-architecture)
+# The order of globs and lists must not depend on the locale.
+export CC=clang LC_ALL=C
+runtime=$(swiftc -print-target-info -static-stdlib | jq -r '.paths.runtimeLibraryPaths[0]')
 # GNU's objcopy drops the segment that makes lld's relocations read-only.
-objcopy=$own_runtime/../../../bin/llvm-objcopy
+objcopy=$runtime/../../../bin/llvm-objcopy
 program=dist/configsync-linux-$architecture
 
 commit=$(git describe --always --dirty --abbrev=12 --exclude '*')
 printf 'const char configsync_commit[] = "%s";\n' "$commit" | $CC -xc -c -fPIC -o "$work/commit.o" -
 Packaging/icu_data.py "$runtime/lib_FoundationICU.a" "$work/icu.o"
 
-cross=()
-if [ "$runtime" != "$own_runtime" ]; then
-  $CC -c -O2 -fPIC -Wall -Werror -o "$work/compat.o" Packaging/glibc_compat.c
-  cross=(-target "${triplet/-/-unknown-}" -resource-dir "$(dirname "$runtime")")
-fi
-
 libraries=(nghttp2 yaml sqlite3 z crypt jemalloc)
-if [[ $("$triplet-pkg-config" --modversion libgit2) = 1.5.* ]]; then
+if [[ $(pkg-config --modversion libgit2) = 1.5.* ]]; then
   $CC -c -fPIC -Wall -Werror -o "$work/offline.o" Packaging/libgit2_offline.c
   parts=$(Packaging/jsonnet-parts.sh)
   cp "$parts"/*.o "$work"
@@ -43,24 +38,15 @@ done
 # The linker hides the symbols of archives, so the object with `malloc` is linked by itself.
 (cd "$work" && ar x static/libjemalloc.a jemalloc.pic.o)
 
-# Other packages bring these along, and call little of them. From an archive the linker takes only the files in use.
-sparse='/(Algorithms|AsyncAlgorithms|Configuration|ContainersPreview|NIOExtras|OrderedCollections|RealModule)\.build/'
-objects=.build/release/configsync.product/Objects.LinkFileList
-grep -E "$sparse" $objects | xargs ar qc "$work/sparse.a"
-grep -vE "$sparse" $objects | grep '\.swift\.o' | xargs ar qc "$work/whole.a"
-swift-autolink-extract "$work"/*.a -o "$work/autolink"
-cp "$runtime"/lib{Foundation{,Essentials,Internationalization},_FoundationCollections,swift_{RegexParser,StringProcessing}}.a "$work"
-# Swift's errors do not unwind, and backtraces follow its frame pointers. C and C++ keep their tables for exceptions.
-for archive in "$work"/*.a; do "$objcopy" -R .eh_frame "$archive"; done
-(cd "$work" && ar x "$runtime/libswiftCore.a" Swift.o && "$objcopy" -R .eh_frame Swift.o)
-grep -vE "$sparse|\.swift\.o" $objects | xargs ar qc "$work/whole.a"
+sort .build/release/configsync.product/Objects.LinkFileList | xargs ar qcD "$work/whole.a"
+swift-autolink-extract "$work/whole.a" -o "$work/autolink"
 
 linker=(--defsym=main=configsync_main --gc-sections --no-export-dynamic --icf=safe -O2 --as-needed --build-id=sha1
   -zpack-relative-relocs -zrelro -znow -znoexecstack -znostart-stop-gc)
-printf '%s\n' "${linker[@]}" --whole-archive "$work/whole.a" --no-whole-archive "$work/sparse.a" >"$work/linker"
+printf '%s\n' "${linker[@]}" --whole-archive "$work/whole.a" --no-whole-archive >"$work/linker"
 link() { # OUTPUT ARGUMENT...
-  swiftc "${cross[@]}" -use-ld=lld -no-toolchain-stdlib-rpath -o "$@" -L "$work/static" \
-    "$work"/{*.o,lib*.a} -Xclang-linker "-Wl,@$work/linker" "@$work/autolink" "${libraries[@]/#/-l}"
+  swiftc -use-ld=lld -no-toolchain-stdlib-rpath -o "$@" -L "$work/static" \
+    "$work"/*.o -Xclang-linker "-Wl,@$work/linker" "@$work/autolink" "${libraries[@]/#/-l}"
 }
 publish() { # LINKED_BINARY PATH_IN_DIST FURTHER_ARCHIVE...
   "$objcopy" --only-keep-debug --compress-debug-sections "$1" "$2.debug"
@@ -68,12 +54,6 @@ publish() { # LINKED_BINARY PATH_IN_DIST FURTHER_ARCHIVE...
   chmod 644 "$2.debug"
   Packaging/components.py "$2" "$runtime" "$work"/static/* "${@:3}"
 }
-
-if [ "$runtime" = "$own_runtime" ]; then
-  link "$work/unordered" -static-stdlib -Xlinker --strip-debug
-  Packaging/startup-order.sh "$work/unordered" >"$work/order"
-  printf '%s\n' "--symbol-ordering-file=$work/order" --no-warn-symbol-ordering >>"$work/linker"
-fi
 
 link "$work/configsync" -static-stdlib
 for name in "${libraries[@]}"; do
@@ -85,7 +65,7 @@ for name in malloc calloc realloc free aligned_alloc posix_memalign memalign mal
 done
 publish "$work/configsync" "$program"
 
-if [ -e "$work/static/libgit2.a" ] && [ "$runtime" = "$own_runtime" ]; then
+if [ -e "$work/static/libgit2.a" ]; then
   $CC -c -O2 -fPIC -Wall -Werror -o "$work/static_glibc.o" Packaging/static_glibc.c
   link "$work/configsync-static" -static-executable \
     -Xclang-linker -Wl,--eh-frame-hdr,--wrap=iconv_open,--wrap=__register_frame_info,--wrap=__deregister_frame_info

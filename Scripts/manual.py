@@ -119,7 +119,7 @@ def run(program: Path, page: Path) -> bool:
     script = script_of(page)
     if not script:
         return True
-    # Only `make sink` and `make kubernetes` run the pages that start Kubernetes.
+    # Only `make kubernetes` runs the pages that start Kubernetes.
     if "start_control_plane" in script and not os.environ.get("CONTROL_PLANE"):
         return True
     if page.name == "production.md":

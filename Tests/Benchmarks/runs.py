@@ -68,5 +68,5 @@ def built_program(name: str) -> str:
     """Returns the path of a program of this project, which must be built."""
     path = os.path.join(ROOT, ".build", "release", name)
     if not os.path.exists(path):
-        sys.exit(f"compile: {name} is not built; 'make bench-details' does that")
+        sys.exit(f"compile: {name} is not built; 'make bench NAME=compile' does that")
     return path
