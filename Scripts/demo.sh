@@ -9,7 +9,7 @@ declare -A pids=()
 
 cleanup() {
   local status=$?
-  { kill -KILL "${pids[@]}" || true; wait; } 2>/dev/null
+  { kill -KILL "${pids[@]}" || true; wait "${pids[@]}" || true; } 2>/dev/null
   ((status == 0)) || { echo "demo failed; the last lines of each log:" && tail -n 5 "$work"/*.log; } >&2
   rm -rf "$work"
 }
@@ -60,6 +60,8 @@ start_member() { # INDEX
 cp -r "$project/fixtures/shop" "$work"
 cd "$work/shop"
 file=config/production/checkout.yaml
+# As in a repository from `init`, a rollback may go ahead of commits that wait.
+echo 'rollbacks: always' >>configsync.yaml
 git init -q -b main
 git config user.name Ada
 git config user.email ada@example.com
@@ -124,6 +126,6 @@ show 1 'configsync wait HEAD'
 show 0 'grep replicas ../checkout-?.json'
 (($(instances_with 8 seen) == 1 && $(instances_with 3 json) == 3)) || fail "the commit did not stop at one canary"
 
-step "To explore the console, start a cluster of your own, and open the URL"
+step "To explore the console, start a cluster of your own, and open http://127.0.0.1:2385"
 echo "${program#"$project"/} init ~/shop && git -C ~/shop add -A && git -C ~/shop commit -m Start"
-echo "${program#"$project"/} dev --repo ~/shop --listen-console http://127.0.0.1:2390"
+echo "${program#"$project"/} dev --repo ~/shop"

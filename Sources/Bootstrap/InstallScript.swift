@@ -125,7 +125,7 @@ struct InstallScript {
 
     check_number() {
       [ "$number" -ge "$(cat $record/number 2>/dev/null || echo 0)" ] \
-        || fail "this script is older than the one that was last run here. Use the current one, or write a new one with 'configsync bootstrap --renew'"
+        || fail "this script is older than the one that was last run here. Use the current one, or write a new one with 'configsync bootstrap --renew --dir DIRECTORY'"
     }
 
     install_file() {

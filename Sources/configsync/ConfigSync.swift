@@ -219,6 +219,23 @@ enum UsageAdvice {
       arguments.first == PlanCommand.configuration.commandName
       && message.contains("is invalid for '-o")
     return SecretArguments(arguments).usageError(message)
-      + (isPlanFile ? "\nTo save the plan: --out FILE" : "")
+      + (isPlanFile ? "\nTo save the plan: --out FILE" : hint(for: message, arguments))
+  }
+
+  /// Names the flag for an argument that the command takes only with one.
+  private static func hint(for message: String, _ arguments: [String]) -> String {
+    let (command, path): (any ParsableCommand.Type, [String]) = CommandNames.resolve(arguments)
+    if path == ["log"], message.contains("\nUsage: ") {
+      return
+        "\nLimit the list with -n COUNT, --since and --until, and see a commit's keys with 'configsync show REVISION'"
+    }
+    guard message.contains("nexpected argument"),
+      let definitions = try? RepeatedFlags.definitions(of: command)
+    else { return "" }
+    let options: [String] = definitions.filter { $0.kind == "option" && $0.shouldDisplay }.flatMap(
+      \.flags)
+    return ["prefix", "source"].first { options.contains("--" + $0) }.map {
+      "\nTo name a \($0), use --\($0)"
+    } ?? ""
   }
 }

@@ -24,7 +24,7 @@ struct ConsentTests {
     let gate = try await GateFixture([
       "configsync.yaml": Self.spring, "base.yml": "a: 1", "app-qa.yml": "maxSize: 2",
     ])
-    gate.files["base.yml"] = "max-size: 1"
+    gate.files["base.yml"] = "a: 1\nmax-size: 1"
     #expect(try await refusals(of: "A default", in: gate) == [.composeRemoved])
     #expect(try await refusals(of: "Rename it [allow-prune]", in: gate) == [])
     #expect(gate.target.content["/qa/max-size"] == "2")

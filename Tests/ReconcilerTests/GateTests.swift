@@ -159,12 +159,23 @@ struct GateTests {
     #expect(gate.batch == [merge] && gate.live == "0 0 0")
   }
 
+  @Test func aCorrectedValueNeverGoesLive() async throws {
+    let gate: GateFixture = try await GateFixture()
+    let typo: CommitID = gate.commit(["api": 100])
+    try await gate.run()
+    let fix: CommitID = gate.commit(["api": 10])
+    try await gate.run()
+    #expect(gate.batch == [fix])
+    try await gate.pass()
+    #expect(gate.live == "10 0 0" && gate.applied(typo) == nil)
+  }
+
   @Test func aBatchEndsWhereTwoCommitsMeet() async throws {
     let gate: GateFixture = try await GateFixture()
     let commits: [CommitID] = [
       gate.commit(["api": 1]), gate.commit(files: ["dev/api.yaml": "v: 1"]),
       gate.commit(["web": 1]),
-      gate.commit(["api": 2]), gate.commit(["db": 1]),
+      gate.commit(files: ["production/api.yaml": "v: 1\nw: 2"]), gate.commit(["db": 1]),
     ]
     try await gate.run()
     #expect(gate.batch == Array(commits[..<3]) && gate.record?.queueLength == 2)
@@ -335,14 +346,16 @@ struct GateTests {
   @Test func aPlanListsItsRolloutsAndSkipsNoneWhenApplied() async throws {
     let gate: GateFixture = try await GateFixture()
     let commits: [CommitID] = [
-      gate.commit(["api": 1]), gate.commit(["web": 1]), gate.commit(["api": 2]),
+      gate.commit(["api": 1]), gate.commit(["web": 1]),
+      gate.commit(files: ["production/api.yaml": "v: 1\nw: 2"]),
     ]
     gate.options.isRepeated = false
     let revision: Int64 = gate.target.revision
     let plan: ReconcilePlan = try await gate.reconciler.plan(gate.options)
     #expect(
       plan.rollouts?.map { $0.commits.map(\.commit) } == [Array(commits[..<2]), [commits[2]]])
-    #expect(plan.changes.map(\.key) == ["/production/api/v", "/production/web/v"])
+    #expect(
+      plan.changes.map(\.key) == ["/production/api/v", "/production/api/w", "/production/web/v"])
     #expect(gate.target.revision == revision)
     #expect(try await gate.reconciler.apply(plan, gate.options).applied == 0)
     #expect(gate.batch == Array(commits[..<2]) && gate.live == "0 0 0")
@@ -351,7 +364,11 @@ struct GateTests {
 
   @Test func aPollReadsNoTreeOfAWaitingCommit() async throws {
     let gate: GateFixture = try await GateFixture()
-    for value in 1...5 { gate.commit(["api": value]) }
+    for count in 1...5 {
+      gate.commit(files: [
+        "production/api.yaml": "v: 0" + (1...count).map { "\nk\($0): 1" }.joined()
+      ])
+    }
     try await gate.run()
     gate.options.looksForDrift = false
     gate.source.treeReads.withLock { $0 = 0 }

@@ -80,7 +80,7 @@ struct HoldTests {
 
   @Test func aSkipIsRecordedAndTakesEarlierCommitsOnlyOnRequest() async throws {
     let gate: GateFixture = try await GateFixture()
-    let commits: [CommitID] = ["v: 1", "v: 1\nw: 2", "v: 3\nw: 2"].map {
+    let commits: [CommitID] = ["v: 1", "v: 1\nw: 2", "v: 1\nw: 2\nx: 3"].map {
       gate.commit(files: ["production/api.yaml": $0])
     }
     try await gate.run()

@@ -89,7 +89,7 @@ struct RelayedRolloutTests {
 
   enum Incident: CaseIterable { case crash, silence, deathWithItsRelay, exit, move }
 
-  @Test(arguments: Incident.allCases) func onlyALostCanaryFails(after incident: Incident)
+  @Test(arguments: Incident.allCases) func onlyACrashedCanaryFailsAtOnce(after incident: Incident)
     async throws
   {
     var fleet: MonitoredFleet = try MonitoredFleet(
@@ -112,8 +112,7 @@ struct RelayedRolloutTests {
     }
     for index in relays.indices { try relays[index].write(to: fleet) }
     try await Self.run(&fleet, with: &relays, seconds: 2)
-    let isLost: Bool = ![.exit, .move].contains(incident)
-    #expect(try fleet.record.failure?.signal == (isLost ? .crashed : nil))
-    #expect(try (fleet.record.reason?.contains("canary i1 ") == true) == isLost)
+    #expect(try fleet.record.failure?.signal == (incident == .crash ? .crashed : nil))
+    #expect(try incident != .crash || fleet.record.reason?.contains("canary i1 ") == true)
   }
 }

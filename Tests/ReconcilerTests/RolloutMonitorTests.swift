@@ -184,6 +184,8 @@ private let web: String = "/production/web/"
     var request = CheckRequest(
       name: "errors", folder: Fleet.api, canaries: ["i1"], baseline: ["i2", "i3"])
     request.added = ["i1"]
+    request.former = ["i1", "i2", "i3"]
+    request.stepSeconds = 8
     #expect(fleet.requests == [request])
   }
 

@@ -27,7 +27,7 @@ struct SinkHistory: Sendable {
     }
   }
 
-  /// Returns true if a change gives a key an earlier value again, or changes only secrets.
+  /// Returns true if a change only gives keys earlier values again, or changes only secrets.
   ///
   /// - Parameter states: the earlier states of the keys, latest first.
   static func looksFinal(_ keys: ConfigKeys, after states: [ConfigKeys]) -> Bool {
@@ -39,10 +39,9 @@ struct SinkHistory: Sendable {
       before.entries.filter { !$0.value.isSecret } == after.entries.filter { !$0.value.isSecret }
         && (before.own == after.own || after.own?.isSecret == true)
     }
+    let earlier: [[[UInt8]: [UInt8]]] = states.dropFirst().map(\.valuesByKey).filter { !$0.isEmpty }
     return keepsPlainValues
-      || states.dropFirst().map(\.valuesByKey).contains { earlier in
-        !earlier.isEmpty && changed.contains { earlier[$0] == new[$0] }
-      }
+      || changed.allSatisfy { key in earlier.contains { $0[key] == new[key] } }
   }
 
   private func isFinalInTimeline(at revision: Int64, after previous: [ObjectData]) async throws
@@ -63,6 +62,7 @@ struct SinkHistory: Sendable {
       let refreshes: Bool =
         state?.incidentalKeys.contains { key in spans.contains { $0.contains(Array(key.utf8)) } }
         == true
+      // A correction of drift undoes a manual write, and so is a rollback, too.
       if entry.correction != nil || state?.isRollback == true || state?.isWayBack == true
         || refreshes
       {

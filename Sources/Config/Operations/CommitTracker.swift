@@ -43,7 +43,34 @@ package struct CommitTracker: Sendable {
       fate = try await records.fate(
         ofCommit: commit, in: source, searching: limit, except: unaffected)
     }
+    if fate.revision != nil, source == nil, let other: String = try await laggingSources().first {
+      return .undecided(source: other)
+    }
     return fate == .pending ? try await fateOfUnrelatedCommit(searching: limit) : fate
+  }
+
+  /// Returns the sources whose directory the commit changes, and that lack it although another one on their branch has it.
+  package func laggingSources() async throws -> [String] {
+    guard let clone, let id: CommitID = try? clone.resolve(commit),
+      try await records.sources().count > 1
+    else { return [] }
+    var applied: [SourceStatus] = []
+    var lacking: [SourceStatus] = []
+    for status in try await records.statuses()
+    where lastCommit(for: status) == id && status.registration?.retirement == nil {
+      if try await records.fate(ofCommit: commit, in: status.name).revision != nil {
+        applied.append(status)
+      } else if let head: CommitID = status.head?.commit,
+        (try? clone.isAncestor(head, of: id)) == true
+      {
+        lacking.append(status)
+      }
+    }
+    return lacking.filter { status in
+      applied.contains {
+        $0.branch == status.branch && $0.headRecord?.directory != status.headRecord?.directory
+      }
+    }.map(\.name)
   }
 
   /// Returns the sources that may get the commit.

@@ -26,8 +26,10 @@ package struct KeySelection: Hashable, Sendable {
 
   /// Returns the prefixes that an argument may mean, in order. A key need not begin with a slash, but most do.
   package static func prefixes(for argument: String) -> [KeySelection] {
-    (argument.isEmpty || argument.hasPrefix("/") ? [argument] : [argument, "/" + argument]).map(
-      KeySelection.init(prefix:))
+    guard argument != "." else { return [] }
+    return (argument.isEmpty || argument.hasPrefix("/") ? [argument] : [argument, "/" + argument])
+      .map(
+        KeySelection.init(prefix:))
   }
 
   package var spans: [KeySpan] {

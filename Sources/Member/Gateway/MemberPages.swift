@@ -53,7 +53,8 @@ struct MemberPages: Sendable {
       try await writer.respond(
         .ok, HTTPGateway.typed("text/plain; version=0.0.4; charset=utf-8"), Array(text.utf8))
     case "config":
-      let text: String = "members don't serve /config/v1: use 'configsync relay --listen-http'\n"
+      let text: String =
+        "members don't serve /config/v1: use 'configsync relay --prefix PREFIX --listen-http URL'\n"
       try await writer.respond(.notFound, MemberPages.plain, Array(text.utf8))
     default:
       try await writer.respond(.notFound, MemberPages.plain, Array("404 page not found\n".utf8))

@@ -58,7 +58,7 @@ struct MemberIdentities: Sendable {
     if let user = MemberName(own, role: .user), whom == "members" || !identity.allowsServerAuth {
       throw OptionsError(
         "the certificate for \(whom) belongs to the user '\(user.name)': a member needs one "
-          + "from 'configsync cert issue \(name) --member'")
+          + "from 'configsync cert issue \(name) --member --hosts HOSTS'")
     }
     if whom == "members", let member = MemberName(own), member.name != name {
       throw OptionsError(

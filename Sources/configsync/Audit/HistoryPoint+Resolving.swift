@@ -4,9 +4,11 @@ import ConfigSyncClient
 import Daemon
 import Foundation
 import GitSource
+import Operations
 import Reconciler
 import RecordModel
 import Records
+import StoreModel
 
 extension HistoryPoint {
   /// Reads an argument. A time without a zone is local time, as in Git.
@@ -17,6 +19,21 @@ extension HistoryPoint {
       localtime_r(&time, &fields)
       return Int64(fields.tm_gmtoff)
     }
+  }
+
+  /// Asks before a number or a time is taken as such although a branch or tag has that name. Scripts rely on the first.
+  static func confirmIfAmbiguous(_ name: String) throws {
+    switch HistoryPoint(name) {
+    case .commit, .name: return
+    case .revision, .time: break
+    }
+    guard
+      let reference: String = (try? GitRepository(environment("REPO", ".")))?.reference(named: name)
+    else { return }
+    try Confirmation(
+      warning: "'\(name)' is read as a revision or a time; for the Git name, write \(reference)",
+      question: "Continue"
+    ).ask()
   }
 
   /// Returns the commit that a name has in a clone; nil if there is no clone, or it lacks the name.
@@ -39,6 +56,7 @@ extension ConfigClient {
     async throws -> Int64
   {
     let point = HistoryPoint(name)
+    try HistoryPoint.confirmIfAmbiguous(name)
     let resolver = HistoryResolver(records: records(), source: source) {
       HistoryPoint.commit(named: $0, in: clone)
     }
@@ -47,6 +65,23 @@ extension ConfigClient {
       printError(
         "configsync: the last revision that a source wrote by \(timestamp(secondsSince1970: time.seconds.lowerBound)) is \(revision)"
       )
+    }
+    return revision
+  }
+
+  /// Does the same, but refuses a commit that only another source than that of the keys has applied.
+  func revision(named name: String, reading keys: KeySpan) async throws -> Int64 {
+    let revision: Int64 = try await revision(named: name)
+    guard name != String(revision), let commit: CommitID = HistoryPoint.commit(named: name) else {
+      return revision
+    }
+    let tracker = CommitTracker(
+      of: commit.text, in: nil, records: records(),
+      clone: try? GitRepository(environment("REPO", ".")))
+    for source in try await tracker.laggingSources()
+    where try await records().sources(publishing: keys).contains(source) {
+      throw CommandFailure(
+        .no, "source \(source) has not applied \(commit.short): see 'configsync status'")
     }
     return revision
   }

@@ -106,7 +106,8 @@ struct LogCommand: AsyncParsableCommand {
       includesCorrections: all)
     if let range {
       filter.first = try await client.lastRevision(until: range.after, of: source) + 1
-      if !range.until.isEmpty {
+      // The latest commit may not be live yet.
+      if !["", "HEAD"].contains(range.until) {
         filter.last = try await client.lastRevision(until: range.until, of: source)
       }
     }

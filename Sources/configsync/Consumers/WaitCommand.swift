@@ -44,7 +44,7 @@ struct WaitCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   /// The time after which a commit that no source has seen is worth a note.
-  private static let quietPeriod: Duration = .seconds(5)
+  private static let quietPeriod: Duration = .seconds(3)
 
   /// The state after the last look, which is shown when the time is over.
   private final class Progress: Sendable {
@@ -81,7 +81,7 @@ struct WaitCommand: AsyncParsableCommand {
     }
     guard Int64(revision) ?? 0 > 0 || mayBeCommit || isTime else {
       throw ValidationError(
-        "the argument must be a revision number, a time, a name in the current Git repository, or at "
+        "name what to wait for: a revision number, a time, a name in the current Git repository, or at "
           + "least 7 digits of a commit ID")
     }
     guard atLeast.map({ $0 >= 0 && consumers != nil }) ?? true else {
@@ -93,6 +93,7 @@ struct WaitCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    if !isTime { try HistoryPoint.confirmIfAmbiguous(revision) }
     let progress = Progress()
     let isDecided = try await cluster.withClient { [self] client in
       let isDecided: Bool = try await withThrowingTaskGroup(of: Bool.self) { group in
@@ -279,9 +280,7 @@ struct WaitCommand: AsyncParsableCommand {
   private func explainAbsence(from sources: [SourceStatus], _ progress: Progress) {
     let start: String = "the store has not reached \(revision.prefix(9)): "
     let obstacles: [String] = sources.compactMap(\.obstacles)
-    guard obstacles.isEmpty else {
-      return note(start + obstacles.joined(separator: "; "), progress)
-    }
+
     let states: [String] = sources.map { status in
       "source \(status.name) is at \(status.head?.commit.short ?? "no commit")"
         + (status.reconciler == nil
@@ -292,7 +291,7 @@ struct WaitCommand: AsyncParsableCommand {
       start
       + (sources.isEmpty
         ? "it has no source\(source.map { " '\($0)'" } ?? "") yet; see 'configsync source list'"
-        : states.joined(separator: "; "))
+        : (obstacles.isEmpty ? states : obstacles).joined(separator: "; "))
     progress.obstacle.withLock { $0 = text }
     if .now > progress.start + Self.quietPeriod { note(text, progress) }
   }

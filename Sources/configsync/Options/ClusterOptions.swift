@@ -271,6 +271,12 @@ extension CommandFailure {
         "\(message). Start a cluster with 'configsync dev', or select one with --endpoints, "
         + "CONFIGSYNC_ENDPOINTS or --context. With TLS, the URL must start with https://"
     }
+    if message.contains("future revision") {
+      return message + ": 'configsync log' lists the revisions"
+    }
+    if cause == .compacted {
+      return message + ": 'configsync history KEY' reads older values from Git"
+    }
     if cause == .unauthenticated, message.contains(" certificate ") {
       return printableLine(message)
     }

@@ -5,6 +5,7 @@ import Foundation
 import GitSource
 import Operations
 import RecordModel
+import Records
 import StoreModel
 
 /// An argument that names keys: a prefix with or without its leading slash, or a file or directory of a source.
@@ -77,7 +78,10 @@ struct KeyArgument: Sendable {
     printError(
       printableLine(
         "configsync: warning: no key matches '\(text)'"
-          + (near.map { ". Did you mean '\($0)'?" } ?? "")))
+          + (near.map { ". Did you mean '\($0)'?" }
+            ?? (HistoryPoint.commit(named: text) == nil
+              ? "" : ". To name a commit, use --rev, or in 'log' --since and --until"))
+      ))
   }
 
   /// If the working tree is invalid, as it may be during an incident, the last commit says which keys a file has.

@@ -15,7 +15,7 @@ struct PointOptions: ParsableArguments {
   var name: String? { positional ?? rev ?? revision }
 
   func validate() throws {
-    guard [positional, rev, revision].count(where: { $0 != nil }) <= 1 else {
+    guard positional == nil || rev ?? revision == nil else {
       throw ValidationError("name only one commit or revision")
     }
   }

@@ -41,10 +41,10 @@ struct RepeatedFlags {
   /// The current name of each hidden, old flag, and the one of the two that is used if both are given.
   private static let renamed: [String: (current: String, winner: String)] = [
     "branch": ("rev", "branch"), "name": ("source", "source"), "source": ("repo", "repo"),
-    "source-branch": ("rev", "rev"),
+    "source-branch": ("rev", "rev"), "revision": ("rev", "rev"),
   ]
-  /// The long names of short flags that are not their first letter.
-  private static let abbreviated: [String: String] = ["m": "reason", "n": "limit"]
+  /// The long names of short flags that are not their first letter, and of synonyms.
+  private static let abbreviated: [String: String] = ["at": "rev", "m": "reason", "n": "limit"]
 
   private let occurrences: [Occurrence]
 

@@ -56,6 +56,12 @@ struct FolderOptions: ParsableArguments {
   func open() throws -> GitRepository {
     var repository = repository
     if let folder { repository.repo = folder }
+    if let folder, !folder.contains(":"), access(folder, F_OK) != 0 {
+      throw CommandFailure(
+        .unknown,
+        "there is no file or directory \(SecretPath.display(folder)). To select keys, use 'configsync build --prefix PREFIX'"
+      )
+    }
     return try repository.openNearest()
   }
 

@@ -76,10 +76,10 @@ struct PlanCommand: AsyncParsableCommand {
 
   /// Returns the source's branch if the commits are on another one.
   private func branchToMergeInto() async throws -> String? {
-    var opened = GitConfigSource(
-      try GitRepository(repository.repo, directory: repository.path), branch: rev)
+    let local = try GitRepository(repository.repo, directory: repository.path)
+    let rev: String = try await local.gitName(of: rev, in: cluster) ?? rev
+    var opened = GitConfigSource(local, branch: rev)
     opened.presumesDefaultBranch = true
-    let local: GitRepository = opened.repository
     guard let tip: CommitID = try? local.resolve(rev) else { return nil }
     let live: CommitRecord? = try await cluster.withClient { [opened, arguments] client in
       let reconciler = SourceReconciler(
@@ -92,6 +92,13 @@ struct PlanCommand: AsyncParsableCommand {
       opened.branch == nil || (try? local.isAncestor(live.facts.commit, of: tip)) == true
     {
       return nil
+    }
+    guard tip == live.facts.commit || (try? local.isAncestor(tip, of: live.facts.commit)) != true
+    else {
+      throw CommandFailure(
+        .unknown,
+        "\(tip.short) is merged and live already. To see what has changed since, run 'configsync diff \(tip.short)..\(live.facts.commit.short)'"
+      )
     }
     let branches: [String] = ["origin/" + follows] + (follows == "HEAD" ? [] : [follows])
     guard

@@ -41,11 +41,12 @@ struct SyncCommand: AsyncParsableCommand {
         name, by: cluster.operatorName, timeout: timeout)
       return (
         result,
-        result.outcome == .synced ? nil : try await client.records().status(of: name)?.obstacles
+        try await client.records().status(of: name)?.obstacles
       )
     }
     try form.show(result) { print(result.summary) }
-    if result.outcome != .synced { throw CommandFailure(.no, printableLine(obstacles ?? "")) }
+    if let obstacles { printError("configsync: " + printableLine(obstacles)) }
+    if result.outcome != .synced { throw CommandFailure(.no, "") }
   }
 }
 

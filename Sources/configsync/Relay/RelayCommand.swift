@@ -50,7 +50,8 @@ struct RelayCommand: AsyncParsableCommand {
       "The URLs in the member list, for clients that discover endpoints. Default: the listen URLs.")
   var advertiseClientUrls: String = environment("ADVERTISE_CLIENT_URLS", "")
 
-  @Option(help: "The URLs to listen on for GET /config/v1/PREFIX, comma-separated.")
+  @Option(
+    help: "The URLs to listen on for GET /config/v1/PREFIX and Consul's KV reads, comma-separated.")
   var listenHttp: String = environment("LISTEN_HTTP", "")
 
   @Option(help: "Further URLs that serve only health and metrics, comma-separated.")
@@ -89,7 +90,7 @@ struct RelayCommand: AsyncParsableCommand {
   @Option(help: "The maximum number of connections of each listener.")
   var maxClientConnections: Int = environment("MAX_CLIENT_CONNECTIONS", 10_000)
 
-  @Option(help: "The maximum number of open requests to /config/v1.")
+  @Option(help: "The maximum number of open requests to /config/v1 and /v1/kv.")
   var maxWaitingRequests: Int = environment("MAX_WAITING_REQUESTS", 10_000)
 
   @Option(

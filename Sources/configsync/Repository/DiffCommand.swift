@@ -4,6 +4,8 @@ import ConfigModel
 import Foundation
 import GitSource
 import Operations
+import RecordModel
+import Records
 
 struct DiffCommand: AsyncParsableCommand {
   enum Format: String, ExpressibleByArgument, CaseIterable { case text, json, markdown }
@@ -52,12 +54,22 @@ struct DiffCommand: AsyncParsableCommand {
     let namesCommits: Bool =
       range.contains("..") && !range.hasPrefix("../") || (try? opened.resolve(range)) != nil
     if otherPrefix == nil, prefix.isEmpty, !namesCommits,
-      range.hasPrefix("/") || access(range, F_OK) == 0
+      try await namesKeys(in: opened)
     {
       command.range = "HEAD"
       command.prefix = range
     }
     try await command.run(in: opened, cache: cache.makeCache())
+  }
+
+  /// Anything else stays a commit, so that a mistyped branch is an error.
+  private func namesKeys(in repository: GitRepository) async throws -> Bool {
+    guard case .name = HistoryPoint(range) else { return false }
+    if range.hasPrefix("/") || access(range, F_OK) == 0 { return true }
+    let keys: KeySpace? = try? compileValues(await repository.tree(at: nil), cache: CompileCache())
+      .keySpace
+    return range.contains("/")
+      && keys?.items.contains { $0.key.text.hasPrefix("/" + range) } == true
   }
 
   private func run(in repository: GitRepository, cache: CompileCache) async throws {
@@ -117,14 +129,14 @@ struct DiffCommand: AsyncParsableCommand {
     }
     var paths: [ConfigPath] = []
     for text in [first, second] {
-      let found: KeySelection? = try await KeyArgument(text).selection { selection in
+      let found: KeySelection? = KeySelection.prefixes(for: text).first { selection in
         let path: ConfigPath = ConfigPath(key: selection.prefix).folder
         return compiled.keySpace.items.contains { $0.key == path || $0.key.isInside(path) }
       }
       guard let found else {
         throw CommandFailure(
           .unknown,
-          "there are no keys under '\(ConfigPath(key: text).folder.inside)'; to compare commits, write A..B, and limit the keys with --prefix"
+          "there are no keys under '\(ConfigPath(key: text).folder.inside)'. Name two prefixes, such as staging/api and production/api; to compare commits, write A..B"
         )
       }
       paths.append(ConfigPath(key: found.prefix).folder)

@@ -74,6 +74,9 @@ extension Habit {
     commands("rollout pause", "pause", use: "suspend --reason TEXT"),
     commands("rollout resume", use: "resume"),
     commands("reconcile", use: "sync"),
+    commands(
+      "secret encrypt", "secret set", "secret add", "secret create", use: "secret seal FILE KEY"),
+    commands("secret decrypt", "secret get", use: "secret open FILE"),
     flags("-o", "--output", of: "render", use: "--out FILE", "and --format"),
     flags("--dry-run", of: "apply", use: "plan", "to preview the changes"),
     flags("--dry-run", of: "sync", use: "plan", "to preview the changes"),

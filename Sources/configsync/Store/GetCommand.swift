@@ -77,7 +77,10 @@ struct GetCommand: AsyncParsableCommand {
     let (found, marks, advice) = try await cluster.withReadingClient {
       [self] client -> ([ClientItem], [[UInt8]: TypeMark], String) in
       var revision: Int64 = 0
-      if let at { revision = try await client.revision(named: at) }
+      if let at {
+        revision = try await client.revision(
+          named: at, reading: prefix ? KeySpan(prefix: bytes) : KeySpan(key: bytes))
+      }
       // The program's records may be among the keys, and don't count.
       let mayHide = prefix && limit > 0 && !isAsked
       let result: ClientRangeResult = try await client.range(
@@ -223,7 +226,8 @@ struct GetCommand: AsyncParsableCommand {
     {
       return ": did you mean '/\(printableLine(key))'?"
     }
-    return ""
+    return key.contains("/")
+      ? "" : ": 'configsync get --prefix /' lists the keys, and 'configsync status' the sources"
   }
 }
 

@@ -5,6 +5,7 @@ import HostProcess
 import Operations
 import RecordModel
 import Records
+import StoreModel
 import Synchronization
 import UnixSignals
 
@@ -72,6 +73,14 @@ struct WatchCommand: AsyncParsableCommand {
       selection = try await cluster.withClient { [key] in
         try await KeyArgument(key).selection(in: $0)
       }
+      if selection == nil {
+        printError("configsync: note: no key matches '\(printableLine(key))' yet")
+      }
+    }
+    if let selection, selection.spans.first?.end != KeySpan(prefix: selection.prefix.utf8).end {
+      printError(
+        "configsync: note: watching all of \(printableLine(selection.prefix)), which other files write to as well"
+      )
     }
     let bytes = Array((selection?.prefix ?? key).utf8)
     let range: ClientRange = prefix ? .prefix(bytes) : .key(bytes)

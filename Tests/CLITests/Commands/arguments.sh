@@ -4,7 +4,7 @@
 source "${0%/*}/../scenario.sh"
 
 mkdir production staging billing
-echo 'delegate: [/billing/]' >>configsync.yaml
+printf 'delegate: [/billing/]\nfiles: [{match: billing/**, ignore: true}]\n' >>configsync.yaml
 printf 'apiVersion: configsync/v1\nname: billing\nprefix: /billing/\n' >billing/configsync.yaml
 for file in {production,staging,billing}/api.yaml; do echo 'pool: 1' >"$file"; done
 serve && publish
@@ -33,6 +33,14 @@ says 1 billing/api.yaml configsync validate billing/api.yaml
 says 1 billing/api.yaml env -C billing "$program" validate
 git checkout -q .
 
+# A commit is not live while a source that it changes lacks it.
+stop billing
+echo 'pool: 3' | tee billing/api.yaml >staging/api.yaml && commit
+eventually has /staging/api/pool 3
+says 1 'source billing has not applied' configsync get /billing/api/pool --rev HEAD
+says 2 'Name two prefixes' configsync diff {staging,production}/api.yaml
+apply --source billing --path billing >/dev/null
+
 git switch -qc draft
 echo 'pool: 99' >production/api.yaml && commit
 says 1 'predicting the merge into main' configsync plan
@@ -43,7 +51,7 @@ says 1 "$CONFIGSYNC_ENDPOINTS" typed n 'source remove acme --reason test'
 has /production/api/pool 2
 
 configsync suspend --source acme --reason 'moving house' >/dev/null
-says 1 'moving house' configsync sync --source acme
+says 0 'moving house' configsync sync --source acme
 background waiting "$program" wait
 logs waiting 'moving house'
 configsync resume --source acme --reason moved >/dev/null

@@ -15,6 +15,10 @@ INTERPOLATION = r"\\#?\(((?:[^()]|\((?:[^()]|\([^()]*\))*\))*)\)"
 # The value of a placeholder or an interpolation, by a pattern for its text.
 SAMPLES = {
     r"BackupRecord|Self\.key": "/.configsync/backup",
+    r"^flag$": "",
+    r"^option$": "--source acme",
+    r"serial": "1f",
+    r'"ca"': "ca acme",
     r"url|endpoint": "http://127.0.0.1:1",
     r"revision": "2",
     r"commit|short": "HEAD",
@@ -38,6 +42,7 @@ def recommended(sources: Path) -> set[str]:
             continue
         code = re.sub(r"(?m)^\s*//.*", "", file.read_text())
         code = re.sub(INTERPOLATION, sample, re.sub(r'"\s*\+\s*"|\\\n\s*', "", code))
+        code = re.sub(r"\$(serial)", sample, code)
         lines = re.findall(r"'configsync ([a-z][^'\"\n]*)'", code)
         found.update(re.sub(r"\b([A-Z]{2,})\b(?<!HEAD)", sample, line) for line in lines)
     return found
@@ -48,7 +53,7 @@ def complaint(program: str, line: str) -> str | None:
     command = ["timeout", "-s", "KILL", str(SERVICE_SECONDS), program, *shlex.split(line)]
     error = subprocess.run(command, input="", capture_output=True, text=True, check=False).stderr
     # A message may name a command without its arguments.
-    is_name = "--" not in line and "Missing expected argument" in error
+    is_name = "--" not in line and re.search("Missing expected argument|: pass ", error)
     return error.splitlines()[0] if MALFORMED.search(error) and not is_name else None
 
 

@@ -76,7 +76,7 @@ def inspect(page: Page, name: str) -> None:
         page.set_viewport_size({"width": width, "height": height})
         page.emulate_media(color_scheme=scheme)
         if folder := os.environ.get("PICTURES"):
-            page.screenshot(path=f"{folder}/{name}{look}.png", caret="initial")
+            page.screenshot(path=f"{folder}/{name}{look}.png", caret="initial", full_page=True)
         result = Axe().run(page)
         assert result.violations_count == 0, f"{name}{look}: {result.generate_report()}"
         assert page.evaluate("document.documentElement.scrollWidth") <= width, name + look

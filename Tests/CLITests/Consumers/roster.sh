@@ -14,7 +14,7 @@ same "$(size)" "$before"
 
 background web "$program" render --prefix /api/ --instance web --out "$work/web.json" --record-ttl 10s
 rollout /api/ >/dev/null
-renewals() { curl -s "$CONFIGSYNC_ENDPOINTS/metrics" | awk '$1 == "etcd_debugging_lease_renewed_total" { print $2 }'; }
+renewals() { curl -s "$CONFIGSYNC_ENDPOINTS/metrics" | awk '/^grpc_server_started_total.*LeaseKeepAlive/ { n = $2 } END { print n + 0 }'; }
 has_renewals() { (($(renewals) >= $1)); }
 revision() { etcdctl get none -w json | jq .header.revision; }
 eventually has_renewals $(($(renewals) + 1))

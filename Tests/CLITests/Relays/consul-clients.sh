@@ -18,7 +18,7 @@ export CONFIGSYNC_USER=root:pw CONSUL_HTTP_ADDR=127.0.0.1:${ports[3]} CONSUL_HTT
 relay() { start_relay "$1" 2 --prefix /traefik/ --listen-http "http://$CONSUL_HTTP_ADDR" --serve-stale; }
 relay one
 
-background traefik traefik --global.checkNewVersion=false --api.insecure --entryPoints.traefik.address="127.0.0.1:${ports[4]}" \
+background traefik env -C "$work" traefik --global.checkNewVersion=false --api.insecure --entryPoints.traefik.address="127.0.0.1:${ports[4]}" \
   --entryPoints.web.address="127.0.0.1:${ports[5]}" --providers.providersThrottleDuration=100ms \
   --providers.consul.endpoints="$CONSUL_HTTP_ADDR" --providers.consul.token="$CONSUL_HTTP_TOKEN"
 background watch consul watch -type keyprefix -prefix traefik/ "jq -r 'map(.Value | @base64d) | add' >>$work/watch.seen"
@@ -70,7 +70,7 @@ eventually all_have four
 stop server
 rm -r "$work/data"
 configsync snapshot restore "$work/backup" --data-dir "$work/data" --initial-advertise-peer-urls "http://127.0.0.1:${ports[1]}" >/dev/null
-serve_plain
+serve_plain --initial-cluster-token restored
 logs two restored
 all_have four
 says 1 suspended apply

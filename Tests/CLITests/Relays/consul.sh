@@ -17,7 +17,7 @@ configsync auth init --source acme --admin root --reader api=/shop/api/ >/dev/nu
 configsync auth enable >/dev/null
 export CONFIGSYNC_USER=root:canary-root
 one=http://127.0.0.1:${ports[4]} two=http://127.0.0.1:${ports[5]}
-start_relay one 2 --prefix /shop/ --listen-http "$one" --log-level debug
+start_relay one 2 --prefix /shop/ --prefix /empty/part/ --listen-http "$one" --log-level debug
 start_relay two 3 --prefix /shop/ --listen-http "$two" --trust-local --data-dir "$work/two"
 
 kv() { curl -sS -H "X-Consul-Token: ${AS:-api}:canary-${AS:-api}" "${@:2}" "${AT:-$one}/v1/kv/$1"; }
@@ -32,6 +32,9 @@ same "$(AS=root kv 'shop/db/password?raw') $(AS=viewer kv 'shop/web/title?raw')"
 same "$(code shop/api/none) $(code shop/web/none) $(code 'shop/?recurse') $(AS=root code other/a)" '404 403 403 403'
 same "$(AS=nobody code shop/api/pool) $(AS=viewer code 'shop/?recurse')" '403 403'
 same "$(code shop/api/pool -X PUT -d 1) $(code 'shop/api/pool?dc=east') $(code ../session/create -X PUT)" '405 400 501'
+
+same "$(AS=root code 'empty?recurse') $(AS=root code 'empty/part?recurse')" '403 404'
+same "$(code ../catalog/services) $(code '../catalog/services?wait=60s')" '200 501'
 
 # A change elsewhere leaves a query blocked, and a deletion ends it.
 first=$(index 'shop/api?recurse')
@@ -53,4 +56,5 @@ says 0 'X-Consul-KnownLeader: false' kv shop/api/pool -i
 same "$(kv 'shop/api/pool?raw') $(code 'shop/api/pool?consistent')" '10 503'
 start_relay two 3 --prefix /shop/ --listen-http "$two" --trust-local --data-dir "$work/two"
 same "$(AT=$two code "shop/api?recurse&index=$second") $(AT=$two code 'shop/api?recurse')" '503 200'
+same "$(AT=$two code "shop/api?recurse&index=$second" -A Go-http-client/1.1) $(AT=$two code 'shop/api?recurse' -A Go-http-client/1.1)" '503 503'
 says 1 '' grep -e canary- -e hunter2 "$work/one.log"

@@ -280,12 +280,11 @@ struct SinkState: Sendable {
       reason + ", so the previous data was restored" + (revisions.current == nil ? "" : retryHint)
     failure = current.map { ($0.data, revisions.current, report) }
     revisions.current = revisions.lastGood
-    let isTainted: Bool = snapshot.workloads.compactMap(\.self).contains { workload in
-      workload.pods?.contains {
-        $0.stamp == good.stamp && [.ready, .unready].contains($0.state)
-          && workload.mayHaveNewData($0)
+    let all = Workload(stamp: current?.stamp, pods: snapshot.workloads.flatMap { $0?.pods ?? [] })
+    let isTainted: Bool =
+      all.pods?.contains {
+        $0.stamp == good.stamp && [.ready, .unready].contains($0.state) && all.mayHaveNewData($0)
       } == true
-    }
     let version = Version(data: good.data, stamp: isTainted ? freshStamp : good.stamp)
     lastGood = version
     holdsCandidate = false

@@ -31,7 +31,8 @@ extension ClusterHealth {
       cause: .noFaultTolerance,
       message: "the cluster has only \(voters.count) voters, so it can't tolerate a failure",
       fix: learners.first.map { "promote the learner: 'configsync member promote \($0.name)'" }
-        ?? "add a third member: 'configsync member add NAME --learner', then promote it")
+        ?? "add a third member: 'configsync member add NAME --learner --peer-urls URL', then promote it"
+    )
   }
 
   /// The problem of a cluster whose members work, but serve only the administrator.

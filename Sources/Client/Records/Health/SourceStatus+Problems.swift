@@ -124,7 +124,9 @@ extension StateRecord {
     case .suspended:
       found = (.suspended, "run 'configsync resume --source \(source) --reason TEXT'")
     case .frozen:
-      found = (.frozen, "wait for the freeze to end, or use 'configsync apply --during-freeze'")
+      found = (
+        .frozen, "wait for the freeze to end, or use 'configsync apply --during-freeze REASON'"
+      )
     case .stale: found = (.stale, PresenceRecord.fetchFix)
     case .stopped: found = (.stopped, "resolve the error; the reconciler retries at each poll")
     case .drifted:

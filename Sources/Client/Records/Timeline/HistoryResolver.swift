@@ -118,6 +118,8 @@ extension HistoryResolver.Failure: CustomStringConvertible {
     case .unknownName(let name):
       "'\(oneLine(name))' is not a revision, a commit ID, a name in the current Git repository, "
         + "or a time such as \(TimeInput.examples)"
+        + (name.contains(":") && name.contains("/")
+          ? ". For a past value, use 'configsync get KEY --rev COMMIT'" : "")
     case .notPositive: "revisions start at 1"
     case .inGap(let revision):
       "the values at that time are unknown: the store was restored from a backup, whose last record is revision \(revision)"

@@ -45,7 +45,9 @@ enum AccessReview {
       return Diagnostic(
         .configMisnamed, .warning, at: SourceSpan(file: file.path),
         "these settings have no effect here",
-        hint: "'\(name)' is only read from the repository root: git mv '\(file.path)' '\(name)'")
+        hint: "'\(name)' is only read from the repository root: git mv '\(file.path)' '\(name)'"
+          + (name == Settings.fileName
+            ? "; for a source of its own, name its directory with --path" : ""))
     }
     return nil
   }

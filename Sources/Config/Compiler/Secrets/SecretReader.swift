@@ -62,7 +62,7 @@ struct SecretReader {
           + "decrypted for \(here)",
         hint:
           JsonnetStage.isJsonnet(file)
-          ? "seal it again with 'configsync secret seal --print'"
+          ? "seal it again with 'configsync secret seal FILE KEY --print'"
           : "seal it again with 'configsync secret seal' or, if you have the private key, "
             + "run 'configsync secret rebind \(file)'"
       ))

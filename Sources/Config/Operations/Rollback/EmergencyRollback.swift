@@ -208,7 +208,7 @@ package struct EmergencyRollback: Sendable {
         "revision \(first.revision) is a rollback that is ahead of the branch. "
           + (first.origin == .commit
             ? "Revert its commit in Git, or return to a revision before the one that it undid with --to"
-            : "To override it, run 'configsync resume --force'"))
+            : "To override it, run 'configsync resume --force --reason TEXT'"))
     }
     guard target.undone?.changesKeys != false else {
       throw OperationError(

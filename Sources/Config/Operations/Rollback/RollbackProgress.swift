@@ -68,26 +68,26 @@ package struct RollbackProgress {
     case .local: steps = ["run 'git push'"]
     case .published(let branch) where source == nil:
       return "not confirmed: the rollback is on '\(branch)', but no source was found that follows "
-        + "it; check with 'configsync wait --revision \(commit.short)'"
+        + "it; check with 'configsync wait \(commit.short)'"
     case .published: break
     }
     if let source {
-      let name: String = "--source \(source.name)"
+      let option: String = "--source \(source.name)"
       if source.mode == .rolledBack {
         steps.append(
           "the source resumes once a valid commit includes its emergency rollback; check 'configsync status'"
         )
       } else if source.mode == .suspended {
-        steps.append("run 'configsync resume \(name) --reason TEXT'")
+        steps.append("run 'configsync resume \(option) --reason TEXT'")
       } else if let state: StateRecord = source.state, state.kind != .frozen {
         steps.append("see why the source is \(state.kind.rawValue) with 'configsync status'")
       }
       if source.reconciler == nil {
         steps.append(
-          "run 'configsync apply \(name)' in an up-to-date clone (no reconciler is running)")
+          "run 'configsync apply \(option)' in an up-to-date clone (no reconciler is running)")
       } else if steps.isEmpty {
         steps.append(
-          "the reconciler applies it at its next poll, or now with 'configsync sync \(name)'")
+          "the reconciler applies it at its next poll, or now with 'configsync sync \(option)'")
       }
     }
     return "not live yet: " + steps.joined(separator: ", then ")

@@ -39,7 +39,7 @@ struct WebFile: Sendable {
     deflated = Array(packed[..<Int(size)])
   }
 
-  /// Empties JSDoc blocks, and lines that only annotate types for the checker. The other lines keep their numbers.
+  /// Empties JSDoc blocks, and lines that only have a comment or annotate types for the checker. The other lines keep their numbers.
   static func withoutAnnotations(script: [UInt8]) -> [UInt8] {
     var isInBlock: Bool = false
     let lines: [String] = String(decoding: script, as: UTF8.self)
@@ -51,7 +51,7 @@ struct WebFile: Sendable {
         }
         let isAnnotation: Bool =
           text.hasPrefix("/** @") && text.hasSuffix("*/") && !text.dropLast().contains("*/")
-        return isAnnotation ? "" : String(line)
+        return isAnnotation || text.hasPrefix("// ") ? "" : String(line)
       }
     return Array(lines.joined(separator: "\n").utf8)
   }

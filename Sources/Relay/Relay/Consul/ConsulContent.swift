@@ -5,10 +5,11 @@ import RecordModel
 import RelayCore
 import Store
 import StoreModel
+import Synchronization
 import TextCoding
 
 /// Keys at one revision, as Consul would send them. All requests for them share it.
-struct ConsulContent: Sendable {
+final class ConsulContent: Sendable {
   struct Selection: Hashable, Sendable {
     /// The start that the client has asked for.
     var key: Key
@@ -25,6 +26,8 @@ struct ConsulContent: Sendable {
   let hasSecrets: Bool
   /// A secret of the body that the relay lacks.
   let withheld: Key?
+  /// The revisions of callers that have shown later content, and whose next read may have no index.
+  let callersAhead = Mutex<[Credential: Int64]>([:])
 
   init(of selection: Selection, in replica: Replica) {
     let state: ReplicaState = replica.newest

@@ -3,6 +3,7 @@ import NIOHTTP1
 import RecordModel
 import RelayCore
 import Store
+import Synchronization
 
 /// A read of Consul's KV API, which may block.
 struct ConsulPoll: LongPoll {
@@ -45,6 +46,12 @@ struct ConsulPoll: LongPoll {
       of: .init(key: Key(request.key), ranges: grant.ranges, form: request.form), in: request.folder
     )
     guard grant.readsSecrets || !content.hasSecrets else { throw .forbiddenSecrets }
+    guard
+      content.body != nil || request.form.isSingleKey || relay.scope.contains(folder: subject + "/")
+    else {
+      throw ConfigProblem(
+        .forbidden, "the relay follows only an empty part of \(oneLine(subject)): see its --prefix")
+    }
     if let key: Key = content.withheld {
       throw ConfigProblem(.serviceUnavailable, relay.settings.explainWithheldSecret(key))
     }
@@ -57,10 +64,25 @@ struct ConsulPoll: LongPoll {
       return .wait(.success(response(with: content, at: index)))
     }
     return try deliver(
-      at: content.revision, over: request.index.map { .revision($0.revision) } ?? .nothing,
+      at: content.revision, over: held(beside: content).map { .revision($0) } ?? .nothing,
       with: contact
     ) {
       .respond(response(with: content, at: content.index))
+    }
+  }
+
+  /// Returns the revision that the client has; nil if it has none.
+  private func held(beside content: ConsulContent) -> Int64? {
+    guard request.forgetsIndex else { return request.index?.revision }
+    return content.callersAhead.withLock { callers in
+      guard let revision: Int64 = request.index?.revision else { return callers[credential] }
+      if revision > content.revision,
+        !relay.keeper.isOnline || relay.keeper.origin.isLagging(under: subject),
+        callers.count < PermitLimits.callers
+      {
+        callers[credential] = revision
+      }
+      return revision
     }
   }
 

@@ -25,6 +25,8 @@ struct ConsulRequest: Sendable {
   let index: ConsulIndex?
   let wait: Duration
   let isConsistent: Bool
+  /// True for the Go library, whose watches retry without their index after an error.
+  let forgetsIndex: Bool
   let caller: HTTPCaller
 
   init(_ request: HTTPRequest) throws(ConfigProblem) {
@@ -36,7 +38,7 @@ struct ConsulRequest: Sendable {
     key = "/" + String(path.unicodeScalars.drop { $0 == "/" })
     form =
       query["keys"] != nil
-      ? .names(separator: Array((query["separator"] ?? "").utf8))
+      ? .names(separator: Array((query["separator"] ?? query["seperator"] ?? "").utf8))
       : query["recurse"] != nil ? .entries : query["raw"] != nil ? .raw : .entry
     guard key != "/" || !form.isSingleKey else {
       throw ConfigProblem(.badRequest, "the key's name is missing")
@@ -52,6 +54,7 @@ struct ConsulRequest: Sendable {
       )
     }
     isConsistent = query["consistent"] != nil
+    forgetsIndex = request.headers.first(name: "user-agent")?.hasPrefix("Go-http-client") == true
     guard !isConsistent || query["stale"] == nil else {
       throw ConfigProblem(.badRequest, "a read can't be both stale and consistent")
     }

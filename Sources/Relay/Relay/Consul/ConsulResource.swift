@@ -12,10 +12,12 @@ struct ConsulResource: Sendable {
     do throws(ConfigProblem) {
       response = try await self.response(to: request)
     } catch {
+      let hint: String =
+        error.status == .unauthorized ? ". Use USER:PASSWORD as the Consul token" : ""
       response = .init(
         status: error.status == .unauthorized ? .forbidden : error.status,
         headers: ["content-type": "text/plain; charset=utf-8"],
-        body: Array("configsync: \(error.message)\n".utf8))
+        body: Array("configsync: \(error.message + hint)\n".utf8))
       if error.status == .methodNotAllowed {
         response.headers.add(name: "allow", value: "GET, HEAD")
       }
@@ -57,8 +59,11 @@ struct ConsulResource: Sendable {
       Quoting.double(http.headers.first(name: "host") ?? shared.relay.settings.name)
     case "/v1/agent/self":
       #"{"Config":{"NodeName":\#(Quoting.double(shared.relay.settings.name))}}"#
-    // A client that watches the catalog wants service discovery, and would spin on an immediate response.
-    case "/v1/catalog/services" where !http.query.contains("index="): "{}"
+    // Only a health check gets this. A client that watches the catalog would lose all its services.
+    case "/v1/catalog/services"
+    where !["index=", "wait=", "stale"].contains(where: { http.query.contains($0) })
+      && http.headers.first(name: "user-agent")?.hasPrefix("Go-http-client") != true:
+      "{}"
     default:
       throw ConfigProblem(
         .notImplemented,

@@ -54,7 +54,7 @@ package struct EditableFile {
     else {
       throw Problem(
         JsonnetStage.isJsonnet(path)
-          ? "\(path) is a Jsonnet file: run 'configsync secret seal --print', and paste the "
+          ? "\(path) is a Jsonnet file: run 'configsync secret seal FILE KEY --print', and paste the "
             + "value into it"
           : "\(path) is raw, or its format is unknown: set its 'syntax' under 'files' in "
             + "configsync.yaml"

@@ -148,7 +148,7 @@ extension RolloutGate {
     guard host.actual.hold == nil else { return nil }
     if let revert: CommitID = files.reverts.last, backlog.commits.last?.includesRollbacks != true {
       return
-        "the rollback \(revert.short) is live, but is not on the branch. Push it, or discard it with 'configsync resume --force'"
+        "the rollback \(revert.short) is live, but is not on the branch. Push it, or discard it with 'configsync resume --force --reason TEXT'"
     }
     guard backlog.commits.last?.standing == .valid,
       backlog.commits.contains(where: {

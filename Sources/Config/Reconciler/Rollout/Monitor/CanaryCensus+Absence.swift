@@ -35,7 +35,7 @@ extension CanaryCensus {
       if group.isBroken, rollout.settings.withoutConsumers == .hold {
         return RolloutDoubt(
           reason: start
-            + "its instances fail on the live keys. 'exec' tries the candidate at its next start; otherwise, use 'configsync rollout promote --skip'",
+            + "its instances fail on the live keys. 'exec' tries the candidate at its next start; otherwise, use 'configsync rollout promote COMMIT --skip --reason TEXT'",
           grace: MonitorLimits.pendingGrace)
       }
       if mayBeIdle(group), !isIdle(group) {

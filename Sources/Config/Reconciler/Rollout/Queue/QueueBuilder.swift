@@ -144,7 +144,7 @@ final class QueueBuilder {
       let error = Diagnostic(
         .rolloutHeld, at: SourceSpan(file: Settings.fileName),
         "the commit was staged together with \(lead.short), and their rollout has failed",
-        hint: "revert or fix the changes, or run 'configsync rollout retry'")
+        hint: "revert or fix the changes, or run 'configsync rollout retry --reason TEXT'")
       queue.add(invalid: facts, [error])
       commit.standing = .refused
       return

@@ -302,6 +302,8 @@ extension RolloutQueue.Hold {
     return Diagnostic(
       .rolloutHeld, at: SourceSpan(file: Settings.fileName),
       "this commit still contains the change to '\(key)'\(more) from the rejected commit \(commit.short)",
-      hint: "revert or fix \(commit.short); for a false alarm, run 'configsync rollout retry'")
+      hint:
+        "revert or fix \(commit.short); for a false alarm, run 'configsync rollout retry --reason TEXT'"
+    )
   }
 }
