@@ -347,7 +347,8 @@ targets += [
       "Identity", "JSONSchema", "Records", "ServerSettings", "Sidecar", "TestSupport",
     ],
     exclude: [
-      "Access", "Audit", "Commands", "Console", "Consumers", "Daemon", "Failover", "Forges", "Health", "Import",
+      "Access", "Audit", "Commands", "Console", "Consumers", "Daemon", "Failover", "Forges",
+      "Health", "Import",
       "Install",
       "Members",
       "Recovery",

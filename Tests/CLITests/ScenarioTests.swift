@@ -234,15 +234,20 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
   @Test(arguments: ["http", "languages", "python-rejects", "consul"])
   func overHTTP(_ name: String) async throws { try await run("Relays/" + name) }
 
-@Test(.enabled(if: ["consul", "traefik", "vault"].allSatisfy(isInstalled) && pythonOfClient("consul") != nil), .needsNamespaces)
-func consulClients() async throws { try await run("Relays/consul-clients") }
+  @Test(
+    .enabled(
+      if: ["consul", "traefik", "vault"].allSatisfy(isInstalled) && pythonOfClient("consul") != nil),
+    .needsNamespaces)
+  func consulClients() async throws { try await run("Relays/consul-clients") }
 }
 
 @Suite(.serialized) struct CommandScenarioTests {
-@Test(arguments: ["Commands/arguments", "Consumers/roster"])
-func alone(_ name: String) async throws { try await run(name) }
+  @Test(arguments: ["Commands/arguments", "Consumers/roster"])
+  func alone(_ name: String) async throws { try await run(name) }
 
-@Test(.needsNamespaces) func recommendedCommands() async throws { try await run("Commands/recommended") }
+  @Test(.needsNamespaces) func recommendedCommands() async throws {
+    try await run("Commands/recommended")
+  }
 }
 
 struct ImportScenarioTests {

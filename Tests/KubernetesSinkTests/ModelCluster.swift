@@ -16,6 +16,7 @@ struct ModelCluster {
   var showsPods: Bool = true
   /// True if the goal is a rollback.
   var isFinal: Bool = false
+  var amendment: SinkState.Fallback?
   private(set) var fallbacks: Int = 0
   /// For each workload, the values of both objects at each of its restarts.
   private(set) var restarts: [[[UInt8?]]] = [[], []]
@@ -54,7 +55,10 @@ struct ModelCluster {
     for revision in state.revisionsToRecall(for: goal, in: snapshot) where revision >= 0 {
       snapshot.history[revision] = [["v": [UInt8(revision)]], ["v": [UInt8(revision)]]]
     }
-    goal.isFinal = isFinal && state.fallback(for: goal, in: snapshot) != nil
+    if state.fallback(for: goal, in: snapshot) != nil {
+      goal.fallback =
+        isFinal ? try? .init(data: goal.data.get(), revision: goal.revision) : amendment
+    }
     let plan: SinkState.Plan = state.plan(for: goal, in: snapshot, at: now)
     if plan.purpose == .fallback { fallbacks += 1 }
     for index in plan.objects.prefix(writes) {

@@ -151,16 +151,48 @@ struct SinkIncidentTests {
         ))
   }
 
+  private func keys(pool: UInt8, password: UInt8 = 1) -> ConfigKeys {
+    var keys = ConfigKeys(prefix: "/a/")
+    keys.entries[ExactText("pool")] = .init([pool], isSecret: false)
+    keys.entries[ExactText("password")] = .init([password], isSecret: true)
+    return keys
+  }
+
   @Test func withoutTheTimelineARollbackIsKnownByItsValues() {
-    func keys(pool: UInt8, password: UInt8 = 1) -> ConfigKeys {
-      var keys = ConfigKeys(prefix: "/a/")
-      keys.entries[ExactText("pool")] = .init([pool], isSecret: false)
-      keys.entries[ExactText("password")] = .init([password], isSecret: true)
-      return keys
+    let states: [ConfigKeys] =
+      [1, 2, 1, 2, 3].map { keys(pool: $0) } + [keys(pool: 3, password: 2)]
+    #expect(SinkChange.guessed(from: states).map(\.finalKeys.count) == [0, 1, 0, 0, 1])
+  }
+
+  @Test func aFallbackGetsARotatedPasswordButNoRejectedValue() {
+    var good: ConfigKeys = keys(pool: 5)
+    let states: [ConfigKeys] =
+      [good] + [0, 9, 0].map { keys(pool: $0) } + [keys(pool: 0, password: 2)]
+    let replayed: [Bool] = SinkChange.guessed(from: states).map { $0.replay(onto: &good) }
+    #expect(replayed == [false, false, false, true] && good == keys(pool: 5, password: 2))
+  }
+
+  @Test(arguments: [UInt8?.none, 9]) func anAmendedFallbackArrivesWhileTheGoalIsRejected(
+    goal: UInt8?
+  ) {
+    var cluster: ModelCluster = .running(1)
+    cluster.outlast(goal == nil ? 1 : 0)
+    cluster.amendment = .init(
+      data: [["v": [2]], ["v": [2]]], revision: 1, previousGoal: [["v": [0]], ["v": [0]]])
+    #expect(cluster.settle(goal).hasPrefix("rejected") && cluster.values == [2, 2])
+    #expect(!cluster.restarts[0].contains([9, 9]))
+  }
+
+  @Test func aWorkloadThatIsRecoveringFromAFallbackGetsAnother() {
+    var cluster: ModelCluster = .running(1)
+    cluster.settle(0)
+    for hasRoom in [false, true] {
+      for index in 0...1 {
+        cluster.deployments[index]?.instances = []
+        cluster.deployments[index]?.hasRoom = hasRoom
+      }
+      cluster.poll(9)
     }
-    let past: [ConfigKeys] = [keys(pool: 2), keys(pool: 1)]
-    #expect(SinkHistory.looksFinal(keys(pool: 1), after: past))
-    #expect(SinkHistory.looksFinal(keys(pool: 2, password: 2), after: past))
-    #expect(!SinkHistory.looksFinal(keys(pool: 3), after: past))
+    #expect(cluster.outlast(9).hasPrefix("rejected") && cluster.values == [1, 1])
   }
 }

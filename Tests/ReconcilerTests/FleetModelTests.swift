@@ -11,8 +11,11 @@ import Testing
   private static let seeds: UInt64 =
     ProcessInfo.processInfo.environment["MODEL_SEEDS"].flatMap { UInt64($0) } ?? 18
 
+  private static let first: UInt64 =
+    ProcessInfo.processInfo.environment["MODEL_FIRST"].flatMap { UInt64($0) } ?? 1
+
   @Test func noHarmfulValuePasses() async throws {
-    for seed in 1...Self.seeds {
+    for seed in Self.first..<Self.first + Self.seeds {
       let harm: RestlessFleet.Harm = .allCases[Int(seed) % RestlessFleet.Harm.allCases.count]
       var fleet = try RestlessFleet(seed: seed, harm: harm)
       let phase: RolloutRecord.Phase = try await fleet.rollOut().phase
@@ -21,7 +24,7 @@ import Testing
   }
 
   @Test func noValueThatHarmsASmallServicePasses() async throws {
-    for seed in 1...Self.seeds {
+    for seed in Self.first..<Self.first + Self.seeds {
       let harm: SmallServices.Harm = .allCases[Int(seed) % SmallServices.Harm.allCases.count]
       var services = try SmallServices(seed: seed, harm: harm)
       let phase: RolloutRecord.Phase = try await services.rollOut().phase
@@ -31,7 +34,7 @@ import Testing
 
   @Test func harmlessValuesPassInSmallServices() async throws {
     var failures: [String] = []
-    for seed in 1...Self.seeds {
+    for seed in Self.first..<Self.first + Self.seeds {
       var services = try SmallServices(seed: seed, harm: nil)
       let record: RolloutRecord = try await services.rollOut()
       if record.phase != .passed { failures.append("seed \(seed): \(record.reason ?? "no end")") }
@@ -42,7 +45,7 @@ import Testing
 
   @Test func harmlessValuesPass() async throws {
     var failures: [String] = []
-    for seed in 1...Self.seeds {
+    for seed in Self.first..<Self.first + Self.seeds {
       var fleet = try RestlessFleet(seed: seed, harm: nil)
       let record: RolloutRecord = try await fleet.rollOut()
       if record.phase != .passed { failures.append("seed \(seed): \(record.reason ?? "no end")") }

@@ -44,7 +44,8 @@ struct SmallServices {
       steps: [MonitoredFleet.step(10, bake: 20), MonitoredFleet.step(50, bake: Int(Self.bake))],
       changes: [(0..<changed).map(Self.prefix)], count: 0
     ) { $0.timeoutSeconds = 300 }
-    for service in 0..<20 { add(service: service) }
+    // The other services have no say in this rollout, so their processes are not simulated.
+    for service in 0..<changed { add(service: service) }
     // A job is harmed early in its run, since a late clean exit looks like its normal end.
     delay = number(
       in:

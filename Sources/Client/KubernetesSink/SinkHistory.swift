@@ -17,35 +17,42 @@ struct SinkHistory: Sendable {
     }
   }
 
-  /// Returns true if a rollback or a secret refresh lies between the data and the keys.
-  func isFinal(_ keys: ConfigKeys, after previous: [ObjectData]) async throws -> Bool {
+  /// Returns a fallback with the rollbacks and secret refreshes that have followed it; nil if none has.
+  func amend(_ fallback: SinkState.Fallback, through keys: ConfigKeys) async throws -> SinkState
+    .Fallback?
+  {
+    func render(_ keys: ConfigKeys) -> [ObjectData]? { try? sink.render(keys).get() }
+    let isStart: (ConfigKeys) -> Bool = {
+      $0.revision <= fallback.revision ?? 0 || render($0) == fallback.data
+    }
+    var found: [SinkChange]?
     do {
-      return try await isFinalInTimeline(at: keys.revision, after: previous)
+      found = try await recordedChanges(through: keys.revision, backTo: isStart)
     } catch let error as ClientError where error.kind == .refused {
       // A consumer's role doesn't include the sources' records.
-      return Self.looksFinal(keys, after: try await states(before: keys))
+      let all: [SinkChange] = SinkChange.guessed(
+        from: try await states(before: keys).reversed() + [keys])
+      found = Array(all[(all.lastIndex { isStart($0.before) } ?? max(0, all.count - 1))...])
     }
+    guard found?.allSatisfy(\.finalKeys.isEmpty) != true else { return nil }
+    // If the final values can't be told from the others, none is taken back.
+    let whole: SinkState.Fallback? = render(keys).map { .init(data: $0, revision: keys.revision) }
+    guard let found, var amended: ConfigKeys = found.first?.before, isStart(amended) else {
+      return whole
+    }
+    var unrelated: ConfigKeys?
+    for change in found {
+      unrelated = change.replay(onto: &amended) ? unrelated ?? change.before : nil
+    }
+    guard amended.valuesByKey != keys.valuesByKey, let data: [ObjectData] = render(amended) else {
+      return whole
+    }
+    return .init(data: data, revision: amended.revision, previousGoal: unrelated.flatMap(render))
   }
 
-  /// Returns true if a change only gives keys earlier values again, or changes only secrets.
-  ///
-  /// - Parameter states: the earlier states of the keys, latest first.
-  static func looksFinal(_ keys: ConfigKeys, after states: [ConfigKeys]) -> Bool {
-    guard let last: ConfigKeys = states.first else { return false }
-    let old: [[UInt8]: [UInt8]] = last.valuesByKey
-    let new: [[UInt8]: [UInt8]] = keys.valuesByKey
-    let changed: Set<[UInt8]> = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }
-    let keepsPlainValues: Bool = zip(last.all, keys.all).allSatisfy { before, after in
-      before.entries.filter { !$0.value.isSecret } == after.entries.filter { !$0.value.isSecret }
-        && (before.own == after.own || after.own?.isSecret == true)
-    }
-    let earlier: [[[UInt8]: [UInt8]]] = states.dropFirst().map(\.valuesByKey).filter { !$0.isEmpty }
-    return keepsPlainValues
-      || changed.allSatisfy { key in earlier.contains { $0[key] == new[key] } }
-  }
-
-  private func isFinalInTimeline(at revision: Int64, after previous: [ObjectData]) async throws
-    -> Bool
+  /// Returns the changes in the audit trail, oldest first; nil if a final one is compacted.
+  private func recordedChanges(through revision: Int64, backTo isStart: (ConfigKeys) -> Bool)
+    async throws -> [SinkChange]?
   {
     let spans: [KeySpan] = settings.scopes.flatMap { scope in
       [KeySpan(prefix: scope.folder.utf8), scope.key.map { KeySpan(key: Array($0.utf8)) }]
@@ -53,24 +60,28 @@ struct SinkHistory: Sendable {
     }
     var trail: AuditCursor = RecordReader(EtcdRecordStore(client, reading: .linearizable)).entries(
       .older, than: revision + 1, of: nil, pageSize: 1)
+    var changes: [SinkChange] = []
     for _ in 0..<SinkLimits.trailEntries {
       guard let entry: AuditEntry = try await trail.next() else { break }
-      let changed: ChangedKeys = entry.changedKeys
-      guard spans.contains(where: { changed.match($0) != .no }) else { continue }
-      if entry.revision < revision, try await data(at: entry.revision) == previous { break }
+      guard spans.map(entry.changedKeys.match).contains(where: { $0 != .no }) else { continue }
       let state: SourceTimeline.State? = .init(entry)
-      let refreshes: Bool =
-        state?.incidentalKeys.contains { key in spans.contains { $0.contains(Array(key.utf8)) } }
-        == true
-      // A correction of drift undoes a manual write, and so is a rollback, too.
-      if entry.correction != nil || state?.isRollback == true || state?.isWayBack == true
-        || refreshes
-      {
-        return true
-      }
-      if try await data(at: entry.revision - 1) ?? previous == previous { break }
+      // A correction refreshes a secret, or rolls back a commit or a manual write.
+      let isFinal: Bool =
+        entry.correction != nil || state?.isRollback == true || state?.isWayBack == true
+      let after: ConfigKeys? = try await client.keys(of: settings, at: entry.revision)?.keys
+      if after.map(isStart) == true { break }
+      guard let after,
+        let before: ConfigKeys = try await client.keys(of: settings, at: entry.revision - 1)?.keys
+      else { return isFinal ? nil : changes }
+      var change = SinkChange(before: before, after: after)
+      change.finalKeys =
+        isFinal
+        ? change.changedKeys
+        : change.changedKeys.intersection(state?.incidentalKeys.map { Array($0.utf8) } ?? [])
+      changes.insert(change, at: 0)
+      if isStart(before) { break }
     }
-    return false
+    return changes
   }
 
   /// Returns the distinct states that precede the keys, latest first.

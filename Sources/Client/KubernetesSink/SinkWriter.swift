@@ -111,8 +111,8 @@ final class SinkWriter: Sendable {
     for revision in next.revisionsToRecall(for: goal, in: snapshot) {
       snapshot.history[revision] = try await history.data(at: revision)
     }
-    if let previous: [ObjectData] = next.fallback(for: goal, in: snapshot) {
-      goal.isFinal = try await history.isFinal(keys, after: previous)
+    if let fallback: SinkState.Fallback = next.fallback(for: goal, in: snapshot) {
+      goal.fallback = try await history.amend(fallback, through: keys)
     }
     let plan: SinkState.Plan = next.plan(for: goal, in: snapshot, at: .now - start)
     if plan.purpose == .update { try await writeObjects(of: plan, over: snapshot, .dryRun) }

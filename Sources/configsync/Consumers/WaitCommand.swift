@@ -147,8 +147,8 @@ struct WaitCommand: AsyncParsableCommand {
         rollout.behind.isEmpty
         ? "expected \(counted(wanted, "consumer")) of \(consumers ?? ""), found \(rollout.readyInstances)"
         : "still waiting for \(counted(ConsumerRecord.countInstances(of: rollout.behind), "consumer"))"
-      progress.obstacle.withLock { $0 = obstacle }
       guard rollout.isDecided(minimumInstances: wanted) else {
+        progress.obstacle.withLock { $0 = obstacle }
         if let stuck: ConsumerRecord = rollout.behind.first(where: { $0.obstacle != nil }) {
           note("\(stuck.instance) is stuck: \(stuck.obstacle ?? "")", progress)
         } else if let consumers, rollout.behind.isEmpty, .now > progress.start + Self.quietPeriod,
@@ -204,6 +204,15 @@ struct WaitCommand: AsyncParsableCommand {
     if let obstacle: HealthProblem = obstacles.first {
       note((notes + ["\(obstacle.message): \(obstacle.fix)"]).joined(separator: "; "), progress)
       return false
+    }
+    let awaited: Int64 = progress.rollout.withLock { $0?.revision ?? 0 }
+    for roster in reports.rosters where roster.prefix.hasPrefix(folder) {
+      guard let breakdown: String = roster.breakdown else { continue }
+      guard roster.brokenAt ?? 0 < awaited else {
+        note("still waiting for " + breakdown, progress)
+        return false
+      }
+      notes.append("not checked: " + breakdown)
     }
     if isSampled, !reports.includesSharedRelays {
       notes.append(

@@ -3,6 +3,7 @@ import Compiler
 import ConfigSyncClient
 import Foundation
 import GitSource
+import HostSystem
 import Operations
 import RecordModel
 import Records
@@ -75,9 +76,10 @@ struct KeyArgument: Sendable {
       keys.map { "/" + $0.split(separator: "/").prefix(parts.count).joined(separator: "/") })
     let near: String? = Spelling.nearest(
       to: "/" + parts.joined(separator: "/"), among: known.sorted())
+    let shown: String = SecretPath.isKeyOrToken(text) ? "the argument" : "'\(text)'"
     printError(
       printableLine(
-        "configsync: warning: no key matches '\(text)'"
+        "configsync: warning: no key matches \(shown)"
           + (near.map { ". Did you mean '\($0)'?" }
             ?? (HistoryPoint.commit(named: text) == nil
               ? "" : ". To name a commit, use --rev, or in 'log' --since and --until"))

@@ -8,6 +8,7 @@ serve && publish
 size() { echo "$(configsync get --prefix /.configsync/consumers/ --keys-only | wc -l) $(etcdctl lease list | wc -l)"; }
 job() { configsync exec --prefix /api/ --instance "$1" -- true 2>>"$work/job.log"; }
 job cron
+says 0 completed configsync get /.configsync/consumers/api/@recent/completed
 before=$(size)
 for _ in {1..10}; do job cron; done
 same "$(size)" "$before"

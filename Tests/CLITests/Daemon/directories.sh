@@ -12,10 +12,10 @@ says 0 '3 passed' configsync test --path teams/a
 sed -i '/^policies:/d' teams/{a,b}/configsync.yaml
 says 2 "no 'teams/c/configsync.yaml'" configsync validate --path teams/c
 says 2 "no 'teams/c/configsync.yaml'" configsync diff --path teams/c
-# A source's directory, named directly or through a link, stands for the whole repository.
+# A source's directory, named directly or through a link, stands for that source.
 ln -s ../teams/a .git/shortcut
 for location in teams/a ./teams/b/../a/ .git/shortcut; do
-  says 1 'in this directory, pass --path teams/a' configsync validate "$location"
+  same "$(configsync validate "$location")" "$(configsync validate --path teams/a)"
 done
 rm .git/shortcut
 

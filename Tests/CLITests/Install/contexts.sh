@@ -66,7 +66,7 @@ offers 'context use p' prod
 same "$(configsync __complete bash 'configsync get --context down /' / 2>&1 | grep -vx words || true)" ''
 same "$(configsync __complete bash 'configsync get --user nobody /' / 2>&1 | grep -vx words || true)" ''
 
-says 2 "configsync: 'get' has no flag '--rev'. Use '--at REVISION'" configsync get /plain/a --rev 3
+says 2 "configsync: 'watch' has no flag '--rev'. Use '--from-revision REVISION'" configsync watch /plain/a --rev 3
 says 2 "configsync: 'apply' has no flag '--dry-run'. Use 'configsync plan'" configsync apply --dry-run
 says 2 'configsync: Missing expected argument' configsync get
 same "$(configsync version)" "$(configsync --version)"

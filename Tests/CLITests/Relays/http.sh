@@ -124,7 +124,7 @@ eventually responds 200 '"1.11"' -H "Authorization: Bearer $token" "$second$api"
 responds 200 '"1.11"' --user api:pw "$second$api"
 responds 401 '' --user api:wrong "$second$api"
 responds 401 token "$second$api"
-same "$(header www-authenticate)" Bearer
+same "$(header www-authenticate | cut -d " " -f 1 | xargs)" "Bearer Basic"
 responds 403 '' -H "Authorization: Bearer $token" "$second/config/v1/production/database/"
 TOKEN=$token INSTANCE=with-token background python python3 "$project/Examples/http/follow.py" "$second$api"
 eventually status_has with-token --user root:pw

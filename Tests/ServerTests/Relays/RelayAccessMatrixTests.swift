@@ -17,6 +17,7 @@ struct RelayAccessMatrixTests {
 
   /// The methods that a relay answers itself, and so for a caller with only a certificate, too.
   private static let local: Set<String> = [
+    "Origin",
     "Range", "Watch", "MemberList", "Rights", "Check", "Report", "List",
   ]
   /// The methods of a member that a relay lacks.

@@ -132,6 +132,13 @@ package final class Consumer: Sendable {
     await publisher?.withdraw(nil, as: farewell)
   }
 
+  /// Makes a program known that has ended before its first record was sent.
+  package func introduce(_ client: ConfigClient) async {
+    // After a start from the cache, the cluster would only delay the exit.
+    guard state.withLockedValue({ $0.record.accepted?.revision ?? 0 > 0 }) else { return }
+    await publisher?.introduce(client)
+  }
+
   /// Sends the last record of an instance that exits because of its rejection. It stays until its lease expires.
   package func leaveRejection(_ client: ConfigClient) async {
     guard state.withLockedValue({ $0.record.rejected != nil }) else { return await withdraw() }

@@ -119,6 +119,11 @@ final class RecordPublisher: Sendable {
     if let previous { try? await client.revokeLease(previous) }
   }
 
+  /// Sends the record unless one has been sent, so that even the shortest job has a farewell.
+  func introduce(_ client: ConfigClient) async {
+    if state.withLockedValue({ $0.lease == nil }), !relay.hasRelay { await sendOnce(client) }
+  }
+
   /// Removes the record, even if the task is cancelled.
   func withdraw(_ client: ConfigClient?, as farewell: ReportTable.Farewell = .exit) async {
     await relay.end(with: farewell)
@@ -218,12 +223,18 @@ final class RecordPublisher: Sendable {
         }
       state.withLockedValue { $0.lease = lease }
       if due.lease == nil { roster.invalidate() }
+      if due.lease != nil,
+        await roster.survey(for: publication.record, leaseSeconds: leaseSeconds, with: client)
+      {
+        due.isUnsent = true
+      }
       try await roster.renew(for: recordsByPrefix(publication), with: client)
       guard due.isUnsent || due.lease == nil else { return nil }
       return try await write(publication, lease: lease, client: client)
     } catch {
       state.withLockedValue { ($0.isUnsent, $0.isRenewalDue, $0.isInDoubt) = (true, true, true) }
-      roster.invalidate()
+      // A farewell follows a cancellation, and needs the lease.
+      if !Task.isCancelled { roster.invalidate() }
       throw error
     }
   }

@@ -9,6 +9,15 @@ extension SinkState {
     var stamp: String?
   }
 
+  /// The data that a failed update returns to.
+  struct Fallback: Sendable {
+    var data: [ObjectData]
+    /// The revision that it is based on; nil if that is unknown.
+    var revision: Int64?
+    /// An earlier goal that differed from its fallback in the same values as this goal does.
+    var previousGoal: [ObjectData]?
+  }
+
   enum Verdict: Equatable, Sendable {
     case accepted
     case rollingOut
@@ -50,8 +59,8 @@ extension SinkState {
     var data: Result<[ObjectData], ConfigRejection>
     var revision: Int64
     var isCandidate: Bool = false
-    /// True for a rollback or a secret refresh, from which there is no falling back.
-    var isFinal: Bool = false
+    /// The fallback, if a rollback or a secret refresh has changed it.
+    var fallback: Fallback?
     /// The stamp to use if the data has changed. It is random, since a hash would let the readers
     /// of a workload guess a weak secret.
     var freshStamp: String

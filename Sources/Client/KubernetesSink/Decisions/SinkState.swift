@@ -19,6 +19,8 @@ struct SinkState: Sendable {
   /// The data that was taken back. It isn't tried again until the goal changes, or an operator
   /// asks for it.
   private var failure: (data: [ObjectData], revision: Int64?, reason: String)?
+  /// The revision up to which `lastGood` has all rollbacks and secret refreshes.
+  private var amendedAt: Int64?
   private var drift: DriftState = .init()
 
   init(_ sink: Sink) {
@@ -26,16 +28,14 @@ struct SinkState: Sendable {
     workloads = sink.workloads.map { WorkloadProgress(of: $0, in: sink) }
   }
 
-  /// Returns the data that a failure of the goal would restore; nil if `plan` doesn't need `isFinal`.
-  func fallback(for goal: Goal, in snapshot: SinkSnapshot) -> [ObjectData]? {
-    guard case .success(let data) = goal.data, !goal.isCandidate, !workloads.isEmpty else {
-      return nil
-    }
+  /// Returns the fallback, if the goal is new and may amend it.
+  func fallback(for goal: Goal, in snapshot: SinkSnapshot) -> Fallback? {
+    guard !goal.isCandidate, goal.revision != amendedAt, !workloads.isEmpty else { return nil }
+    let data: [ObjectData]? = try? goal.data.get()
     var state: SinkState = self
-    if current == nil { state.recover(from: snapshot, wanting: data) }
-    let isKnown: Bool =
-      data == state.current?.data && !holdsCandidate || data == state.failure?.data
-    return isKnown ? nil : state.lastGood?.data
+    if current == nil, let data { state.recover(from: snapshot, wanting: data) }
+    guard let good: Version = state.lastGood, good.data != data else { return nil }
+    return Fallback(data: good.data, revision: state.revisions.lastGood)
   }
 
   /// Returns the revisions whose data `plan` needs in the snapshot's `history`.
@@ -61,6 +61,7 @@ struct SinkState: Sendable {
       for index in workloads.indices { workloads[index].noteBaseline(snapshot.workloads[index]) }
     }
     let before: Version? = current
+    amendFallback(for: goal)
     // While the goal is out of reach, the current version is still watched and repaired.
     let refusal: Verdict? = pursue(goal, in: snapshot)
     guard var version: Version = current else { return Plan(verdict: refusal ?? .rollingOut) }
@@ -135,7 +136,10 @@ struct SinkState: Sendable {
     }
     // After a restore, the revision may have other keys. The goal must not inherit the old stamp.
     if let previous = memo.previousRevision.flatMap({ snapshot.history[$0] }), previous != data {
-      lastGood = Version(data: previous, stamp: memo.previousStamp)
+      // Objects with that stamp have the fallback with its amendments.
+      if lastGood == nil || lastGood?.stamp != memo.previousStamp {
+        lastGood = Version(data: previous, stamp: memo.previousStamp)
+      }
       revisions.lastGood = memo.previousRevision
     }
     if lastGood == nil { lastGood = current }
@@ -153,6 +157,25 @@ struct SinkState: Sendable {
   private var retryHint: String {
     ". To try again, run: kubectl -n \(sink.namespace) annotate \(sink.objects[0].resource) "
       + SinkMemo.rejectedAnnotation + "-"
+  }
+
+  /// A rollback or a secret refresh reaches the workloads even while other values of the goal can't.
+  private mutating func amendFallback(for goal: Goal) {
+    if !goal.isCandidate { amendedAt = goal.revision }
+    guard let fallback: Fallback = goal.fallback, fallback.data != lastGood?.data else { return }
+    let version = Version(data: fallback.data, stamp: String(goal.freshStamp.reversed()))
+    if let earlier = failure, earlier.data == fallback.previousGoal,
+      case .success(let data) = goal.data
+    {
+      failure = (data, goal.revision, earlier.reason)
+    }
+    if failure?.data == fallback.data { failure = nil }
+    if current == lastGood {
+      begin(version)
+      revisions.current = fallback.revision
+    }
+    lastGood = version
+    revisions.lastGood = fallback.revision
   }
 
   /// Makes the goal the current version, or returns why it can't be.
@@ -179,7 +202,7 @@ struct SinkState: Sendable {
     }
     revisions.current = goal.isCandidate ? nil : goal.revision
     holdsCandidate = goal.isCandidate && data != lastGood?.data
-    if goal.isFinal || data == lastGood?.data { keepCurrent() }
+    if data == lastGood?.data { keepCurrent() }
     return nil
   }
 
@@ -289,6 +312,7 @@ struct SinkState: Sendable {
     lastGood = version
     holdsCandidate = false
     begin(version)
+    for index in workloads.indices { workloads[index].isRecovering = true }
     var plan: Plan = differences(from: version, in: snapshot)
     plan.purpose = .fallback
     plan.verdict = .rejected(ConfigRejection(report))

@@ -13,6 +13,8 @@ struct WorkloadProgress: Sendable {
   var servingTemplate: String?
   /// True once the template has had the current stamp. Another stamp is drift from then on.
   var isStamped: Bool = false
+  /// True from a fallback until the workload serves again. That outage doesn't make it a broken one.
+  var isRecovering: Bool = false
   /// The time since which the update has been complete.
   private(set) var completeSince: Duration?
   /// The workload as it was when the update had stayed complete for `SinkLimits.settleTime`.
@@ -57,7 +59,8 @@ struct WorkloadProgress: Sendable {
       servingTemplate = nil
       return
     }
-    guard workload.isObserved else { return }
+    guard workload.isObserved, !isRecovering || workload.updatedAndAvailable > 0 else { return }
+    isRecovering = false
     let pods: [Pod] = workload.pods ?? []
     brokenSlots = Set(pods.filter(\.isFailing).map(\.slot))
     if workload.updatedAndAvailable > 0 {

@@ -54,6 +54,9 @@ package struct HealthReport: Sendable {
       problems += sources.flatMap { $0.problems(now: now) }
       problems += HealthReport.problems(of: consumers ?? [], now: now)
       problems += rosters.compactMap(\.problem)
+      unchecked += rosters.filter { roster in
+        consumers?.contains { $0.prefix == roster.prefix } != true
+      }.compactMap(\.breakdown)
       problems += relays.compactMap { $0.problem(now: now) }
       problems += [backup?.problem(now: now)].compactMap(\.self)
       if consumers == nil {

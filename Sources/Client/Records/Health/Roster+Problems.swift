@@ -2,6 +2,13 @@ import ConfigModel
 package import RecordModel
 
 extension Roster {
+  /// Describes a service that is down. That is no problem of the delivery, but nothing shows that its keys work.
+  package var breakdown: String? {
+    guard brokenAt != nil, let first: RecentInstance = failed.first else { return nil }
+    return
+      "\(oneLine(prefix)) (\(oneLine(first.name, bytes: HealthLimits.nameBytes)) has failed, and no instance is running)"
+  }
+
   /// The problem that instances may still be running with old keys; nil if none has vanished.
   package var problem: HealthProblem? {
     guard let first: RecentInstance = vanished.first else { return nil }

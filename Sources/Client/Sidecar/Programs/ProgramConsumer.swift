@@ -76,6 +76,7 @@ package actor ProgramConsumer {
     async let closed: Void? = gate?.close()
     let farewell: ReportTable.Farewell =
       await supervisor.hasHadStopSignal ? .exit : ReloadState.farewell(afterExit: status)
+    if farewell == .completion, settings.followsChanges { await consumer.introduce(client) }
     await
       (hasFailed && !state.hasCandidate
       ? consumer.leaveRejection(client) : consumer.withdraw(as: farewell))

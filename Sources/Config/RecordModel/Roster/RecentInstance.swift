@@ -22,8 +22,8 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   package static let lifetimeSeconds: Int64 = 3_600
   private static let directory: String = "@recent/"
 
-  /// The name without a process ID, which survives a restart.
-  package let name: String
+  /// The name without a process ID, which survives a restart. Further processes of one host keep their ID.
+  package var name: String
   package let prefix: String
   package var state: State = .running
   /// The times of the start and of this write, in seconds since 1970 on the writer's clock.
@@ -35,6 +35,8 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   package var attempt: Int64?
   /// True for a sink. Its entry has its own key and no lease, and no other instance replaces it.
   package var isPermanent: Bool?
+  /// True once the instance is known to run beside the earlier ones, so that it can't hide their later loss.
+  package var isAdditional: Bool?
 
   package init(of record: ConsumerRecord, since: Int64, now: Int64) {
     name = record.stableName

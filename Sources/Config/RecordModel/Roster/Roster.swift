@@ -9,10 +9,17 @@ package struct Roster: Sendable {
     let instance: RecentInstance
     let start: Int64
     let lastWrite: Int64
+
+    func mayReplace(_ other: Entry) -> Bool {
+      instance.isAdditional != true && other.instance.isPermanent != true && start > other.lastWrite
+        && instance.since >= other.instance.seen &+ Roster.peerSeconds
+    }
   }
 
   /// Instances that start within this time of each other are peers, and don't replace each other.
   private static let peerSeconds: Int64 = 3
+  /// An instance that starts within this time of an orderly stop is part of a deployment.
+  private static let deploymentSeconds: Int64 = 120
   /// The longest run that counts as a job's.
   private static let longestJobSeconds: Int64 = 600
 
@@ -21,7 +28,12 @@ package struct Roster: Sendable {
   package private(set) var vanished: [RecentInstance] = []
   /// The same for instances whose service has failed.
   package private(set) var failed: [RecentInstance] = []
+  /// The revision at which the last instance failed, if none is running; otherwise nil.
+  package private(set) var brokenAt: Int64?
+  /// The running instances that have replaced none, but would seem to if an earlier one were lost.
+  package private(set) var additional: Set<String> = []
   private let instances: [RecentInstance]
+  private let present: [RecentInstance]
 
   /// Returns the rosters among the keys of the consumers' folder, sorted by prefix.
   ///
@@ -42,9 +54,11 @@ package struct Roster: Sendable {
     guard !entries.isEmpty else { return [] }
     var names: [String: Set<String>] = [:]
     var terse: Set<String> = []
+    let entered = Set(entries.lazy.filter { !$0.instance.hasLeft }.map(\.instance.name))
     for record in consumers where record.hasEnded != true {
       if record.instances == nil {
-        names[record.prefix, default: []].insert(record.stableName)
+        names[record.prefix, default: []].insert(
+          entered.contains(record.instance) ? record.instance : record.stableName)
       } else {
         terse.insert(record.prefix)
       }
@@ -60,23 +74,34 @@ package struct Roster: Sendable {
   private init(of prefix: String, entries: [Entry], isRunning: (RecentInstance) -> Bool) {
     self.prefix = prefix
     instances = entries.map(\.instance)
+    present = instances.filter { $0.state == .running && isRunning($0) }
     var successors: [Entry] = entries.sorted {
       ($0.start, $0.instance.name) < ($1.start, $1.instance.name)
     }
     let missing: [Entry] = entries.filter { !$0.instance.hasLeft && !isRunning($0.instance) }
+    var running: [Entry] = successors.filter { !$0.instance.hasLeft && isRunning($0.instance) }
+    let earlier: [Entry] = running
+    if let stopped: RecentInstance = last(.left),
+      let index: Int = successors.lastIndex(where: {
+        !$0.instance.hasLeft && $0.instance.since > stopped.since
+          && ($0.instance.since &- stopped.seen).magnitude <= Self.deploymentSeconds
+      })
+    {
+      successors.remove(at: index)
+    }
     for entry in missing.sorted(by: { $0.instance.name < $1.instance.name }) {
-      if entry.instance.isPermanent != true,
-        let index: Int = successors.firstIndex(where: {
-          $0.start > entry.lastWrite && $0.instance.since >= entry.instance.seen &+ Self.peerSeconds
-        })
-      {
-        successors.remove(at: index)
+      if let index: Int = successors.firstIndex(where: { $0.mayReplace(entry) }) {
+        let successor: Entry = successors.remove(at: index)
+        running.removeAll { $0.instance == successor.instance }
       } else if entry.instance.state == .failed {
         failed.append(entry.instance)
+        if earlier.isEmpty { brokenAt = max(brokenAt ?? 0, entry.lastWrite) }
       } else {
         vanished.append(entry.instance)
       }
     }
+    additional = Set(
+      running.filter { (earlier + missing).contains(where: $0.mayReplace) }.map(\.instance.name))
   }
 
   /// The time from which a prefix without instances is idle, and not just between two starts; nil if an instance is
@@ -94,11 +119,25 @@ package struct Roster: Sendable {
     }
   }
 
+  package func hasEntry(named name: String) -> Bool {
+    instances.contains { !$0.hasLeft && $0.name == name }
+  }
+
   /// Returns true if a program has ended by itself with a candidate.
   package func hasCompletion(of attempt: Int64) -> Bool { last(.tried)?.attempt == attempt }
 
-  /// Returns true if the last instance that was stopped had a candidate.
-  package func hasDeparture(during attempt: Int64) -> Bool { last(.left)?.attempt == attempt }
+  /// Returns true if the last instance that was stopped had this candidate, or recently one that it may have replaced.
+  package func hasDeparture(during attempt: Int64, now: Int64) -> Bool {
+    guard let stopped: RecentInstance = last(.left), stopped.attempt != nil else { return false }
+    return stopped.attempt == attempt
+      || now &- stopped.seen < RecentInstance.lifetimeSeconds
+        && instances.allSatisfy { $0.seen <= stopped.seen }
+  }
+
+  /// Returns true if an instance may be a job that has yet to reach its end.
+  package func isMidRun(_ name: String, now: Int64) -> Bool {
+    present.contains { $0.name == name && now &- $0.since <= jobSeconds ?? .min }
+  }
 
   /// Returns a job that has run with a candidate for about as long as the last one without it. Nil if an
   /// instance has outlived such a run, since that one can prove a whole bake.
@@ -106,9 +145,7 @@ package struct Roster: Sendable {
     guard let usual: RecentInstance = last(.completed), let limit: Int64 = jobSeconds,
       let tried: RecentInstance = last(.tried),
       tried.attempt == attempt, tried.runSeconds >= usual.runSeconds / 2,
-      !instances.contains(where: {
-        $0.state == .running && now &- $0.since > limit && !vanished.contains($0)
-      })
+      present.allSatisfy({ now &- $0.since <= limit })
     else { return nil }
     return tried.name
   }

@@ -42,7 +42,7 @@ package struct RosterFeed: Sendable {
     for (key, new) in present {
       let old: Tracked? = tracked.updateValue(new, forKey: key)
       if old?.id != new.id || old?.revision != new.revision || old?.entry.state != new.entry.state
-        || old?.missingSince != nil
+        || old?.missingSince != nil || old?.entry.isAdditional != new.entry.isAdditional
       {
         changes[key] = new.entry
       }
@@ -56,8 +56,10 @@ package struct RosterFeed: Sendable {
   }
 
   private func instances(in report: ConsumerReport, now: Int64) -> [String: Tracked] {
-    let starts: [Int64: Int64] = Dictionary(
-      tracked.values.map { ($0.id, $0.entry.since) }, uniquingKeysWith: min)
+    let starts: [Int64: RecentInstance] = Dictionary(tracked.values.map { ($0.id, $0.entry) }) {
+      $0.key < $1.key ? $0 : $1
+    }
+    let byPrefix: [String: [Tracked]] = Dictionary(grouping: tracked.values, by: \.entry.prefix)
     var found: [String: Tracked] = [:]
     for summary in report.records {
       let named: [(id: Int64, record: ConsumerRecord)] = summary.expanded(lease: 0).filter {
@@ -67,7 +69,21 @@ package struct RosterFeed: Sendable {
         named.filter { starts[$0.id] != nil }
         + named.lazy.filter { starts[$0.id] == nil }.prefix(SummaryLimits.namedInstances)
       for (id, record) in ordered.prefix(SummaryLimits.namedInstances) {
-        let entry = RecentInstance(of: record, since: starts[id] ?? now, now: now)
+        var entry = RecentInstance(of: record, since: starts[id]?.since ?? now, now: now)
+        if starts[id]?.name == record.instance { entry.name = record.instance }
+        entry.isAdditional = starts[id]?.isAdditional
+        // By now, the record of a predecessor has expired.
+        if now - entry.since > Int64(entry.leaseSeconds ?? 0) * 2, record.hasEnded != true {
+          let others: [Tracked] = byPrefix[entry.prefix, default: []].filter {
+            $0.entry.since < entry.since
+          }
+          if !others.isEmpty, others.allSatisfy({ other in named.contains { $0.id == other.id } }) {
+            entry.isAdditional = true
+          }
+        }
+        if found[entry.key] != nil, starts[id] == nil, record.hasEnded != true {
+          entry.name = record.instance
+        }
         found[entry.key] =
           found[entry.key] ?? Tracked(id: id, entry: entry, revision: record.accepted?.revision)
       }

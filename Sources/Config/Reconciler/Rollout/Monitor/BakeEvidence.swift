@@ -73,6 +73,7 @@ struct BakeEvidence: Sendable {
       }
       func hasProof(_ canary: CanaryCensus.Instance) -> Bool {
         ends[canary.lease].map { canary.repeats($0.rollCall) && isMeasured($0.time) } == true
+          && group.roster?.isMidRun(canary.name, now: census.now) != true
       }
       // A canary that was restarted while no other instance was must prove itself, too.
       guard

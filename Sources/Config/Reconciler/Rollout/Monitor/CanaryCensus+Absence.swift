@@ -12,7 +12,7 @@ extension CanaryCensus {
     if roster.hasCompletion(of: rollout.attempt) {
       return roster.witness(of: rollout.attempt, now: now) != nil
     }
-    return !roster.hasDeparture(during: rollout.attempt)
+    return !roster.hasDeparture(during: rollout.attempt, now: now)
   }
 
   /// Returns true if the instances have also stayed away for longer than a restart takes.
@@ -21,17 +21,19 @@ extension CanaryCensus {
   /// Returns the reason to wait for instances that follow a staged folder, but are not running.
   func absence(in folder: String) -> RolloutDoubt? {
     for group in groups
-    where group.folders.contains(folder) && group.instances.isEmpty
+    where group.folders.contains(folder)
       && rollout.settings.steps.contains(where: { $0.applies(to: group.prefix) })
     {
       let start: String = "no canary for \(group.prefix): "
-      if let first: RecentInstance = group.roster?.vanished.first {
+      if let first: RecentInstance = group.roster?.vanished.first(where: {
+        group.instances.isEmpty || unreachable.contains($0.name)
+      }) {
         return RolloutDoubt(
           reason: start
             + "\(quoted(first.name)) has stopped reporting, and may still be running. If it is gone, run: configsync del "
             + Quoting.shell(first.key))
       }
-      guard instances(of: folder).isEmpty else { continue }
+      guard group.instances.isEmpty, instances(of: folder).isEmpty else { continue }
       if group.isBroken, rollout.settings.withoutConsumers == .hold {
         return RolloutDoubt(
           reason: start

@@ -80,6 +80,8 @@ struct CanaryCensus {
   private(set) var reachable: Set<Int64> = []
   /// True if a consumer of the source has the current step's labels.
   private(set) var knowsLabels: Bool = false
+  /// The vanished instances of services that have no running one. Other services can't vouch for them.
+  let unreachable: Set<String>
   let rollout: RolloutRecord
   /// Seconds since 1970.
   let now: Int64
@@ -99,6 +101,11 @@ struct CanaryCensus {
     self.rollout = rollout
     self.source = source
     let fleet = FleetReading(of: items, during: rollout, source: source)
+    unreachable = Set(
+      fleet.rosters.filter {
+        fleet.consumers[$0.key, default: []].isEmpty
+          && rollout.settings.stagedFolder(of: $0.key) != nil
+      }.flatMap { $0.value.vanished.map(\.name) })
     let consumers: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = fleet.consumers
     let services: [Int64: Set<ExactText>] = fleet.services(under: rollout.settings)
     var commits: [Int64: CommitID] = [:]
@@ -239,7 +246,12 @@ struct CanaryCensus {
         var entry: Selection.Entry =
           group.terseRelay == nil ? choice.entry : previous ?? choice.entry
         // An instance that exits at its start is never there to be chosen, and has nothing to lose.
-        if group.isBroken { entry = Selection.Entry(labels: step.labels, threshold: .max) }
+        // Neither is a job between two runs.
+        if group.isBroken
+          || group.instances.isEmpty && group.terseRelay == nil && group.roster?.jobSeconds != nil
+        {
+          entry = Selection.Entry(labels: step.labels, threshold: .max)
+        }
         // A crashed canary is not replaced, or a bad commit would go from one instance to the next.
         if !group.lost.isEmpty, let previous {
           entry.threshold = min(entry.threshold, previous.threshold)

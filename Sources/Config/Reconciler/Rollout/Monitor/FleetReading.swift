@@ -58,9 +58,11 @@ struct FleetReading {
   func services(under settings: RolloutSettings) -> [Int64: Set<ExactText>] {
     var services: [Int64: Set<ExactText>] = [:]
     for (prefix, found) in consumers {
-let isShared: Bool = settings.stagedFolder(of: prefix) != nil || found.contains { $0.record.stableName != found[0].record.stableName }
-// All overrides of single instances count as one, since they may hide a change that the others see.
-let own: Set<ExactText> = [ExactText(isShared ? String(decoding: prefix, as: UTF8.self) : "")]
+      let isShared: Bool =
+        settings.stagedFolder(of: prefix) != nil
+        || found.contains { $0.record.stableName != found[0].record.stableName }
+      // All overrides of single instances count as one, since they may hide a change that the others see.
+      let own: Set<ExactText> = [ExactText(isShared ? String(decoding: prefix, as: UTF8.self) : "")]
       services.merge(found.lazy.map { ($0.id, own) }) { $0.union($1) }
     }
     return services

@@ -1,0 +1,55 @@
+import RecordModel
+import Testing
+
+struct RosterTests {
+  private static func entry(_ name: String, since: Int64, stoppedAt end: Int64? = nil)
+    -> RecentInstance
+  {
+    var entry = RecentInstance(
+      of: ConsumerRecord(instance: name, prefix: "/a/"), since: since, now: end ?? since)
+    if end != nil { entry.state = .left }
+    return entry
+  }
+
+  /// Each second is a revision.
+  private func roster(of entries: [RecentInstance], running: [String]) throws -> Roster {
+    let items: [Roster.Item] = try entries.map {
+      (Array($0.key.utf8), try ReservedKeys.encode($0), $0.since, $0.seen)
+    }
+    return try #require(
+      Roster.all(in: items, consumers: running.map { ConsumerRecord(instance: $0, prefix: "/a/") })
+        .first)
+  }
+
+  @Test func aRedeployedPeerHidesNoLostInstance() throws {
+    let entries: [RecentInstance] = [Self.entry("a", since: 1), Self.entry("c", since: 500)]
+    #expect(try roster(of: entries, running: ["c"]).vanished.isEmpty)
+    #expect(
+      try roster(of: entries + [Self.entry("b", since: 1, stoppedAt: 499)], running: ["c"]).vanished
+        .map(\.name) == ["a"])
+  }
+
+  @Test func anInstanceThatRanBesideAnotherDoesNotReplaceIt() throws {
+    var entries: [RecentInstance] = [Self.entry("a", since: 1), Self.entry("b", since: 500)]
+    #expect(try roster(of: entries, running: ["a", "b"]).additional == ["b"])
+    entries[1].isAdditional = true
+    #expect(try roster(of: entries, running: ["b"]).vanished.map(\.name) == ["a"])
+  }
+
+  @Test func eachProcessOfAHostIsMissedByItself() throws {
+    var entries: [RecentInstance] = [
+      Self.entry("host:1", since: 1), Self.entry("host:2", since: 1),
+    ]
+    entries[1].name = "host:2"
+    #expect(try roster(of: entries, running: ["host:1", "host:2"]).vanished.isEmpty)
+    #expect(try roster(of: entries, running: ["host:1"]).vanished.map(\.name) == ["host:2"])
+    #expect(try roster(of: entries, running: ["host:2"]).vanished.map(\.name) == ["host"])
+  }
+
+  @Test func aCanaryThatWasStoppedIsNotIdleForTheNextCandidate() throws {
+    var stopped: RecentInstance = Self.entry("a", since: 1, stoppedAt: 10)
+    stopped.attempt = 5
+    let roster: Roster = try roster(of: [stopped], running: [])
+    #expect(roster.hasDeparture(during: 6, now: 60) && !roster.hasDeparture(during: 6, now: 10_000))
+  }
+}
