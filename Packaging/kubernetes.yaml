@@ -265,6 +265,8 @@ spec:
             runAsUser: 10001
             seccompProfile:
               type: RuntimeDefault
+          # A successful backup clears the failure of the same host.
+          hostname: backup
           restartPolicy: Never
           containers:
             - name: backup

@@ -25,7 +25,7 @@ struct ConsentTests {
       "configsync.yaml": Self.spring, "base.yml": "a: 1", "app-qa.yml": "maxSize: 2",
     ])
     gate.files["base.yml"] = "a: 1\nmax-size: 1"
-    #expect(try await refusals(of: "A default", in: gate) == [.composeRemoved])
+    #expect(try await refusals(of: "A default", in: gate) == [.composeRemoved, .keyRespelled])
     #expect(try await refusals(of: "Rename it [allow-prune]", in: gate) == [])
     #expect(gate.target.content["/qa/max-size"] == "2")
   }

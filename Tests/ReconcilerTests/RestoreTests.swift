@@ -140,6 +140,51 @@ struct RestoreTests {
     #expect(gate.live == "1 0 0" && gate.batch == [untried])
   }
 
+  @Test func aRebuildDuringASuspensionHoldsConsumersUntilTheSourceResumes() async throws {
+    let gate = try await GateFixture()
+    let reader = StateReader(target: gate.target, source: "default")
+    try await gate.onCall.setSuspended(true, of: "default", by: "ada", reason: "overriding a key")
+    try await gate.run()
+    gate.target.state.withLock { $0 = ModelTarget.State() }
+    try await gate.run()
+    let rebuilt: ActualState = try await reader.read()
+    #expect(rebuilt.headRecord?.holdsConsumers == true && rebuilt.restore == .waiting)
+    try await gate.onCall.setSuspended(false, of: "default", by: "ada", reason: "fixed")
+    try await gate.run()
+    #expect(try await reader.read().restore == nil)
+  }
+
+  @Test func aBranchThatLostTheLastLiveCommitEndsNoRestore() async throws {
+    let gate = try await GateFixture()
+    var backup: ModelTarget.State = gate.target.state.withLock { $0 }
+    backup.restoredRevision = backup.revision
+    var branch = ScriptedSource()
+    gate.source.change { branch = $0 }
+    gate.commit(files: ["dev/api.yaml": "v: 1"])
+    try await gate.run()
+    gate.target.state.withLock { $0 = backup }
+    try await gate.run()
+    gate.source.change { $0 = branch }
+    try await gate.onCall.setSuspended(false, of: "default", by: "ada", reason: "checked")
+    await #expect(throws: ReconcileError.self) { try await gate.run() }
+  }
+
+  @Test func aCatchUpDoesNotStopShortOfARevertBehindABrokenCommit() async throws {
+    let gate = try await GateFixture([
+      "configsync.yaml": "apiVersion: configsync/v1\nrollbacks: always"
+    ])
+    gate.target.state.withLock { $0.restoredRevision = $0.revision }
+    gate.commit(["api": 1])
+    gate.commit(["api": 2])
+    gate.commit(files: ["dev/api.yaml": "v: ["])
+    let revert: CommitID = gate.commit(["api": 1])
+    gate.source.change { $0.commits[revert]?.subject = "Revert \"s\"" }
+    try await gate.onCall.setSuspended(false, of: "default", by: "ada", reason: "checked")
+    #expect(try await gate.run().applied == 0 && gate.live == "0 0 0")
+    gate.commit(files: ["dev/api.yaml": "v: 1"])
+    #expect(try await gate.run().revisions.count == 1 && gate.live == "1 0 0")
+  }
+
   /// A restore of etcd leaves no trace in the store.
   @Test mutating func aDaemonNoticesThatTheStoreWentBack() async throws {
     let shared: SharedSource = SharedSource()

@@ -84,6 +84,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   /// The revisions that this one rolled back. It is empty if the message claims a revert that the
   /// values don't confirm, and nil without such a claim or in records of 0.11.0 and earlier.
   package var undoes: [Int64]?
+  /// True if this commit does not end a restore or a rebuild, because consumers may have had later values.
+  package var holdsConsumers: Bool?
   /// The earlier valid commits that share this revision, oldest first and without their bodies.
   package var includes: [CommitFacts]?
   /// The maximum number of commits in `includes`. Older ones are left out.
@@ -125,7 +127,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   private enum CodingKeys: String, CodingKey {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
       secrets, changes, lineage, rollout, directory, provenance, delegated, baseRevision, files,
-      undoes, includes, replayEnd, gapEnd, cluster
+      undoes, includes, replayEnd, gapEnd, cluster, holdsConsumers
   }
 
   public init(from decoder: any Decoder) throws {
@@ -150,6 +152,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     baseRevision = try container.decodeIfPresent(Int64.self, forKey: .baseRevision)
     files = try container.decodeIfPresent(LiveFiles.self, forKey: .files)
     undoes = try container.decodeIfPresent([Int64].self, forKey: .undoes)
+    holdsConsumers = try container.decodeIfPresent(Bool.self, forKey: .holdsConsumers)
     includes = try container.decodeIfPresent([CommitFacts].self, forKey: .includes)
     replayEnd = try container.decodeIfPresent(CommitID.self, forKey: .replayEnd)
     gapEnd = try container.decodeIfPresent(String.self, forKey: .gapEnd)
@@ -178,6 +181,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(baseRevision, forKey: .baseRevision)
     try container.encodeIfPresent(files, forKey: .files)
     try container.encodeIfPresent(undoes, forKey: .undoes)
+    try container.encodeIfPresent(holdsConsumers, forKey: .holdsConsumers)
     try container.encodeIfPresent(includes, forKey: .includes)
     try container.encodeIfPresent(replayEnd, forKey: .replayEnd)
     try container.encodeIfPresent(gapEnd, forKey: .gapEnd)

@@ -5,13 +5,14 @@ source "${0%/*}/../scenario.sh"
 
 echo 'pool: 1' >api.yaml
 serve && publish
-size() { echo "$(configsync get --prefix /.configsync/consumers/ --keys-only | wc -l) $(etcdctl lease list | wc -l)"; }
-job() { configsync exec --prefix /api/ --instance "$1" -- true 2>>"$work/job.log"; }
+size() { echo "$(configsync get --prefix /.configsync/consumers/ --keys-only | wc -l) $(etcdctl lease list | tail -n +2 | wc -l)"; }
+job() { configsync exec --prefix /api/ --instance "$1" --record-ttl 5s -- true 2>>"$work/job.log"; }
 job cron
 says 0 completed configsync get /.configsync/consumers/api/@recent/completed
-before=$(size)
 for _ in {1..10}; do job cron; done
-same "$(size)" "$before"
+# A job that exits while its record's lease is being granted leaves that lease to expire.
+has_one_key_and_lease() { same "$(size)" '1 1'; }
+eventually has_one_key_and_lease
 
 background web "$program" render --prefix /api/ --instance web --out "$work/web.json" --record-ttl 10s
 rollout /api/ >/dev/null

@@ -24,9 +24,14 @@ zone
 list=$(etcdctl get --prefix --keys-only /.configsync/consumers/app/@relays/ | grep '[.]relays$')
 says 1 reserved configsync del "$list"
 says 1 reserved configsync del --prefix /.configsync/consumers/app/@relays/
+via zone background relayed "$program" render --prefix /app/ --instance relayed --out "$work/relayed.json"
+rollout /app/ --at-least 2
 vanish
 eventually says 2 zone configsync wait --revision "$(git rev-parse HEAD)" --consumers /app/ --timeout 3
 zone
+rollout /app/ --at-least 2
+ends relayed 0 TERM
+eventually says 0 left configsync get /.configsync/consumers/app/@recent/left
 ends zone 0 TERM
 eventually says 0 '' configsync status
 zone

@@ -1,7 +1,7 @@
 import ConfigSyncClient
 import RecordModel
 
-/// One revision's change to a sink's keys.
+/// A revision's change to a sink's keys.
 struct SinkChange: Sendable {
   var before: ConfigKeys
   var after: ConfigKeys

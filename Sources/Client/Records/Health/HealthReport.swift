@@ -53,6 +53,8 @@ package struct HealthReport: Sendable {
       problems += [cluster.closedProblem].compactMap(\.self)
       problems += sources.flatMap { $0.problems(now: now) }
       problems += HealthReport.problems(of: consumers ?? [], now: now)
+      problems += [HealthReport.strandedProblem(of: consumers ?? [], beside: sources, now: now)]
+        .compactMap(\.self)
       problems += rosters.compactMap(\.problem)
       unchecked += rosters.filter { roster in
         consumers?.contains { $0.prefix == roster.prefix } != true
@@ -190,6 +192,25 @@ package struct HealthReport: Sendable {
           fix: "replace the certificate files; consumers reload them without a restart"))
     }
     return problems
+  }
+
+  /// Returns the problem of consumers that keep values from before a restore, although no source is left to catch up.
+  private static func strandedProblem(
+    of consumers: [ConsumerRecord], beside sources: [SourceStatus], now: Int64
+  ) -> HealthProblem? {
+    let stranded: [ConsumerRecord] = consumers.filter {
+      $0.accepted?.revision == 0 && $0.rejected == nil && $0.pending == nil
+    }
+    guard !stranded.isEmpty, sources.allSatisfy({ $0.restore == nil }),
+      let latest: Int64 = sources.flatMap({ [$0.headRecord?.appliedAt, $0.decision?.time] })
+        .compactMap(\.self).max().flatMap(secondsSince1970(ofTimestamp:)),
+      now - latest > HealthLimits.lagSeconds / 2
+    else { return nil }
+    return HealthProblem(
+      cause: .consumerBehind,
+      message: "\(label(of: stranded)) kept values that this store does not have",
+      fix:
+        "apply the sources that a restore has lost, or restart the instances without their caches")
   }
 
   private static func label(of consumers: [ConsumerRecord]) -> String {

@@ -122,7 +122,8 @@ extension StateRecord {
     switch kind {
     case .running: return nil
     case .suspended:
-      found = (.suspended, "run 'configsync resume --source \(source) --reason TEXT'")
+      let flag: String = message.contains(" --force") ? " --force" : ""
+      found = (.suspended, "run 'configsync resume --source \(source) --reason TEXT\(flag)'")
     case .frozen:
       found = (
         .frozen, "wait for the freeze to end, or use 'configsync apply --during-freeze REASON'"

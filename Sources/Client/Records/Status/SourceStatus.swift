@@ -33,7 +33,7 @@ package struct SourceStatus: Sendable {
   /// Nil unless the source has yet to catch up after a restore.
   package private(set) var restore: RestorePhase?
   private var origin = StoreOrigin()
-  private var decision: SuspensionRecord?
+  private(set) var decision: SuspensionRecord?
   private var leaseHolder: String?
   /// The revision of the latest suspension or resumption; 0 if there is none.
   package private(set) var suspensionRevision: Int64 = 0

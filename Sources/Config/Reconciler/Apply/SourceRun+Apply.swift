@@ -29,12 +29,12 @@ extension SourceRun {
     record.delegated = verdict.compilation.settings.delegated
     record.directory = source.directory
     record.describe(turn)
+
     if turn.files?.isAhead == true { record.baseRevision = actual.baseRevision }
     if let earlier { record.add(applications: earlier) }
     if !options.plansAhead {
       record.lineage = try await lineage(of: record)
-      record.gapEnd = actual.gapEnd
-      record.cluster = actual.origin.recordedCluster
+      try await noteRestore(in: &record, for: turn, under: verdict.compilation.settings.rollbacks)
       record.rollout?.replacesRejected =
         await hasRejectingConsumers(before: turn.passage?.outcome) ? true : nil
       try await provenance(of: plan, publishing: desired, in: turn, application).write(to: &record)

@@ -13,6 +13,11 @@ extension SourceRun {
       guard options.acceptsRewrite, options.acceptsLostHead, tip != head else { throw mismatch }
       return [tip]
     }
+    if let proven: CommitID = actual.provenCommit, !options.acceptsRewrite,
+      try await !source.isAncestor(proven, of: tip)
+    {
+      throw ReconcileError.rewritten(head: proven, tip: tip)
+    }
     if let commits = try await source.commits(after: head, to: tip) { return commits }
     guard options.acceptsRewrite else {
       throw try await isAhead(head)

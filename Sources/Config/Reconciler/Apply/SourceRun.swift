@@ -31,6 +31,8 @@ final class SourceRun {
   var report: ReconcileReport
   /// True if a commit is live, and writing the rest of its type marks has failed.
   var hasUnfinishedMarks: Bool = false
+  /// True if this run only lays the base of a rebuilt store, which consumers must not take yet.
+  var laysBase: Bool = false
   /// The task that compiles the next commit into the cache, while the current one is written.
   private var lookahead: Task<Void, Never>?
 

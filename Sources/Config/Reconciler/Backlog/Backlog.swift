@@ -97,6 +97,17 @@ struct Backlog {
     return revisions
   }
 
+  /// Returns the index of the last refused revert in the catch-up that undoes a value which the commit at `end` would publish.
+  func lastRevert(undoingCommitAt end: Int, among reverts: Set<CommitID>) -> Int? {
+    guard let keys: KeySpace = commits[end].keys else { return nil }
+    return commits[end..<catchUpCount].lastIndex { commit in
+      reverts.contains(commit.id)
+        && KeySpaceDiff(from: keys, to: commit.keys ?? keys).changes.contains {
+          live.part(at: $0.key) != keys.part(at: $0.key)
+        }
+    }
+  }
+
   private func mayGoFirst(at index: Int) -> Bool {
     guard commits[index].rollbackKeys != nil, commits[index].standing != .rejected else {
       return false

@@ -17,15 +17,26 @@ extension SourceReconciler {
   func refill(
     _ actual: ActualState, with reader: StateReader, for opening: Opening, options: ReconcileOptions
   ) async throws -> ActualState {
+    let hasBeenDown: Bool = memory.watermark == nil
     try await loadWatermark(for: opening)
     guard actual.head == nil, actual.suspension == nil, let known: Watermark = memory.watermark
     else { return actual }
     var start: Opening = opening
     start.tip = known.rebuildStart ?? opening.tip
+    // Another reconciler may have reverted values of that commit, which must not return.
+    if hasBeenDown, known.suspension?.isSuspended != true, known.lostRejections(in: actual).isEmpty
+    {
+      start.tip =
+        try await RevertClaim.lastCommit(after: start.tip, to: opening.tip, of: source) ?? start.tip
+    }
     let run = SourceRun(self, options, reader, to: start, from: actual)
     try await run.write(nil, restoring: known.lostRejections(in: actual))
     let rollback: SuspensionRecord? = known.lostRollback(in: actual)
     if known.rebuildStart != nil, try await source.isAncestor(start.tip, of: opening.tip) {
+      // Another reconciler may have applied later commits, and an operator may have overridden keys.
+      run.laysBase =
+        hasBeenDown && start.tip != opening.tip && run.actual.rejections[opening.tip] == nil
+        || known.suspension?.isSuspended == true
       try await run.complete(began: { _ in }, finished: { _, _ in })
     }
     if let lost: SuspensionRecord = known.suspension, lost.isSuspended || rollback != nil {
@@ -35,6 +46,9 @@ extension SourceReconciler {
           "the store was rebuilt during \(rollback == nil ? "a suspension" : "an emergency rollback") by \(lost.by): \(lost.reason)",
         time: now)
       record.needsForce = rollback == nil ? nil : true
+      record.isAfterRestore = run.laysBase ? true : nil
+      if rollback != nil { record.reason += ". Revert that change, and resume with --force" }
+      if run.actual.head == nil { record.reason += ". The source has no keys until it resumes" }
       try await run.write(record)
     }
     memory.watermark = nil

@@ -1,3 +1,4 @@
+import Compiler
 import ConfigModel
 import RecordModel
 import StoreModel
@@ -37,6 +38,28 @@ extension SourceRun {
     guard options.isRepeated, let watermark = Watermark(of: actual, at: now) else { return }
     watermarks?.save(watermark, of: actual.source, replacing: memory.watermark)
     memory.watermark = watermark
+  }
+
+  /// Adds the facts about a restore to a commit's record.
+  func noteRestore(
+    in record: inout CommitRecord, for turn: CommitTurn, under policy: RollbackPolicy
+  ) async throws {
+    record.gapEnd = actual.gapEnd
+    record.cluster = actual.origin.recordedCluster
+    record.holdsConsumers = try await holdsConsumers(after: turn, under: policy) ? true : nil
+  }
+
+  /// Returns true if consumers may have had later values than those of this turn, so that the restore continues.
+  private func holdsConsumers(after turn: CommitTurn, under policy: RollbackPolicy) async throws
+    -> Bool
+  {
+    guard actual.restore == .waiting, turn.files == nil, turn.facts.commit != tip else {
+      return laysBase
+    }
+    if actual.headRecord?.holdsConsumers == true { return true }
+    guard policy == .always else { return false }
+    // A revert behind a broken commit gets its own revision next.
+    return try await RevertClaim.lastCommit(after: turn.facts.commit, to: tip, of: source) != nil
   }
 
   /// Ends a restore that has lost no commit, so that no revision would end it.

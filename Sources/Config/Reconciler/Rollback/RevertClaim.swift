@@ -37,6 +37,17 @@ struct RevertClaim: Sendable {
     return own + merged
   }
 
+  /// Returns the last commit of the followed branch that brings a claim; nil if none does.
+  static func lastCommit(after head: CommitID, to tip: CommitID, of source: any ConfigSource)
+    async throws -> CommitID?
+  {
+    for commit in try await (source.commits(after: head, to: tip) ?? []).reversed()
+    where try await !all(in: source.facts(of: commit), after: head, of: source).isEmpty {
+      return commit
+    }
+    return nil
+  }
+
   private static func reverts(
     from tip: CommitID, notIn others: [CommitID], of source: any ConfigSource
   ) async throws -> [CommitFacts] {

@@ -26,6 +26,8 @@ package enum RestorePhase: Hashable, Sendable {
       self = .unrecorded
     } else if let decision, decision.isAfterRestore == true, decisionRevision > baseRevision {
       self = decision.servesBackup == true ? .servingBackup : .waiting
+    } else if head?.holdsConsumers == true, headRevision > decisionRevision {
+      self = .waiting
     } else {
       return nil
     }

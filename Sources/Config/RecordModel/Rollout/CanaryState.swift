@@ -138,7 +138,8 @@ package struct CanaryState: Sendable {
     let isRetried: Bool = blame == .ifRepeated && retried?.matches(given.selection) != true
     if isRetried { retried = given }
     rejection = Rejection(
-      trial: given, reason: reason, isWithheld: isAccepted || isRetried, isRetried: isRetried)
+      trial: given, reason: reason, isWithheld: isAccepted || blame == .ifRepeated,
+      isRetried: isRetried)
     isAccepted = false
   }
 

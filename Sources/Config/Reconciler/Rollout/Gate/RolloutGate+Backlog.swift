@@ -122,13 +122,6 @@ extension RolloutGate {
 
   /// Adds the facts that are known once the commits have been validated.
   private func complete(_ backlog: inout Backlog, from queue: RolloutQueue) {
-    // A catch-up ends at its last valid commit. If that has since failed its rollout, no older one may take its place.
-    let end: Int? = backlog.commits.prefix(backlog.catchUpCount).lastIndex {
-      $0.standing == .valid
-        || queue.isStaged
-          && host.actual.rejectionRevisions[$0.id] ?? 0 > host.actual.suspensionRevision
-    }
-    backlog.catchUpCount = end.map { $0 + 1 } ?? 0
     // An operator may have overridden a bad value, which a commit before its revert would bring back.
     var overrides: [ConfigPath: KeySpace.Item?] = [:]
     for case .key(let path) in queue.entries.dropFirst().flatMap(\.changes) {
@@ -141,6 +134,27 @@ extension RolloutGate {
     }
     backlog.live = KeySpace(
       items: queue.live.keys.items.applying(overrides.sorted { $0.key < $1.key }))
+    backlog.catchUpCount = catchUpEnd(in: backlog, isStaged: queue.isStaged).map { $0 + 1 } ?? 0
+  }
+
+  /// Returns the index of the commit that a catch-up must reach; nil if there is none.
+  private func catchUpEnd(in backlog: Backlog, isStaged: Bool) -> Int? {
+    let range: ArraySlice<Backlog.Commit> = backlog.commits.prefix(backlog.catchUpCount)
+    // A catch-up ends at its last valid commit. If that has since failed its rollout, no older one may take its place.
+    let end: Int? = range.lastIndex {
+      $0.standing == .valid
+        || isStaged && host.actual.rejectionRevisions[$0.id] ?? 0 > host.actual.suspensionRevision
+    }
+    // Nor may it end before the commit that consumers had, even if that can't be applied right now.
+    if let proven: Int = range.firstIndex(where: {
+      $0.id == host.actual.provenCommit && $0.standing != .rejected
+    }) {
+      return max(end ?? proven, proven)
+    }
+    guard let end, host.actual.restore != nil, backlog.policy == .always else { return end }
+    // A revert behind a broken commit may have been live, and the value that it undid must not return.
+    let reverts: [CommitID] = range.map(\.id).filter { memory.claims[$0]?.isEmpty == false }
+    return backlog.lastRevert(undoingCommitAt: end, among: Set(reverts)) ?? end
   }
 
   /// Returns the reason why valid commits wait, unless a refusal or suspension shows it.

@@ -68,6 +68,11 @@ struct CanaryCensus {
     var sharedName: String?
     /// The entry of each step so far that applies to the prefix.
     var entries: [(step: Int, entry: Selection.Entry)] = []
+
+    /// True if no instance is there to be chosen: it exits at its start, or is a job between two runs.
+    var selectsEveryStart: Bool {
+      isBroken || instances.isEmpty && terseRelay == nil && roster?.jobSeconds != nil
+    }
   }
 
   /// The groups, sorted by prefix.
@@ -245,11 +250,7 @@ struct CanaryCensus {
           for: step, among: group.terseRelay == nil ? matching : [], after: previous)
         var entry: Selection.Entry =
           group.terseRelay == nil ? choice.entry : previous ?? choice.entry
-        // An instance that exits at its start is never there to be chosen, and has nothing to lose.
-        // Neither is a job between two runs.
-        if group.isBroken
-          || group.instances.isEmpty && group.terseRelay == nil && group.roster?.jobSeconds != nil
-        {
+        if group.selectsEveryStart {
           entry = Selection.Entry(labels: step.labels, threshold: .max)
         }
         // A crashed canary is not replaced, or a bad commit would go from one instance to the next.
