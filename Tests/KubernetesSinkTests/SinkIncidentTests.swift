@@ -172,15 +172,25 @@ struct SinkIncidentTests {
     #expect(replayed == [false, false, false, true] && good == keys(pool: 5, password: 2))
   }
 
-  @Test(arguments: [UInt8?.none, 9]) func anAmendedFallbackArrivesWhileTheGoalIsRejected(
-    goal: UInt8?
+  @Test(arguments: [(UInt8?.none, false), (9, false), (9, true)])
+  func anAmendedFallbackArrivesWhileTheGoalIsRejected(
+    goal: UInt8?, isNewProcess: Bool
   ) {
     var cluster: ModelCluster = .running(1)
     cluster.outlast(goal == nil ? 1 : 0)
+    if isNewProcess { cluster.restartProcess() }
     cluster.amendment = .init(
-      data: [["v": [2]], ["v": [2]]], revision: 1, previousGoal: [["v": [0]], ["v": [0]]])
+      data: [["v": [2]], ["v": [2]]], revision: 1, previousGoals: [[["v": [0]], ["v": [0]]]])
     #expect(cluster.settle(goal).hasPrefix("rejected") && cluster.values == [2, 2])
     #expect(!cluster.restarts[0].contains([9, 9]))
+  }
+
+  @Test func aLateOutageIsReportedWithoutAFallback() {
+    var cluster: ModelCluster = .running(1)
+    for index in 0...1 { cluster.deployments[index]?.toleratesAnyValue = true }
+    #expect(cluster.settle(0) == "accepted")
+    cluster.deployments[0]?.toleratesAnyValue = false
+    #expect(cluster.outlast(0).hasPrefix("stuck") && cluster.fallbacks == 0)
   }
 
   @Test func aWorkloadThatIsRecoveringFromAFallbackGetsAnother() {

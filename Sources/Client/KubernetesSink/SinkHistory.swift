@@ -40,14 +40,15 @@ struct SinkHistory: Sendable {
     guard let found, var amended: ConfigKeys = found.first?.before, isStart(amended) else {
       return whole
     }
-    var unrelated: ConfigKeys?
+    var unrelated: [ConfigKeys] = []
     for change in found {
-      unrelated = change.replay(onto: &amended) ? unrelated ?? change.before : nil
+      unrelated = change.replay(onto: &amended) ? unrelated + [change.before] : []
     }
     guard amended.valuesByKey != keys.valuesByKey, let data: [ObjectData] = render(amended) else {
       return whole
     }
-    return .init(data: data, revision: amended.revision, previousGoal: unrelated.flatMap(render))
+    return .init(
+      data: data, revision: amended.revision, previousGoals: unrelated.compactMap(render))
   }
 
   /// Returns the changes in the audit trail, oldest first; nil if a final one is compacted.

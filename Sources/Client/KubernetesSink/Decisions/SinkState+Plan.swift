@@ -14,8 +14,8 @@ extension SinkState {
     var data: [ObjectData]
     /// The revision that it is based on; nil if that is unknown.
     var revision: Int64?
-    /// An earlier goal that differed from its fallback in the same values as this goal does.
-    var previousGoal: [ObjectData]?
+    /// The earlier goals that differed from their fallbacks in the same values as this goal does.
+    var previousGoals: [[ObjectData]] = []
   }
 
   enum Verdict: Equatable, Sendable {

@@ -144,12 +144,12 @@ struct SinkState: Sendable {
     }
     if lastGood == nil { lastGood = current }
     guard current == nil, lastGood != nil, let revision: Int64 = memo.rejectedRevision,
-      snapshot.history[revision] == data
+      let rejected: [ObjectData] = snapshot.history[revision]
     else { return }
     current = lastGood
     revisions.current = revisions.lastGood
     failure = (
-      data, revision,
+      rejected, revision,
       "a workload did not become ready, so the previous data was restored" + retryHint
     )
   }
@@ -164,7 +164,7 @@ struct SinkState: Sendable {
     if !goal.isCandidate { amendedAt = goal.revision }
     guard let fallback: Fallback = goal.fallback, fallback.data != lastGood?.data else { return }
     let version = Version(data: fallback.data, stamp: String(goal.freshStamp.reversed()))
-    if let earlier = failure, earlier.data == fallback.previousGoal,
+    if let earlier = failure, fallback.previousGoals.contains(earlier.data),
       case .success(let data) = goal.data
     {
       failure = (data, goal.revision, earlier.reason)

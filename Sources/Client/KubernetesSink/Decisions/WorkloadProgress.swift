@@ -92,6 +92,10 @@ struct WorkloadProgress: Sendable {
     let deadline: Duration = (progress?.time ?? now) + limit
     // Later failures of live data have other causes, but a candidate is on trial until it is live.
     if workload.isComplete || settled != nil && !onTrial {
+      if workload.available == 0, workload.pods?.contains(where: { $0.state == .crashing }) == true
+      {
+        return .stuck("\(resource) had become ready, but its pods crash now")
+      }
       guard let reason: String = leftover(of: workload) else { return .done }
       return now < deadline && workload.partition == 0 ? .updating(until: deadline) : .stuck(reason)
     }
