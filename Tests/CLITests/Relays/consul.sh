@@ -34,6 +34,11 @@ same "$(AS=nobody code shop/api/pool) $(AS=viewer code 'shop/?recurse')" '403 40
 same "$(code shop/api/pool -X PUT -d 1) $(code 'shop/api/pool?dc=east') $(code ../session/create -X PUT)" '405 400 501'
 
 same "$(AS=root code 'empty?recurse') $(AS=root code 'empty/part?recurse')" '403 404'
+echo 'part: {a: 1}' >empty.yaml
+publish
+eventually says 0 200 eval "AS=root code 'empty?recurse'"
+change empty.yaml s/part/other/
+eventually says 0 404 eval "AS=root code 'empty?recurse'"
 same "$(code ../catalog/services) $(code '../catalog/services?wait=60s')" '200 501'
 
 # A change elsewhere leaves a query blocked, and a deletion ends it.
@@ -57,4 +62,5 @@ same "$(kv 'shop/api/pool?raw') $(code 'shop/api/pool?consistent')" '10 503'
 start_relay two 3 --prefix /shop/ --listen-http "$two" --trust-local --data-dir "$work/two"
 same "$(AT=$two code "shop/api?recurse&index=$second") $(AT=$two code 'shop/api?recurse')" '503 200'
 same "$(AT=$two code "shop/api?recurse&index=$second" -A Go-http-client/1.1) $(AT=$two code 'shop/api?recurse' -A Go-http-client/1.1)" '503 503'
+same "$(AT=$two code 'shop/api?recurse' -A Go-http-client/1.1 --interface 127.0.0.2)" 200
 says 1 '' grep -e canary- -e hunter2 "$work/one.log"

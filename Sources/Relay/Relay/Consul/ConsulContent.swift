@@ -18,16 +18,23 @@ final class ConsulContent: Sendable {
     var form: ConsulRequest.Form
   }
 
+  struct Caller: Hashable, Sendable {
+    let credential: Credential
+    let address: String?
+  }
+
   let revision: Int64
   let lastPut: Int64
   let index: ConsulIndex
   /// Nil if no key matches.
   let body: SharedBody?
   let hasSecrets: Bool
+  /// The selected ranges without keys.
+  let emptyRanges: [KeyRange]
   /// A secret of the body that the relay lacks.
   let withheld: Key?
   /// The revisions of callers that have shown later content, and whose next read may have no index.
-  let callersAhead = Mutex<[Credential: Int64]>([:])
+  let callersAhead = Mutex<[Caller: Int64]>([:])
 
   init(of selection: Selection, in replica: Replica) {
     let state: ReplicaState = replica.newest
@@ -57,6 +64,8 @@ final class ConsulContent: Sendable {
       shown = []
     }
     self.index = index
+    emptyRanges = selection.ranges.filter { range in !items.contains { range.contains($0.item.key) }
+    }
     body = items.isEmpty ? nil : SharedBody(bytes)
     hasSecrets = shown.contains { $0.secret != nil }
     withheld = shown.first { $0.value == nil }?.item.key

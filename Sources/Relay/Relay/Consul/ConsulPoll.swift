@@ -46,11 +46,16 @@ struct ConsulPoll: LongPoll {
       of: .init(key: Key(request.key), ranges: grant.ranges, form: request.form), in: request.folder
     )
     guard grant.readsSecrets || !content.hasSecrets else { throw .forbiddenSecrets }
-    guard
-      content.body != nil || request.form.isSingleKey || relay.scope.contains(folder: subject + "/")
-    else {
+    // The client expects its whole tree, and would drop the keys that a mistyped --prefix leaves out.
+    if !request.form.isSingleKey, subject != "/", !relay.scope.contains(folder: subject + "/"),
+      let range: KeyRange = resource.contents.firstNeverFilled(
+        of: grant.ranges, empty: content.emptyRanges)
+    {
+      let prefix = String(decoding: range.start.bytes, as: UTF8.self)
       throw ConfigProblem(
-        .forbidden, "the relay follows only an empty part of \(oneLine(subject)): see its --prefix")
+        .forbidden,
+        "the relay follows only a part of \(oneLine(subject)), and has seen no keys under \(oneLine(prefix)): check its --prefix"
+      )
     }
     if let key: Key = content.withheld {
       throw ConfigProblem(.serviceUnavailable, relay.settings.explainWithheldSecret(key))
@@ -74,13 +79,14 @@ struct ConsulPoll: LongPoll {
   /// Returns the revision that the client has; nil if it has none.
   private func held(beside content: ConsulContent) -> Int64? {
     guard request.forgetsIndex else { return request.index?.revision }
+    let caller = ConsulContent.Caller(credential: credential, address: request.address)
     return content.callersAhead.withLock { callers in
-      guard let revision: Int64 = request.index?.revision else { return callers[credential] }
+      guard let revision: Int64 = request.index?.revision else { return callers[caller] }
       if revision > content.revision,
         !relay.keeper.isOnline || relay.keeper.origin.isLagging(under: subject),
         callers.count < PermitLimits.callers
       {
-        callers[credential] = revision
+        callers[caller] = revision
       }
       return revision
     }
