@@ -234,8 +234,11 @@ enum UsageAdvice {
     else { return "" }
     let options: [String] = definitions.filter { $0.kind == "option" && $0.shouldDisplay }.flatMap(
       \.flags)
-    return ["prefix", "source"].first { options.contains("--" + $0) }.map {
-      "\nTo name a \($0), use --\($0)"
+    let subjects: KeyValuePairs<String, String> = [
+      "--prefix": "a prefix", "--out": "a file", "--source": "a source",
+    ]
+    return subjects.first { options.contains($0.key) && !arguments.contains($0.key) }.map {
+      "\nTo name \($0.value), use \($0.key)"
     } ?? ""
   }
 }

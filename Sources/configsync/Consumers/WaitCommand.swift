@@ -275,11 +275,12 @@ struct WaitCommand: AsyncParsableCommand {
       throw CommandFailure(
         .no, "the store has a later commit, and its source is stopped: \(printableLine(reason))")
     case .pending:
-      progress.obstacle.withLock { $0 = "the store has not reached \(revision)" }
+
       guard let number = Int64(revision), String(number) == revision else {
         try await explainAbsence(from: tracker.statuses(), progress)
         return nil
       }
+      progress.obstacle.withLock { $0 = "the store has not reached \(revision)" }
       let now: Int64 = try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision
       return number <= now ? number : nil
     }
@@ -287,6 +288,8 @@ struct WaitCommand: AsyncParsableCommand {
 
   /// Says what `status` knows about sources that have not seen the commit.
   private func explainAbsence(from sources: [SourceStatus], _ progress: Progress) {
+    // The commit may have arrived since the last look.
+    guard !sources.contains(where: { $0.head?.commit.text == revision }) else { return }
     let start: String = "the store has not reached \(revision.prefix(9)): "
     let obstacles: [String] = sources.compactMap(\.obstacles)
 

@@ -226,8 +226,11 @@ struct GetCommand: AsyncParsableCommand {
     {
       return ": did you mean '/\(printableLine(key))'?"
     }
-    return key.contains("/")
-      ? "" : ": 'configsync get --prefix /' lists the keys, and 'configsync status' the sources"
+    if let slash: String.Index = key.dropLast().lastIndex(of: "/") {
+      return
+        ": 'configsync get --prefix \(printableLine(String(key[...slash])))' lists the keys beside it"
+    }
+    return ": 'configsync get --prefix /' lists the keys, and 'configsync status' the sources"
   }
 }
 
