@@ -36,6 +36,21 @@ struct RosterTests {
     #expect(try roster(of: entries, running: ["b"]).vanished.map(\.name) == ["a"])
   }
 
+  @Test func aFinishedJobReplacesOnlyItsOwnRuns() throws {
+    var job: RecentInstance = Self.entry("report-2", since: 500)
+    job.state = .completed
+    let entries: [RecentInstance] = [
+      Self.entry("api-1", since: 1), Self.entry("report-1", since: 1), job,
+    ]
+    #expect(try roster(of: entries, running: []).vanished.map(\.name) == ["api-1"])
+  }
+
+  @Test func aHealthyInstanceHidesNoFailedOne() throws {
+    var failed: RecentInstance = Self.entry("b", since: 9)
+    failed.state = .failed
+    #expect(try roster(of: [Self.entry("a", since: 1), failed], running: ["a"]).brokenAt == 9)
+  }
+
   @Test func eachProcessOfAHostIsMissedByItself() throws {
     var entries: [RecentInstance] = [
       Self.entry("host:1", since: 1), Self.entry("host:2", since: 1),

@@ -56,9 +56,7 @@ package struct HealthReport: Sendable {
       problems += [HealthReport.strandedProblem(of: consumers ?? [], beside: sources, now: now)]
         .compactMap(\.self)
       problems += rosters.compactMap(\.problem)
-      unchecked += rosters.filter { roster in
-        consumers?.contains { $0.prefix == roster.prefix } != true
-      }.compactMap(\.breakdown)
+      unchecked += rosters.compactMap(\.breakdown)
       problems += relays.compactMap { $0.problem(now: now) }
       problems += [backup?.problem(now: now)].compactMap(\.self)
       if consumers == nil {
@@ -202,8 +200,8 @@ package struct HealthReport: Sendable {
       $0.accepted?.revision == 0 && $0.rejected == nil && $0.pending == nil
     }
     guard !stranded.isEmpty, sources.allSatisfy({ $0.restore == nil }),
-      let latest: Int64 = sources.flatMap({ [$0.headRecord?.appliedAt, $0.decision?.time] })
-        .compactMap(\.self).max().flatMap(secondsSince1970(ofTimestamp:)),
+      let latest: Int64 = sources.compactMap({ $0.decision?.time ?? $0.headRecord?.appliedAt })
+        .max().flatMap(secondsSince1970(ofTimestamp:)),
       now - latest > HealthLimits.lagSeconds / 2
     else { return nil }
     return HealthProblem(

@@ -2,11 +2,11 @@ import ConfigModel
 package import RecordModel
 
 extension Roster {
-  /// Describes a service that is down. That is no problem of the delivery, but nothing shows that its keys work.
+  /// Describes an instance that is down. That is no problem of the delivery, but nothing shows that its keys work.
   package var breakdown: String? {
-    guard brokenAt != nil, let first: RecentInstance = failed.first else { return nil }
+    guard let first: RecentInstance = failed.first else { return nil }
     return
-      "\(oneLine(prefix)) (\(oneLine(first.name, bytes: HealthLimits.nameBytes)) has failed, and no instance is running)"
+      "\(oneLine(prefix)) (\(oneLine(first.name, bytes: HealthLimits.nameBytes)) has failed, and has not been replaced)"
   }
 
   /// The problem that instances may still be running with old keys; nil if none has vanished.

@@ -13,7 +13,11 @@ package struct Roster: Sendable {
     func mayReplace(_ other: Entry) -> Bool {
       instance.isAdditional != true && other.instance.isPermanent != true && start > other.lastWrite
         && instance.since >= other.instance.seen &+ Roster.peerSeconds
+        && (![.completed, .tried].contains(instance.state) || family == other.family)
     }
+
+    /// The name without a scheduler's suffix. A finished job stands in only for its own earlier runs.
+    private var family: Substring { instance.name.prefix(while: \.isLetter) }
   }
 
   /// Instances that start within this time of each other are peers, and don't replace each other.
@@ -28,7 +32,7 @@ package struct Roster: Sendable {
   package private(set) var vanished: [RecentInstance] = []
   /// The same for instances whose service has failed.
   package private(set) var failed: [RecentInstance] = []
-  /// The revision at which the last instance failed, if none is running; otherwise nil.
+  /// The revision at which the last of those failed; nil if there is none.
   package private(set) var brokenAt: Int64?
   /// The running instances that have replaced none, but would seem to if an earlier one were lost.
   package private(set) var additional: Set<String> = []
@@ -95,7 +99,7 @@ package struct Roster: Sendable {
         running.removeAll { $0.instance == successor.instance }
       } else if entry.instance.state == .failed {
         failed.append(entry.instance)
-        if earlier.isEmpty { brokenAt = max(brokenAt ?? 0, entry.lastWrite) }
+        brokenAt = max(brokenAt ?? 0, entry.lastWrite)
       } else {
         vanished.append(entry.instance)
       }
