@@ -75,7 +75,9 @@ def divergences(history: History) -> Iterator[Violation]:
 def _is_plain_read_after_disaster(seen: Observation, history: History) -> bool:
     """Returns true for etcdctl at the members, which gets the backup's keys if it reads again."""
     return seen.consumer == "watch-members" and any(
-        d.start <= seen.time <= d.end + GRACE_SECONDS for d in history.disasters
+        outage.start <= seen.time <= outage.end + GRACE_SECONDS
+        for outage in history.outages
+        if outage.cause in ("restore", "rebuild")
     )
 
 

@@ -1,3 +1,4 @@
+import OrderedCollections
 import RecordModel
 import Records
 import Synchronization
@@ -183,6 +184,36 @@ struct RestoreTests {
     #expect(try await gate.run().applied == 0 && gate.live == "0 0 0")
     gate.commit(files: ["dev/api.yaml": "v: 1"])
     #expect(try await gate.run().revisions.count == 1 && gate.live == "1 0 0")
+  }
+
+  @Test func aStandbyThatRebuildsLearnsOfTheCommitThatItMissed() async throws {
+    let gate = try await GateFixture()
+    let standby = SourceReconciler(source: gate.source, target: gate.target, clock: gate.clock)
+    try await standby.watchForRestore(gate.options)
+    gate.commit(["api": 1])
+    try await gate.run()
+    try await gate.pass()
+    gate.commit(["web": 1])
+    gate.time.seconds.withLock { $0 += 60 }
+    gate.target.state.withLock { $0 = ModelTarget.State() }
+    _ = try await standby.run(gate.options)
+    #expect(
+      try await StateReader(target: gate.target, source: "default").read().restore == .waiting)
+    try await gate.reconciler.watchForRestore(gate.options)
+    _ = try await standby.run(gate.options)
+    #expect(gate.live == "1 0 0")
+  }
+
+  @Test func aRebuildStopsAtABranchThatLacksTheLiveCommit() async throws {
+    let gate = try await GateFixture()
+    var branch = ScriptedSource()
+    gate.source.change { branch = $0 }
+    gate.commit(files: ["dev/api.yaml": "v: 1"])
+    try await gate.run()
+    gate.source.change { $0 = branch }
+    gate.target.state.withLock { $0 = ModelTarget.State() }
+    await #expect(throws: ReconcileError.self) { try await gate.run() }
+    #expect(gate.head == nil)
   }
 
   /// A restore of etcd leaves no trace in the store.

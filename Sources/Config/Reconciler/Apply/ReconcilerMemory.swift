@@ -13,6 +13,7 @@ final class ReconcilerMemory: Sendable {
     var timeline: SourceTimeline?
     var name: String?
     var watermark: Watermark?
+    var hasLed: Bool = false
     var settings: (tip: CommitID, settings: Settings)?
   }
 
@@ -49,6 +50,12 @@ final class ReconcilerMemory: Sendable {
   var timeline: SourceTimeline? {
     get { state.withLock { $0.timeline } }
     set { state.withLock { $0.timeline = newValue } }
+  }
+
+  /// True if this process was the active reconciler when it last saw the store, so that it has missed no commit.
+  var hasLed: Bool {
+    get { state.withLock { $0.hasLed } }
+    set { state.withLock { $0.hasLed = newValue } }
   }
 
   /// The settings that were last found for a tip of the branch.

@@ -54,6 +54,7 @@ public struct SourceReconciler: Sendable {
         reader.read(knowing: memory.take()), with: reader, for: opening, options: options)
       let run = SourceRun(self, options, reader, to: opening, from: actual)
       try await run.suspendIfRestored()
+      if run.actual.head != nil || memory.watermark == nil { memory.hasLed = true }
       defer { run.noteWatermark() }
       defer { memory.keep(run.gateMemory) }
       defer { run.keepTimeline() }

@@ -23,6 +23,8 @@ struct Backlog {
     var isRollback: Bool = false
     /// True if the commit merges a rejected one, as `git pull` does.
     var mergesRejected: Bool = false
+    /// True if this reconciler can't open one of its secrets, although another may have.
+    var lacksSecret: Bool = false
     /// The keys that would be live if this rollback went first; nil if it can't, or has done so.
     var rollbackKeys: KeySpace?
   }

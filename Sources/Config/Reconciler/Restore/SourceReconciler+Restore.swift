@@ -7,6 +7,7 @@ extension SourceReconciler {
     let opening = Opening(tip: try await source.tip(), name: try await name(options), prefix: .root)
     let reader = StateReader(target: target, source: opening.name)
     try await loadWatermark(for: opening)
+    memory.hasLed = false
     try await SourceRun(self, options, reader, to: opening, from: reader.read()).suspendIfRestored()
   }
 
@@ -17,14 +18,18 @@ extension SourceReconciler {
   func refill(
     _ actual: ActualState, with reader: StateReader, for opening: Opening, options: ReconcileOptions
   ) async throws -> ActualState {
-    let hasBeenDown: Bool = memory.watermark == nil
+
     try await loadWatermark(for: opening)
     guard actual.head == nil, actual.suspension == nil, let known: Watermark = memory.watermark
     else { return actual }
+    if !options.acceptsRewrite, try await !source.isAncestor(known.head, of: opening.tip) {
+      throw ReconcileError.rewritten(head: known.head, tip: opening.tip)
+    }
     var start: Opening = opening
     start.tip = known.rebuildStart ?? opening.tip
     // Another reconciler may have reverted values of that commit, which must not return.
-    if hasBeenDown, known.suspension?.isSuspended != true, known.lostRejections(in: actual).isEmpty
+    if !memory.hasLed, known.suspension?.isSuspended != true,
+      known.lostRejections(in: actual).isEmpty
     {
       start.tip =
         try await RevertClaim.lastCommit(after: start.tip, to: opening.tip, of: source) ?? start.tip
@@ -35,7 +40,7 @@ extension SourceReconciler {
     if known.rebuildStart != nil, try await source.isAncestor(start.tip, of: opening.tip) {
       // Another reconciler may have applied later commits, and an operator may have overridden keys.
       run.laysBase =
-        hasBeenDown && start.tip != opening.tip && run.actual.rejections[opening.tip] == nil
+        !memory.hasLed && start.tip != opening.tip && run.actual.rejections[opening.tip] == nil
         || known.suspension?.isSuspended == true
       try await run.complete(began: { _ in }, finished: { _, _ in })
     }

@@ -26,6 +26,7 @@ extension SourceRun {
       {
         record?.lastLive = live
       }
+      if record == nil { record = try await correction(ofBaseTo: known?.lastLive) }
       if isNew || record != actual.suspension || !lost.isEmpty {
         try await write(record, restoring: lost)
       }
@@ -108,6 +109,21 @@ extension SourceRun {
     } catch let failure as StoreFailure {
       throw ReconcileError.target(failure)
     }
+  }
+
+  /// Returns the record that leads a rebuilt store on to a commit which its builder had missed; nil if it has that commit.
+  private func correction(ofBaseTo live: SuspensionRecord.LastLive?) async throws
+    -> SuspensionRecord?
+  {
+    guard let live, let head: CommitID = actual.head, head != live.commit,
+      try await source.isAncestor(head, of: live.commit)
+    else { return nil }
+    var record = SuspensionRecord(
+      isSuspended: false, by: "configsync",
+      reason: "\(live.commit.short) was live before the rebuild", time: now)
+    record.isAfterRestore = true
+    record.lastLive = live
+    return record
   }
 
   private func suspension(lacking rollback: SuspensionRecord?) -> SuspensionRecord {

@@ -13,9 +13,11 @@ extension AuthService {
     for _ in 0..<AuthService.lockoutAttempts {
       let (state, rights) = try await state(session)
       try rights.checkRoot()
-      guard state.isEnabled else { throw StoreError.auth(.authDisabled) }
+      // A rebuilt cluster gets its lockouts back while it is still closed.
+      let admin: AuthName? = state.isEnabled ? nil : base.options.initialAdmin.map { AuthName($0) }
+      guard state.isEnabled || admin != nil else { throw StoreError.auth(.authDisabled) }
       let caller: Caller = try await session.caller()
-      guard name != .root, name != caller.user else {
+      guard name != .root, name != caller.user, name != admin else {
         throw GRPCStatus(
           .failedPrecondition,
           "configsync: you can't lock out yourself or the user 'root': an administrator must remain"

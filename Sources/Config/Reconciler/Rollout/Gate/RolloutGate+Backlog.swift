@@ -151,7 +151,9 @@ extension RolloutGate {
     }) {
       return max(end ?? proven, proven)
     }
-    guard let end, host.actual.restore != nil, backlog.policy == .always else { return end }
+    guard let end, host.actual.restore != nil else { return end }
+    if let unopened: Int = range[end...].lastIndex(where: \.lacksSecret) { return unopened }
+    guard backlog.policy == .always else { return end }
     // A revert behind a broken commit may have been live, and the value that it undid must not return.
     let reverts: [CommitID] = range.map(\.id).filter { memory.claims[$0]?.isEmpty == false }
     return backlog.lastRevert(undoingCommitAt: end, among: Set(reverts)) ?? end

@@ -157,6 +157,7 @@ final class QueueBuilder {
       queue.add(invalid: facts, diagnostics)
       commit.standing = .refused
       commit.keys = revertKeys
+      commit.lacksSecret = diagnostics.contains { $0.code == .secretUnopened }
     case .valid(let proposal):
       if queue.followed == nil, queue.createsPrefix(proposal) {
         queue.followed = try await followedPrefixes(under: queue.live.prefix)
