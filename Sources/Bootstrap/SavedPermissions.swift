@@ -70,6 +70,10 @@ package struct SavedPermissions: Sendable {
 
   /// Removes grants only if the copy is known to be newer, and never lifts a lockout.
   private func apply(_ saved: Content, over live: Content, with client: ConfigClient) async throws {
+    // Users come first, because a lockout would create its user without a password.
+    for user in saved.users.keys.sorted() where live.users[user] == nil {
+      try await add(user, with: client)
+    }
     for (role, grants) in saved.roles.sorted(by: { $0.key < $1.key })
     where role != "root" && (saved.isRestoring || live.roles[role] == nil) {
       if live.roles[role] == nil { try await client.addRole(role) }
@@ -82,7 +86,6 @@ package struct SavedPermissions: Sendable {
     }
     for (user, roles) in saved.users.sorted(by: { $0.key < $1.key })
     where saved.isRestoring || live.users[user] == nil {
-      if live.users[user] == nil { try await add(user, with: client) }
       for role in roles where live.users[user]?.contains(role) != true {
         try await client.giveRole(role, to: user)
       }

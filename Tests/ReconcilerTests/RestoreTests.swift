@@ -175,6 +175,7 @@ struct RestoreTests {
       "configsync.yaml": "apiVersion: configsync/v1\nrollbacks: always"
     ])
     gate.target.state.withLock { $0.restoredRevision = $0.revision }
+    gate.restart()
     gate.commit(["api": 1])
     gate.commit(["api": 2])
     gate.commit(files: ["dev/api.yaml": "v: ["])

@@ -107,6 +107,7 @@ final class SourceRun {
     try options.checkItems(actual)
     gate.enqueue(commits)
     try await applyCommits(through: gate, reporting: finished)
+    try await endHoldIfNothingFollows()
     describe(gate)
     if looksForDrift || hasUnfinishedMarks { try await restoreKeys() }
     await recordMarkPermission()

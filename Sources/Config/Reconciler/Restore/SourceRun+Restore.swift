@@ -69,6 +69,26 @@ extension SourceRun {
       actual.provenCommit == actual.head
         || options.staleness == nil && commits.allSatisfy({ actual.rejections[$0] != nil })
     else { return }
+    try await endRestore()
+  }
+
+  /// Releases the consumers of a rebuilt store if all later commits are refused for reasons that held before, too.
+  func endHoldIfNothingFollows() async throws {
+    guard !laysBase, actual.headRecord?.holdsConsumers == true, actual.restore != nil,
+      actual.mode != .suspended,
+      options.staleness == nil, actual.provenCommit == nil,
+      report.tipFindings?.contains(where: { $0.code == .secretUnopened }) != true,
+      let head: CommitID = actual.head,
+      let later: [CommitID] = try await source.commits(after: head, to: tip),
+      later.allSatisfy({
+        actual.refusals[$0] != nil && actual.rejectionRevisions[$0] ?? 0 < actual.headRevision
+      }),
+      try await RevertClaim.lastCommit(after: head, to: tip, of: source) == nil
+    else { return }
+    try await endRestore()
+  }
+
+  private func endRestore() async throws {
     try await write(
       SuspensionRecord(
         isSuspended: false, by: "configsync",
