@@ -22,7 +22,8 @@ says 0 'no leader' call maintenance/snapshot '{}'
 says 0 'no leader' call auth/user/add '{"name": "root", "password": "mine"}'
 
 says 0 '' configsync auth init --source acme --admin "$user/admin" --reader "$user/api=/api/"
-says 0 'locked out' configsync auth user lock "$user/api"
+# This is how 'bootstrap finish' restores a lockout.
+says 0 '' configsync auth role add "configsync:locked:$user/api"
 says 0 enabled configsync auth enable
 says 1 'locked out' as_api configsync get /api/size
 says 0 '' configsync auth user unlock "$user/api"
