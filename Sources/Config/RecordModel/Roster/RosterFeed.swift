@@ -70,7 +70,6 @@ package struct RosterFeed: Sendable {
         + named.lazy.filter { starts[$0.id] == nil }.prefix(SummaryLimits.namedInstances)
       for (id, record) in ordered.prefix(SummaryLimits.namedInstances) {
         var entry = RecentInstance(of: record, since: starts[id]?.since ?? now, now: now)
-        if starts[id]?.name == record.instance { entry.name = record.instance }
         entry.isAdditional = starts[id]?.isAdditional
         // By now, the record of a predecessor has expired.
         if now - entry.since > Int64(entry.leaseSeconds ?? 0) * 2, record.hasEnded != true {
@@ -81,9 +80,7 @@ package struct RosterFeed: Sendable {
             entry.isAdditional = true
           }
         }
-        if found[entry.key] != nil, starts[id] == nil, record.hasEnded != true {
-          entry.name = record.instance
-        }
+        // The processes of one host share an entry, since each relay must give an instance the same key.
         found[entry.key] =
           found[entry.key] ?? Tracked(id: id, entry: entry, revision: record.accepted?.revision)
       }
