@@ -39,7 +39,7 @@ extension RollbackCommand {
     let store = EtcdConfigTarget(client)
     let rollback = try await EmergencyRollback(
       for: request, of: RollbackPlanner.Source(status: status, records: client.records()),
-      commitNamed: { try? GitRepository(repo).resolve($0) },
+      clone: try? GitRepository(repo, directory: status.directory),
       reading: { try await store.items(under: $0, at: $1) })
     var report = RollbackReport(source: status.name, preview: rollback.preview, form: form)
     if rollback.hold != nil {
@@ -63,7 +63,8 @@ extension RollbackCommand {
         : "source \(status.name) is suspended until its branch has this rollback: \(fix)")
     report.revision = outcome.revision
     try report.finish(
-      "live: revision \(outcome.revision) restores these keys as of revision \(hold.revision)")
+      "live: revision \(outcome.revision) restores these keys as of "
+        + (hold.lostCommit.map { "commit \($0.short)" } ?? "revision \(hold.revision)"))
     guard status.restore?.holdsConsumers != true else {
       throw CommandFailure(
         .unknown,

@@ -45,3 +45,25 @@ has /app/size 1
 says 0 '' git revert --no-edit HEAD
 says 0 resumed configsync resume --force --reason reverted
 eventually has /app/size 2
+
+# An emergency rollback takes the lost values from a clone, with their types.
+echo "size: '5'" >app.yaml && commit && eventually has /app/size 5
+quoted=$(git rev-parse HEAD)
+size 6
+size 7
+git commit -q --allow-empty -m 'Change only code'
+says 0 '' configsync wait HEAD
+restore
+says 0 'catches up' configsync resume --reason checked
+eventually has /app/size 7
+says 1 'in a clone' configsync rollback --emergency --reason outage --repo /nonexistent
+says 1 'earlier commit with --to' configsync rollback "$quoted" --emergency --reason outage
+says 0 '7 → 6' configsync rollback --emergency --reason outage
+has /app/size 6
+says 0 '6 → ' configsync rollback --to "$quoted" --emergency --reason outage
+has /app/size 5
+has .type:/app/size string
+eventually says 1 "rollback --to ${quoted:0:9}" configsync status
+says 0 '' configsync rollback --to "$quoted"
+eventually says 0 Healthy configsync status
+has /app/size 5

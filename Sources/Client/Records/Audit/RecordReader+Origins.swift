@@ -150,6 +150,10 @@ extension RecordReader {
 extension AuditEntry {
   /// Returns the revision by which a key had the value that this entry wrote again.
   fileprivate func original(of key: [UInt8]) -> KeyVersion {
-    KeyVersion(key: key, revision: correction?.emergency?.revision ?? revision - 1)
+    // No revision has a value that a restore has lost, so its author stays unknown.
+    KeyVersion(
+      key: key,
+      revision: correction?.emergency.map { $0.lostCommit == nil ? $0.revision : 0 } ?? revision - 1
+    )
   }
 }

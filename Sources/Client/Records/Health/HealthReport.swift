@@ -212,6 +212,10 @@ package struct HealthReport: Sendable {
   }
 
   private static func label(of consumers: [ConsumerRecord]) -> String {
+    var seen: Set<String> = []
+    let consumers: [ConsumerRecord] = consumers.filter {
+      $0.instances != nil || seen.insert($0.instance).inserted
+    }
     let named: [ConsumerRecord] = consumers.filter { $0.instances == nil }
     let names: [String] = named.prefix(HealthLimits.namedConsumers).map { consumer in
       oneLine(consumer.instance, bytes: HealthLimits.nameBytes)

@@ -85,7 +85,7 @@ extension SourceStatus {
     let revisions: [Int64] =
       emergency.undoes ?? Set([emergency.revision + 1, emergency.headRevision]).sorted(by: >)
     let arguments: [String] =
-      revisions.count != 1 && emergency.commit != head?.commit
+      (revisions.count != 1 || emergency.lostCommit != nil) && emergency.commit != head?.commit
       ? ["--to \(emergency.commit.short) --source \(name)"] : revisions.map(String.init)
     let commands: String = arguments.map { "'configsync rollback \($0) --push'" }.joined(
       separator: " and ")

@@ -1,4 +1,5 @@
 import Compiler
+package import GitSource
 package import Reconciler
 package import RecordModel
 import Records
@@ -28,17 +29,17 @@ package struct EmergencyRollback: Sendable {
 
   /// Works out the changes, and writes nothing.
   ///
-  /// - Parameter commitNamed: resolves a name in the user's clone.
+  /// - Parameter clone: the user's, to resolve names and to compile values that a restore has lost.
   /// - Throws: `OperationError`, or the store's error.
   package init(
     for request: RollbackRequest, of source: RollbackPlanner.Source,
-    commitNamed: @escaping (String) -> CommitID? = { _ in nil }, reading read: @escaping Reader
+    clone: GitRepository? = nil, reading read: @escaping Reader
   ) async throws {
     status = source.status
     var named: Int64?
     if let point: HistoryPoint = request.point {
       named = try await HistoryResolver(
-        records: source.records, source: status.name, commitNamed: commitNamed
+        records: source.records, source: status.name, commitNamed: { try? clone?.resolve($0) }
       ).sourceRevision(of: point)
     }
     let reader: TimelineReader = source.timeline()
@@ -52,18 +53,17 @@ package struct EmergencyRollback: Sendable {
       return
     }
     let target = try await RollbackTarget(of: request, at: named, in: reader)
-    try target.checkGap(isForced: request.isForced)
-    let later: [SourceTimeline.State] = reader.timeline.states(after: target.restored.revision)
+    let commit: String? = Self.commit(namedBy: request, in: clone)
+    let lost: LostState? = try await LostState.find(
+      for: target, of: request, named: commit, in: clone, of: source)
+    let later: [SourceTimeline.State] = reader.timeline.states(
+      after: lost.map { $0.catchUp.revision - 1 } ?? target.restored.revision)
     if target.undone == nil, let named {
       preview.note(rotated: try await source.rotatedKeys(after: named))
       if later.isEmpty, preview.manualStep != nil { return }
     }
-    let planned: EmergencyHold = try makeHold(for: target, later: later)
-    let history = StoredHistory(
-      prefixes: Set(
-        (later + [target.restored]).compactMap(\.prefix)
-          + [status.headRecord?.path].compactMap(\.self)),
-      delegated: status.headRecord?.delegated ?? DelegatedPrefixes(), read: read)
+    let planned: EmergencyHold = try makeHold(for: target, later: later, lost: lost)
+    let history: StoredHistory = history(of: later + [target.restored], lost: lost, reading: read)
     (changes, marks) = try await history.changes(
       undoing: target.undone == nil ? later : later.suffix(1),
       keeping: target.undone == nil ? [] : later.dropLast())
@@ -73,8 +73,9 @@ package struct EmergencyRollback: Sendable {
         since: target.restored.revision, of: source)
       preview.note(drifted: manual.filter { !written.contains($0.key) }.map(\.name))
     } else {
-      try await checkScope(
-        of: request, at: planned.revision + 1, in: source.records, commitNamed: commitNamed)
+      if lost == nil {
+        try await checkScope(of: commit, at: planned.revision + 1, in: source.records)
+      }
       try await check(keeping: later.dropLast(), in: history, isForced: request.isForced)
     }
     preview.note(history.delegated, in: target.undone == nil ? later : later.suffix(1))
@@ -164,22 +165,35 @@ package struct EmergencyRollback: Sendable {
         + (copies.isEmpty ? "" : ". That may affect \(Rollback.list(copies)); if so, use --to"))
   }
 
+  private func history(
+    of states: [SourceTimeline.State], lost: LostState?, reading read: @escaping Reader
+  ) -> StoredHistory {
+    StoredHistory(
+      prefixes: Set(states.compactMap(\.prefix) + [status.headRecord?.path].compactMap(\.self)),
+      delegated: status.headRecord?.delegated ?? DelegatedPrefixes(), read: read, lost: lost)
+  }
+
+  private static func commit(namedBy request: RollbackRequest, in clone: GitRepository?) -> String?
+  {
+    switch request.point {
+    case .commit(let prefix): prefix
+    case .name(let name): try? clone?.resolve(name).text
+    case .revision(let number) where String(number).count >= HistoryPoint.shortestCommitID:
+      try? clone?.resolve(String(number)).text
+    default: nil
+    }
+  }
+
   /// Only Git can take one of several commits out of a revision.
   private mutating func checkScope(
-    of request: RollbackRequest, at revision: Int64, in records: RecordReader,
-    commitNamed: (String) -> CommitID?
+    of named: String?, at revision: Int64, in records: RecordReader
   ) async throws {
     var cursor: AuditCursor = records.commits(
       .older, than: revision + 1, of: status.name, pageSize: 1)
     guard let record: CommitRecord = try await cursor.next()?.applied,
       record.contributions.count > 1
     else { return }
-    let named: String? =
-      switch request.point {
-      case .commit(let prefix): prefix
-      case .name(let name): commitNamed(name)?.text
-      default: nil
-      }
+
     guard record.facts.commit.text.hasPrefix(named ?? "") else {
       throw OperationError(
         .refused,
@@ -192,7 +206,8 @@ package struct EmergencyRollback: Sendable {
           record.contributions.map { "\($0.facts.commit.short) by \($0.facts.changeAuthor.name)" }))
   }
 
-  private func makeHold(for target: RollbackTarget, later: [SourceTimeline.State]) throws
+  private func makeHold(for target: RollbackTarget, later: [SourceTimeline.State], lost: LostState?)
+    throws
     -> EmergencyHold
   {
     guard let first: SourceTimeline.State = later.last, let head = status.head,
@@ -210,19 +225,23 @@ package struct EmergencyRollback: Sendable {
             ? "Revert its commit in Git, or return to a revision before the one that it undid with --to"
             : "To override it, run 'configsync resume --force --reason TEXT'"))
     }
-    guard target.undone?.changesKeys != false else {
+    guard target.undone?.changesKeys != false || lost != nil else {
       throw OperationError(
         .refused,
         "revision \(first.revision) changed no keys; 'configsync log' shows those that did")
     }
     let keepsLater: Bool = target.undone != nil && later.dropLast().contains(where: \.changesKeys)
     var hold = EmergencyHold(
-      commit: keepsLater ? head.commit : target.restored.commit, revision: first.revision - 1,
+      commit: keepsLater ? head.commit : lost?.commit ?? target.restored.commit,
+      revision: first.revision - 1,
       headRevision: head.revision,
       release: status.mode == .suspended || status.restore != nil ? .afterResume : .onAgreement)
     let start: LiveFiles = target.undone == nil ? LiveFiles(head.commit) : live
     hold.files = start.adding(
-      LiveFiles.Rollback(emergencyFrom: target.undone?.files ?? start, to: target.restored.files))
+      LiveFiles.Rollback(
+        emergencyFrom: target.undone?.files ?? start,
+        to: lost.map { LiveFiles($0.commit) } ?? target.restored.files))
+    hold.lostCommit = lost?.commit
     let undone: [Int64] =
       target.undone == nil
       ? later.filter {
@@ -268,6 +287,7 @@ package struct EmergencyRollback: Sendable {
     record.emergency = EmergencyRecord(
       by: user, reason: reason, revision: hold.revision, keys: keys.encoded)
     record.emergency?.undoes = hold.undoes
+    record.emergency?.lostCommit = hold.lostCommit
     record.files = hold.files
     var suspension: SuspensionRecord = status.carryingRestore(
       into: SuspensionRecord(isSuspended: true, by: user, reason: reason, time: time))

@@ -48,16 +48,6 @@ struct RollbackTarget {
     restored = before
   }
 
-  /// Throws if undoing the revision would return to a backup, and not to the values that were live before it.
-  func checkGap(isForced: Bool) throws {
-    guard let undone, !undone.lostCommits.isEmpty, !isForced else { return }
-    throw OperationError(
-      .refused,
-      "revision \(undone.revision) caught up after a restore, and the store lacks the values between the backup and it. "
-        + "Run 'git revert COMMIT' and 'configsync apply' in any clone, or return to the backup with --to \(restored.revision)"
-    )
-  }
-
   static func noCommit(at revision: Int64?) -> OperationError {
     OperationError(
       .unknown,

@@ -35,6 +35,8 @@ struct StoredHistory {
   let prefixes: Set<ConfigPath>
   let delegated: DelegatedPrefixes
   let read: EmergencyRollback.Reader
+  /// The state that takes the place of the backup's, just before a catch-up.
+  var lost: LostState?
 
   /// Returns the writes that undo some consecutive revisions, sorted by key.
   ///
@@ -182,8 +184,9 @@ struct StoredHistory {
   private func keys(changedBy states: [SourceTimeline.State]) async throws -> Set<[UInt8]> {
     var keys: Set<[UInt8]> = []
     for state in states {
-      var written = Set(state.keys.listed.map(\.key))
-      if !state.keys.isComplete {
+      let isCatchUp: Bool = state.revision == lost?.catchUp.revision
+      var written: Set<[UInt8]> = isCatchUp ? [] : Set(state.keys.listed.map(\.key))
+      if !state.keys.isComplete || isCatchUp {
         written.formUnion(
           try await differences(from: state.revision - 1, to: state.revision).map(\.key))
       }
@@ -205,6 +208,16 @@ struct StoredHistory {
   }
 
   private func items(at revision: Int64, below start: String = "") async throws -> Items {
+    if let lost, revision == lost.catchUp.revision - 1 {
+      var found: Items = try await items(at: lost.catchUp.revision, below: start)
+      for (key, value) in lost.values where key.starts(with: TypeMark.prefix.utf8) == !start.isEmpty
+      {
+        found[key] = value.map {
+          StoredItem(key: key, value: $0, createRevision: 0, modRevision: 0)
+        }
+      }
+      return found
+    }
     var found: Items = [:]
     for prefix in prefixes.sorted() {
       for item in try await read(Array((start + prefix.inside).utf8), revision)

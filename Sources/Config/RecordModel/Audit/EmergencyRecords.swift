@@ -8,6 +8,8 @@ package struct EmergencyRecord: Hashable, Sendable, Codable {
   package var keys: [String]
   /// The revisions that were undone; nil stands for all after `revision`.
   package var undoes: [Int64]?
+  /// The commit whose values take the place of those at `revision`, after a restore has lost them; otherwise nil.
+  package var lostCommit: CommitID?
   /// True if the cluster has authenticated `by`. Readers set it, whatever is stored.
   package var isVerified: Bool?
 
@@ -40,6 +42,8 @@ package struct EmergencyHold: Hashable, Sendable, Codable {
   package var release: Release
   /// The revisions that were undone; nil stands for all after `revision`.
   package var undoes: [Int64]?
+  /// The commit whose values take the place of those at `revision`, after a restore has lost them; otherwise nil.
+  package var lostCommit: CommitID?
   /// The live files; nil in holds of 0.11.0, for which they are those of `commit`.
   package var files: LiveFiles?
 
