@@ -205,6 +205,19 @@ struct RestoreTests {
     #expect(gate.live == "1 0 0")
   }
 
+  @Test func aReconcilerThatWasDownRebuildsWithoutAValueThatWasCorrectedSince() async throws {
+    let gate = try await GateFixture(["dev/api.yaml": "v: bad"])
+    let standby = SourceReconciler(source: gate.source, target: gate.target, clock: gate.clock)
+    try await standby.watchForRestore(gate.options)
+    let fix: CommitID = gate.commit(files: ["dev/api.yaml": "v: good"])
+    try await gate.run()
+    let untried: CommitID = gate.commit(["web": 1])
+    gate.target.state.withLock { $0 = ModelTarget.State() }
+    _ = try await standby.run(gate.options)
+    #expect(gate.head == fix && gate.batch == [untried])
+    #expect(gate.applied(try #require(gate.first)) == nil)
+  }
+
   @Test func aRebuildStopsAtABranchThatLacksTheLiveCommit() async throws {
     let gate = try await GateFixture()
     var branch = ScriptedSource()

@@ -186,7 +186,7 @@ public struct CommitReview: Sendable {
     return nil
   }
 
-  private func verdict(on commit: CommitID, after head: CommitID?, _ live: LiveHistory) async throws
+  func verdict(on commit: CommitID, after head: CommitID?, _ live: LiveHistory) async throws
     -> Compilation
   {
     try await makeJudge(live).verdict(on: source.facts(of: commit), after: head).compilation

@@ -1,3 +1,4 @@
+import Compiler
 import ConfigModel
 import RecordModel
 
@@ -27,12 +28,13 @@ extension SourceReconciler {
     }
     var start: Opening = opening
     start.tip = known.rebuildStart ?? opening.tip
-    // Another reconciler may have reverted values of that commit, which must not return.
+    // Another reconciler may have reverted or corrected values of that commit, which must not return.
     if !memory.hasLed, known.suspension?.isSuspended != true,
       known.lostRejections(in: actual).isEmpty
     {
       start.tip =
         try await RevertClaim.lastCommit(after: start.tip, to: opening.tip, of: source) ?? start.tip
+      start.tip = try await lastUnstaged(after: start.tip, upTo: opening.tip, options: options)
     }
     let run = SourceRun(self, options, reader, to: start, from: actual)
     try await run.write(nil, restoring: known.lostRejections(in: actual))
@@ -59,6 +61,33 @@ extension SourceReconciler {
     memory.watermark = nil
     run.noteWatermark()
     return try await reader.read()
+  }
+
+  /// Returns the last commit that would go live after a base without waiting for a rollout or the end of a freeze.
+  private func lastUnstaged(after base: CommitID, upTo tip: CommitID, options: ReconcileOptions)
+    async throws -> CommitID
+  {
+    var review = CommitReview(of: source, cache: cache)
+    review.requiresSignatures = options.requiresSignatures
+    var live: CommitID = base
+    var current: Compilation = compileValues(try await source.tree(of: base), cache: cache)
+    for commit in try await source.commits(after: base, to: tip) ?? [] {
+      guard let old: KeySpace = current.keySpace,
+        try clock.freeze(by: current.settings.freezes) == nil
+      else { break }
+      let next: Compilation = try await review.verdict(
+        on: commit, after: live, LiveHistory(assumingAncestorsOf: live))
+      guard let new: KeySpace = next.keySpace else { continue }
+      let staging: RolloutSettings? = rollout.settings ?? current.settings.rollout
+      guard staging == rollout.settings ?? next.settings.rollout,
+        KeySpaceDiff(from: old, to: new).changes.allSatisfy({
+          staging?.stagedFolder(of: Array($0.key.text.utf8)) == nil
+        })
+      else { break }
+      live = commit
+      current = next
+    }
+    return live
   }
 
   private func loadWatermark(for opening: Opening) async throws {
