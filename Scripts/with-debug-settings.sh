@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs a debug build with settings that shorten it and the tests; decision 0028 explains them.
-# Outside CI they are all in the environment, which SwiftPM ignores, so a plain `swift build` recompiles nothing.
+# They are all in the environment, which SwiftPM ignores, so a plain `swift build` recompiles nothing.
 # usage: with-debug-settings.sh swift build|test [ARGUMENT...]
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -14,11 +14,17 @@ export SWIFT_DRIVER_SWIFT_FRONTEND_EXEC=$PWD/Scripts/swift-frontend.sh
 export SWIFT_DRIVER_SWIFTSCAN_LIB=$resources/host/lib_InternalSwiftScan.so
 export ADDITIONAL_SWIFT_DRIVER_FLAGS="-resource-dir $resources"
 
-# Whole modules compile faster, but not incrementally. SwiftPM expects an object per file, which takes -num-threads.
-if [ "${CI:-}" = true ]; then
-  set -- "$@" -Xswiftc -whole-module-optimization -Xswiftc -disable-batch-mode -Xswiftc -num-threads -Xswiftc 2
-  set -- "$@" -Xswiftc -no-emit-module-separately-wmo
+# Whole modules compile faster, but not incrementally, which a first build has no use for.
+product=configsync
+if [[ " $* " =~ \ (test|--build-tests)\  ]]; then product=configsyncPackageTests.xctest; fi
+if [ ! -e ".build/debug/$product" ]; then
+  # SwiftPM expects an object per file, which takes -num-threads.
+  ADDITIONAL_SWIFT_DRIVER_FLAGS+=" -whole-module-optimization -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo"
+  # A later incremental build must not take these objects for its own.
+  rm -f .build/debug/*.build/*.priors
 fi
+# The compilers spend much of their time on allocations and page faults. Tests keep their own allocator.
+if [ "$2" = build ]; then export LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always; fi
 if [ "${DEBUG_INFO:-}" != full ]; then
   export CCC_OVERRIDE_OPTIONS="${CCC_OVERRIDE_OPTIONS:-#} s/^-g$/-gline-tables-only/"
 fi
