@@ -37,7 +37,7 @@ built=$(for folder in "$project"/Sources/*/*/; do
     || echo "$name"
 done | LC_ALL=C sort | xargs)
 echo "library: of this project the package has built $built"
-[ "$built" = "BinaryCoding ConfigModel ConfigSyncClient ConfigSyncProvider EtcdProtos HostSystem Identity StoreModel TextCoding" ]
+[ "$built" = "BinaryCoding ConfigModel ConfigSyncClient ConfigSyncProvider EtcdProtos HostSystem Identity RecordModel Records StoreModel TextCoding" ]
 
 cp graphs/ConfigSyncClient.symbols.json own
 mkdir -p "$project/.build-library"
