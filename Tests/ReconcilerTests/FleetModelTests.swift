@@ -27,8 +27,8 @@ import Testing
     for seed in Self.first..<Self.first + Self.seeds {
       let harm: SmallServices.Harm = .allCases[Int(seed) % SmallServices.Harm.allCases.count]
       var services = try SmallServices(seed: seed, harm: harm)
-      let phase: RolloutRecord.Phase = try await services.rollOut().phase
-      try #require(phase == .failed, "seed \(seed): \(harm)")
+      let record: RolloutRecord = try await services.rollOut()
+      #expect(record.phase == .failed, "seed \(seed): \(harm), \(record.prefixes.prefix(1))")
     }
   }
 

@@ -160,7 +160,7 @@ struct GateTests {
   }
 
   @Test func aCorrectedValueNeverGoesLive() async throws {
-    let gate: GateFixture = try await GateFixture()
+    let gate = try await GateFixture()
     let typo: CommitID = gate.commit(["api": 100])
     try await gate.run()
     let fix: CommitID = gate.commit(["api": 10])

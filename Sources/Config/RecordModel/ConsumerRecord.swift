@@ -35,6 +35,8 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   public var hasEnded: Bool?
   /// The expiry of the instance's client certificate, in the format of RFC 3339; nil if it has none.
   public var certificateExpiry: String?
+  /// Nil unless the instance runs under `exec`.
+  package var program: ProgramTag?
   /// Nil if the instance can't be a canary: it is too old, or may not read candidates.
   package var canary: CanaryProfile?
   /// The instance's verdict on the candidate for which it is selected; nil if it is not selected.

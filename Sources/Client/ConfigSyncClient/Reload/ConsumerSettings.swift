@@ -49,6 +49,7 @@ public struct ConsumerSettings: Sendable {
   public var labels: [String: String] = [:]
   /// False if the instance reads its keys only once, or must get only live commits.
   package var mayBeCanary: Bool = true
+  package var program: ProgramTag?
   /// False if the consumer may already have newer keys than a relay that can't reach the cluster.
   package var startsFromStaleKeys: Bool = true
   /// True if others depend on the instance, so that it is missed until an operator retires it.

@@ -298,6 +298,7 @@ final class RecordPublisher: Sendable {
       var record: ConsumerRecord = first
       record.prefix = scope.folder
       record.key = scope.key
+      record.program = settings.program
       if !publication.reported.contains(scope.folder) { record.candidate = nil }
       guard index > 0 else { return record }
       record.firstPrefix = first.prefix

@@ -57,7 +57,7 @@ final class RosterEntries: Sendable {
     ).first
     // The host's name stands for the first of its processes that has no entry of its own.
     let first: ConsumerRecord? = consumers.first {
-      $0.stableName == record.stableName && $0.hasEnded != true
+      $0.stableName == record.stableName && $0.program == record.program && $0.hasEnded != true
         && roster?.hasEntry(named: $0.instance) != true
     }
     let sharesHost: Bool = first != nil && first?.instance != record.instance

@@ -50,6 +50,7 @@ package actor ProgramConsumer {
         returned: { program.supervisor.end() })
       var keys: ConsumerSettings = keys
       keys.mayBeCanary = keys.mayBeCanary && settings.followsChanges
+      keys.program = ProgramTag(command: settings.words, instance: keys.instance)
       let consumer: Consumer = Consumer(keys, kind: kind) { found, origin in
         try validate(found)
         try await program.use(found, from: origin)

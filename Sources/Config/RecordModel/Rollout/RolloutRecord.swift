@@ -88,6 +88,10 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     package var retrying: Int = 0
     /// The separate occasions on which canaries fell silent since the last whole bake.
     package var rounds: Int = 0
+    /// The occasions since then on which a canary exited during its second try, so that its successor has two again.
+    package var lostRetries: Int?
+    /// True if instances without the candidate have fallen silent too.
+    package var isShared: Bool?
 
     package init() {}
   }

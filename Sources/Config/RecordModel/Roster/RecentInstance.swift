@@ -2,7 +2,7 @@ import ConfigModel
 
 /// An entry in the roster of a prefix. It outlasts the instance's record, and so shows what became of the instance.
 ///
-/// A running or failed instance has one of `slots` keys, chosen by its name, under a lease of `lifetimeSeconds`.
+/// A running or failed instance has one of 256 keys, chosen by its name, under a lease of `lifetimeSeconds`.
 /// Each other state has a single key, with the last instance that ended that way.
 package struct RecentInstance: Hashable, Sendable, Codable {
   package enum State: String, Hashable, Sendable, Codable {
@@ -17,14 +17,17 @@ package struct RecentInstance: Hashable, Sendable, Codable {
     case tried
   }
 
-  /// Instances whose names have the same slot replace each other, so a large fleet is only sampled.
-  private static let slots: UInt64 = 256
   package static let lifetimeSeconds: Int64 = 3_600
   private static let directory: String = "@recent/"
 
   /// The name without a process ID, which survives a restart. Further processes of one host keep their ID.
   package var name: String
   package let prefix: String
+  package let program: ProgramTag?
+  /// True if the name is that of a host, which other programs may share.
+  private let isHostName: Bool?
+  /// The number of a host's processes that the entry stands for behind a relay; nil for one.
+  package var processes: Int?
   package var state: State = .running
   /// The times of the start and of this write, in seconds since 1970 on the writer's clock.
   package let since: Int64
@@ -41,6 +44,8 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   package init(of record: ConsumerRecord, since: Int64, now: Int64) {
     name = record.stableName
     prefix = record.prefix
+    program = record.program
+    isHostName = record.stableName == record.instance ? nil : true
     state = record.hasEnded == true ? .failed : .running
     self.since = since
     seen = now
@@ -49,10 +54,9 @@ package struct RecentInstance: Hashable, Sendable, Codable {
     attempt = record.candidate?.verdict == .rejected ? nil : record.candidate?.attempt
   }
 
-  /// The slot of the name, by its FNV-1a hash.
+  /// Instances with the same slot replace each other, so a large fleet is only sampled.
   package var slot: String {
-    String(
-      name.utf8.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 } % Self.slots)
+    String(name.byteHash &+ (isHostName == true ? program?.rawValue ?? 0 : 0))
   }
   package var slotKey: String {
     ReservedKeys.consumers(of: prefix) + Self.directory
@@ -68,6 +72,7 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   package func ending(with farewell: ReportTable.Farewell, at now: Int64) -> RecentInstance? {
     var last: RecentInstance = self
     last.seen = now
+    last.processes = nil
     switch farewell {
     case .exit: last.state = .left
     case .completion: last.state = attempt == nil ? .completed : .tried

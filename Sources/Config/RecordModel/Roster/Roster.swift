@@ -10,14 +10,29 @@ package struct Roster: Sendable {
     let start: Int64
     let lastWrite: Int64
 
-    func mayReplace(_ other: Entry) -> Bool {
-      instance.isAdditional != true && other.instance.isPermanent != true && start > other.lastWrite
-        && instance.since >= other.instance.seen &+ Roster.peerSeconds
-        && (![.completed, .tried].contains(instance.state) || family == other.family)
+    /// - Parameter job: the program that is known to end by itself.
+    func mayReplace(_ other: Entry, job: ProgramTag?) -> Bool {
+      guard instance.isAdditional != true, other.instance.isPermanent != true,
+        start > other.lastWrite,
+        instance.name == other.instance.name
+          || instance.since >= other.instance.seen &+ Roster.peerSeconds
+      else { return false }
+      let isSameProgram: Bool = instance.program == other.instance.program
+      if [.completed, .tried].contains(instance.state) {
+        return isSameProgram && family == other.family
+      }
+      // A deployment may change the command or the name, but rarely both.
+      return isSameProgram || family == other.family && (job == nil || instance.program != job)
     }
 
-    /// The name without a scheduler's suffix. A finished job stands in only for its own earlier runs.
+    /// The name without a scheduler's suffix.
     private var family: Substring { instance.name.prefix(while: \.isLetter) }
+  }
+
+  private struct Identity: Hashable {
+    let prefix: String
+    let name: String
+    let program: ProgramTag?
   }
 
   /// Instances that start within this time of each other are peers, and don't replace each other.
@@ -56,13 +71,14 @@ package struct Roster: Sendable {
         lastWrite: item.modRevision)
     }
     guard !entries.isEmpty else { return [] }
-    var names: [String: Set<String>] = [:]
+    var processes: [Identity: Set<String>] = [:]
     var terse: Set<String> = []
     let entered = Set(entries.lazy.filter { !$0.instance.hasLeft }.map(\.instance.name))
     for record in consumers where record.hasEnded != true {
       if record.instances == nil {
-        names[record.prefix, default: []].insert(
-          entered.contains(record.instance) ? record.instance : record.stableName)
+        let name: String = entered.contains(record.instance) ? record.instance : record.stableName
+        processes[Identity(prefix: record.prefix, name: name, program: record.program), default: []]
+          .insert(record.instance)
       } else {
         terse.insert(record.prefix)
       }
@@ -70,7 +86,8 @@ package struct Roster: Sendable {
     return Dictionary(grouping: entries, by: \.instance.prefix).sorted { $0.key < $1.key }.map {
       prefix, entries in
       Roster(of: prefix, entries: entries) {
-        names[prefix]?.contains($0.name) == true || $0.relay != nil && terse.contains(prefix)
+        processes[Identity(prefix: prefix, name: $0.name, program: $0.program), default: []].count
+          >= $0.processes ?? 1 || $0.relay != nil && terse.contains(prefix)
       }
     }
   }
@@ -85,6 +102,7 @@ package struct Roster: Sendable {
     let missing: [Entry] = entries.filter { !$0.instance.hasLeft && !isRunning($0.instance) }
     var running: [Entry] = successors.filter { !$0.instance.hasLeft && isRunning($0.instance) }
     let earlier: [Entry] = running
+    let job: ProgramTag? = last(.completed)?.program
     if let stopped: RecentInstance = last(.left),
       let index: Int = successors.lastIndex(where: {
         !$0.instance.hasLeft && $0.instance.since > stopped.since
@@ -94,7 +112,7 @@ package struct Roster: Sendable {
       successors.remove(at: index)
     }
     for entry in missing.sorted(by: { $0.instance.name < $1.instance.name }) {
-      if let index: Int = successors.firstIndex(where: { $0.mayReplace(entry) }) {
+      if let index: Int = successors.firstIndex(where: { $0.mayReplace(entry, job: job) }) {
         let successor: Entry = successors.remove(at: index)
         running.removeAll { $0.instance == successor.instance }
       } else if entry.instance.state == .failed {
@@ -105,7 +123,8 @@ package struct Roster: Sendable {
       }
     }
     additional = Set(
-      running.filter { (earlier + missing).contains(where: $0.mayReplace) }.map(\.instance.name))
+      running.filter { entry in (earlier + missing).contains { entry.mayReplace($0, job: job) } }
+        .map(\.instance.name))
   }
 
   /// The time from which a prefix without instances is idle, and not just between two starts; nil if an instance is

@@ -8,6 +8,14 @@ package struct RosterFeed: Sendable {
     /// The revision that the instance had when its entry was written.
     var revision: Int64?
     var missingSince: Int64?
+    /// The time at which each process that shares the entry was first seen, by its id.
+    var processes: [Int64: Int64] = [:]
+
+    /// Returns the number of processes that the entry counts, and that have not left in an orderly way.
+    func expected(after farewells: [Int64: ReportTable.Farewell]) -> Int {
+      (entry.processes ?? 0)
+        - processes.keys.count { [.exit, .completion].contains(farewells[$0]) }
+    }
   }
 
   /// The written entries of running and vanished instances, by key.
@@ -21,14 +29,21 @@ package struct RosterFeed: Sendable {
   package mutating func changes(for report: ConsumerReport, now: Int64) -> [String: RecentInstance?]
   {
     var changes: [String: RecentInstance?] = [:]
-    let present: [String: Tracked] = instances(in: report, now: now)
+    var present: [String: Tracked] = instances(in: report, now: now)
     let farewells: [Int64: ReportTable.Farewell] = Dictionary(
       (report.departures ?? []).map { ($0.id, $0.farewell) }
     ) { $1 }
+    // While one of a host's processes is lost, the stored entry keeps its count, which shows the loss.
+    let incomplete: [String: Tracked] = present.filter {
+      $1.processes.count < tracked[$0]?.expected(after: farewells) ?? 0
+    }
+    for key in incomplete.keys { present[key] = nil }
     for (key, old) in tracked.sorted(by: { $0.key < $1.key }) where present[key]?.id != old.id {
-      if let last: RecentInstance = farewells[old.id].flatMap({
-        old.entry.ending(with: $0, at: now)
-      }) {
+      if incomplete[key] == nil,
+        let last: RecentInstance = farewells[old.id].flatMap({
+          old.entry.ending(with: $0, at: now)
+        })
+      {
         changes[key] = .some(nil)
         changes[last.key] = last
         tracked[key] = last.hasLeft ? nil : Tracked(id: 0, entry: last, missingSince: now)
@@ -43,6 +58,7 @@ package struct RosterFeed: Sendable {
       let old: Tracked? = tracked.updateValue(new, forKey: key)
       if old?.id != new.id || old?.revision != new.revision || old?.entry.state != new.entry.state
         || old?.missingSince != nil || old?.entry.isAdditional != new.entry.isAdditional
+        || old?.entry.processes != new.entry.processes
       {
         changes[key] = new.entry
       }
@@ -56,7 +72,11 @@ package struct RosterFeed: Sendable {
   }
 
   private func instances(in report: ConsumerReport, now: Int64) -> [String: Tracked] {
-    let starts: [Int64: RecentInstance] = Dictionary(tracked.values.map { ($0.id, $0.entry) }) {
+    let starts: [Int64: RecentInstance] = Dictionary(
+      tracked.values.flatMap { known in
+        ([known.id] + known.processes.keys).map { ($0, known.entry) }
+      }
+    ) {
       $0.key < $1.key ? $0 : $1
     }
     let byPrefix: [String: [Tracked]] = Dictionary(grouping: tracked.values, by: \.entry.prefix)
@@ -83,8 +103,21 @@ package struct RosterFeed: Sendable {
         // The processes of one host share an entry, since each relay must give an instance the same key.
         found[entry.key] =
           found[entry.key] ?? Tracked(id: id, entry: entry, revision: record.accepted?.revision)
+        if record.hasEnded != true, record.instance != entry.name,
+          found[entry.key]?.entry.name == entry.name
+        {
+          found[entry.key]?.processes[id] = tracked[entry.key]?.processes[id] ?? now
+        }
       }
     }
-    return found
+    return found.mapValues { instance in
+      // A young process may be the successor of one whose record has yet to expire.
+      let count: Int = instance.processes.values.count {
+        now - $0 > Int64(instance.entry.leaseSeconds ?? 0) * 2
+      }
+      var counted: Tracked = instance
+      counted.entry.processes = count > 1 ? count : nil
+      return counted
+    }
   }
 }

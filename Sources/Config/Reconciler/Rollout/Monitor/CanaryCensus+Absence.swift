@@ -5,14 +5,14 @@ import RecordModel
 extension CanaryCensus {
   /// Returns true if all instances have left in an orderly way, and the candidate can't be the reason.
   func mayBeIdle(_ group: Group) -> Bool {
-    guard group.instances.isEmpty, group.silent.isEmpty, !group.isBroken,
+    guard group.instances.isEmpty, !group.isBroken,
       let roster: Roster = group.roster, roster.idleSince != nil,
       rollout.settings.holdsIdle != true
     else { return false }
     if roster.hasCompletion(of: rollout.attempt) {
       return roster.witness(of: rollout.attempt, now: now) != nil
     }
-    return !roster.hasDeparture(during: rollout.attempt, now: now)
+    return group.silent.isEmpty && !roster.hasDeparture(during: rollout.attempt, now: now)
   }
 
   /// Returns true if the instances have also stayed away for longer than a restart takes.

@@ -87,6 +87,8 @@ struct CanaryCensus {
   private(set) var knowsLabels: Bool = false
   /// The vanished instances of services that have no running one. Other services can't vouch for them.
   let unreachable: Set<String>
+  /// True if an instance of the source has vanished without having the candidate.
+  let hasLostBystanders: Bool
   let rollout: RolloutRecord
   /// Seconds since 1970.
   let now: Int64
@@ -106,6 +108,9 @@ struct CanaryCensus {
     self.rollout = rollout
     self.source = source
     let fleet = FleetReading(of: items, during: rollout, source: source)
+    hasLostBystanders = fleet.rosters.values.contains {
+      $0.vanished.contains { $0.attempt != rollout.attempt }
+    }
     unreachable = Set(
       fleet.rosters.filter {
         fleet.consumers[$0.key, default: []].isEmpty

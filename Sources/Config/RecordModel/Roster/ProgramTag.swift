@@ -1,0 +1,27 @@
+/// A hash that tells the programs of a prefix apart, such as a server and a cron job. It is too short to reveal an argument.
+package struct ProgramTag: RawRepresentable, Hashable, Sendable, Codable {
+  /// The words that name a program, as in `python manage.py migrate`. Later ones tend to differ between instances.
+  private static let wordCount: Int = 3
+
+  package let rawValue: UInt8
+
+  package init(rawValue: UInt8) { self.rawValue = rawValue }
+
+  /// Ignores numbers, such as ports and dates, and a word that is the instance's name.
+  package init(command: [String], instance: String?) {
+    let text: String = command.prefix(Self.wordCount).filter { $0 != instance }.joined(
+      separator: " "
+    ).filter { !$0.isNumber }
+    rawValue = text.byteHash
+  }
+}
+
+extension String {
+  /// The lowest byte of the FNV-1a hash.
+  var byteHash: UInt8 {
+    UInt8(
+      truncatingIfNeeded: utf8.reduce(0xcbf2_9ce4_8422_2325) {
+        ($0 ^ UInt64($1)) &* 0x100_0000_01b3
+      })
+  }
+}
