@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Behind relays, a canary may move to another relay, and its crash is noticed even if its relay dies with it.
+# Behind relays, a canary may move to another relay, and its loss is noticed even if its relay dies with it.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
 
@@ -33,6 +33,6 @@ propose v3
 eventually version_is api-1 v3
 stop $second
 end_instance api-1 KILL
-eventually phase_is failed
-says 0 "crashed canary $(instance_name api-1)" record '"\(.failure.signal) \(.reason)"'
+eventually record_is '"\(.phase) \(.prefixes[0].lost)"' 'stalled 1'
+eventually says 0 "$(instance_name api-1) has stopped reporting" record .reason
 has /production/api/version v2
