@@ -14,6 +14,13 @@ case " $* " in
     ;;
 esac
 
+# SwiftPM asks a plugin's compiler for a file of diagnostics, which a whole module can't have beside its map of outputs.
+if [[ " $* " = *" -supplementary-output-file-map "* ]]; then
+  for ((index = 1; index < $#; index++)); do
+    [ "${!index}" != -serialize-diagnostics-path ] || set -- "${@:1:index-1}" "${@:index+2}"
+  done
+fi
+
 # Backtraces need only line tables, and test discovery only the index of the tests. A debugger needs DEBUG_INFO=full.
 if [ "${DEBUG_INFO:-}" != full ]; then
   is_test=false
