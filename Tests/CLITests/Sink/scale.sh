@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# With 200 sinks, a commit writes only its own objects, and an idle process is cheap.
+# With 200 sinks, a commit writes only its own objects, and an idle process is cheap. Run it on the binary in dist/.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnmp --kill-child --mount-proc bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -20,7 +20,9 @@ retry has /production/s1/key1 'value 1'
       {configMap: s$n-env, env: {prefix: /production/s$n/}}, {secret: s$n-files, indirect: true, files: {a.json: {prefix: /production/s$n/}}}]}"
   done
 } | configure_sinks
-background sink "$program" sink --config sinks.yaml --listen-metrics 127.0.0.1:2384
+# Linux maps far more pages of a binary that was just written, whether or not the process uses them.
+cp "$program" "$work/sink" && sync "$work/sink" && dd if="$work/sink" iflag=nocache count=0 status=none
+background sink "$work/sink" sink --config sinks.yaml --listen-metrics 127.0.0.1:2384
 all_in_sync() { same "$(curl -fs 127.0.0.1:2384/metrics | grep -c '^configsync_sink_in_sync.* 1$')" 200; }
 retry all_in_sync
 delivered /production/ --at-least 200

@@ -166,7 +166,8 @@ package final class Consumer: Sendable {
       wake.yield()
       var scheduled: [ContinuousClock.Instant] = []
       for await _ in wakes {
-        await catchUp()
+        // `catchUp` throws nothing.
+        try? await inChildTask { await self.catchUp() }
         let times: [ContinuousClock.Instant] = [
           state.withLockedValue { $0.retryTime }, trial.withLockedValue { $0.wakeTime },
         ].compactMap { $0 }

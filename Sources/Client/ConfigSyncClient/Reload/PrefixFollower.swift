@@ -40,13 +40,16 @@ struct PrefixFollower: Sendable {
   /// Follows the keys until the task is cancelled.
   func run(after copy: ConfigKeys? = nil, _ tell: @escaping @Sendable (Event) -> Void) async {
     let latest = NIOLockedValueBox<ConfigKeys?>(copy)
-    var restores = RestoreGuard()
+    let restores = NIOLockedValueBox(RestoreGuard())
     var isLagging: Bool = false
     let backoff = Mutex<Backoff>(ConsumerLimits.backoff)
     while !Task.isCancelled {
       do {
-        let reading: PrefixReader.Reading = try await restores.load(
-          with: reader, after: latest.withLockedValue { $0 })
+        let reading: PrefixReader.Reading = try await inChildTask {
+          var current: RestoreGuard = restores.withLockedValue { $0 }
+          defer { restores.withLockedValue { $0 = current } }
+          return try await current.load(with: reader, after: latest.withLockedValue { $0 })
+        }
         latest.withLockedValue { $0 = reading.keys }
         if exchange(&isLagging, with: false) {
           backoff.withLock { $0.reset() }

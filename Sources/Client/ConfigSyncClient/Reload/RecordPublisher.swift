@@ -71,14 +71,16 @@ final class RecordPublisher: Sendable {
       expiryWarning.check(expiry: client.certificateExpiry, logger: settings.logger)
       let hasReported: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
       do {
-        // Nothing can be sent before the first record.
-        guard state.withLockedValue({ $0.publication != nil }) else { continue }
-        _ = try await reportToRelay(client) { trial in
-          hasReported.withLockedValue { $0 = true }
-          if let trial { marked(trial) }
-          return true
+        try await inChildTask {
+          // Nothing can be sent before the first record.
+          guard self.state.withLockedValue({ $0.publication != nil }) else { return }
+          _ = try await self.reportToRelay(client) { trial in
+            hasReported.withLockedValue { $0 = true }
+            if let trial { marked(trial) }
+            return true
+          }
+          if let trial: CanaryState.Trial = try await self.send(client) { marked(trial) }
         }
-        if let trial: CanaryState.Trial = try await send(client) { marked(trial) }
         backoff.reset()
         hasWarned = false
       } catch {
