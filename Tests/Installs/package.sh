@@ -22,7 +22,7 @@ chown -R configsync: /srv/configsync.git
 systemctl -q enable --now configsync configsync-run
 eventually configsync get /production/api/replicas
 test "$(stat -c %U:%a /var/lib/configsync)" = configsync:700
-test "$(systemctl is-enabled configsync-relay)" = disabled
+test "$(systemctl is-enabled configsync-relay || true)" = disabled
 systemctl start configsync-relay
 eventually configsync get /production/api/replicas --endpoints http://127.0.0.1:2390
 eventually test -e /var/lib/configsync-relay/replica
