@@ -14,11 +14,16 @@ has_voters() { same "$(ids | wc -w)" "$1" && configsync check; }
 
 # Deletes the claims of some members, and the pods of these and of further members.
 lose() { # NUMBERS [NUMBERS]
-  local n pods=()
+  local n old pods=()
   for n in $1; do kubectl delete --wait=false "pvc/data-configsync-$n"; done
   for n in $1 ${2:-}; do pods+=("configsync-$n") && : >"configsync-$n.log"; done
-  kubectl delete pod "${pods[@]}"
+  # kubectl's own wait can miss a pod that is replaced at once, and then never ends.
+  old=$(uids "${pods[@]}")
+  kubectl delete --wait=false pod "${pods[@]}"
+  retry are_gone "$old"
 } >/dev/null
+uids() { kubectl get pod "$@" --no-headers -o custom-columns=:.metadata.uid; }
+are_gone() { local now && now=$(uids) && ! grep -Fx "$1" <<<"$now"; }
 
 # Ends a step: all pods are ready, a new commit goes live, and the writes of the earlier steps are still there.
 step=0 began=0
