@@ -6,7 +6,8 @@ SWIFT_FILES = $(shell git ls-files -co --exclude-standard '*.swift' | grep -v '^
 RELEASE_FLAGS := -c release --static-swift-stdlib \
 	-Xcc -ffunction-sections -Xcc -fdata-sections \
 	-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link
-RELEASE := swift build $(RELEASE_FLAGS)
+# Scripts/with-debug-settings.sh says why the hashing is fixed.
+RELEASE := SWIFT_DETERMINISTIC_HASHING=1 swift build $(RELEASE_FLAGS)
 # Clang writes no index for editors, which takes a quarter of its time for BoringSSL. SwiftPM's own switch for that
 # breaks the discovery of tests.
 export CCC_OVERRIDE_OPTIONS := \#X-index-store-path

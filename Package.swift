@@ -356,7 +356,7 @@ targets += [
       "Rollouts",
       "Secrets",
       "Sink",
-      "gitea.sh",
+      "backdate.sh", "gitea.sh",
       "scenario.sh",
     ],
     swiftSettings: strict),

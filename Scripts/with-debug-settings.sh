@@ -23,8 +23,13 @@ if [ ! -e ".build/debug/$product" ]; then
   # A later incremental build must not take these objects for its own.
   rm -f .build/debug/*.build/*.priors
 fi
-# The compilers spend much of their time on allocations and page faults. Tests keep their own allocator.
-if [ "$2" = build ]; then export LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always; fi
+# Tests must not inherit these.
+if [ "$2" = build ]; then
+  # The compilers spend much of their time on allocations and page faults.
+  export LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always
+  # SwiftPM passes a package's traits in the order of a set, and recompiles it whenever that changes.
+  export SWIFT_DETERMINISTIC_HASHING=1
+fi
 if [ "${DEBUG_INFO:-}" != full ]; then
   export CCC_OVERRIDE_OPTIONS="${CCC_OVERRIDE_OPTIONS:-#} s/^-g$/-gline-tables-only/"
 fi
