@@ -79,7 +79,7 @@ image: release ## Build the container image. Needs root.
 	@Scripts/setup.sh --build buildah mmdebstrap
 	@Packaging/image.sh
 
-installs: package image ## Test the package, the image and the static binary in new roots. Needs root.
+installs: setup package image ## Test the package, the image and the static binary in new roots. Needs root.
 	@Scripts/setup.sh --build iproute2 systemd-container busybox-static etcd-client
 	@Tests/Installs/static.sh
 	@Tests/Installs/debian.sh bookworm

@@ -9,7 +9,8 @@ chmod 755 "$root"
 Packaging/debian-root.sh "$1" "$root" --include=systemd,dbus,git,etcd-client,man-db,curl,jq,python3-yaml
 echo '127.0.0.1 localhost' >"$root/etc/hosts"
 mkdir "$root/project"
-cp -r --parents dist/*.deb "dist/configsync-linux-$(dpkg --print-architecture)" Tests/{Installs,CLITests} "$root/project"
+cp -r --parents dist/*.deb "dist/configsync-linux-$(dpkg --print-architecture)" Tests/{Installs,CLITests} \
+  .build-etcd/actionlint/bin/actionlint "$root/project"
 cat >"$root/etc/systemd/system/trial.service" <<'END'
 [Unit]
 SuccessAction=exit
