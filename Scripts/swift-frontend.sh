@@ -5,14 +5,17 @@ set -euo pipefail
 
 case " $* " in
   *" -module-name NIOCore "* | *" -module-name NIOPosix "* | *" -module-name NIOHTTP2 "*)
-    # Their assertions stay enabled, since they detect calls from the wrong event loop.
-    set -- "$@" -O -assert-config Debug
+    # Optimizing them pays off only over both tiers of tests. Their assertions detect calls from the wrong event loop.
+    if [ "${CI:-}" = true ]; then set -- "$@" -O -assert-config Debug; fi
     ;;
   *" -module-name ArgumentParser "*)
     # With DEBUG, every run of a command validates its declaration many times. CommandDeclarationTests do it once.
     set -- "${@/#DEBUG/NDEBUG}"
     ;;
 esac
+
+# The verifiers look for bugs in the compiler, not in the source. Release builds keep the defaults.
+if [[ " $* " = *" -frontend -c "* ]]; then set -- "$@" -disable-llvm-verify -sil-verify-none; fi
 
 # SwiftPM asks a plugin's compiler for a file of diagnostics, which a whole module can't have beside its map of outputs.
 if [[ " $* " = *" -supplementary-output-file-map "* ]]; then

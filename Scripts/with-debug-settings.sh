@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs a debug build with settings that shorten it and the tests; decision 0028 explains them.
-# They are all in the environment, which SwiftPM ignores, so a plain `swift build` recompiles nothing.
+# They are all in the environment, which SwiftPM ignores, so a plain `swift build` can reuse the objects.
 # usage: with-debug-settings.sh swift build|test [ARGUMENT...]
 set -euo pipefail
 cd "$(dirname "$0")/.."
