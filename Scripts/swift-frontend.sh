@@ -17,10 +17,11 @@ esac
 # The verifiers look for bugs in the compiler, not in the source. Release builds keep the defaults.
 if [[ " $* " = *" -frontend -c "* ]]; then set -- "$@" -disable-llvm-verify -sil-verify-none; fi
 
-# SwiftPM asks a plugin's compiler for a file of diagnostics, which a whole module can't have beside its map of outputs.
-if [[ " $* " = *" -supplementary-output-file-map "* ]]; then
+# SwiftPM asks a plugin's compiler for a file of diagnostics, which a whole module can't have beside a map of outputs.
+# A plugin needs nothing from that map, whose files would end up in the working directory.
+if [[ " $* " = *" -serialize-diagnostics-path "*/plugins/cache/* ]]; then
   for ((index = 1; index < $#; index++)); do
-    [ "${!index}" != -serialize-diagnostics-path ] || set -- "${@:1:index-1}" "${@:index+2}"
+    [ "${!index}" != -supplementary-output-file-map ] || set -- "${@:1:index-1}" "${@:index+2}"
   done
 fi
 
