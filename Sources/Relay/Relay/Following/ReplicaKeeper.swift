@@ -43,6 +43,8 @@ final class ReplicaKeeper: Sendable {
     /// The replica has all that the cluster had at this time.
     var confirmedAsOf: ContinuousClock.Instant?
     var hasHadContact: Bool = false
+    /// The start of the first attempt to reach the upstream; nil once it has failed.
+    var firstAttempt: ContinuousClock.Instant? = .now
     var term: UInt64 = 0
     var origin = StoreOrigin()
     var rounds: ReadRounds<Reader> = ReadRounds()
@@ -86,6 +88,14 @@ final class ReplicaKeeper: Sendable {
     var status: GRPCStatus = .noLeader
     status.detail = "the relay is not in sync with the cluster: \(problem)"
     return status
+  }
+
+  /// True while a new relay doesn't know yet whether it can reach the cluster, for at most `timeout`.
+  var isStarting: Bool {
+    state.withLock { state in
+      guard !state.hasHadContact, let start = state.firstAttempt else { return false }
+      return start.duration(to: .now) < state.timeout
+    }
   }
 
   /// Returns true if a candidate with this lifetime may still be served. One from the disk may not.
@@ -166,7 +176,12 @@ final class ReplicaKeeper: Sendable {
     state.withLock { if !$0.hasHadContact { $0.contact = max($0.contact, .now - age) } }
   }
 
-  func note(problem: String) { state.withLock { $0.problem = problem } }
+  func note(problem: String) {
+    state.withLock { state in
+      state.problem = problem
+      state.firstAttempt = nil
+    }
+  }
 
   /// Returns the signals to start rounds for a new upstream stream.
   func restartRounds() -> AsyncStream<Void> {

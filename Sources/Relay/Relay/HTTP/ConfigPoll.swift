@@ -46,6 +46,10 @@ struct ConfigPoll: LongPoll {
         : .wait(
           .failure(ConfigProblem(.serviceUnavailable, "the relay has not reached minRevision")))
     }
+    // A saved replica has no candidate to offer, so a canary would switch to the live keys and back.
+    if request.process != nil, relay.keeper.isStarting {
+      throw unavailable("it has not confirmed the client's candidate yet")
+    }
     let content: PrefixContent = try resource.contents.content(of: request.subject)
     if case let generation = relay.authority.generation, generation != granted.generation {
       granted = (try await resource.access(of: credential, to: request), generation)
