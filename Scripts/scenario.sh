@@ -40,6 +40,9 @@ END
 }
 [ ${#ports[@]} -gt 0 ] || read -ra ports < <(free_ports)
 
+# Scenarios pass these to their own functions. Other programs export some of them, as perf and conda-build do PREFIX.
+unset AS AT AUTHOR BINARY CURL_FLAGS FOLDERS KIND LEASE PIN PREFIX RELAY_NAME REPAIR REPLY_FILE SCHEME SETTINGS SOURCE
+
 tools=$project/.build-etcd
 export PATH=$tools/clients/secrets/bin:$tools/vault/bin:$tools/traefik/bin:$tools/consul/bin:$tools/helm/bin:$tools/prometheus/usr/bin:$PATH:/usr/sbin
 # Scenarios change directory, so the path must be absolute. Standard input is an empty pipe, never a terminal.
