@@ -47,6 +47,18 @@ extension ClusterMember {
     admission.finish()
   }
 
+  /// Returns once the member has known no leader for some election timeouts in a row.
+  ///
+  /// While there is a leader, waiting takes no timer, because each of many thousand streams may wait.
+  package func waitUntilLeaderless(forElectionTimeouts count: Int) async throws {
+    var missed: Int = 0
+    while missed < count {
+      if missed == 0 { try await leaderlessTicks.wait() }
+      try await environment.clock.sleep(for: configuration.electionTimeout)
+      missed = status.leadership.leader == nil ? missed + 1 : 0
+    }
+  }
+
   private func makeWriter(
     _ log: SegmentedLog, applier: Applier, transport: some Transport
   ) -> LogWriter {
@@ -134,6 +146,7 @@ extension ClusterMember {
       try? await environment.clock.sleep(for: configuration.heartbeatInterval)
       let late = waiters.withLock { $0.advance() }
       let isLed = status.leadership.leader != nil
+      if !isLed { leaderlessTicks.signal() }
       for proposal in late.proposals {
         proposal.resume(returning: .failure(.timedOut(leaderKnown: isLed)))
       }

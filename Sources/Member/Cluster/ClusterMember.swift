@@ -58,6 +58,8 @@ package final class ClusterMember: Sendable, TransportDelegate {
   let inbox: Inbox
   let waiters: Mutex<Waiters>
   let published: Mutex<MemberStatus>
+  /// Signals each tick at which the member knows no leader.
+  let leaderlessTicks = Broadcast()
   let environment: ClusterEnvironment
   let numbers: MemberNumbers
   private let lock: any DirectoryHold

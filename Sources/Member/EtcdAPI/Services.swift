@@ -297,11 +297,8 @@ final class ServiceBase: Sendable {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await body() }
       group.addTask { [member] in
-        var missed = 0
-        while missed < ServiceBase.electionsWithoutLeader {
-          try await Task.sleep(for: member.configuration.electionTimeout)
-          missed = member.status.leader == 0 ? missed + 1 : 0
-        }
+        try await member.waitUntilLeaderless(
+          forElectionTimeouts: ServiceBase.electionsWithoutLeader)
         throw GRPCStatus.noLeader
       }
       defer { group.cancelAll() }

@@ -26,3 +26,10 @@ start "$leader"
 eventually has_locally "$leader" /api/replicas 5
 eventually is_whole
 same "$(etcdctl get /api/replicas -w json | jq '.kvs[0].version')" 2
+
+# Without a quorum, the last member ends the watch of a client that requires a leader, as etcdctl does.
+ETCDCTL_ENDPOINTS=$(client_url 0) background watch etcdctl watch /api/replicas --rev 1
+logs watch PUT
+stop m1
+stop m2
+logs watch 'no leader'
