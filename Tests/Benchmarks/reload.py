@@ -90,7 +90,7 @@ def measure(program: str, count: int) -> None:
 def main() -> None:
     """Measures, or checks the readers."""
     parser = argparse.ArgumentParser(description="Measures the Swift library.")
-    parser.add_argument("--clients", type=int, default=10_000)
+    parser.add_argument("--clients", type=int, default=3_000)
     parser.add_argument("--kill-leaders", type=int, metavar="SECONDS")
     parser.add_argument("--clients-program", help="another build of reload-bench")
     options = parser.parse_args()
