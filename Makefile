@@ -33,7 +33,7 @@ build: ## Build .build/debug/configsync.
 	Scripts/with-debug-settings.sh swift build --product configsync
 
 demo: $(if $(PROGRAM),,build) ## Take changes from pull request to rollback on a local cluster. PROGRAM=BINARY skips the build.
-	@Scripts/demo.sh $(abspath $(PROGRAM))
+	@Scripts/demo.sh "$$PROGRAM"
 
 build-tests: ## Build the program and all tests.
 	@Scripts/setup.sh --test

@@ -3,7 +3,15 @@
 # usage: demo.sh [CONFIGSYNC]
 set -euo pipefail
 project=$(realpath "$(dirname "$0")/..")
-program=$(realpath "${1:-$project/.build/debug/configsync}")
+program=${1:-$project/.build/debug/configsync}
+# Some shells leave the tilde in `make demo PROGRAM=~/configsync`.
+program=${program/#\~\//"${HOME:-}"/}
+[ -f "$program" ] || program=$(type -P -- "$program" || echo "$program")
+program=$(realpath -m -- "$program")
+if [[ $("$program" --version </dev/null) != configsync\ * ]]; then
+  echo "demo: $program is not a working configsync binary. Run 'make demo' without PROGRAM to build one." >&2
+  exit 2
+fi
 work=$(mktemp -d)
 declare -A pids=()
 
@@ -16,12 +24,15 @@ cleanup() {
 trap cleanup EXIT
 
 configsync() { "$program" "$@"; }
-step() { printf '\n\033[1m# %s\033[0m\n' "$*"; }
+styled() { # SGR-CODE TEXT
+  if [[ -t 1 && -z ${NO_COLOR:-} ]]; then printf '\033[%sm%s\033[0m\n' "$1" "$2"; else printf '%s\n' "$2"; fi
+}
+step() { echo && styled 1 "# $*"; }
 fail() { echo "demo: $*" >&2 && exit 1; }
 # Prints a command, runs it, and checks its exit code.
 show() { # CODE COMMAND
   local code=0
-  printf '\033[36m$ %s\033[0m\n' "$2"
+  styled 36 "\$ $2"
   eval "$2" || code=$?
   ((code == $1)) || fail "the command exited with $code instead of $1"
 }
@@ -127,5 +138,6 @@ show 0 'grep replicas ../checkout-?.json'
 (($(instances_with 8 seen) == 1 && $(instances_with 3 json) == 3)) || fail "the commit did not stop at one canary"
 
 step "To explore the console, start a cluster of your own, and open http://127.0.0.1:2385"
-echo "${program#"$project"/} init ~/shop && git -C ~/shop add -A && git -C ~/shop commit -m Start"
-echo "${program#"$project"/} dev --repo ~/shop"
+printf -v command %q "${program#"$project"/}"
+echo "$command init ~/shop && git -C ~/shop add -A && git -C ~/shop commit -m Start"
+echo "$command dev --repo ~/shop"
