@@ -23,7 +23,7 @@ extension RollbackCommand {
     var fate: CommitFate = .pending
     var isOverdue: Bool = false
     // Only the reconciler can decide whether a rollback has to bake.
-    if let status, progress.canGoLive, decision.preview.obstacles.isEmpty,
+    if let status, progress.canGoLive, decision.preview.waits.isEmpty,
       waits || decision.isStaged && pullRequest == nil
     {
       if let url: String = report.pullRequest {
@@ -54,10 +54,10 @@ extension RollbackCommand {
       )
     }
     if status?.mode != .suspended,
-      let obstacle: Substring = decision.preview.obstacles.first?.split(separator: ". ").first,
+      let reason: String = decision.preview.waits.first?.reason,
       progress.canGoLive, pullRequest == nil
     {
-      try report.finish("not live yet: " + obstacle)
+      try report.finish("not live yet: " + reason)
     } else {
       try report.finish(
         decision.isStaged || fate != .pending ? progress.summary(atGate: fate) : progress.summary)

@@ -47,7 +47,7 @@ struct RollbackReport {
       ChangeTable(rows: rows, access: preview.access).printText(.plain)
     }
     for note in preview.notes { say(note) }
-    for warning in preview.warnings + preview.obstacles { say("warning: " + warning) }
+    for warning in preview.allWarnings { say("warning: " + warning) }
   }
 
   /// Ends a rollback that has nothing to write.
@@ -71,7 +71,7 @@ struct RollbackReport {
     let answer = Answer(
       source: source, commit: commit, changes: changes, access: preview.access,
       notes: preview.notes,
-      warnings: preview.warnings + preview.obstacles, pushed: pushed, pullRequest: pullRequest,
+      warnings: preview.allWarnings, pushed: pushed, pullRequest: pullRequest,
       live: isLive, revision: revision, message: message)
     try form.show(answer) { say(message) }
   }

@@ -152,7 +152,7 @@ final class Incident {
     try #require(decision.preview.changes?.map(\.key) == changed)
     try #require(await team.consoleRollback(of: revision) == changed)
     try #require(
-      (decision.refusal != nil || !decision.preview.obstacles.isEmpty)
+      (decision.refusal != nil || !decision.preview.waits.isEmpty)
         == (expectingObstacle && !changed.isEmpty))
     // Without `always`, the commit that repairs main needs an owner behind each change.
     let isOnCall: Bool = team.policy == "always" || !events.contains(.brokenMain)

@@ -87,14 +87,18 @@ extension RecordReader {
     return try await all(matching: query).first.flatMap { AppliedCommit(try $0.decoded())?.record }
   }
 
-  /// Returns the commits that were rejected most recently, at most `RecordLimits.page`.
-  package func latestRejections(of source: String) async throws -> Set<CommitID> {
+  /// Returns the latest rejections, at most `RecordLimits.page`.
+  package func latestRejections(of source: String) async throws -> [CommitID: RejectionRecord] {
     var query = RecordQuery(rejectionsOf: source)
-    query.content = .keys
     query.order = .newestFirst
     query.limit = RecordLimits.page
-    let keys: [[UInt8]] = try await store.records(matching: query).records.map(\.key)
-    return Set(keys.compactMap { CommitID(String(decoding: $0.suffix(40), as: UTF8.self)) })
+    var found: [CommitID: RejectionRecord] = [:]
+    for case .rejection(let commit, let record) in decode(
+      try await store.records(matching: query).records
+    ).map(\.content) {
+      found[commit] = record
+    }
+    return found
   }
 
   /// Returns the records whose last write is `revision`.

@@ -37,9 +37,10 @@ struct LostState {
           + "Repeat the command in a clone that has commit \(catchUp.commit.short), or return to the backup with --to \(catchUp.revision - 1)"
       )
     }
-    let rejected: Set<CommitID> = try await source.records.latestRejections(of: source.status.name)
+    let rejections: [CommitID: RejectionRecord] = try await source.records.latestRejections(
+      of: source.status.name)
     var undone: CommitID = catchUp.commit
-    for commit in commits.reversed() where !rejected.contains(commit) {
+    for commit in commits.reversed() where rejections[commit] == nil {
       guard let keys: KeySpace = try await history.keys(of: LiveFiles(commit)) else { continue }
       var state = LostState(catchUp: catchUp, commit: commit)
       try state.compare(keys, with: live, settings: readSettings(clone.tree(of: commit)))

@@ -63,7 +63,7 @@ extension RollbackPlanner {
       goal: request.isRestore ? .restore(LiveFiles(commit)) : .revert(LiveFiles(commit)),
       commit: commit)
     guard let source else { return own }
-    if request.isRestore, !request.isForced, try await rejections().contains(commit) {
+    if request.isRestore, !request.isForced, try await rejections()[commit] != nil {
       throw OperationError(
         .refused,
         "nothing was written, because commit \(commit.short) was rejected and never live. Pick one from 'configsync log', or add --force"

@@ -5,7 +5,7 @@ import Reconciler
 import RecordModel
 import Records
 
-/// Predicts what the reconciler does with a rollback, with the reconciler's own judge.
+/// Predicts what the reconciler does with a rollback, by asking the reconciler's own `Backlog`.
 extension RollbackPlanner {
   /// Adds the prediction. A rollback is delivered even without one: there may be an incident.
   func forecasting(_ decision: Decision) async -> Decision {
@@ -26,13 +26,13 @@ extension RollbackPlanner {
     else { return false }
     let review = CommitReview(of: GitConfigSource(repository), cache: cache)
     // It may undo a live change, or one that waits as well.
-    if try await review.isRollback(
-      commit, on: LiveFiles(live.commit), history: LiveHistory(source.timeline()))
+    if try await review.rollback(
+      in: commit, on: LiveFiles(live.commit), history: LiveHistory(source.timeline())) != nil
     {
       return true
     }
-    return try await review.isRollback(
-      commit, on: LiveFiles(parent), history: LiveHistory(assumingAncestorsOf: parent))
+    return try await review.rollback(
+      in: commit, on: LiveFiles(parent), history: LiveHistory(assumingAncestorsOf: parent)) != nil
   }
 
   private func forecast(_ decision: inout Decision) async throws {
@@ -41,7 +41,7 @@ extension RollbackPlanner {
     let parent: CommitID = decision.isNew ? try await git.resolve(commit.text + "^") : commit
     var review = CommitReview(of: git, cache: cache, cut: try repository.shallowCommits())
     review.requiresSignatures = requiresSignatures
-    review.rejected = try await rejections()
+    review.rejections = try await rejections()
     let known: LiveFiles? = try liveFiles(below: parent)
     let live: LiveFiles =
       if let known { known } else { LiveFiles(try await review.liveCommit(at: parent) ?? parent) }
@@ -56,36 +56,31 @@ extension RollbackPlanner {
       if let source, known != nil { LiveHistory(source.timeline()) } else {
         LiveHistory(assumingAncestorsOf: live.commit)
       }
-    let result: CommitReview.RevertResult = try await review.judge(
-      revert: commit, on: live.committed, history: past)
-    let isRecent: Bool =
-      settings.rollout.map { rollout in
-        result.undoing?.isWithinWindow(of: rollout, now: clock.now()) == true || known == nil
-          || decision.preview.changes?.allSatisfy {
-            rollout.stagedFolder(of: Array($0.key.utf8)) == nil
-          } == true
-      } ?? true
-    decision.undoes = result.undoing?.states ?? []
-    decision.passesAllCommits =
-      settings.rollbacks == .always && result.undoing?.undoesRollback == false && isRecent
-    if result.undoing?.undoesRollback == true, decision.isNew {
+    let alone = try await review.rollback(in: commit, on: live.committed, history: past)
+    decision.undoes = alone?.undoing.states ?? []
+    if alone?.undoing.undoesRollback == true, decision.isNew {
       decision.preview.warnings.append(RollbackPreview.returningValues)
     }
-    if let alone: Compilation = result.alone, alone.keySpace != nil, known == live.committed,
+    if let result: Compilation = alone?.result, result.keySpace != nil, known == live.committed,
       !request.isRestore, let before: SourceTree = try await history.tree(of: live)
     {
-      preview(&decision, goingFirst: alone, after: compileValues(before, cache: cache))
+      preview(&decision, goingFirst: result, after: compileValues(before, cache: cache))
     }
-    // It may be valid only together with the commits before it.
-    if result.inOrder.keySpace != nil, result.alone?.keySpace == nil {
-      decision.passesAllCommits = false
+    // Without the store, it is unknown which values were live recently.
+    let forecast: CommitReview.Forecast = try await review.forecast(
+      of: commit, after: live, history: past, clock: clock
+    ) {
+      known == nil ? nil : source?.status.rollout?.record.settings ?? $0
     }
-    decision.preview.obstacles = try obstacles(to: decision, under: settings)
-    guard decision.isNew, result.inOrder.keySpace == nil else { return }
-    let judged: Compilation =
-      decision.passesAllCommits ? result.alone ?? result.inOrder : result.inOrder
+    decision.isIsolated = forecast.isIsolated
+    decision.preview.note(
+      waits: (source?.status.mode == .suspended ? [.suspended] : []) + forecast.waits,
+      under: settings.rollbacks)
+    guard decision.isNew, let errors: [Diagnostic] = forecast.errors else { return }
+    let own: Compilation? = alone?.undoing.undoesRollback == false ? alone?.result : nil
     let refusal = try await RollbackRefusal(
-      of: judged, alone: result.undoing?.undoesRollback == false ? result.alone : nil,
+      of: decision.isIsolated || settings.rollbacks == .always && own?.keySpace == nil
+        ? own?.diagnostics ?? errors : errors, alone: own,
       files: git.tree(of: commit), live: git.tree(of: live.commit))
     // Git has to catch up with an emergency rollback, even while another commit has broken the branch.
     let isBroken: Bool = try await history.keys(of: LiveFiles(parent)) == nil
@@ -154,34 +149,6 @@ extension RollbackPlanner {
       return found.plaintext != nil && !found.holds(item.value) && found.value != masked
     }.map(\.key.text)
     decision.preview.note(drifted: drifted)
-  }
-
-  private func obstacles(to decision: Decision, under settings: Settings) throws -> [String] {
-    guard !decision.preview.changesNothing else { return [] }
-    var found: [String] = []
-    let bypass: String =
-      decision.preview.changes?.isEmpty == true
-      ? RollbackRefusal.accessAdvice : RollbackRefusal.emergencyAdvice
-    let status: SourceStatus? = source?.status
-    if status?.mode == .suspended {
-      found.append(
-        "the source is suspended, so the rollback waits for 'configsync resume'. " + bypass)
-    }
-    guard !decision.passesAllCommits else { return found }
-    let advice: String =
-      settings.rollbacks == .always || decision.preview.changes?.isEmpty == true
-      ? bypass : RollbackRefusal.alwaysAdvice
-    if let freeze: Freeze = try clock.freeze(by: settings.freezes) {
-      found.append("changes are frozen until \(freeze.endText), so the rollback waits. " + advice)
-    }
-    if let failed: CommitID = status?.rollout?.record.failure?.commit, !request.revertsWaiting,
-      !request.isRestore
-    {
-      found.append(
-        "the rollback waits behind commit \(failed.short), whose rollout has failed; --with-waiting reverts that too. "
-          + advice)
-    }
-    return found
   }
 }
 

@@ -21,8 +21,8 @@ package struct RollbackPlanner {
     package var refusal: RollbackRefusal?
     /// True if the source stages commits.
     package var isStaged: Bool = false
-    /// True if the rollback may go ahead of refused, rejected and failed commits.
-    package var passesAllCommits: Bool = false
+    /// True if the rollback goes live without the commits that wait before it.
+    package var isIsolated: Bool = false
     /// The change to the live files; nil if they become those of `commit`.
     var change: LiveFiles.Rollback?
     /// The revision whose values `--to` asks for.
@@ -143,8 +143,8 @@ package struct RollbackPlanner {
     return files
   }
 
-  func rejections() async throws -> Set<CommitID> {
-    guard let source else { return [] }
+  func rejections() async throws -> [CommitID: RejectionRecord] {
+    guard let source else { return [:] }
     return try await source.records.latestRejections(of: source.status.name)
   }
 
@@ -256,10 +256,10 @@ package struct RollbackPlanner {
     async throws
   {
     // A failed rollout holds later commits, so its commit can't come along.
-    guard !request.isRestore, !decision.passesAllCommits, let live,
+    guard !request.isRestore, !decision.isIsolated, let live,
       let status: SourceStatus = source?.status,
       let rejected: CommitID = try await rollback.carried(
-        of: rejections().filter { $0 != status.rollout?.record.failure?.commit },
+        of: Set(rejections().keys).filter { $0 != status.rollout?.record.failure?.commit },
         after: live.commit, in: repository, cache: cache)
     else { return }
     throw OperationError(

@@ -1,4 +1,5 @@
 package import Compiler
+import Reconciler
 package import RecordModel
 import Records
 
@@ -23,13 +24,38 @@ package struct RollbackPreview: Sendable {
   package var notes: [String] = []
   /// Reasons to think twice.
   package var warnings: [String] = []
-  /// Reasons why the rollback would not go live now, each with the way around it.
-  package var obstacles: [String] = []
+  /// The reasons why the reconciler would wait, each with the way around it.
+  package private(set) var waits: [(reason: String, advice: String)] = []
 
   /// The advice about keys that were changed outside Git; nil if there are none.
   package private(set) var manualStep: String?
 
   package var changesNothing: Bool { changes?.isEmpty == true && access.isEmpty }
+
+  /// The warnings, followed by the reasons to wait.
+  package var allWarnings: [String] { warnings + waits.map { "\($0.reason). \($0.advice)" } }
+
+  mutating func note(waits reasons: [WaitReason], under policy: RollbackPolicy) {
+    guard !changesNothing else { return }
+    let bypass: String =
+      changes?.isEmpty == true ? RollbackRefusal.accessAdvice : RollbackRefusal.emergencyAdvice
+    let advice: String =
+      policy == .always || changes?.isEmpty == true ? bypass : RollbackRefusal.alwaysAdvice
+    waits = reasons.compactMap { reason in
+      switch reason {
+      case .suspended:
+        ("the source is suspended, so the rollback waits for 'configsync resume'", bypass)
+      case .frozen(let freeze):
+        ("changes are frozen until \(freeze.endText), so the rollback waits", advice)
+      case .failedRollout(let commit):
+        (
+          "the rollback waits behind commit \(commit.short), whose rollout has failed; --with-waiting reverts that too",
+          advice
+        )
+      default: nil
+      }
+    }
+  }
 
   mutating func note(drifted keys: [String]) {
     guard !keys.isEmpty else { return }

@@ -29,8 +29,8 @@ package struct RollbackRefusal: Sendable {
 
   /// - Parameter alone: the result without the waiting commits; nil if the commit can't go first.
   /// - Returns: nil if the commit is valid, apart from the trust in its signature.
-  init?(of judged: Compilation, alone: Compilation?, files: SourceTree, live: SourceTree) {
-    errors = judged.errorsBesideTrust
+  init?(of diagnostics: [Diagnostic], alone: Compilation?, files: SourceTree, live: SourceTree) {
+    errors = diagnostics.errorsBesideTrust
     guard !errors.isEmpty else { return nil }
     let codes = Set(errors.map(\.code))
     var history = CommitHistory(by: nil) { $0 == 1 ? live : nil }
@@ -39,7 +39,7 @@ package struct RollbackRefusal: Sendable {
     if codes.contains(.secretDeclassified) {
       remedy = .allowPlaintext
     } else if policy != .always,
-      alone?.errorsBesideTrust.allSatisfy({ $0.code == .pruneProtected }) == true
+      alone?.diagnostics.errorsBesideTrust.allSatisfy({ $0.code == .pruneProtected }) == true
     {
       remedy = .alwaysRollBack
     } else if codes == [.ownerDenied] {
@@ -81,10 +81,10 @@ package struct RollbackRefusal: Sendable {
   }
 }
 
-extension Compilation {
+extension [Diagnostic] {
   /// The errors that don't depend on the trusted keys, which only the reconciler knows.
   fileprivate var errorsBesideTrust: [Diagnostic] {
     let trust: [DiagnosticCode] = [.signatureUntrusted, .signatureInvalid, .signatureUnchecked]
-    return diagnostics.filter { $0.severity == .error && !trust.contains($0.code) }
+    return filter { $0.severity == .error && !trust.contains($0.code) }
   }
 }

@@ -133,8 +133,10 @@ public struct ReconcileReport: Sendable {
   /// The files that were live before the run, and those that are live after it.
   var initialFiles: LiveFiles?
   package var files: LiveFiles?
+  package var waitReason: WaitReason = .upToDate
+
   /// The reason why commits wait for an operator, although none was refused.
-  package var impasse: String?
+  package var impasse: String? { waitReason.impasse }
 
   /// True if the changes of the latest commit are live, even if earlier commits still wait.
   package var isTipLive: Bool {

@@ -9,7 +9,9 @@ final class ReconcilerMemory: Sendable {
   private struct State {
     var actual: ActualState?
     var secrets: SecretStage?
-    var gate: GateMemory?
+    var backlog: BacklogCache?
+    var unrefused: Set<CommitID> = []
+    var nextSecretCheck: Duration = .zero
     var timeline: SourceTimeline?
     var name: String?
     var watermark: Watermark?
@@ -17,7 +19,6 @@ final class ReconcilerMemory: Sendable {
     var settings: (tip: CommitID, settings: Settings)?
   }
 
-  let refusals = RefusalCache()
   private let state = Mutex(State())
 
   /// Removes and returns the content. A run that fails does not put it back, so that the next one
@@ -40,11 +41,22 @@ final class ReconcilerMemory: Sendable {
     set { state.withLock { $0.secrets = newValue } }
   }
 
-  /// Removes and returns the gate's cached results. They depend only on commits, so even a run that
-  /// fails puts them back.
-  func takeGate() -> GateMemory { state.withLock { $0.gate.take() } ?? GateMemory() }
+  /// Removes and returns the cache. Even a run that fails puts it back.
+  func takeBacklog() -> BacklogCache { state.withLock { $0.backlog.take() } ?? BacklogCache() }
 
-  func keep(_ gate: GateMemory) { state.withLock { $0.gate = gate } }
+  func keep(_ backlog: BacklogCache) { state.withLock { $0.backlog = backlog } }
+
+  /// The waiting commits that are known to have no refusal record.
+  var unrefused: Set<CommitID> {
+    get { state.withLock { $0.unrefused } }
+    set { state.withLock { $0.unrefused = newValue } }
+  }
+
+  /// The uptime from which the candidate's external secrets are compared again.
+  var nextSecretCheck: Duration {
+    get { state.withLock { $0.nextSecretCheck } }
+    set { state.withLock { $0.nextSecretCheck = newValue } }
+  }
 
   /// The part of the timeline that earlier runs have read.
   var timeline: SourceTimeline? {

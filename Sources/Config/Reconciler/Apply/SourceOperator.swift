@@ -91,7 +91,7 @@ public struct SourceOperator: Sendable {
     let applied = Array((ReservedKeys.commits(of: name) + commit.text).utf8)
     let records: RecordReader = StateReader(target: target, source: name).records
     if let carrier: CommitRecord = try await records.entry(
-      carrying: commit.text, of: name, limit: QueueLimits.batch)?.applied,
+      carrying: commit.text, of: name, limit: BacklogLimits.batch)?.applied,
       carrier.files != nil || carrier.includes?.contains(where: { $0.commit == commit }) == true
     {
       throw ReconcileError.alreadyApplied(commit)

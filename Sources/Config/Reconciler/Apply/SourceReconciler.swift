@@ -53,15 +53,13 @@ public struct SourceReconciler: Sendable {
       let actual: ActualState = try await refill(
         reader.read(knowing: memory.take()), with: reader, for: opening, options: options)
       let run = SourceRun(self, options, reader, to: opening, from: actual)
-      try await run.suspendIfRestored()
-      if run.actual.head != nil || memory.watermark == nil { memory.hasLed = true }
-      defer { run.noteWatermark() }
-      defer { memory.keep(run.gateMemory) }
-      defer { run.keepTimeline() }
+      try await run.restore.suspendIfRestored()
+      if run.store.actual.head != nil || memory.watermark == nil { memory.hasLed = true }
+      defer { run.restore.noteWatermark() }
       try await run.complete(began: began, finished: finished)
-      memory.keep(run.actual)
-      run.secrets.endRun()
-      memory.secrets = run.secrets
+      memory.keep(run.store.actual)
+      run.secrets.stage.endRun()
+      memory.secrets = run.secrets.stage
       memory.name = opening.name
       let report = run.report
       try await note(

@@ -25,7 +25,7 @@ public struct CommitReview: Sendable {
   /// True if the reconciler requires signatures, whatever the repository says.
   package var requiresSignatures: Bool = false
   /// The commits that the reconciler skips, if the store is known.
-  package var rejected: Set<CommitID> = []
+  package var rejections: [CommitID: RejectionRecord] = [:]
 
   /// - Parameter cut: commits whose parents the source lacks, as in a shallow clone.
   public init(of source: some ConfigSource, cache: CompileCache, cut: Set<CommitID> = []) {
@@ -63,30 +63,67 @@ public struct CommitReview: Sendable {
     return revert.verdict.compilation
   }
 
-  /// The results of a revert in the two ways in which it can go live.
-  package struct RevertResult: Sendable {
-    /// The result after all commits before it.
-    package let inOrder: Compilation
-    /// The result of going first; nil if the values don't confirm a rollback.
-    package let alone: Compilation?
-    package let undoing: Undoing?
+  /// The way in which a commit would go live.
+  package struct Forecast: Sendable {
+    /// The reasons why it would wait, in the order in which the reconciler meets them.
+    package var waits: [WaitReason] = []
+    /// True if it is a rollback that publishes none of the commits that wait before it.
+    package var isIsolated: Bool = false
+    /// The diagnostics if it would be refused; otherwise nil.
+    package var errors: [Diagnostic]?
   }
 
-  /// Judges a revert at the tip of the branch.
-  package func judge(revert tip: CommitID, on files: LiveFiles, history: LiveHistory) async throws
-    -> RevertResult
-  {
-    let alone: IsolatedRevert? = try await isolate(tip, on: files, history: history)
-    return RevertResult(
-      inOrder: try await replay(to: tip, after: files.commit, history).compilation,
-      alone: alone?.verdict.compilation, undoing: alone?.undoing)
+  /// Predicts what the reconciler does with the commit at the tip of its branch.
+  ///
+  /// - Parameter staging: returns the rollout settings, given those of the live commit.
+  package func forecast(
+    of tip: CommitID, after files: LiveFiles, history: LiveHistory, clock: ReconcilerClock,
+    staging: @escaping (RolloutSettings?) -> RolloutSettings?
+  ) async throws -> Forecast {
+    var options = ReconcileOptions(requiresSignatures: requiresSignatures)
+    options.takesUnchecked = true
+    let simulation = BacklogSimulation(
+      RunInputs(source: source, cache: cache, clock: clock, options: options, tip: tip),
+      after: files, history: history)
+    simulation.baseline.rejections = rejections
+    simulation.staging = staging
+    simulation.ignoresFreezes = false
+    var forecast = Forecast()
+    var reason: WaitReason = try await simulation.receive(newCommits(after: files.commit, to: tip))
+    if simulation.rollbacks.contains(where: { $0.claim.facts.commit == tip }) {
+      return Forecast(isIsolated: true)
+    }
+    if simulation.baseline.policy == .always,
+      let own: WaitingCommit = simulation.backlog.commits.last
+    {
+      forecast.isIsolated = own.isRollback || own.denial != nil
+    }
+    if case .frozen = reason {
+      forecast.waits.append(reason)
+      simulation.ignoresFreezes = true
+      reason = try await simulation.receive([])
+    }
+    guard simulation.baseline.files?.reverts.contains(tip) == false,
+      let commit: WaitingCommit = simulation.backlog.commits.last
+    else { return forecast }
+    if commit.errors?.first?.code == .rolloutHeld, let hold = simulation.backlog.holds.all.first {
+      forecast.waits.append(.failedRollout(hold.commit))
+    } else {
+      forecast.waits.append(reason)
+      forecast.errors = commit.errors
+    }
+    return forecast
   }
 
-  /// Returns true if a commit says that it is a revert, and its values confirm that.
-  package func isRollback(_ commit: CommitID, on files: LiveFiles, history: LiveHistory)
-    async throws -> Bool
+  /// Makes a revert's change to the live files, and validates the result.
+  ///
+  /// - Returns: nil unless the commit says that it is a revert, and its values confirm that.
+  package func rollback(in commit: CommitID, on files: LiveFiles, history: LiveHistory) async throws
+    -> (result: Compilation, undoing: Undoing)?
   {
-    try await isolate(commit, on: files, history: history) != nil
+    try await isolate(commit, on: files, history: history).map {
+      ($0.verdict.compilation, $0.undoing)
+    }
   }
 
   private func isolate(_ commit: CommitID, on files: LiveFiles, history: LiveHistory) async throws
@@ -106,7 +143,7 @@ public struct CommitReview: Sendable {
     guard let last: CommitID = commits.last else { throw Failure.nothingNew(tip: tip, base: base) }
     var live: CommitID = base
     var history: LiveHistory = history
-    for commit in commits.dropLast() where !rejected.contains(commit) {
+    for commit in commits.dropLast() where rejections[commit] == nil {
       guard try await verdict(on: commit, after: live, history).keySpace != nil else { continue }
       live = commit
       history.add(commit)

@@ -32,7 +32,7 @@ package struct LiveHistory {
 
   /// The commits that have passed validation without being applied, latest first.
   private var recent: [CommitID] = []
-  private let timeline: TimelineReader?
+  let timeline: TimelineReader?
   private let latest: CommitID?
 
   package init(_ timeline: TimelineReader) {

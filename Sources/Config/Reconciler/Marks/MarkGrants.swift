@@ -37,19 +37,16 @@ extension AccessPlan {
   }
 }
 
-extension SourceRun {
+extension AccessSync {
   /// Adds the missing grants on type marks and candidates. That is neither reported nor recorded as drift.
   func grantMirrors(_ plan: AccessPlan) async throws {
-    guard !options.plansAhead else { return }
+    guard !inputs.options.plansAhead else { return }
     let transaction: StoreTransaction = StoreTransaction(
-      fences: actual.fences, puts: [], deletes: [], access: try plan.edit(of: actual.source))
-    do {
-      // If another client has changed permissions meanwhile, the next comparison retries.
-      guard try await target.commit(transaction) != .fenced else { return }
-    } catch let failure as StoreFailure {
-      throw ReconcileError.target(failure)
-    }
-    actual.appliedAccess = try await reader.appliedAccess(after: plan)
-    actual.soundAccess = actual.appliedAccess.matchedRevision
+      fences: store.actual.fences, puts: [], deletes: [],
+      access: try plan.edit(of: store.actual.source))
+    // If another client has changed permissions meanwhile, the next comparison retries.
+    guard try await store.send(transaction) != .fenced else { return }
+    store.actual.appliedAccess = try await store.reader.appliedAccess(after: plan)
+    store.actual.soundAccess = store.actual.appliedAccess.matchedRevision
   }
 }

@@ -92,3 +92,33 @@ public struct ActualState: Sendable {
     !ownership.foreign.contains(item.key) && !delegated.contains(key: item.key)
   }
 }
+
+extension ActualState {
+  mutating func take(_ puts: [Plan.Put], revision: Int64) {
+    for put in puts {
+      let key = Array(put.path.text.utf8)
+      items[put.path] = StoredItem(
+        key: key, value: put.value,
+        createRevision: items[put.path]?.createRevision ?? revision, modRevision: revision,
+        put.secret.map { .encrypted($0) } ?? .plain)
+      ownership.markOwned(key)
+    }
+  }
+
+  /// Updates the state to the store's content after the plan was applied.
+  mutating func take(_ plan: Plan, recordedAs record: CommitRecord, revision: Int64) {
+    take(plan.puts, revision: revision)
+    for path in plan.deletes {
+      items[path] = nil
+      ownership.markOwned(Array(path.text.utf8))
+    }
+    ownership.add(commitAt: revision, keeping: items.values)
+    headRevision = revision
+    amendment = record.files == nil ? nil : record
+    guard amendment == nil else { return }
+    refusals = [:]
+    head = plan.commit
+    headRecord = record
+    appliedRevision = revision
+  }
+}

@@ -190,4 +190,11 @@ extension ActualState {
         key: Array(ReservedKeys.suspension(of: source).utf8), modRevision: suspensionRevision),
     ]
   }
+
+  /// Returns the condition that a commit's rejection is as the run knows it.
+  func rejectionFence(of commit: CommitID) -> StoreTransaction.Fence {
+    StoreTransaction.Fence(
+      key: Array((ReservedKeys.rejections(of: source) + commit.text).utf8),
+      modRevision: rejectionRevisions[commit] ?? 0)
+  }
 }

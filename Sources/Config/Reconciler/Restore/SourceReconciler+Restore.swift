@@ -9,7 +9,8 @@ extension SourceReconciler {
     let reader = StateReader(target: target, source: opening.name)
     try await loadWatermark(for: opening)
     memory.hasLed = false
-    try await SourceRun(self, options, reader, to: opening, from: reader.read()).suspendIfRestored()
+    try await SourceRun(self, options, reader, to: opening, from: reader.read()).restore
+      .suspendIfRestored()
   }
 
   /// Gives an empty store the commit that was live in the one that it replaces, and that one's open decisions.
@@ -37,12 +38,13 @@ extension SourceReconciler {
       start.tip = try await lastUnstaged(after: start.tip, upTo: opening.tip, options: options)
     }
     let run = SourceRun(self, options, reader, to: start, from: actual)
-    try await run.write(nil, restoring: known.lostRejections(in: actual))
+    try await run.store.write(nil, restoring: known.lostRejections(in: actual))
     let rollback: SuspensionRecord? = known.lostRollback(in: actual)
     if known.rebuildStart != nil, try await source.isAncestor(start.tip, of: opening.tip) {
       // Another reconciler may have applied later commits, and an operator may have overridden keys.
-      run.laysBase =
-        !memory.hasLed && start.tip != opening.tip && run.actual.rejections[opening.tip] == nil
+      run.restore.laysBase =
+        !memory.hasLed && start.tip != opening.tip
+        && run.store.actual.rejections[opening.tip] == nil
         || known.suspension?.isSuspended == true
       try await run.complete(began: { _ in }, finished: { _, _ in })
     }
@@ -53,13 +55,15 @@ extension SourceReconciler {
           "the store was rebuilt during \(rollback == nil ? "a suspension" : "an emergency rollback") by \(lost.by): \(lost.reason)",
         time: now)
       record.needsForce = rollback == nil ? nil : true
-      record.isAfterRestore = run.laysBase ? true : nil
+      record.isAfterRestore = run.restore.laysBase ? true : nil
       if rollback != nil { record.reason += ". Revert that change, and resume with --force" }
-      if run.actual.head == nil { record.reason += ". The source has no keys until it resumes" }
-      try await run.write(record)
+      if run.store.actual.head == nil {
+        record.reason += ". The source has no keys until it resumes"
+      }
+      try await run.store.write(record)
     }
     memory.watermark = nil
-    run.noteWatermark()
+    run.restore.noteWatermark()
     return try await reader.read()
   }
 

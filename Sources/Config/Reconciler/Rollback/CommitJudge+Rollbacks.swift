@@ -98,7 +98,7 @@ extension CommitJudge {
     guard facts.parents != [head] else { return result }
     var claims: [RevertClaim] = []
     for commit in try await source.commits(after: head, to: facts.commit)?.prefix(
-      QueueLimits.lookahead) ?? []
+      BacklogLimits.lookahead) ?? []
     {
       claims += try await RevertClaim.all(in: source.facts(of: commit), after: head, of: source)
     }

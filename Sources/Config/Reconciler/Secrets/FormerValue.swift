@@ -14,22 +14,22 @@ struct FormerValue {
   let bytes: [UInt8]
 }
 
-extension SourceRun {
+extension RevisionWriter {
   /// Returns the values that recent revisions have removed or replaced, if a plan seals a key for the first time.
   func formerValues(before plan: Plan) async throws -> [FormerValue] {
-    let live: KeySpace? = actual.published
-    guard actual.head != nil, !options.lacksHistory,
+    let live: KeySpace? = store.actual.published
+    guard store.actual.head != nil, !inputs.options.lacksHistory,
       plan.puts.contains(where: {
-        $0.secret != nil && actual.items[$0.path]?.secrecy ?? .plain == .plain
+        $0.secret != nil && store.actual.items[$0.path]?.secrecy ?? .plain == .plain
           && live?[$0.path]?.secret == nil
       })
     else { return [] }
-    let files: FileHistory = makeJudge().files
+    let files: FileHistory = inputs.files
     var values: [FormerValue] = []
     var removals: Int = 0
     for age in 0..<FormerValue.limits.revisions where removals < FormerValue.limits.removals {
-      guard let state: SourceTimeline.State = try await timeline.state(age: age),
-        let previous: SourceTimeline.State = try await timeline.state(age: age + 1)
+      guard let state: SourceTimeline.State = try await store.timeline.state(age: age),
+        let previous: SourceTimeline.State = try await store.timeline.state(age: age + 1)
       else { break }
       let removes: Bool =
         !state.keys.isComplete || state.keys.listed.contains { $0.kind == .removed }

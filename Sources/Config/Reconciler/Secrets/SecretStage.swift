@@ -54,7 +54,7 @@ struct SecretStage: Sendable {
 
   /// The results of the last `open` that another key or another state of an external store could
   /// change, in the order of their keys.
-  var premises: [RefusalPremise] {
+  var premises: [Premise] {
     var seen: Set<Secret> = []
     let secrets: [Secret] = templates.sorted { $0.key < $1.key }
       .flatMap { $0.value.value.secrets.map(\.secret) }

@@ -52,11 +52,11 @@ struct Proposal: Sendable {
     self.order = order
     let (commit, rollback) = try await Proposal.write(
       order, requiringSignatures: requiresSignatures, of: stored, in: repository, cache)
-    warnings = rollback.map { $0.preview.warnings + $0.preview.obstacles } ?? []
+    warnings = rollback?.preview.allWarnings ?? []
     let tree = try repository.tree(of: commit)
     let history: GitConfigSource = GitConfigSource(repository)
     let judged: CommitID = try await history.resolve(commit.text)
-    let isAlone: Bool = rollback?.passesAllCommits == true
+    let isAlone: Bool = rollback?.isIsolated == true
     hasPendingCommits = try await history.resolve(order.tip.text) != order.head && !isAlone
     var review: CommitReview = CommitReview(of: history, cache: cache)
     review.requiresSignatures = requiresSignatures

@@ -1,7 +1,8 @@
+import Compiler
 import RecordModel
 import Records
 
-/// The gate's reads and writes of records. Every write is fenced on the head and the suspension.
+/// A source's rollout records, and the transactions that change them.
 final class GateRecords {
   /// A record with its revisions. The content is nil if the record is missing or corrupt.
   struct Stored<Content: Decodable> {
@@ -24,8 +25,9 @@ final class GateRecords {
     var fence: StoreTransaction.Fence { StoreTransaction.Fence(key: key, modRevision: modRevision) }
   }
 
-  private let host: any GateHost
-  let memory: GateMemory
+  private let inputs: RunInputs
+  private let store: SourceStore
+  private let memory: ReconcilerMemory
   /// True once the records below have been read. A plan never reads them.
   private(set) var isRead: Bool = false
   private(set) var current: Stored<RolloutRecord> = Stored()
@@ -33,9 +35,15 @@ final class GateRecords {
   private(set) var failed: Stored<RolloutRecord> = Stored()
   private(set) var decision: Stored<RolloutDecision> = Stored()
 
-  init(host: any GateHost, memory: GateMemory) {
-    self.host = host
+  init(_ inputs: RunInputs, store: SourceStore, memory: ReconcilerMemory) {
+    self.inputs = inputs
+    self.store = store
     self.memory = memory
+  }
+
+  /// The records of failed rollouts; nil for a corrupt one.
+  var failures: [RolloutRecord?] {
+    ((rollout == nil ? [current] : []) + [failed]).filter(\.exists).map(\.content)
   }
 
   /// The rollout that runs or has passed.
@@ -48,18 +56,18 @@ final class GateRecords {
 
   /// Reads the rollout, the last failure and the decision.
   func read() async throws {
-    guard !host.options.plansAhead else { return }
-    let name: String = host.actual.source
-    let items: [StoredItem] = try await host.target.items(
+    guard !inputs.options.plansAhead else { return }
+    let name: String = store.actual.source
+    let items: [StoredItem] = try await store.target.items(
       under: Array(ReservedKeys.rollout(of: name).utf8))
-    let decision: StoredItem? = try await host.target.item(
+    let decision: StoredItem? = try await store.target.item(
       Array(ReservedKeys.decision(of: name).utf8))
     current = Stored(ReservedKeys.rollout(of: name), among: items)
     failed = Stored(ReservedKeys.failedRollout(of: name), among: items)
     self.decision = Stored(
       ReservedKeys.decision(of: name), among: decision.map { [$0] } ?? [])
     if let decision, self.decision.content != nil, self.decision.content?.answer == nil {
-      let user: String? = try await host.target.author(of: decision.key, at: decision.modRevision)
+      let user: String? = try await store.target.author(of: decision.key, at: decision.modRevision)
       self.decision.content?.sign(as: user)
     }
     isRead = true
@@ -68,35 +76,26 @@ final class GateRecords {
     let failures: [CommitID] = [current, failed].compactMap {
       $0.content?.failure?.commit
     }
-    if failures.contains(where: { host.actual.rejections[$0] == nil }) {
-      try await host.rereadRejections()
+    if failures.contains(where: { store.actual.rejections[$0] == nil }) {
+      try await store.rereadRejections()
     }
   }
 
-  /// Reads everything again that can fence a write of the gate.
+  /// Reads everything again that can fence a write.
   ///
   /// - Throws: `ReconcileError.fenced` if the head or the suspension has changed.
   func reread() async throws {
     try await read()
-    try await host.rereadRejections()
+    try await store.rereadRejections()
   }
 
-  /// Commits a change of the gate's records, and reads them again.
+  /// Commits a change of the records, and reads them again.
   ///
   /// - Returns: the store's revision.
   /// - Throws: `ReconcileError.fenced` or `.target`.
   @discardableResult
   func write(_ edits: StoreTransaction) async throws -> Int64 {
-    let base = StoreTransaction(fences: host.actual.fences, puts: [], deletes: [])
-    let outcome: CommitOutcome
-    do {
-      outcome = try await host.target.commit(base.merging(edits))
-    } catch let failure as StoreFailure {
-      throw ReconcileError.target(failure)
-    }
-    guard case .applied(let revision) = outcome else {
-      throw ReconcileError.fenced(source: host.actual.source)
-    }
+    let revision: Int64 = try await store.write(edits)
     try await read()
     return revision
   }
@@ -141,14 +140,14 @@ final class GateRecords {
     if answer == .done {
       puts.append(
         try RolloutEvent(request).put(
-          for: request.commit, of: host.actual.source, revision: decision.modRevision))
+          for: request.commit, of: store.actual.source, revision: decision.modRevision))
     }
     return StoreTransaction(fences: [decision.fence], puts: puts, deletes: [])
   }
 
   /// Returns the ranges of a rollout's candidate; for a corrupt record, those of the live commit's prefix.
   func candidateRanges(of rollout: RolloutRecord?) -> [KeySpan] {
-    rollout?.candidateSpans ?? host.actual.headRecord.map {
+    rollout?.candidateSpans ?? store.actual.headRecord.map {
       CandidateKeys.spans(of: $0.path, except: $0.delegated)
     } ?? []
   }
@@ -159,58 +158,59 @@ final class GateRecords {
   ///
   /// - Parameter reason: the answer to the request.
   func withdrawRollout(because reason: String) async throws {
-    for attempt in 1...SourceRun.attempts where rollout != nil || request != nil {
+    for attempt in 1...SourceStore.attempts where rollout != nil || request != nil {
       let withdrawal: StoreTransaction? = rollout == nil ? nil : removal(of: current)
       do {
         try await write(answering(.refused, because: reason).merging(withdrawal))
-      } catch ReconcileError.fenced where attempt < SourceRun.attempts {
+      } catch ReconcileError.fenced where attempt < SourceStore.attempts {
         try await reread()
       }
     }
   }
 
-  /// Deletes the records of failed rollouts whose holds have ended, and corrupt ones.
-  func forgetFailures(where isReleased: (RolloutRecord) -> Bool) async throws {
-    let edits: StoreTransaction = forgetting(where: isReleased)
-    if !edits.deletes.isEmpty { try await write(edits) }
-  }
-
   // MARK: - Reverts and decisions
 
-  /// Rejects the first of some waiting commits. The others are found again in the next queue.
-  func supersede(_ commits: [CommitID], by revert: CommitID) async throws {
-    let rejected: ArraySlice<CommitID> = commits.prefix(QueueLimits.batch)
+  /// Returns the edits that reject the first of some waiting commits. The others are found again in the next backlog.
+  func superseding(_ commits: [CommitID], by revert: CommitID) throws -> StoreTransaction {
+    let rejected: ArraySlice<CommitID> = commits.prefix(BacklogLimits.batch)
     let rejection = RejectionRecord(
       by: "configsync",
       reason: RejectionRecord.supersession + "\(revert.short), which reverts or replaces it",
-      time: host.now)
+      time: inputs.now)
     var edits: StoreTransaction = .nothing
     for commit in rejected {
-      edits.fences.append(rejectionFence(of: commit))
-      edits.puts.append((rejectionFence(of: commit).key, try ReservedKeys.encode(rejection)))
+      edits.fences.append(store.actual.rejectionFence(of: commit))
+      edits.puts.append(
+        (store.actual.rejectionFence(of: commit).key, try ReservedKeys.encode(rejection)))
     }
     if rollout?.commits.contains(where: { rejected.contains($0.commit) }) == true {
       edits = edits.merging(removal(of: current))
     } else if isRead {
       edits.fences.append(current.fence)
     }
-    try await write(edits)
-    try await host.rereadRejections()
+    return edits
   }
 
-  /// Records that some entries go live without further steps. The request is answered when they are live.
-  func skip(_ entries: [RolloutQueue.Entry], of queue: RolloutQueue) async throws {
+  /// Returns the edits that let the first revisions go live without further steps. The request is answered when
+  /// they are live.
+  func skipping(_ count: Int, of revisions: [PendingRevision], in backlog: Backlog) throws
+    -> StoreTransaction
+  {
+    guard let head: CommitID = store.actual.head,
+      let settings: RolloutSettings = backlog.baseline.staging
+    else { preconditionFailure("only a staged source has rollouts") }
     var record: RolloutRecord =
       rollout
       ?? RolloutRecord(
-        attempt: decision.modRevision, base: queue.head,
-        prefix: CommitRecord.prefix(of: queue.live.prefix), commits: [], settings: queue.settings,
-        startedAt: host.now)
-    if entries.count > record.commits.count { record.freezeOverride = host.options.freezeOverride }
+        attempt: decision.modRevision, base: head,
+        prefix: CommitRecord.prefix(of: backlog.live.prefix), commits: [], settings: settings,
+        startedAt: inputs.now)
+    if count > record.commits.count { record.freezeOverride = inputs.options.freezeOverride }
     record.commits =
-      record.commits.prefix(entries.count) + entries.dropFirst(record.commits.count).map(\.listed)
-    record.list(waiting: queue.entries.dropFirst(entries.count))
-    record.delegated = host.actual.delegated.stored
+      record.commits.prefix(count)
+      + revisions.prefix(count).dropFirst(record.commits.count).map(\.listed)
+    record.list(waiting: revisions.dropFirst(count))
+    record.delegated = store.actual.delegated.stored
     record.phase = .passed
     record.reason = nil
     record.skip = request
@@ -221,16 +221,18 @@ final class GateRecords {
     if rollout == nil, current.exists {
       edits.deletedRanges = removal(of: current).deletedRanges
     }
-    try await write(edits)
+    return edits
   }
 
-  /// Lifts the holds of some rejected commits from the requested commit on. If that is one of them, its
+  /// Returns the edits that lift the holds of some rejected commits from the requested commit on. If that is one of them, its
   /// rejection is deleted.
-  func liftHolds(of rejected: [CommitID], in queue: RolloutQueue) async throws {
-    guard let request, let position = queue.positions[request.commit] else { return }
+  func liftingHolds(of rejected: [CommitID], in backlog: Backlog) throws -> StoreTransaction {
+    guard let request, let position: Int = backlog.position(of: request.commit) else {
+      return .nothing
+    }
     let start: CommitID = request.commit
     // Further holds are lifted in the next round, which then answers. Each takes two operations.
-    let lifted: ArraySlice<CommitID> = rejected.prefix(QueueLimits.batch / 2)
+    let lifted: ArraySlice<CommitID> = rejected.prefix(BacklogLimits.batch / 2)
     var edits: StoreTransaction = forgetting {
       $0.failure.map { lifted.contains($0.commit) } ?? true
     }
@@ -239,82 +241,136 @@ final class GateRecords {
       edits = edits.merging(try answering(.done))
     }
     for commit in lifted {
-      let fence: StoreTransaction.Fence = rejectionFence(of: commit)
-      var rejection: RejectionRecord? = commit == start ? nil : host.actual.rejections[commit]
+      let fence: StoreTransaction.Fence = store.actual.rejectionFence(of: commit)
+      var rejection: RejectionRecord? = commit == start ? nil : store.actual.rejections[commit]
       rejection?.retriedFrom = start
       edits.fences.append(fence)
       if let rejection {
         edits.puts.append((fence.key, try ReservedKeys.encode(rejection)))
         edits.puts.append(
           try RolloutEvent(request).put(
-            for: commit, of: host.actual.source, revision: decision.modRevision))
-      } else if let deleted: RejectionRecord = host.actual.rejections[commit] {
+            for: commit, of: store.actual.source, revision: decision.modRevision))
+      } else if let deleted: RejectionRecord = store.actual.rejections[commit] {
         edits.puts.append(
           try RolloutEvent(deleted).put(
-            for: commit, of: host.actual.source, revision: fence.modRevision)
+            for: commit, of: store.actual.source, revision: fence.modRevision)
         )
         edits.deletes.append(fence.key)
       }
     }
     // A `wait` that follows the answer must not find the old refusals.
-    let released: [CommitID] = queue.refusals.filter { refusal in
-      let commit: CommitID = refusal.facts.commit
-      return queue.positions[commit] ?? -1 >= position
-        && (refusal.diagnostics.first?.code == .rolloutHeld
-          || commit == start && lifted.contains(start))
-    }.prefix(QueueLimits.batch).map(\.facts.commit)
+    let released: [CommitID] = backlog.commits[position...].filter {
+      $0.errors?.first?.code == .rolloutHeld || $0.id == start && lifted.contains(start)
+    }.prefix(BacklogLimits.batch).map(\.id)
     edits.deletes += released.map(refusalKey)
-    try await write(edits)
-    for commit in released { host.forgetRefusal(of: commit) }
-    try await host.rereadRejections()
+    for commit in released { store.actual.refusals[commit] = nil }
+    return edits
+  }
+
+  /// Returns the edits that pass a rejection on to another revision.
+  func transferringRejection(of commit: CommitID, to heir: PendingRevision) throws
+    -> StoreTransaction
+  {
+    guard var rejection: RejectionRecord = store.actual.rejections[commit] else { return .nothing }
+    var edits = StoreTransaction(
+      fences: [heir.commit, commit].map(store.actual.rejectionFence), puts: [], deletes: [])
+    edits.puts.append((edits.fences[0].key, try ReservedKeys.encode(rejection)))
+    rejection.retriedFrom = heir.commit
+    edits.puts.append((edits.fences[1].key, try ReservedKeys.encode(rejection)))
+    for stored in [current, failed] {
+      guard var record: RolloutRecord = stored.content, record.failure?.commit == commit else {
+        continue
+      }
+      record.failure?.commit = heir.commit
+      record.commits = record.commits.map { $0.commit == commit ? heir.listed : $0 }
+      edits.fences.append(stored.fence)
+      edits.puts.append((stored.key, try ReservedKeys.encode(record)))
+    }
+    return edits
+  }
+
+  /// Removes a revision from the passed rollout. The last one deletes the record and the candidate.
+  ///
+  /// - Returns: nil if the rollout has changed, and no longer releases the revision.
+  func promoting(_ revision: PendingRevision, inAttempt attempt: Int64?) throws -> (
+    outcome: RolloutOutcome?, edits: StoreTransaction
+  )? {
+    guard var record: RolloutRecord = rollout, record.phase == .passed, record.attempt == attempt,
+      record.base == store.actual.head, record.commits.first?.commit == revision.commit
+    else { return nil }
+    let listed: RolloutRecord.Commit = record.commits.removeFirst()
+    record.base = revision.target.commit
+    var outcome: RolloutOutcome? = revision.outcome(record.skip == nil ? .passed : .skipped)
+    let approvers: [String] = listed.approvals.map(\.by).reduce(into: []) { names, name in
+      if !names.contains(name) { names.append(name) }
+    }
+    outcome?.by = record.skip?.by ?? (approvers.isEmpty ? nil : approvers.joined(separator: ", "))
+    outcome?.reason = record.skip?.reason
+    let untried: [String] = record.untried?.filter(listed.folders.contains) ?? []
+    if record.skip == nil, !untried.isEmpty { outcome?.untried = untried }
+    // A skip may include commits that change the candidate's keys again. Canaries must not mix the two.
+    if record.skip != nil { record.candidateKeys = 0 }
+    var edits: StoreTransaction =
+      record.commits.isEmpty ? removal(of: current) : try replacing(with: record)
+    if record.skip != nil { edits.deletedRanges = removal(of: current).deletedRanges }
+    if record.commits.isEmpty, record.skip != nil, record.skip == request {
+      edits = edits.merging(try answering(.done))
+    }
+    return (outcome, edits)
+  }
+
+  /// Returns the edits that withdraw the rollout if its candidate could hide a rollback from the canaries. Other
+  /// teams' rollouts continue.
+  func withdrawal(for revert: IsolatedRevert) -> StoreTransaction {
+    let tried: [String] =
+      rollout.map { $0.commits.flatMap(\.folders) + $0.prefixes.map(\.prefix) } ?? []
+    let isAffected: Bool = revert.changes.contains { change in
+      tried.contains { change.key.inside.utf8.starts(with: $0.utf8) }
+    }
+    return isAffected ? removal(of: current) : .nothing
   }
 
   // MARK: - Waiting
 
-  /// Deletes the refusals of commits that have entered the queue since, as after a retry.
-  func deleteRefusals(of entries: [RolloutQueue.Entry]) async throws {
-    guard !host.options.plansAhead else { return }
-    let commits: [CommitID] = entries.flatMap(\.members).map(\.commit)
+  /// Deletes the refusals of commits that have become valid since, as after a retry.
+  func deleteRefusals(of revisions: [PendingRevision]) async throws {
+    guard !inputs.options.plansAhead else { return }
+    let commits: [CommitID] = revisions.flatMap(\.members).map(\.commit)
     for commit in commits where !memory.unrefused.contains(commit) {
-      if let item = try await host.target.item(refusalKey(of: commit)) {
+      if let item = try await store.target.item(refusalKey(of: commit)) {
         let fence = StoreTransaction.Fence(
           key: item.key, modRevision: item.modRevision)
         try await write(
           StoreTransaction(
-            fences: [fence, rejectionFence(of: commit)], puts: [], deletes: [item.key]))
+            fences: [fence, store.actual.rejectionFence(of: commit)], puts: [], deletes: [item.key])
+        )
       }
-      host.forgetRefusal(of: commit)
+      store.actual.refusals[commit] = nil
     }
     memory.unrefused = Set(commits)
   }
 
   /// Updates the list of waiting commits in the rollout's record.
-  func listWaitingCommits(of queue: RolloutQueue) async throws {
-    guard var record = rollout, queue.entries.count >= record.commits.count else { return }
-    record.list(waiting: queue.entries.dropFirst(record.commits.count))
-    for (index, entry) in zip(record.commits.indices, queue.entries)
-    where record.commits[index].commit == entry.commit {
-      record.commits[index].group = entry.listed.group
+  func listWaitingCommits(of revisions: [PendingRevision]) async throws {
+    guard var record = rollout, revisions.count >= record.commits.count else { return }
+    record.list(waiting: revisions.dropFirst(record.commits.count))
+    for (index, revision) in zip(record.commits.indices, revisions)
+    where record.commits[index].commit == revision.commit {
+      record.commits[index].group = revision.listed.group
     }
     // A reconciler that is behind the branch would remove commits that do wait.
-    let mayShrink: Bool = host.options.isRepeated && host.options.staleness == nil
+    let mayShrink: Bool = inputs.options.isRepeated && inputs.options.staleness == nil
     guard record != rollout, mayShrink || record.queueLength > rollout?.queueLength ?? 0
     else { return }
     try await write(replacing(with: record))
   }
 
-  /// Returns the condition that a commit's rejection is as the run knows it.
-  func rejectionFence(of commit: CommitID) -> StoreTransaction.Fence {
-    StoreTransaction.Fence(
-      key: Array((ReservedKeys.rejections(of: host.actual.source) + commit.text).utf8),
-      modRevision: host.actual.rejectionRevisions[commit] ?? 0)
-  }
-
   private func refusalKey(of commit: CommitID) -> [UInt8] {
-    Array((ReservedKeys.refusals(of: host.actual.source) + commit.text).utf8)
+    Array((ReservedKeys.refusals(of: store.actual.source) + commit.text).utf8)
   }
 
-  private func forgetting(where isReleased: (RolloutRecord) -> Bool) -> StoreTransaction {
+  /// Returns the edits that delete some records of failed rollouts, and corrupt ones.
+  func forgetting(where isReleased: (RolloutRecord) -> Bool) -> StoreTransaction {
     [current, failed].reduce(StoreTransaction.nothing) { edits, stored in
       let isActive: Bool = stored.key == current.key && rollout != nil
       guard stored.exists, !isActive, stored.content.map(isReleased) ?? true
@@ -322,13 +378,12 @@ final class GateRecords {
       return edits.merging(removal(of: stored))
     }
   }
-
 }
 
 extension RolloutRecord {
   /// Lists the commits that wait behind the batch.
-  mutating func list(waiting entries: ArraySlice<RolloutQueue.Entry>) {
-    queue = entries.prefix(RolloutRecord.queueLimit).map(\.listed)
-    queueLength = entries.count
+  mutating func list(waiting revisions: ArraySlice<PendingRevision>) {
+    queue = revisions.prefix(RolloutRecord.queueLimit).map(\.listed)
+    queueLength = revisions.count
   }
 }

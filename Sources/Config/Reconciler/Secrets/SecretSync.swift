@@ -5,6 +5,7 @@ import RecordModel
 struct SecretWrites {
   var values: [ConfigPath: Plaintext] = [:]
   var record: SecretsRecord?
+  var opened = OpenedKeys()
   /// Reasons to refuse the commit.
   var findings: [Diagnostic] = []
 }
@@ -14,7 +15,28 @@ extension Plaintext {
   static let unknown = Plaintext([0])
 }
 
-extension SourceRun {
+/// Compares a source's secrets with those in the store.
+final class SecretSync {
+  private let inputs: RunInputs
+  private let store: SourceStore
+  var stage: SecretStage
+  /// The reason why the live secrets could not be compared; nil if all were.
+  private(set) var problem: String?
+
+  init(_ inputs: RunInputs, store: SourceStore, stage: SecretStage) {
+    self.inputs = inputs
+    self.store = store
+    self.stage = stage
+  }
+
+  func open(_ compilation: Compilation) async -> OpenedKeys {
+    await stage.open(compilation, of: store.actual.source)
+  }
+
+  func open(_ commit: CommitID) async throws -> OpenedKeys {
+    await open(compileValues(try await inputs.source.tree(of: commit), cache: inputs.cache))
+  }
+
   /// Opens the secrets of a commit, and returns those that the store lacks.
   ///
   /// A secret that does not open stays as it is if the commit changes neither it nor a check that needs it. So an
@@ -24,9 +46,9 @@ extension SourceRun {
   func secretWrites(of compilation: Compilation, _ marks: MarkPlan) async throws
     -> SecretWrites
   {
-    let opened = await secrets.open(compilation, of: actual.source)
-    let needsHead = !actual.locked.isEmpty || opened.firstFailure != nil
-    let head = needsHead ? await compileLive() : nil
+    let opened = await open(compilation)
+    let needsHead = !store.actual.locked.isEmpty || opened.firstFailure != nil
+    let head = needsHead ? await store.compileLive() : nil
     let before = head?.keySpace ?? .empty
     let passed = Set(head?.deferredChecks.map(\.identity) ?? [])
     let checks =
@@ -37,7 +59,7 @@ extension SourceRun {
     for key in opened.keys {
       let isUnchanged = before[key.path]?.secret.map(key.template.opensLike) ?? false
       switch key.value {
-      case .success where isUnchanged && actual.items[key.path]?.secrecy == .locked: break
+      case .success where isUnchanged && store.actual.items[key.path]?.secrecy == .locked: break
       case .success(let value):
         if !isStored(value, at: key.path) || marks.retypes(key.path) {
           writes.values[key.path] = value
@@ -45,7 +67,7 @@ extension SourceRun {
       case .failure
       where isUnchanged && needed.isDisjoint(with: key.template.value.secrets.map(\.secret)): break
       case .failure(let failure) where failure.kind == .invalid: writes.findings += failure.findings
-      case .failure where options.plansAhead:
+      case .failure where inputs.options.plansAhead:
         if before[key.path]?.secret != key.template { writes.values[key.path] = .unknown }
       case .failure(let failure) where failure.kind == .unavailable:
         throw ReconcileError.uncompiled(failure.message)
@@ -54,7 +76,7 @@ extension SourceRun {
     }
     writes.findings = Set(writes.findings).sortedByPlace()
     writes.record = opened.record { writes.values[$0] != nil }
-    if writes.findings.isEmpty { noteLook(at: opened) }
+    writes.opened = opened
     return writes
   }
 
@@ -72,15 +94,15 @@ extension SourceRun {
     noteLook(at: opened)
     var drift = SecretDrift()
     let doubtful = opened.keys.filter { key in
-      guard case .success(let value) = key.value, actual.locked.isEmpty else { return true }
+      guard case .success(let value) = key.value, store.actual.locked.isEmpty else { return true }
       return !isStored(value, at: key.path)
     }
     let own: Set<Int64> = try await ownWrites(of: doubtful.map(\.path))
     for key in doubtful {
-      let stored = actual.items[key.path]
+      let stored = store.actual.items[key.path]
       let found = DriftedKey(path: key.path, revision: stored?.modRevision)
       let isOurs = stored.map { own.contains($0.modRevision) } ?? false
-      guard case .success = key.value, actual.locked.isEmpty else {
+      guard case .success = key.value, store.actual.locked.isEmpty else {
         if !isOurs { drift.stuck.append(found) }
         continue
       }
@@ -90,31 +112,40 @@ extension SourceRun {
   }
 
   private func isStored(_ value: Plaintext, at path: ConfigPath) -> Bool {
-    guard let item = actual.items[path], actual.isOwned(item), item.holds(value.exposed) else {
+    guard let item = store.actual.items[path], store.actual.isOwned(item), item.holds(value.exposed)
+    else {
       return false
     }
-    return item.secrecy != .plain || secrets.access.allowsUnencrypted
+    return item.secrecy != .plain || stage.access.allowsUnencrypted
   }
 
   /// Notes what kept secrets from being compared, and when they are to be compared again.
-  private func noteLook(at opened: OpenedKeys) {
-    let locked = actual.locked.isEmpty ? nil : "the store's master key is unavailable"
-    report.secretProblem = (opened.firstFailure?.message ?? locked).map {
+  func noteLook(at opened: OpenedKeys) {
+    let locked = store.actual.locked.isEmpty ? nil : "the store's master key is unavailable"
+    problem = (opened.firstFailure?.message ?? locked).map {
       "secrets are not compared: \($0)"
     }
-    secrets.nextLook =
-      report.secretProblem != nil
-      ? .zero : opened.versions.isEmpty ? nil : clock.uptime() + secrets.access.refresh
+    stage.nextLook =
+      problem != nil
+      ? .zero : opened.versions.isEmpty ? nil : inputs.clock.uptime() + stage.access.refresh
   }
 
-  /// Compiles the live files; nil if the source lacks them.
-  func compileLive() async -> Compilation? {
-    await liveTree().map { compileValues($0, cache: cache) }
+  /// Takes the locked keys that this source wrote last, and that are no secrets, to have their values in `keys`.
+  func assumeLocked(hold keys: KeySpace) async throws {
+    let own: Set<Int64> = try await ownWrites(of: Array(store.actual.locked))
+    for path in store.actual.locked {
+      guard let item = store.actual.items[path], item.secrecy == .locked,
+        own.contains(item.modRevision),
+        let known = keys[path], known.secret == nil
+      else { continue }
+      store.actual.items[path]?.secrecy = .encrypted(Plaintext(known.value))
+    }
   }
 
-  func liveTree() async -> SourceTree? {
-    guard let files: LiveFiles = actual.liveFiles else { return nil }
-    return try? await FileHistory(of: source, cache: cache).tree(of: files)
+  /// Returns the revisions at which the source wrote the current versions of some keys.
+  private func ownWrites(of paths: [ConfigPath]) async throws -> Set<Int64> {
+    let revisions: Set<Int64> = Set(paths.compactMap { store.actual.items[$0]?.modRevision })
+    return try await store.reader.ownRevisions(among: revisions, in: &store.actual)
   }
 }
 
@@ -134,24 +165,5 @@ extension SecretTemplate {
   /// clear text, too.
   fileprivate func opensLike(_ other: SecretTemplate) -> Bool {
     self == other && value.secrets.map(\.secret) == other.value.secrets.map(\.secret)
-  }
-}
-
-extension SourceRun {
-  /// Takes the locked keys that this source wrote last, and that are no secrets, to have their values in `keys`.
-  func assumeLocked(hold keys: KeySpace) async throws {
-    let own: Set<Int64> = try await ownWrites(of: Array(actual.locked))
-    for path in actual.locked {
-      guard let item = actual.items[path], item.secrecy == .locked, own.contains(item.modRevision),
-        let known = keys[path], known.secret == nil
-      else { continue }
-      actual.items[path]?.secrecy = .encrypted(Plaintext(known.value))
-    }
-  }
-
-  /// Returns the revisions at which the source wrote the current versions of some keys.
-  private func ownWrites(of paths: [ConfigPath]) async throws -> Set<Int64> {
-    let revisions: Set<Int64> = Set(paths.compactMap { actual.items[$0]?.modRevision })
-    return try await reader.ownRevisions(among: revisions, in: &actual)
   }
 }

@@ -6,7 +6,7 @@ import Testing
 @testable import Reconciler
 
 /// Tests that a refused commit is validated again if, and only if, something that matters changes.
-struct RefusalCacheTests {
+struct BacklogCacheTests {
   private static let header: String = "apiVersion: configsync/v1\n"
 
   /// A reconciler with a valid first commit, and the state outside it that tests change.
@@ -139,13 +139,14 @@ struct RefusalCacheTests {
   }
 
   @Test func theCacheKeepsItsByteLimit() throws {
-    let cache = RefusalCache(byteLimit: 2000)
+    let cache = BacklogCache(byteLimit: 2000)
     let diagnostic = Diagnostic(
       .configInvalid, at: SourceSpan(file: "a.yaml"), String(repeating: "x", count: 1000))
     let commits: [CommitID] = try ["1", "2"].map {
       try #require(CommitID(String(repeating: $0, count: 40)))
     }
-    for commit in commits { cache.insert([diagnostic], of: commit, given: []) }
-    #expect(commits.map(cache.diagnostics) == [[diagnostic], nil])
+    let keys: [BacklogCache.Key] = commits.map { BacklogCache.Key(commit: $0, base: nil) }
+    for key in keys { cache.insert(.invalid([diagnostic], keys: nil), for: key, given: []) }
+    #expect(keys.map { cache[$0] != nil } == [true, false])
   }
 }

@@ -2,40 +2,42 @@ import Compiler
 import RecordModel
 import Records
 
-extension SourceRun {
+extension StoreValidator {
   /// Notes the keys that a commit inherits with a new prefix: those that a delegating source has written.
   ///
   /// - Returns: the errors if the commit may not delete or declassify them.
   func takeOver(with verdict: CommitJudge.Verdict) async throws -> [Diagnostic] {
     let settings: Settings = verdict.compilation.settings
-    actual.ownership.inherited = []
+    store.actual.ownership.inherited = []
     var secrets: Set<ConfigPath> = []
     // A prefix that is taken back. Its last source has been removed, with the records of its writes.
-    for (path, item) in settings.delegated == actual.delegated ? [:] : actual.items
-    where actual.delegated.contains(path) && !settings.delegated.contains(path) {
+    for (path, item) in settings.delegated == store.actual.delegated ? [:] : store.actual.items
+    where store.actual.delegated.contains(path) && !settings.delegated.contains(path) {
       if item.secrecy != .plain { secrets.insert(path) }
-      if !actual.ownership.foreign.contains(item.key) || verdict.compilation.keySpace?[path] != nil
+      if !store.actual.ownership.foreign.contains(item.key)
+        || verdict.compilation.keySpace?[path] != nil
       {
-        actual.ownership.inherited.insert(path)
+        store.actual.ownership.inherited.insert(path)
       }
     }
     let hasNewKeys: Bool =
-      actual.headRecord?.path != settings.prefix && !actual.ownership.foreign.isEmpty
-    for (name, commit) in hasNewKeys ? try await reader.heads() : [:] where name != actual.source {
-      guard let outer: CommitRecord = try await reader.record(of: commit, in: name) else {
+      store.actual.headRecord?.path != settings.prefix && !store.actual.ownership.foreign.isEmpty
+    for (name, commit) in hasNewKeys ? try await store.reader.heads() : [:]
+    where name != store.actual.source {
+      guard let outer: CommitRecord = try await store.reader.record(of: commit, in: name) else {
         continue
       }
-      let items: [ConfigPath: StoredItem] = actual.items.filter { path, item in
+      let items: [ConfigPath: StoredItem] = store.actual.items.filter { path, item in
         outer.delegated.contains(path) && path.isInside(settings.prefix)
-          && !settings.delegated.contains(path) && !actual.isOwned(item)
+          && !settings.delegated.contains(path) && !store.actual.isOwned(item)
       }
-      let entries: [Int64: AuditEntry] = try await reader.records.entries(
+      let entries: [Int64: AuditEntry] = try await store.reader.records.entries(
         at: Set(items.values.flatMap { [$0.createRevision, $0.modRevision] })
       ).filter { $1.source == name }
       for (path, item) in items {
         guard let entry: AuditEntry = entries[item.modRevision] ?? entries[item.createRevision]
         else { continue }
-        actual.ownership.inherited.insert(path)
+        store.actual.ownership.inherited.insert(path)
         // A store may also encrypt keys that Git has in plaintext.
         guard entry.applied?.secrets ?? entry.correction?.secrets != nil else { continue }
         if item.secrecy != .plain
@@ -45,9 +47,9 @@ extension SourceRun {
         }
       }
     }
-    guard !actual.ownership.inherited.isEmpty else { return [] }
+    guard !store.actual.ownership.inherited.isEmpty else { return [] }
     return verdict.compilation.errors(
-      inheriting: actual.ownership.inherited.sorted(), secrets: secrets,
+      inheriting: store.actual.ownership.inherited.sorted(), secrets: secrets,
       trailers: try await verdict.trailers())
   }
 
@@ -56,9 +58,9 @@ extension SourceRun {
   func errors(replacingInheritedSecretsWith writes: SecretWrites, in verdict: CommitJudge.Verdict)
     async throws -> [Diagnostic]
   {
-    let replaced: [ConfigPath] = actual.ownership.inherited.sorted().filter { path in
+    let replaced: [ConfigPath] = store.actual.ownership.inherited.sorted().filter { path in
       guard let new: Plaintext = writes.values[path], new != .unknown,
-        let old: Plaintext = actual.items[path]?.plaintext
+        let old: Plaintext = store.actual.items[path]?.plaintext
       else { return false }
       return old != new && !old.exposed.elementsEqual(Plaintext.redacted.utf8)
     }

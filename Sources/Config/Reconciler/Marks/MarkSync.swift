@@ -17,17 +17,29 @@ struct MarkPlan: Sendable {
   func retypes(_ path: ConfigPath) -> Bool { types[path]?.text != nil || reshaped.contains(path) }
 }
 
-/// Type marks never hold up a commit: if the store refuses them, the commit is applied without them.
-extension SourceRun {
+/// Keeps the store's type marks in line with the live keys. If the store refuses them, a commit is applied without them.
+final class MarkSync {
+  private let inputs: RunInputs
+  private let store: SourceStore
+  /// True if a commit is live, and writing the rest of its marks has failed.
+  private(set) var hasUnfinishedMarks: Bool = false
+  /// See `ReconcileReport.deniedMarks`.
+  private(set) var deniedPrefix: String?
+
+  init(_ inputs: RunInputs, store: SourceStore) {
+    self.inputs = inputs
+    self.store = store
+  }
+
   /// Compares the marks of a valid commit with those in the store. A plan leaves marks out.
   func planMarks(of keys: KeySpace, _ settings: Settings) async throws -> MarkPlan {
-    guard !options.plansAhead else { return MarkPlan() }
+    guard !inputs.options.plansAhead else { return MarkPlan() }
     let desired: DesiredMarks = DesiredMarks(of: keys, settings)
     guard let edits = try await markEdits(toward: desired, settings) else { return MarkPlan() }
     var plan: MarkPlan = MarkPlan(desired: desired, edits: edits)
     guard !edits.isEmpty else { return plan }
-    plan.previous = actual.head == nil ? KeySpace.empty : actual.published
-    if plan.previous == nil { plan.previous = await compileLive()?.keySpace }
+    plan.previous = store.actual.head == nil ? KeySpace.empty : store.actual.published
+    if plan.previous == nil { plan.previous = await store.compileLive()?.keySpace }
     // A mark that was only missing changes no type, so its value is not written again.
     guard let previous = plan.previous else { return plan }
     for case .key(let path) in edits.lazy.map(\.subject) {
@@ -50,12 +62,12 @@ extension SourceRun {
   func commit(
     _ transaction: StoreTransaction, of id: CommitID, _ marks: MarkPlan, publishing keys: KeySpace
   ) async throws -> (revision: Int64, rest: [MarkEdit]) {
-    guard !marks.edits.isEmpty else { return (try await commit(transaction, id), []) }
+    guard !marks.edits.isEmpty else { return (try await store.commit(transaction, of: id), []) }
     do {
       return (try await commit(transaction, of: id, with: marks.edits), [])
     } catch ReconcileError.target(let failure) where failure.kind == .refused {
       if failure.cause == .permissionDenied {
-        return (try await commit(transaction, id), marks.edits)
+        return (try await store.commit(transaction, of: id), marks.edits)
       }
     }
     try await checkAcceptance(of: transaction)
@@ -66,7 +78,7 @@ extension SourceRun {
       rest = order.together + order.after
       return (try await commit(transaction, of: id, with: order.together), order.after)
     } catch ReconcileError.target(let failure) where failure.kind == .refused {
-      return (try await commit(transaction, id), rest)
+      return (try await store.commit(transaction, of: id), rest)
     }
   }
 
@@ -85,7 +97,7 @@ extension SourceRun {
 
   /// Makes the store's marks those of its commit: after a change by another client, and after an upgrade.
   func restoreMarks(of keys: KeySpace, _ settings: Settings) async throws {
-    guard !options.plansAhead else { return }
+    guard !inputs.options.plansAhead else { return }
     let desired: DesiredMarks = DesiredMarks(of: keys, settings)
     guard let edits = try await markEdits(toward: desired, settings) else { return }
     try await completeMarks(edits, toward: desired)
@@ -93,18 +105,20 @@ extension SourceRun {
 
   /// Writes or deletes the record from which `status` learns of a missing permission.
   func recordMarkPermission() async {
-    guard let permission = actual.marks.permission, actual.head != nil else { return }
-    if case .missing(let prefix) = permission { report.deniedMarks = prefix }
-    guard permission != actual.marks.recordedPermission else { return }
+    guard let permission = store.actual.marks.permission, store.actual.head != nil else { return }
+    if case .missing(let prefix) = permission { deniedPrefix = prefix }
+    guard permission != store.actual.marks.recordedPermission else { return }
     // The record only informs, so a failure must not fail the run. The next run retries.
-    if (try? await record(permission)) == true { actual.marks.recordedPermission = permission }
+    if (try? await record(permission)) == true {
+      store.actual.marks.recordedPermission = permission
+    }
   }
 
   private func record(_ permission: StoredMarks.Permission) async throws -> Bool {
-    let key: [UInt8] = Array(MarkDenialRecord.key(of: actual.source).utf8)
-    let stored: StoredItem? = try await target.item(key)
+    let key: [UInt8] = Array(MarkDenialRecord.key(of: store.actual.source).utf8)
+    let stored: StoredItem? = try await store.target.item(key)
     var transaction: StoreTransaction = StoreTransaction(
-      fences: actual.fences, puts: [], deletes: [])
+      fences: store.actual.fences, puts: [], deletes: [])
     switch permission {
     case .sufficient:
       guard stored != nil else { return true }
@@ -114,28 +128,30 @@ extension SourceRun {
       let known: MarkDenialRecord? = stored.flatMap { try? ReservedKeys.decode(from: $0.value) }
       guard known?.prefix != prefix else { return true }
       transaction.puts = [
-        (key, try ReservedKeys.encode(MarkDenialRecord(prefix: prefix, since: now)))
+        (key, try ReservedKeys.encode(MarkDenialRecord(prefix: prefix, since: inputs.now)))
       ]
     }
-    return try await target.commit(transaction) != .fenced
+    return try await store.target.commit(transaction) != .fenced
   }
 
   /// Returns the edits toward some marks; nil if the user may not read the store's.
   private func markEdits(
     toward desired: DesiredMarks, _ settings: Settings
   ) async throws -> [MarkEdit]? {
-    let previous: ConfigPath? = actual.headRecord?.path
+    let previous: ConfigPath? = store.actual.headRecord?.path
     let prefixes: [ConfigPath] = [desired.prefix] + (previous.map { [$0] } ?? [])
-    if let denied = try await reader.readMarks(under: prefixes, into: &actual.marks) {
-      actual.marks.matched = nil
-      actual.marks.permission =
+    if let denied = try await store.reader.readMarks(under: prefixes, into: &store.actual.marks) {
+      store.actual.marks.matched = nil
+      store.actual.marks.permission =
         settings.publishesTypes ? .missing(prefix: StoredMarks.range(of: denied)) : .sufficient
       return nil
     }
-    return actual.marks.edits(toward: desired, from: previous, isForeign: actual.isForeign).filter {
+    return store.actual.marks.edits(
+      toward: desired, from: previous, isForeign: store.actual.isForeign
+    ).filter {
       edit in
       edit.subject.belongs(to: desired.prefix)
-        || !actual.delegated.contains(key: edit.subject.liveKey)
+        || !store.actual.delegated.contains(key: edit.subject.liveKey)
     }
   }
 
@@ -144,28 +160,28 @@ extension SourceRun {
   {
     do {
       try await writeMarks(edits)
-      actual.marks.matched = desired
-      actual.marks.permission = .sufficient
+      store.actual.marks.matched = desired
+      store.actual.marks.permission = .sufficient
     } catch ReconcileError.target(let failure) where failure.cause == .permissionDenied {
-      actual.marks.permission = .missing(prefix: StoredMarks.range(of: desired.prefix))
+      store.actual.marks.permission = .missing(prefix: StoredMarks.range(of: desired.prefix))
     }
   }
 
   private func writeMarks(_ edits: [MarkEdit]) async throws {
-    actual.marks.matched = nil
+    store.actual.marks.matched = nil
     let writer: MarkWriter = MarkWriter(
-      target: target, source: actual.source, fences: actual.fences)
+      target: store.target, source: store.actual.source, fences: store.actual.fences)
     try await writer.write(edits) { batch, revision in
-      actual.marks.take(batch)
-      report.revisions.append(revision)
+      store.actual.marks.take(batch)
+      store.revisions.append(revision)
     }
   }
 
   private func commit(
     _ transaction: StoreTransaction, of id: CommitID, with edits: [MarkEdit]
   ) async throws -> Int64 {
-    let revision: Int64 = try await commit(transaction.adding(edits), id)
-    actual.marks.take(edits)
+    let revision: Int64 = try await store.commit(transaction.adding(edits), of: id)
+    store.actual.marks.take(edits)
     return revision
   }
 
@@ -175,11 +191,7 @@ extension SourceRun {
   private func checkAcceptance(of transaction: StoreTransaction) async throws {
     var probe: StoreTransaction = transaction
     probe.fences[0].modRevision = 1
-    do {
-      _ = try await target.commit(probe)
-    } catch let failure as StoreFailure {
-      throw ReconcileError.target(failure)
-    }
+    _ = try await store.send(probe)
   }
 }
 

@@ -1,0 +1,181 @@
+import Compiler
+import RecordModel
+import Records
+
+/// A valid commit or rollback that is about to be written as one revision.
+struct Publication {
+  var facts: CommitFacts
+  var verdict: CommitJudge.Verdict
+  /// The earlier valid commits that share the revision, oldest first.
+  var included: [CommitFacts] = []
+  /// Set if the verdict is on these files instead of the commit's own. The head then stays.
+  var files: LiveFiles?
+  /// The commit that wrote a rollback, which `facts` may only have merged.
+  var revert: CommitFacts?
+  var freezeOverride: CommitRecord.Override?
+  /// Nil if no staged key changes.
+  var outcome: RolloutOutcome?
+  /// The changes of rollout records that share the transaction.
+  var edits: StoreTransaction = .nothing
+  /// See `CommitRecord.replayEnd`.
+  var replayEnd: CommitID?
+}
+
+/// Writes revisions, with their audit records.
+struct RevisionWriter {
+  let inputs: RunInputs
+  let store: SourceStore
+  let secrets: SecretSync
+  let marks: MarkSync
+  let restore: RestoreTracker
+
+  /// Writes a commit's keys and records to the store in one transaction.
+  func write(_ publication: Publication, with writes: StoreValidator.Writes) async throws -> (
+    revision: Int64, plan: Plan
+  ) {
+    let desired: KeySpace = writes.keys
+    let verdict: CommitJudge.Verdict = publication.verdict
+    let facts: CommitFacts = publication.facts
+    let earlier: StoredRecord? =
+      publication.files == nil ? try await store.reader.applications(of: facts.commit) : nil
+    let application: Plan.Application = earlier == nil ? .first : .again
+    var plan = Reconciler.plan(desired, for: facts.commit, on: store.actual, application)
+    plan.deletes.removeAll(where: verdict.compilation.settings.delegated.contains)
+    plan.add(writes.secrets, on: store.actual)
+    plan.add(writes.marks, from: desired)
+    plan.addPlaces(
+      in: desired, secrets.stage.access, on: store.actual,
+      after: try await formerValues(before: plan))
+    plan.changes?.list(writes.marks.types)
+    plan.access = writes.access?.differences ?? []
+    var record: CommitRecord = plan.record(
+      facts, at: inputs.now, signedBy: verdict.signer, over: publication.freezeOverride,
+      branch: inputs.source.branch ?? store.actual.branch,
+      prefix: verdict.compilation.settings.prefix,
+      access: writes.access)
+    record.delegated = verdict.compilation.settings.delegated
+    record.directory = inputs.source.directory
+    record.describe(publication)
+
+    if publication.files?.isAhead == true { record.baseRevision = store.actual.baseRevision }
+    if let earlier { record.add(applications: earlier) }
+    if !inputs.options.plansAhead {
+      try await addAudit(of: plan, publishing: desired, in: publication, application, to: &record)
+    }
+    func send() async throws -> (revision: Int64, rest: [MarkEdit]) {
+      try await marks.commit(
+        plan.transaction(record, access: writes.access, on: store.actual).merging(
+          publication.edits),
+        of: publication.files?.commit ?? facts.commit, writes.marks, publishing: desired)
+    }
+    let written: (revision: Int64, rest: [MarkEdit])
+    do {
+      written = try await send()
+    } catch ReconcileError.target(let failure)
+      where failure.cause == .tooLarge && record != record.withoutKeyLists
+    {
+      record = record.withoutKeyLists
+      written = try await send()
+    }
+    if let access: AccessPlan = writes.access {
+      store.actual.appliedAccess = try await store.reader.appliedAccess(after: access)
+      store.actual.soundAccess = nil
+    }
+    store.actual.take(plan, recordedAs: record, revision: written.revision)
+    store.actual.published = desired
+    secrets.noteLook(at: writes.secrets.opened)
+    await marks.finishMarks(written.rest, of: writes.marks)
+    store.revisions.append(written.revision)
+    store.hasApplied = true
+    return (written.revision, plan)
+  }
+
+  /// Adds the facts that only the audit trail and later rollbacks need.
+  private func addAudit(
+    of plan: Plan, publishing desired: KeySpace, in publication: Publication,
+    _ application: Plan.Application, to record: inout CommitRecord
+  ) async throws {
+    record.lineage = try await lineage(of: record)
+    try await restore.noteRestore(
+      in: &record, for: publication, under: publication.verdict.compilation.settings.rollbacks)
+    record.rollout?.replacesRejected =
+      await hasRejectingConsumers(before: publication.outcome) ? true : nil
+    try await provenance(of: plan, publishing: desired, in: publication, application).write(
+      to: &record)
+    record.undoes = await revisions(
+      undoneBy: desired,
+      claimedBy: publication.revert ?? publication.verdict.revert
+        ?? publication.included.last(where: \.claimsRevert))
+  }
+
+  /// Returns true if a consumer rejects the staged keys that a commit is about to replace.
+  private func hasRejectingConsumers(before outcome: RolloutOutcome?) async -> Bool {
+    guard let outcome, outcome.result != .reverted,
+      let prefix: ConfigPath = store.actual.headRecord?.path
+    else { return false }
+    // A skip must work even if the records can't be read.
+    return ((try? await store.target.consumers(of: prefix)) ?? []).contains { record in
+      record.rejected != nil
+        && outcome.folders.contains { $0.hasPrefix(record.prefix) || record.prefix.hasPrefix($0) }
+    }
+  }
+
+  /// Returns the value of `CommitRecord.undoes` for the next revision.
+  private func revisions(undoneBy desired: KeySpace, claimedBy revert: CommitFacts?) async
+    -> [Int64]?
+  {
+    guard let revert, let live: KeySpace = await store.compileLive()?.keySpace else { return nil }
+    do {
+      return try await store.history.undoing(
+        from: live, to: desired, claimedBy: revert, in: inputs.files)?.recorded ?? []
+    } catch {
+      // A valid rollback must not fail for its record. Readers then go by the message.
+      return nil
+    }
+  }
+
+  /// Returns the summary of the earlier commits for the record of the next one.
+  private func lineage(of next: CommitRecord) async throws -> LineageRecord {
+    guard let head = store.actual.head else { return LineageRecord(after: 0) }
+    var isDescendant: Bool = next.files != nil || next.facts.parents.contains(head)
+    // If the source can't tell, the commit counts as a rewrite, which only costs readers more requests.
+    if !isDescendant {
+      isDescendant = (try? await inputs.source.isAncestor(head, of: next.facts.commit)) == true
+    }
+    let rewrite: Int64 =
+      isDescendant
+      ? store.actual.headRecord?.lineage?.after ?? store.actual.headRevision - 1
+      : store.actual.headRevision
+    return try await store.reader.records.lineage(
+      of: store.actual.source, head: store.actual.headRecord
+    )
+    .summary(for: next, after: rewrite)
+  }
+}
+
+extension CommitRecord {
+  fileprivate mutating func describe(_ publication: Publication) {
+    rollout = publication.outcome
+    files = publication.files
+    replayEnd = publication.replayEnd
+    guard !publication.included.isEmpty else { return }
+    includes = publication.included.suffix(Self.includedLimit).map { included in
+      var brief: CommitFacts = included
+      brief.body = nil
+      return brief
+    }
+  }
+
+  /// The record for a commit that would otherwise be too large. Readers report what it lacks.
+  fileprivate var withoutKeyLists: CommitRecord {
+    var record: CommitRecord = self
+    record.changes?.keys = nil
+    record.changes?.types = nil
+    record.includes = nil
+    if credits != nil || provenance?.unchanged != nil || provenance?.unknown != nil {
+      record.credits = nil
+      record.provenance = ProvenanceRecord(rest: .unknown)
+    }
+    return record
+  }
+}

@@ -1,0 +1,23 @@
+import Compiler
+import RecordModel
+
+/// The inputs of one run, which don't change while it lasts.
+struct RunInputs: Sendable {
+  let source: any ConfigSource
+  let cache: CompileCache
+  let clock: ReconcilerClock
+  let options: ReconcileOptions
+  var rollout = RolloutOptions()
+  /// The latest commit, at which the run ends.
+  let tip: CommitID
+
+  var now: String { timestamp(secondsSince1970: clock.now()) }
+  var files: FileHistory { FileHistory(of: source, cache: cache) }
+
+  func makeJudge(after history: LiveHistory) -> CommitJudge {
+    CommitJudge(
+      source: source, cache: cache, requiresSignatures: options.requiresSignatures,
+      takesUnchecked: options.takesUnchecked, acceptsLostHead: options.acceptsLostHead,
+      live: history)
+  }
+}

@@ -1,0 +1,152 @@
+import Compiler
+import RecordModel
+
+/// Follows the commits that wait during a run, and gathers all facts for the next decision about them.
+final class SourceObserver {
+  let reader: BacklogReader
+  /// The commits after the live one.
+  private(set) var waiting: ArraySlice<CommitID> = []
+  /// The error that keeps the next commit from going live.
+  var outage: (any Error)?
+  /// The freeze that the waiting commits have met, unless an operator has overridden it.
+  private(set) var freeze: Freeze?
+  /// The override under which the next commit would pass a freeze.
+  private(set) var freezeOverride: CommitRecord.Override?
+  private var replayEnd: CommitID?
+  private let inputs: RunInputs
+  private let store: SourceStore
+  private let rollouts: RolloutReader
+  /// True if the store had no commit when the run began. A first sync is never staged.
+  private let isFirstSync: Bool
+
+  init(_ inputs: RunInputs, store: SourceStore, rollouts: RolloutReader) {
+    self.inputs = inputs
+    self.store = store
+    self.rollouts = rollouts
+    reader = rollouts.reader
+    isFirstSync = store.actual.head == nil
+  }
+
+  private var records: GateRecords { rollouts.records }
+
+  /// Lists the commits after the live one, and withdraws a rollout that a rewrite has removed from the branch.
+  func listCommits() async throws {
+    do {
+      waiting = try await BranchReader(inputs: inputs, store: store).commits()[...]
+    } catch let error as ReconcileError where error.unknownHead != nil {
+      // Until the loop has fetched again, the source may only be behind.
+      guard error.unknownHead == inputs.options.confirmedHead else { throw error }
+      try await records.read()
+      // An operator may have accepted the rewrite, and be rolling out the new branch.
+      if try await !isOnBranch(records.rollout?.commits.last?.commit) {
+        try await records.withdrawRollout(because: "the branch was rewritten")
+      }
+      throw error
+    }
+    if inputs.options.acceptsRewrite { try await addCommitsOfAcceptedRewrite() }
+    let startsReplay: Bool =
+      isFirstSync || store.actual.mode == .replaying
+      || inputs.options.history == .full && !inputs.options.isRepeated
+    replayEnd = startsReplay ? waiting.last : store.actual.headRecord?.replayEnd
+  }
+
+  /// Moves past a commit that has become the head.
+  func pass(_ commit: CommitID) {
+    if let index: Int = waiting.firstIndex(of: commit) { waiting = waiting[(index + 1)...] }
+  }
+
+  /// Returns the value of `CommitRecord.replayEnd` for a commit.
+  func replayEnd(after commit: CommitID) -> CommitID? {
+    replayCount > waiting.prefix { $0 != commit }.count + 1 ? replayEnd : nil
+  }
+
+  func observe() async throws -> Backlog {
+    let actual: ActualState = store.actual
+    var baseline = Baseline(
+      files: actual.liveFiles, mode: actual.mode, isFirstSync: isFirstSync, replayCount: replayCount
+    )
+    if baseline.mode == .suspended, inputs.options.plansAhead { baseline.mode = .following }
+    baseline.staging = try await staging()
+    // The reconciler's own settings may have staged a commit before they were removed. Only a loop checks for that,
+    // and only when it compares all keys, so that a commit costs no further request.
+    let mayHaveLeftovers: Bool =
+      inputs.options.isRepeated && inputs.options.looksForDrift && !isFirstSync
+    if !records.isRead, baseline.staging != nil || mayHaveLeftovers { try await records.read() }
+    baseline.rejections = store.actual.rejections
+    baseline.isHeld = actual.suspension?.isSuspended == true
+    baseline.hasOutage = outage != nil
+    try await addRules(to: &baseline)
+    try await addCatchUp(to: &baseline)
+    var backlog: Backlog = try await reader.read(
+      waiting, after: baseline, history: store.history, during: records.rollout)
+    backlog.rollout = try await rollouts.situation(of: backlog)
+    return backlog
+  }
+
+  /// Returns the settings that stage the next commit: the reconciler's own, or else those of the live commit.
+  func staging() async throws -> RolloutSettings? {
+    guard !isFirstSync, let files: LiveFiles = store.actual.liveFiles else { return nil }
+    if let own: RolloutSettings = inputs.rollout.settings { return own }
+    guard let rules: Settings = try await reader.rules(after: files, for: waiting.first) else {
+      return records.current.content?.settings
+    }
+    // If the live commit's settings are gone, the new ones are better than none.
+    guard rules.rollout == nil, let next: CommitID = waiting.first, inputs.options.acceptsLostHead,
+      try await !inputs.source.holds(files.commit) || store.directoryMismatch != nil
+    else { return rules.rollout }
+    return readSettings(try await inputs.source.tree(of: next))?.rollout
+  }
+
+  private var replayCount: Int {
+    replayEnd.flatMap(waiting.lastIndex).map { $0 + 1 - waiting.startIndex } ?? 0
+  }
+
+  private func addRules(to baseline: inout Baseline) async throws {
+    freezeOverride = nil
+    guard let next: CommitID = waiting.first,
+      let rules: Settings = try await reader.rules(after: baseline.files, for: next)
+    else { return }
+    baseline.policy = rules.rollbacks
+    guard let current: Freeze = try inputs.clock.freeze(by: rules.freezes) else { return }
+    freezeOverride = inputs.options.freezeOverride ?? records.rollout?.freezeOverride
+    guard freezeOverride == nil else { return }
+    freeze = current
+    // A plan shows the changes that wait.
+    if !inputs.options.plansAhead { baseline.freeze = current }
+  }
+
+  private func addCatchUp(to baseline: inout Baseline) async throws {
+    let actual: ActualState = store.actual
+    baseline.provenCommit = actual.provenCommit
+    baseline.isRestored = actual.restore != nil
+    if baseline.staging != nil {
+      baseline.lateRejections = Set(
+        actual.rejectionRevisions.filter { $0.value > actual.suspensionRevision }.keys)
+    }
+    if baseline.mode == .overridden { baseline.catchUpCount = waiting.count }
+    guard case .catchingUp(let time) = baseline.mode else { return }
+    for commit in waiting {
+      if try await inputs.source.facts(of: commit).isNewer(than: time) { break }
+      baseline.catchUpCount += 1
+    }
+  }
+
+  /// An accepted rewrite yields only the tip. New commits must not restart its rollout, or escape its hold.
+  private func addCommitsOfAcceptedRewrite() async throws {
+    guard waiting == [inputs.tip], let head: CommitID = store.actual.head,
+      try await staging() != nil,
+      try await !inputs.source.isAncestor(head, of: inputs.tip)
+    else { return }
+    try await records.read()
+    guard let record: RolloutRecord = records.current.content, record.base == head,
+      let first: CommitID = record.commits.first?.commit, try await isOnBranch(first),
+      let later: [CommitID] = try await inputs.source.commits(after: first, to: inputs.tip)
+    else { return }
+    waiting = [first] + later[...]
+  }
+
+  private func isOnBranch(_ commit: CommitID?) async throws -> Bool {
+    guard let commit, try await inputs.source.hasFetched(commit) else { return false }
+    return try await inputs.source.isAncestor(commit, of: inputs.tip)
+  }
+}

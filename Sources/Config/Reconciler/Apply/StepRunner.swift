@@ -1,0 +1,315 @@
+import Compiler
+import HostSystem
+import RecordModel
+
+/// Observes a source, asks `Backlog` for the next step and carries it out, until the answer is to wait.
+final class StepRunner {
+  let observer: SourceObserver
+  private let inputs: RunInputs
+  private let store: SourceStore
+  private let writer: RevisionWriter
+  private let validator: StoreValidator
+  private let records: GateRecords
+  private let candidates: CandidateWriter
+  private var report: ReconcileReport
+  /// The refused commits that the run has reported.
+  private var reported: Set<CommitID> = []
+  /// The writes that were fenced since a commit last went live.
+  private var conflicts: Int = 0
+
+  init(
+    writer: RevisionWriter, cache: BacklogCache, memory: ReconcilerMemory, report: ReconcileReport
+  ) {
+    self.writer = writer
+    self.report = report
+    inputs = writer.inputs
+    store = writer.store
+    validator = StoreValidator(inputs, store: store, secrets: writer.secrets, marks: writer.marks)
+    records = GateRecords(inputs, store: store, memory: memory)
+    candidates = CandidateWriter(
+      inputs: inputs, store: store, secrets: writer.secrets, records: records, memory: memory)
+    let reader = BacklogReader(inputs, cache: cache, validator: validator)
+    observer = SourceObserver(
+      inputs, store: store,
+      rollouts: RolloutReader(
+        inputs: inputs, store: store, reader: reader, records: records, candidates: candidates))
+  }
+
+  /// - Parameter finished: gets each commit and its result, in order.
+  func run(reporting finished: SourceRun.Observer) async throws -> ReconcileReport {
+    while true {
+      try Task.checkCancellation()
+      Watchdog.noteProgress()
+      do {
+        let backlog: Backlog = try await observer.observe()
+        if try await !perform(backlog.next(), in: backlog, finished) { break }
+      } catch {
+        try await recover(from: error)
+      }
+    }
+    if let outage: any Error = observer.outage { throw outage }
+    report.freeze = observer.freeze
+    report.timings.compile += observer.reader.compileTime
+    return report
+  }
+
+  /// - Returns: false if there is nothing more to do.
+  private func perform(_ step: Step, in backlog: Backlog, _ finished: SourceRun.Observer)
+    async throws -> Bool
+  {
+    switch step {
+    case .apply(let revisions):
+      let fences: [StoreTransaction.Fence] =
+        records.isRead && backlog.staging != nil ? [records.current.fence] : []
+      try await apply(revisions, in: backlog, finished) {
+        ($0.outcome(.reverted), StoreTransaction(fences: fences, puts: [], deletes: []))
+      }
+    case .promote(let revisions):
+      try await apply(revisions, in: backlog, finished) {
+        try records.promoting($0, inAttempt: backlog.rollout.record?.attempt)
+      }
+    case .rollBackFirst(let revert): try await rollBack(with: revert, in: backlog, finished)
+    case .reapplyHead(let head):
+      let compilation: Compilation = try await inputs.files.compile(inputs.source.tree(of: head))
+      let publication = Publication(
+        facts: try await inputs.source.facts(of: head),
+        verdict: CommitJudge.Verdict(compilation: compilation, signatures: []),
+        files: LiveFiles(head))
+      guard let refusal = try await publish(publication, finished) else { return true }
+      try await refuse(publication.facts, for: refusal.errors, to: finished)
+      return false
+    case .refuse(let revision, let error):
+      observer.reader.refuse(revision, for: [error], given: [.retry(at: .zero)])
+    case .setHeld(let isHeld):
+      var record: SuspensionRecord? = store.actual.suspension
+      record?.isSuspended = isHeld
+      record?.by = "configsync"
+      record?.time = inputs.now
+      record?.reason = "\(isHeld ? "no" : "a") valid commit includes the emergency rollback"
+      try await store.write(record)
+    case .rollout(let action): try await perform(action, in: backlog, finished)
+    case .wait(let reason):
+      try await wait(for: reason, in: backlog, finished)
+      return false
+    }
+    return true
+  }
+
+  private func perform(_ action: RolloutAction, in backlog: Backlog, _ finished: SourceRun.Observer)
+    async throws
+  {
+    switch action {
+    case .start(let revisions): try await start(revisions, in: backlog, finished)
+    case .withdraw: try await records.write(records.removal(of: records.current))
+    case .close(let reason): try await records.withdrawRollout(because: reason)
+    case .forget(let record): try await records.write(records.forgetting { $0 == record })
+    case .skip(let count, let revisions):
+      try await records.write(records.skipping(count, of: revisions, in: backlog))
+    case .refuseDecision(let reason):
+      try await records.write(records.answering(.refused, because: reason))
+    case .supersede(let commits, let revert):
+      try await records.write(records.superseding(commits, by: revert))
+      try await store.rereadRejections()
+    case .retry(let commits):
+      try await records.write(records.liftingHolds(of: commits, in: backlog))
+      try await store.rereadRejections()
+    case .transferRejection(let commit, let heir):
+      try await records.write(records.transferringRejection(of: commit, to: heir))
+      try await store.rereadRejections()
+    }
+  }
+
+  /// Continues after an error, or rethrows it.
+  private func recover(from error: any Error) async throws {
+    switch error as? ReconcileError {
+    case .fenced where records.isRead && conflicts < SourceStore.attempts:
+      // The monitor and operators write the rollout records too.
+      conflicts += 1
+      try await records.reread()
+    case .uncompiled where observer.outage == nil: observer.outage = error
+    case .target(let failure) where observer.outage == nil && failure.kind == .refused:
+      observer.outage = error
+    default: throw error
+    }
+  }
+
+  // MARK: - Revisions
+
+  /// Writes revisions in order, until one has become invalid.
+  ///
+  /// - Parameter passage: returns a revision's rollout outcome and the edits that go with it; nil to stop.
+  private func apply(
+    _ revisions: [PendingRevision], in backlog: Backlog, _ finished: SourceRun.Observer,
+    passage: (PendingRevision) throws -> (outcome: RolloutOutcome?, edits: StoreTransaction)?
+  ) async throws {
+    var rest: ArraySlice<WaitingCommit> = backlog.commits[...]
+    for revision in revisions {
+      try Task.checkCancellation()
+      guard let (outcome, edits) = try passage(revision) else { return }
+      let commit: CommitID = revision.target.commit
+      var publication = Publication(
+        facts: revision.target, verdict: revision.verdict, included: revision.members.dropLast(),
+        freezeOverride: observer.freezeOverride, outcome: outcome, edits: edits,
+        replayEnd: observer.replayEnd(after: commit))
+      publication.edits.fences += publication.included.suffix(BacklogLimits.batch).map {
+        store.actual.rejectionFence(of: $0.commit)
+      }
+      let earlier: ArraySlice<WaitingCommit> = rest.prefix { $0.id != commit }
+      try await reportRefusals(among: earlier, to: finished)
+      rest = rest.dropFirst(earlier.count)
+      if let refusal = try await publish(publication, finished) {
+        return observer.reader.refuse(revision, for: refusal.errors, given: refusal.premises)
+      }
+      if inputs.options.plansAhead, backlog.staging != nil {
+        report.unstagedKeys.formUnion(revision.unstagedKeys)
+      }
+    }
+  }
+
+  private func rollBack(
+    with revert: IsolatedRevert, in backlog: Backlog, _ finished: SourceRun.Observer
+  ) async throws {
+    let facts: CommitFacts = try await observer.reader.facts(
+      of: revert.claim.facts.commit, after: store.actual.head)
+    var publication = Publication(
+      facts: facts, verdict: revert.verdict, files: revert.files, revert: revert.claim.origin,
+      edits: records.withdrawal(for: revert))
+    if backlog.baseline.freeze != nil {
+      publication.freezeOverride = CommitRecord.Override(
+        by: facts.changeAuthor.name, reason: "rollbacks: always")
+    }
+    // If only a freeze is in the way, the result is the commit itself.
+    if observer.waiting.first == facts.commit, backlog.baseline.files?.isAhead == false,
+      try await revert.tree.changes(since: inputs.source.tree(of: facts.commit)).isEmpty
+    {
+      publication.files = nil
+    }
+    if let folders: [String] = backlog.baseline.staging.map(revert.stagedFolders), !folders.isEmpty
+    {
+      publication.outcome = RolloutOutcome(
+        folders: folders, before: revert.files.commit, result: .reverted)
+    }
+    do {
+      guard let refusal = try await publish(publication, finished) else { return }
+      observer.reader.discard(revert, given: refusal.premises)
+      try await refuse(facts, for: refusal.errors, to: finished)
+    } catch ReconcileError.target(let failure) where failure.kind == .refused {
+      // A smaller rollback after it may still fit into a transaction.
+      observer.reader.discard(revert, given: [.retry(at: .zero)])
+      observer.outage = observer.outage ?? ReconcileError.target(failure)
+    }
+  }
+
+  /// Checks a revision against the store as it is now, and writes it.
+  ///
+  /// - Returns: nil on success, and otherwise the reason why it is refused.
+  private func publish(_ publication: Publication, _ finished: SourceRun.Observer) async throws
+    -> (errors: [Diagnostic], premises: [Premise])?
+  {
+    let start: Duration = inputs.clock.uptime()
+    defer { report.timings.commit += inputs.clock.uptime() - start }
+    let facts: CommitFacts = publication.facts
+    let writes: StoreValidator.Writes
+    switch try await validator.validate(
+      publication.verdict, on: publication.files ?? LiveFiles(facts.commit))
+    {
+    case .invalid(let errors, let premises): return (errors, premises)
+    case .valid(let valid): writes = valid
+    }
+    // After a restore, the included commits were announced long ago.
+    let announced: [CommitFacts] =
+      if case .catchingUp = store.actual.mode { [] } else { publication.included }
+    let (revision, plan) = try await writer.write(publication, with: writes)
+    conflicts = 0
+    report.applied += announced.count + 1
+    for facts in announced {
+      finished(
+        facts,
+        .applied(
+          revision: revision,
+          Plan(commit: facts.commit, puts: [], deletes: [], keyCount: plan.keyCount)))
+    }
+    finished(facts, .applied(revision: revision, plan))
+    if publication.files == nil {
+      observer.pass(facts.commit)
+      observer.reader.cache.states[LiveFiles(facts.commit)] = PublishedState(
+        writes.keys, publication.verdict.compilation.settings)
+    }
+    if !publication.edits.puts.isEmpty || !publication.edits.deletes.isEmpty {
+      try await records.read()
+    }
+    return nil
+  }
+
+  private func start(
+    _ revisions: [PendingRevision], in backlog: Backlog, _ finished: SourceRun.Observer
+  ) async throws {
+    guard let staging: Staging = backlog.staging else {
+      preconditionFailure("only a staged source has rollouts")
+    }
+    guard inputs.options.plansAhead else {
+      try await records.deleteRefusals(of: revisions)
+      return try await candidates.startRollout(
+        of: revisions, under: staging, at: backlog.live.prefix)
+    }
+    // A plan notes the rollout, and continues as if it had passed.
+    let batch: [RolloutRecord.Commit] = await candidates.batch(
+      of: revisions, under: staging, at: backlog.live.prefix)
+    report.plannedRollouts.append(
+      PlannedRollout(
+        commits: batch, settings: staging.settings.resolved(for: batch.flatMap(\.folders))))
+    try await apply(Array(revisions.prefix(batch.count)), in: backlog, finished) {
+      ($0.outcome(.passed), .nothing)
+    }
+  }
+
+  // MARK: - Waiting
+
+  private func wait(for reason: WaitReason, in backlog: Backlog, _ finished: SourceRun.Observer)
+    async throws
+  {
+    report.waitReason = reason
+    let revisions: [PendingRevision] = backlog.staging == nil ? [] : backlog.revisions()
+    if backlog.staging != nil { try await records.deleteRefusals(of: revisions) }
+    try await reportRefusals(among: backlog.commits[...], to: finished)
+    // Their authors expect these rollbacks to pass the freeze, in which nothing else is validated.
+    if case .frozen = reason, backlog.baseline.policy == .always {
+      for commit in backlog.commits {
+        if let errors: [Diagnostic] = commit.denial {
+          try await refuse(commit.facts, for: errors, to: finished)
+        }
+      }
+    }
+    if backlog.staging != nil { try await records.listWaitingCommits(of: revisions) }
+    // A single run does not wait for a rollout of commits that it lacks.
+    if inputs.options.isRepeated || reason != .rollout || !revisions.isEmpty {
+      report.rollout = records.current.content ?? records.failed.content
+    }
+  }
+
+  private func reportRefusals(
+    among commits: ArraySlice<WaitingCommit>, to finished: SourceRun.Observer
+  ) async throws {
+    let refused = Set(commits.filter { $0.errors != nil }.map(\.id))
+    for commit in commits {
+      // A rollback that went first does not answer for the errors of the commits that it passed.
+      let wentFirst: Bool = store.actual.liveFiles?.reverts.contains(commit.id) == true
+      guard let errors: [Diagnostic] = commit.errors,
+        !wentFirst || refused.isDisjoint(with: commit.facts.parents)
+      else { continue }
+      try await refuse(commit.facts, for: errors, to: finished)
+    }
+  }
+
+  private func refuse(
+    _ facts: CommitFacts, for errors: [Diagnostic], to finished: SourceRun.Observer
+  ) async throws {
+    guard !reported.contains(facts.commit) else { return }
+    try await store.recordRefusal(errors, of: facts)
+    reported.insert(facts.commit)
+    candidates.memory.unrefused.remove(facts.commit)
+    report.refused += 1
+    if facts.commit == inputs.tip { report.tipFindings = errors }
+    finished(facts, .refused(errors))
+  }
+}

@@ -1,0 +1,112 @@
+import Compiler
+import RecordModel
+
+/// The results that `BacklogReader` keeps from run to run, so that a poll validates no commit again.
+///
+/// Validation is deterministic, given the commit, the files before it, the options and the premises. Rejections,
+/// suspensions and freezes are not cached. One run at a time takes the cache out of `ReconcilerMemory`, so nothing
+/// else guards its state.
+final class BacklogCache: @unchecked Sendable {
+  struct Key: Hashable {
+    let commit: CommitID
+    /// The commit that it was validated against.
+    let base: CommitID?
+  }
+
+  enum Result {
+    case valid(PendingRevision)
+    /// See `WaitingCommit.keys`.
+    case invalid([Diagnostic], keys: KeySpace?)
+  }
+
+  /// Estimated size of a diagnostic or a related location, without its strings.
+  private static let overheadBytes: Int = 256
+
+  /// The waiting commits with their `mergedAuthor`.
+  var facts: [CommitID: CommitFacts] = [:]
+  var claims: [CommitID: (facts: CommitFacts, claims: [RevertClaim])] = [:]
+  /// The results of making each claimed revert's change to the live files; nil if it is no rollback.
+  var rollbacks: [LiveFiles.Rollback: (revert: IsolatedRevert?, premises: [Premise])] = [:]
+  /// The settings that govern the next commit.
+  var rules: (next: CommitID?, settings: Settings?)?
+  /// The states of compiled commits; nil for one that has errors.
+  var states: [LiveFiles: PublishedState?] = [:] {
+    didSet { if states.count > BacklogLimits.historyStates { states = [:] } }
+  }
+  private var results: [Key: (result: Result, premises: [Premise])] = [:]
+  private var files: LiveFiles?
+  private var flags: [Bool] = []
+  private var bytes: Int = 0
+  private let byteLimit: Int
+
+  init(byteLimit: Int = BacklogLimits.diagnosticBytes) { self.byteLimit = byteLimit }
+
+  /// The premises of all results, without duplicates.
+  var premises: [Premise] {
+    var seen: Set<Premise.Subject> = []
+    return (results.values.flatMap(\.premises) + rollbacks.values.flatMap(\.premises)).filter {
+      seen.insert($0.subject).inserted
+    }
+  }
+
+  subscript(key: Key) -> Result? { results[key]?.result }
+
+  /// Returns this cache if it was filled under the same options, and otherwise an empty one.
+  func valid(for options: ReconcileOptions) -> BacklogCache {
+    let wanted: [Bool] = [
+      options.requiresSignatures, options.takesUnchecked, options.acceptsRewrite,
+      options.acceptsLostHead,
+      options.plansAhead,
+    ]
+    let cache: BacklogCache = flags == wanted ? self : BacklogCache()
+    cache.flags = wanted
+    return cache
+  }
+
+  /// Discards whatever depends on other live files. A valid commit stays valid after the same base, and is checked
+  /// against the store again when it is written.
+  func enter(_ live: LiveFiles?) {
+    guard live != files else { return }
+    let keepsValid: Bool = live?.isAhead == false && files?.isAhead == false
+    keepResults { key, result in
+      if case .valid = result { keepsValid && key.commit != live?.commit } else { false }
+    }
+    facts = [:]
+    claims = [:]
+    rollbacks = [:]
+    rules = nil
+    files = live
+  }
+
+  /// Discards all results, because one of their premises has changed.
+  func removeResults() {
+    keepResults { _, _ in false }
+    rollbacks = [:]
+  }
+
+  func keepResults(where isKept: (Key, Result) -> Bool) {
+    results = results.filter { isKept($0.key, $0.value.result) }
+    bytes = results.values.reduce(0) { $0 + Self.size(of: $1.result) }
+  }
+
+  /// Stores a result, unless the cache is full.
+  func insert(_ result: Result, for key: Key, given premises: [Premise]) {
+    guard results.count < BacklogLimits.examinations, bytes + Self.size(of: result) <= byteLimit
+    else { return }
+    replace(key, with: result, given: premises)
+  }
+
+  /// Stores a result even if the cache is full, because validating the commit again would not give it.
+  func replace(_ key: Key, with result: Result, given premises: [Premise]) {
+    bytes += Self.size(of: result)
+    results[key] = (result, premises)
+  }
+
+  private static func size(of result: Result) -> Int {
+    guard case .invalid(let diagnostics, _) = result else { return 0 }
+    return diagnostics.reduce(0) { sum, diagnostic in
+      sum + overheadBytes * (1 + diagnostic.related.count) + diagnostic.message.utf8.count
+        + (diagnostic.hint?.utf8.count ?? 0)
+    }
+  }
+}

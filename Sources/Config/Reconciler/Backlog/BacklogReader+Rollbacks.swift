@@ -1,0 +1,91 @@
+import Compiler
+import RecordModel
+
+extension BacklogReader {
+  /// Lists the waiting commits, with the rollbacks among them that could go first.
+  func findRollbacks(
+    among waiting: ArraySlice<CommitID>, on files: LiveFiles, _ baseline: Baseline,
+    _ history: LiveHistory
+  ) async throws -> [WaitingCommit] {
+    let judge: CommitJudge = inputs.makeJudge(after: history)
+    let latest: CommitID? = waiting.last { baseline.rejections[$0] == nil }
+    var commits: [WaitingCommit] = []
+    for id in waiting {
+      let (facts, claims) = try await claims(in: id, after: files.commit)
+      var commit = WaitingCommit(facts: facts)
+      commit.claimsRevert = !claims.isEmpty
+      for claim in claims
+      where commit.rollback == nil && !files.reverts.contains(claim.facts.commit)
+        && baseline.rejections[id] == nil && baseline.rejections[claim.facts.commit] == nil
+        && validator?.store.directoryMismatch == nil
+      {
+        guard let revert: IsolatedRevert = try await isolate(claim, on: files, by: judge) else {
+          continue
+        }
+        if claim.facts.commit == id, claim.facts.parents.count == 1, revert.verdict.isUnauthorized {
+          commit.denial = revert.verdict.compilation.diagnostics
+        }
+        guard revert.keys != nil, isRecent(revert, under: baseline.staging),
+          try await !revert.isTakenBack(in: judge.knownKeys(of: latest ?? id) ?? .empty)
+        else { continue }
+        commit.rollback = revert
+      }
+      commit.mergesRejected = try await joinsRevert(commit.facts, withOneOf: baseline.rejections)
+      commit.isRollback =
+        commit.rollback != nil || commit.mergesRejected
+        || files.isAhead && claims.contains { $0.facts.commit == id }
+      commits.append(commit)
+    }
+    return commits
+  }
+
+  /// Notes that a rollback can't go first, as long as some premises hold.
+  func discard(_ revert: IsolatedRevert, given premises: [Premise]) {
+    cache.rollbacks[revert.claim.change] = (nil, premises + revert.verdict.premises)
+  }
+
+  private func claims(in commit: CommitID, after head: CommitID) async throws -> (
+    facts: CommitFacts, claims: [RevertClaim]
+  ) {
+    if let known = cache.claims[commit] { return known }
+    let facts: CommitFacts = try await inputs.source.facts(of: commit)
+    let found = (facts, try await RevertClaim.all(in: facts, after: head, of: inputs.source))
+    if cache.claims.count < BacklogLimits.examinations { cache.claims[commit] = found }
+    return found
+  }
+
+  private func isolate(_ claim: RevertClaim, on files: LiveFiles, by judge: CommitJudge)
+    async throws -> IsolatedRevert?
+  {
+    if let known = cache.rollbacks[claim.change] { return known.revert }
+    let revert: IsolatedRevert? = try await judge.isolate(claim, on: files)
+    if cache.rollbacks.count < BacklogLimits.examinations {
+      cache.rollbacks[claim.change] = (revert, revert?.verdict.premises ?? [])
+    }
+    return revert
+  }
+
+  private func joinsRevert(_ merge: CommitFacts, withOneOf rejections: [CommitID: RejectionRecord])
+    async throws -> Bool
+  {
+    guard !rejections.isEmpty, merge.parents.count == 2,
+      try await inputs.source.facts(of: merge.parents[0]).claimsRevert
+    else { return false }
+    return try await inputs.source.commits(
+      reachableFrom: merge.parents[1], butNotFrom: merge.parents[0]
+    )
+    .contains { rejections[$0] != nil }
+  }
+
+  /// A rollback of staged keys must be within their `revertWindow`.
+  private func isRecent(_ revert: IsolatedRevert, under settings: RolloutSettings?) -> Bool {
+    guard let settings, !revert.stagedFolders(under: settings).isEmpty else { return true }
+    return revert.undoing.isWithinWindow(of: settings, now: inputs.clock.now())
+  }
+}
+
+extension IsolatedRevert {
+  func stagedFolders(under settings: RolloutSettings) -> [String] {
+    Set(changes.compactMap { settings.stagedFolder(of: Array($0.key.text.utf8)) }).sorted()
+  }
+}

@@ -1,0 +1,190 @@
+import Compiler
+import RecordModel
+
+extension BacklogReader {
+  /// Time after which a commit that hit a Jsonnet limit is validated again. The machine may only have been busy.
+  private static let limitRetryDelay: Duration = .seconds(3600)
+
+  /// Empties the cache if anything outside Git that its results depend on has changed.
+  func checkPremises() async throws {
+    if try await validator?.hold(cache.premises) == false { cache.removeResults() }
+  }
+
+  /// Notes that the last commit of a revision is refused after all.
+  func refuse(_ revision: PendingRevision, for errors: [Diagnostic], given premises: [Premise]) {
+    let base: CommitID? = revision.members.dropLast().last?.commit ?? revision.base
+    cache.replace(
+      BacklogCache.Key(commit: revision.target.commit, base: base),
+      with: .invalid(errors, keys: nil),
+      given: premises + revision.verdict.premises)
+  }
+
+  /// Finds the standing of one commit, and adds it to the chain if it is valid.
+  func examine(
+    _ id: CommitID, at index: Int, after chain: inout Chain, in backlog: inout Backlog,
+    history: LiveHistory
+  ) async throws {
+    let baseline: Baseline = backlog.baseline
+    let facts: CommitFacts = try await facts(of: id, after: baseline.files?.commit)
+    var commit: WaitingCommit =
+      index < backlog.commits.count ? backlog.commits[index] : WaitingCommit(facts: facts)
+    commit.facts = facts
+    let rollbacks: [LiveFiles.Rollback] = baseline.files?.rollbacks ?? []
+    if !chain.missing.isEmpty, try await descends(id, from: rollbacks) {
+      chain.missing = MissingRollback()
+    }
+    backlog.holds.reach(id)
+    if let rejection: RejectionRecord = baseline.rejections[id] {
+      commit.standing = .rejected(rejection)
+      // An operator may reject a commit because its files can't be read. It then holds nothing.
+      if let settings: RolloutSettings = baseline.staging,
+        var state = try? await state(of: LiveFiles(id))
+      {
+        state.keys = chain.missing.applied(to: state.keys)
+        backlog.holds.add(rejection, of: id, with: state, after: chain.state, under: settings)
+      }
+    } else if let error: Diagnostic = groupFailure(of: id, in: backlog) {
+      commit.standing = .refused([error])
+    } else {
+      switch try await result(for: facts, after: chain, live: backlog.live) {
+      case .invalid(let errors, let keys):
+        commit.standing = .refused(errors)
+        commit.keys = keys
+      case .valid(let revision):
+        commit.standing = try await stage(
+          revision, at: index, after: &chain, in: &backlog, history: history)
+        commit.keys = revision.verdict.compilation.keySpace
+        chain.missing.note(storedSecrets: revision.storedSecrets, in: commit.keys ?? .empty)
+      }
+    }
+    if let keys: KeySpace = commit.keys { chain.missing.advance(to: keys) }
+    // A manual fix before a revert has its keys, but would bring back the permissions that it undid.
+    commit.includesRollbacks =
+      try await descends(id, from: rollbacks.filter { $0.restoresRules == true })
+      && chain.missing.isEmpty
+      || baseline.mode == .overridden
+    if index < backlog.commits.count {
+      backlog.commits[index] = commit
+    } else {
+      backlog.commits.append(commit)
+    }
+    guard let revision: PendingRevision = commit.revision else { return }
+    chain.base = id
+    chain.state = revision.state
+    chain.judge.live.add(id)
+  }
+
+  private func descends(_ commit: CommitID, from rollbacks: [LiveFiles.Rollback]) async throws
+    -> Bool
+  {
+    for rollback in rollbacks {
+      guard let revert: CommitID = rollback.commit,
+        try await inputs.source.isAncestor(revert, of: commit)
+      else { return false }
+    }
+    return true
+  }
+
+  /// Returns the error for a commit whose rollout has failed as part of a later one.
+  private func groupFailure(of commit: CommitID, in backlog: Backlog) -> Diagnostic? {
+    let rejections: [CommitID: RejectionRecord] = backlog.baseline.rejections
+    guard rejections.values.contains(where: { $0.includes?.contains(commit) == true }),
+      let lead: WaitingCommit = backlog.commits.last(where: {
+        rejections[$0.id]?.includes?.contains(commit) == true
+      })
+    else { return nil }
+    return Diagnostic(
+      .rolloutHeld, at: SourceSpan(file: Settings.fileName),
+      "the commit was staged together with \(lead.id.short), and their rollout has failed",
+      hint: "revert or fix the changes, or run 'configsync rollout retry --reason TEXT'")
+  }
+
+  private func result(for facts: CommitFacts, after chain: Chain, live: PublishedState) async throws
+    -> BacklogCache.Result
+  {
+    let key = BacklogCache.Key(commit: facts.commit, base: chain.base)
+    if let known: BacklogCache.Result = cache[key] { return known }
+    let start: Duration = inputs.clock.uptime()
+    await lookahead.take()?.value
+    let verdict: CommitJudge.Verdict = try await chain.judge.verdict(on: facts, after: chain.base)
+    compileTime += inputs.clock.uptime() - start
+    var premises: [Premise] = verdict.premises
+    let result: BacklogCache.Result
+    let checked: StoreValidator.Result? = try await validator?.validate(
+      verdict, on: LiveFiles(facts.commit))
+    if case .invalid(let errors, let given) = checked {
+      premises += given
+      if errors.contains(where: { $0.code == .limitJsonnet }) {
+        premises.append(.retry(at: inputs.clock.uptime() + Self.limitRetryDelay))
+      }
+      result = .invalid(errors, keys: try await revertKeys(of: facts, verdict, after: chain))
+    } else if let keys: KeySpace = verdict.compilation.keySpace {
+      var revision: PendingRevision = await revision(of: facts, verdict, keys: keys, after: chain)
+      if case .valid(let writes) = checked { revision.note(writes, after: chain.state, live: live) }
+      result = .valid(revision)
+    } else {
+      result = .invalid(
+        verdict.compilation.diagnostics,
+        keys: try await revertKeys(of: facts, verdict, after: chain))
+    }
+    cache.insert(result, for: key, given: premises)
+    return result
+  }
+
+  private func revision(
+    of facts: CommitFacts, _ verdict: CommitJudge.Verdict, keys: KeySpace, after chain: Chain
+  )
+    async -> PendingRevision
+  {
+    let state = PublishedState(chain.missing.applied(to: keys), verdict.compilation.settings)
+    let isChanged: Bool = await settingsFile(of: facts.commit) != settingsFile(of: chain.base)
+    return PendingRevision(
+      facts: facts, members: [facts], verdict: verdict, base: chain.base, state: state,
+      changes: chain.base == nil ? [] : state.changes(since: chain.state),
+      endsBatch: isChanged || state.access != chain.state.access)
+  }
+
+  /// Returns the keys of the base with only the change of a refused revert, which still shows what the branch has
+  /// taken back. While a rollback is missing, any commit may be its revert.
+  private func revertKeys(of facts: CommitFacts, _ verdict: CommitJudge.Verdict, after chain: Chain)
+    async throws
+    -> KeySpace?
+  {
+    guard let base: CommitID = chain.base,
+      let revert: CommitFacts = verdict.revert ?? (chain.missing.isEmpty ? nil : facts),
+      let parent: CommitID = revert.parents.first
+    else { return nil }
+    if facts.parents.contains(base), verdict.isUnauthorized, chain.missing.isEmpty { return nil }
+    return try await inputs.files.keys(
+      of: LiveFiles(base).adding(LiveFiles.Rollback(commit: revert.commit, parent: parent)))
+  }
+
+  /// Returns the bytes of a commit's configsync.yaml; nil if there is none, or if it can't be read.
+  private func settingsFile(of commit: CommitID?) async -> [UInt8]? {
+    guard let commit else { return nil }
+    return try? await inputs.source.tree(of: commit).file(at: Settings.fileName)?.bytes()
+  }
+}
+
+extension PendingRevision {
+  /// Takes note of the secrets that were only encrypted again, which changes nothing for consumers.
+  fileprivate mutating func note(
+    _ writes: StoreValidator.Writes, after base: PublishedState, live: PublishedState
+  ) {
+    storedSecrets = Set(
+      writes.secrets.opened.keys.map(\.path).filter {
+        writes.secrets.values[$0] == nil && !live.keys[$0].hasValue(of: writes.keys[$0])
+      })
+    changes = changes.filter { subject in
+      guard case .key(let path) = subject, writes.keys[path]?.secret != nil,
+        writes.secrets.values[path] == nil
+      else { return true }
+      return base.keys[path]?.secret == nil || !base.agrees(with: live, on: subject)
+        || state.mark(of: subject) != live.mark(of: subject)
+    }
+  }
+}
+
+extension CommitJudge.Verdict {
+  var premises: [Premise] { signatures.map { .signature($0.commit, $0.verdict) } }
+}

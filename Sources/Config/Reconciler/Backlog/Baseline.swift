@@ -1,0 +1,30 @@
+import Compiler
+import RecordModel
+
+/// The live state that a source's waiting commits are compared with, and the rules and decisions in force.
+struct Baseline {
+  /// Nil before the source's first commit.
+  var files: LiveFiles?
+  var mode: SourceMode = .following
+  /// True if the source's record says that it is suspended, which it also does during an emergency hold.
+  var isHeld: Bool = false
+  var rejections: [CommitID: RejectionRecord] = [:]
+  var policy: RollbackPolicy = .checked
+  /// Nil if the source stages no commits.
+  var staging: RolloutSettings?
+  /// Nil if there is no freeze, or if an operator has overridden it.
+  var freeze: Freeze?
+  /// True if the next commit can't be validated or written right now. Only a rollback can pass it.
+  var hasOutage: Bool = false
+  /// See `CommitJudge.isFirstSync`.
+  var isFirstSync: Bool = false
+  /// The number of waiting commits that each get their own revision, whatever follows them.
+  var replayCount: Int = 0
+  /// The number of waiting commits that must share the next revision, as after a restore.
+  var catchUpCount: Int = 0
+  /// The commit that was live before a restore.
+  var provenCommit: CommitID?
+  var isRestored: Bool = false
+  /// The commits whose rollout has failed since the source was resumed.
+  var lateRejections: Set<CommitID> = []
+}

@@ -1,0 +1,74 @@
+package import RecordModel
+
+/// The next thing that a reconciler does for a source. After each step but `wait`, it reads the backlog again.
+enum Step {
+  /// Write these revisions, which need no rollout.
+  case apply([PendingRevision])
+  /// Write these revisions, whose rollout has passed.
+  case promote([PendingRevision])
+  /// Write only this revert's change to the live files.
+  case rollBackFirst(IsolatedRevert)
+  /// Drop the live rollbacks, as an operator has asked.
+  case reapplyHead(CommitID)
+  /// Refuse the last commit of a revision that can't be staged.
+  case refuse(PendingRevision, Diagnostic)
+  /// Show a source with an emergency rollback as suspended, or as resumed.
+  case setHeld(Bool)
+  case rollout(RolloutAction)
+  case wait(WaitReason)
+}
+
+/// A change of a source's rollout records.
+enum RolloutAction {
+  /// Start a rollout of the first of these revisions.
+  case start([PendingRevision])
+  /// Delete the rollout and its candidate, without rejecting a commit.
+  case withdraw
+  /// Withdraw the rollout, and refuse the operator's request for this reason.
+  case close(because: String)
+  /// Reject waiting commits that a later one has reverted or replaced.
+  case supersede([CommitID], by: CommitID)
+  /// Record that the first revisions go live by an operator's decision.
+  case skip(count: Int, of: [PendingRevision])
+  /// Lift the holds of these rejected commits from the decision's commit on.
+  case retry([CommitID])
+  case refuseDecision(String)
+  /// Pass an operator's rejection on to the revision that has its values after an amend or a rebase.
+  case transferRejection(of: CommitID, to: PendingRevision)
+  /// Delete the record of a failed rollout whose hold has ended; nil stands for a corrupt record.
+  case forget(RolloutRecord?)
+}
+
+/// The reason why nothing more goes live.
+package enum WaitReason: Equatable, Sendable {
+  case upToDate
+  case suspended
+  case frozen(Freeze)
+  /// The next commit can't be validated or written right now.
+  case outage
+  /// A rollout has yet to pass.
+  case rollout
+  /// Later commits still have a change of this commit, whose rollout has failed.
+  case failedRollout(CommitID)
+  /// No valid commit can follow the live one.
+  case refused
+  /// No valid commit includes the emergency rollback.
+  case emergencyHold
+  /// This revert is live, but a force push has removed it from the branch.
+  case missingRevert(CommitID)
+  /// The valid commits follow a rollback that would publish a rejected commit.
+  case rejectedCommit
+
+  /// The message for operators, unless a refusal, a suspension or a rollout shows the reason.
+  var impasse: String? {
+    switch self {
+    case .missingRevert(let revert):
+      "the rollback \(revert.short) is live, but is not on the branch. Push it, or discard it with 'configsync resume --force --reason TEXT'"
+    case .rejectedCommit:
+      "commits wait, because a rollback must not publish the rejected commit before it. Revert the rejected commit"
+    case .upToDate, .suspended, .frozen, .outage, .rollout, .failedRollout, .refused,
+      .emergencyHold:
+      nil
+    }
+  }
+}

@@ -1,0 +1,110 @@
+import Compiler
+import RecordModel
+
+/// A commit of the followed branch that is not live, with the result of its validation.
+struct WaitingCommit {
+  enum Standing {
+    /// The payload is the revision that the commit would get after the valid commits before it.
+    case valid(PendingRevision)
+    /// The commit failed validation, or carries the change of a failed rollout.
+    case refused([Diagnostic])
+    case rejected(RejectionRecord)
+    /// The commit was not validated, because of a freeze, a limit or an outage.
+    case unexamined
+  }
+
+  var facts: CommitFacts
+  var standing: Standing = .unexamined
+  /// For a refused commit, the keys that its own change would give, if they count.
+  var keys: KeySpace?
+  /// False if the commit lacks a rollback that is live.
+  var includesRollbacks: Bool = true
+  var claimsRevert: Bool = false
+  /// True if the commit is a rollback that has gone first or could do so.
+  var isRollback: Bool = false
+  /// True if the commit merges a rejected one into a revert, as `git pull` does.
+  var mergesRejected: Bool = false
+  /// The commit's change to the live files, if it is a valid rollback that is not live yet.
+  var rollback: IsolatedRevert?
+  /// The errors of a rollback whose author had no right to make it.
+  var denial: [Diagnostic]?
+
+  var id: CommitID { facts.commit }
+
+  var revision: PendingRevision? {
+    if case .valid(let revision) = standing { revision } else { nil }
+  }
+  var isRejected: Bool { if case .rejected = standing { true } else { false } }
+  var isExamined: Bool { if case .unexamined = standing { false } else { true } }
+
+  /// Nil unless the commit is refused or rejected.
+  var errors: [Diagnostic]? {
+    switch standing {
+    case .refused(let diagnostics): diagnostics
+    case .rejected(let rejection):
+      [
+        Diagnostic(
+          .commitRejected, at: SourceSpan(file: Settings.fileName),
+          "\(rejection.by) rejected commit \(id.short): \(rejection.reason)",
+          hint: "later commits include its changes unless they revert them")
+      ]
+    case .valid, .unexamined: nil
+    }
+  }
+}
+
+/// Valid commits that would go live together.
+struct PendingRevision {
+  /// The commit by which rollouts and operators know the revision.
+  var facts: CommitFacts
+  /// All commits, oldest first.
+  var members: [CommitFacts]
+  /// The verdict on the last of them.
+  let verdict: CommitJudge.Verdict
+  /// The commit that is live when this revision is due; nil for a source's first.
+  var base: CommitID?
+  /// The keys with the live rollbacks, without which the revision can't be written.
+  let state: PublishedState
+  /// The differences from `base`. They include those of the refused commits in between.
+  var changes: [MarkSubject]
+  /// True if the revision changes configsync.yaml or access.yaml, which govern the commits after it.
+  var endsBatch: Bool
+  /// The keys with another ciphertext than the live one, whose plaintext the store has already.
+  var storedSecrets: Set<ConfigPath> = []
+  /// The changes in staged prefixes that already have keys or consumers.
+  var staged: Set<MarkSubject> = []
+  /// The prefixes of `staged`, sorted.
+  var folders: [ConfigPath] = []
+  /// The error that refuses the revision if it needs a candidate; nil if there is none.
+  var exposure: Diagnostic?
+  /// True if each staged prefix is as it is live, or as it recently was.
+  var isWayBack: Bool = false
+
+  var commit: CommitID { facts.commit }
+  /// The commit that becomes the head.
+  var target: CommitFacts { members[members.count - 1] }
+  /// True if the revision needs no rollout once it is next.
+  var passesAtOnce: Bool { folders.isEmpty || isWayBack }
+
+  /// The commit as a rollout's record lists it.
+  var listed: RolloutRecord.Commit {
+    var listed = RolloutRecord.Commit(
+      commit: commit, subject: facts.title, author: facts.changeAuthor.name,
+      folders: folders.map(\.inside))
+    if members.count > 1 { listed.group = members.suffix(BacklogLimits.lookahead).map(\.commit) }
+    return listed
+  }
+
+  /// The changed keys that no canary gets first.
+  var unstagedKeys: [ConfigPath] {
+    changes.filter { isWayBack || !staged.contains($0) }.compactMap { subject in
+      if case .key(let path) = subject { path } else { nil }
+    }
+  }
+
+  /// Returns nil if the revision changes no staged key.
+  func outcome(_ result: RolloutOutcome.Result) -> RolloutOutcome? {
+    guard let base, !folders.isEmpty else { return nil }
+    return RolloutOutcome(folders: folders.map(\.inside), before: base, result: result)
+  }
+}

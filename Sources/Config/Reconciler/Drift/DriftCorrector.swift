@@ -1,0 +1,175 @@
+import Compiler
+import RecordModel
+
+/// Restores the keys, marks and roles that other clients have changed.
+struct DriftCorrector {
+  let inputs: RunInputs
+  let store: SourceStore
+  let secrets: SecretSync
+  let marks: MarkSync
+  let access: AccessSync
+
+  /// Compares the keys with the commit that the store holds, and restores them if the options say so.
+  ///
+  /// - Throws: `ReconcileError.uncompiled` if that commit no longer compiles.
+  func correctDrift() async throws -> DriftReport {
+    if let mismatch: ReconcileError = store.directoryMismatch { throw mismatch }
+    // The source may lack the store's commit, because it was not pushed yet or the branch was
+    // rewritten. Then there is nothing to compare the keys with.
+    guard let files: LiveFiles = store.actual.liveFiles,
+      (try? await inputs.source.facts(of: files.commit)) != nil,
+      let tree: SourceTree = try await inputs.files.tree(of: files)
+    else { return DriftReport() }
+    let head: CommitID = files.commit
+    let compilation = compileValues(tree, cache: inputs.cache)
+    guard let desired = compilation.keySpace else {
+      throw ReconcileError.uncompiled(
+        "the live commit \(head.short) no longer compiles")
+    }
+    try await store.reader.include(
+      compilation.settings.prefix, except: store.actual.delegated, in: &store.actual)
+    try await secrets.assumeLocked(hold: desired)
+    // Marks come first, so that a deleted key returns with its type.
+    try await marks.restoreMarks(of: desired, compilation.settings)
+    let opened = await secrets.open(compilation)
+    var report = try await correctKeys(desired, opened, of: head)
+    try await correctAccess(compilation.settings.access, of: head, &report)
+    return report
+  }
+
+  private func correctKeys(
+    _ desired: KeySpace, _ opened: OpenedKeys, of head: CommitID
+  ) async throws -> DriftReport {
+    var report = DriftReport()
+    let secrets = try await self.secrets.secretDrift(of: opened)
+    let drift = (DriftCorrection.drift(of: store.actual, from: desired) + secrets.changed).sorted {
+      $0.path < $1.path
+    }
+    report.reported = (secrets.stuck + (inputs.options.drift == .report ? drift : [])).sorted {
+      $0.path < $1.path
+    }
+    report.refreshed = secrets.outdated.map(\.path)
+    report.refreshes = try await putBack(
+      all: secrets.outdated, Correction(keys: desired, secrets: opened, isRefresh: true), of: head)
+    if inputs.options.drift == .correct, !drift.isEmpty {
+      let hourAgo = timestamp(secondsSince1970: inputs.clock.now() - 3600)
+      let recent: [CorrectionRecord] = try await store.reader.corrections(since: hourAgo)
+      let contested = DriftCorrection.contested(drift, recent, since: hourAgo)
+      report.contested = drift.filter { contested.contains($0.path) }
+      report.corrected = drift.filter { !contested.contains($0.path) }
+      report.revisions = try await putBack(
+        all: report.corrected, Correction(keys: desired, secrets: opened), of: head)
+    }
+    if report.openMessage == nil { store.actual.noteWhole(desired) }
+    return report
+  }
+
+  /// Compares the users and roles with the access.yaml of the store's commit, and restores them if the
+  /// options say so. A change that was interrupted is finished in any case.
+  private func correctAccess(
+    _ policy: AccessPolicy?, of head: CommitID, _ report: inout DriftReport
+  ) async throws {
+    guard policy != nil || store.actual.access != nil else { return }
+    let isUnfinished = policy != store.actual.access
+    let matched: UInt64? = isUnfinished ? nil : store.actual.appliedAccess.matchedRevision
+    let stored: StoredAccess
+    do {
+      guard let changed = try await store.reader.access(unlessAt: matched) else {
+        store.actual.soundAccess = matched
+        return
+      }
+      stored = changed
+    } catch ReconcileError.target(let failure) where failure.cause == .rootRequired && !isUnfinished
+    {
+      // Without the role root, a reconciler applies keys, and can't tell whether roles were changed.
+      return
+    }
+    let plan = AccessPlan(from: stored, after: store.actual.appliedAccess, to: policy)
+    guard isUnfinished || !plan.changes.isEmpty else {
+      if !plan.withholdsRoles { store.actual.appliedAccess.matchedRevision = stored.revision }
+      store.actual.soundAccess = stored.revision
+      return
+    }
+    if !isUnfinished, plan.onlyGrantsMirrors { return try await access.grantMirrors(plan) }
+    let record = ConfigPath(escaped: ReservedKeys.access(of: store.actual.source))
+    let drift = [DriftedKey(path: record, revision: nil)]
+    report.access = plan.differences
+    guard isUnfinished || inputs.options.drift == .correct else {
+      report.reported += drift
+      store.actual.soundAccess = stored.revision
+      return
+    }
+    if !store.hasApplied { try inputs.options.checkAccess(stored) }
+    // Rights are put back each time, however often somebody changes them: else a few changes would keep
+    // a later one in force.
+    report.revisions.append(try await putBack(drift, Correction(access: plan), of: head))
+    report.corrected += drift
+    report.restoredAccess = plan.changes.map(\.text)
+    store.actual.appliedAccess = try await store.reader.appliedAccess(after: plan)
+  }
+
+  /// The values from which keys are restored.
+  struct Correction {
+    var keys = KeySpace.empty
+    var secrets = OpenedKeys()
+    /// The changes that restore users and roles; nil if there are none.
+    var access: AccessPlan?
+    /// See `CorrectionRecord.isRefresh`.
+    var isRefresh = false
+  }
+
+  /// Restores keys in as many transactions as their records need, and returns the revisions.
+  private func putBack(
+    all keys: [DriftedKey], _ correction: Correction, of head: CommitID
+  ) async throws -> [Int64] {
+    var revisions: [Int64] = []
+    for start in stride(from: 0, to: keys.count, by: CorrectionRecord.limit) {
+      revisions.append(
+        try await putBack(
+          Array(keys[start...].prefix(CorrectionRecord.limit)), correction, of: head))
+    }
+    return revisions
+  }
+
+  /// Writes keys with the values of the store's commit, and a record of that.
+  private func putBack(_ keys: [DriftedKey], _ correction: Correction, of head: CommitID)
+    async throws -> Int64
+  {
+    let secrets = correction.secrets.values
+    let puts = keys.compactMap { key in
+      correction.keys[key.path].map {
+        Plan.Put(
+          path: key.path, value: $0.value, isNew: key.revision == nil, secret: secrets[key.path])
+      }
+    }
+    var record = CorrectionRecord(
+      commit: head, time: inputs.now,
+      keys: keys.map { CorrectionRecord.Key(key: $0.path.text, revision: $0.revision) },
+      access: correction.access?.recorded)
+    record.secrets = correction.secrets.record(of: Set(keys.map(\.path)).contains)
+    if store.actual.liveFiles?.isAhead == true { record.files = store.actual.liveFiles }
+    record.isRefresh = correction.isRefresh ? true : nil
+    // Reconcilers that restore the same state in the same second use the same record key, and its
+    // fence admits only one. After a correction, `newest` is another.
+    let newest = max(store.actual.headRevision, store.actual.correctionRevision)
+    let name =
+      ReservedKeys.corrections(of: store.actual.source) + "\(record.time)-\(newest)-\(head.short)"
+    let recordKey = Array(name.utf8)
+    let transaction = StoreTransaction(
+      fences: [.init(key: recordKey, modRevision: 0)],
+      puts: puts.plain + [(recordKey, try ReservedKeys.encode(record))], deletes: [],
+      access: try correction.access?.edit(of: store.actual.source), secrets: puts.secret)
+    let revision: Int64 = try await store.write(transaction)
+    store.actual.correctionRevision = revision
+    store.actual.take(puts, revision: revision)
+    return revision
+  }
+}
+
+extension ActualState {
+  /// Sets `published` to a commit's keys, which the store has, if the source owns no other keys.
+  fileprivate mutating func noteWhole(_ desired: KeySpace) {
+    let owned = items.count { isOwned($0.value) }
+    if owned == desired.count { published = desired }
+  }
+}
