@@ -103,7 +103,7 @@ api: ## Check the library's public API against the last release.
 library: ## Build the Swift library as a dependency, and its documentation.
 	@Scripts/library.sh
 
-FROM ?= d1497f9
+FROM ?= 72898a4
 upgrade: setup release ## Upgrade three members from release FROM under writes. FORMER=BINARY saves building it.
 	@Tests/Benchmarks/upgrade.py $(FROM) $(FORMER)
 

@@ -38,8 +38,22 @@ struct MergeCheckTests {
     let check = MergeCheck(
       clone: clone, context: "c", signers: TrustedSigners(), requiresSignatures: false)
     let status: CommitStatus = try await check.status(
-      of: clone.repository.resolve("topic"), into: tip, live: CommitID(live))
+      of: clone.repository.resolve("topic"), into: tip, live: CommitID(live).map { LiveFiles($0) })
     return "\(status.state): \(status.description)"
+  }
+
+  @Test(arguments: ["apply", "skip"]) func aDraftThatARebaseWouldPublishNamesTheSetting(
+    overwritten: String
+  ) async throws {
+    let live: String = try start([
+      "configsync.yaml": Self.header + "overwritten: \(overwritten)\n", "a.yaml": "x: 1\n",
+    ])
+    try git.commit(["a.yaml": "x: 300\n"], "Raise")
+    try git.commit(["b.yaml": "y: 1\n"], "Add")
+    #expect(try await status(live: live) == "success: valid if merged")
+    try git.commit(["a.yaml": "x: 30\n"], "Address the review")
+    #expect(
+      try await status(live: live).contains("'overwritten: skip'") == (overwritten == "apply"))
   }
 
   @Test func theResultOfTheMergeIsValidated() async throws {

@@ -142,7 +142,8 @@ struct SourceDirectoryTests {
     func status() async throws -> String {
       let tip: CommitID = try await clone.fetch(following: "main").tip
       let status: CommitStatus = try await check.status(
-        of: clone.repository.resolve("topic"), into: tip, live: CommitID(first))
+        of: clone.repository.resolve("topic"), into: tip,
+        live: CommitID(first).map { LiveFiles($0) })
       return "\(status.state): \(status.description)"
     }
     try git.run("checkout", "-q", "-b", "topic")

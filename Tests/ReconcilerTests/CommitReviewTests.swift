@@ -101,6 +101,28 @@ struct CommitReviewTests {
     }
   }
 
+  @Test func aCommitIsComparedWithTheRevertThatWentFirst() async throws {
+    var source = ScriptedSource()
+    var files: [String: String] = [
+      "configsync.yaml": "apiVersion: configsync/v1\nrollbacks: always\n", "a.yaml": "x: good\n",
+    ]
+    func commit(_ file: String, _ text: String, _ subject: String = "Change") -> CommitID {
+      files[file] = text
+      return source.commit(files, subject)
+    }
+    _ = commit("b.yaml", "y: 1\n")
+    let bad: CommitID = commit("a.yaml", "x: bad\n")
+    _ = commit("b.yaml", "y: [\n")
+    let revert: CommitID = commit("a.yaml", "x: good\n", "Revert the change")
+    let live: LiveFiles = try #require(
+      await CommitReview(of: source, cache: CompileCache()).liveFiles(at: revert))
+    #expect(live.commit == bad && live.reverts == [revert])
+    let repair: CommitID = commit("b.yaml", "y: 2\n")
+    let plan: ReconcilePlan = try await reconciler(source, ModelTarget()).plan(
+      ReconcileOptions(), after: live, mergingInto: revert)
+    #expect(plan.changes.map(\.key) == ["/b/y"] && plan.commits.map(\.facts.commit) == [repair])
+  }
+
   @Test func settingsThatPlaceTheKeysAreNotRemoved() async throws {
     var source = ScriptedSource()
     let files = ["config/a.yaml": "x: 1\n", "ci.yaml": "token: build\n"]

@@ -86,15 +86,41 @@ struct FreezeTests {
     #expect(first != second)
   }
 
-  @Test func theFirstCommitIsFrozenByItsOwnSettings() async throws {
+  @Test func aFreezeHoldsTheReplayOfAHistoryButNotAnEmptyStoresFirstRevision() async throws {
     var source = ScriptedSource()
     let target = ModelTarget()
     _ = source.commit([
       "configsync.yaml": "apiVersion: configsync/v1\nfreeze: [{cron: '0 0 * * *', duration: 1h}]\n",
       "a.yaml": "x: 1\n",
     ])
-    let report = try await reconciler(source, target, at: 60).run(ReconcileOptions())
+    let report = try await reconciler(source, target, at: 60).run(ReconcileOptions(history: .full))
     #expect(report.applied == 0 && report.freeze != nil && target.content.isEmpty)
+    #expect(try await reconciler(source, target, at: 60).run(ReconcileOptions()).applied == 1)
+  }
+
+  @Test func aRotatedSecretIsRefreshedWhileDriftStays() async throws {
+    var source = ScriptedSource()
+    let target = ModelTarget()
+    _ = source.commit([
+      "configsync.yaml": "apiVersion: configsync/v1\nfreeze: [{cron: '0 0 * * *', duration: 1h}]\n",
+      "a.yaml": "x: 1\npassword: !from file:password\n",
+    ])
+    func run(at seconds: Int64, password: String) async throws -> ReconcileReport {
+      var secrets = SecretAccess { all, _ in
+        all.map { _ in .success(OpenedSecret(Plaintext(Array(password.utf8)), version: password)) }
+      }
+      secrets.allowsUnencrypted = true
+      return try await SourceReconciler(
+        source: source, target: target, clock: fixedClock(at: seconds), secrets: secrets
+      )
+      .run(ReconcileOptions())
+    }
+    _ = try await run(at: 7200, password: "old")
+    target.put("/a/x", "manual")
+    let report: ReconcileReport = try await run(at: 86_460, password: "new")
+    #expect(report.freeze != nil && report.drift.refreshed.map(\.text) == ["/a/password"])
+    #expect(try target.item(Array("/a/password".utf8))?.holds(Array("new".utf8)) == true)
+    #expect(target.content["/a/x"] == "manual")
   }
 
   @Test func somebodyMayApplyDuringAFreezeAndIsRecorded() async throws {

@@ -29,6 +29,7 @@ struct ScriptedSource: ConfigSource {
     var author = "a@b"
     var signature = SignatureVerdict.missing
     var body: String?
+    var time: Int64 = 0
     var trailers: [CommitFacts.Trailer] = []
   }
   /// First digits of all commit ids. Sources with different salts have no commit in common.
@@ -56,7 +57,8 @@ struct ScriptedSource: ConfigSource {
   func facts(of id: CommitID) throws -> CommitFacts {
     guard commits[id] != nil else { throw ReconcileError.unknownCommit(id.text) }
     let person = CommitFacts.Person(
-      name: "Ada", email: commits[id]!.author, secondsSince1970: 0, offsetMinutes: 0)
+      name: "Ada", email: commits[id]!.author, secondsSince1970: commits[id]!.time, offsetMinutes: 0
+    )
     var facts = CommitFacts(
       commit: id, parents: commits[id]!.parents, tree: "t", author: person, committer: person,
       subject: commits[id]!.subject, body: commits[id]!.body, trailers: commits[id]!.trailers)

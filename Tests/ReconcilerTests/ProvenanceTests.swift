@@ -34,6 +34,58 @@ struct ProvenanceTests {
       ])
   }
 
+  @Test func fixingALayerTakesNoCreditForItsOtherValues() async throws {
+    var source = ScriptedSource()
+    var files: [String: String] = [
+      "configsync.yaml": "apiVersion: configsync/v1\nlayers: {prod: [base]}", "base/a.yaml": "x: 1",
+      "prod/a.yaml": "x: 2",
+    ]
+    _ = source.commit(files, by: "first@b")
+    _ = try await authors(of: [], after: source)
+    for (author, text) in [("author@b", "x: 3\ny: [1"), ("fixer@b", "x: 3\ny: [1]")] {
+      files["prod/a.yaml"] = text
+      _ = source.commit(files, by: author)
+    }
+    #expect(
+      try await authors(of: ["/prod/a/x", "/prod/a/y"], after: source) == ["author@b", "fixer@b"])
+  }
+
+  @Test func aRevisionListsTheRefusedCommitsThatItCarries() async throws {
+    var source = ScriptedSource()
+    var files: [String: String] = ["a.yaml": "admins: [ann]\nx: 1"]
+    func commit(_ file: String, _ text: String, by author: String) -> CommitID {
+      files[file] = text
+      return source.commit(files, by: author)
+    }
+    _ = commit("b.yaml", "y: 1", by: "ann@b")
+    _ = try await authors(of: [], after: source)
+    let waiting: [CommitID] = [
+      commit("b.yaml", "y: [", by: "typo@b"),
+      commit("a.yaml", "admins: [ann, bob]\nx: 1", by: "bob@b"),
+      commit("a.yaml", "admins: [ann, bob]\nx: 2", by: "overruled@b"),
+      commit("a.yaml", "admins: [ann, bob, cy]\nx: 3", by: "cy@b"),
+    ]
+    let repair: CommitID = commit("b.yaml", "y: 2", by: "ann@b")
+    #expect(try await authors(of: ["/a/admins"], after: source) == ["cy@b"])
+    let records = RecordReader(TargetRecords(target: target))
+    let applied: AppliedCommit = try #require(await records.commit(repair, of: "default"))
+    let included: [IncludedCommit] = try #require(applied.record.includes)
+    #expect(included.map(\.facts.commit) == waiting)
+    #expect(included.map(\.keys) == [[], ["/a/admins"], [], ["/a/admins", "/a/x"]])
+    var fates: [CommitFate] = []
+    for commit in waiting {
+      fates.append(try await records.fate(ofCommit: commit.text, in: nil, searching: nil))
+    }
+    let live: CommitFate = .live(revision: applied.revision)
+    #expect(fates == [.refused, live, .refused, live])
+    let entries: [Int64: AuditEntry] = try await records.entries(at: [applied.revision])
+    #expect(
+      ["bob@", "overruled@"].map { entries[applied.revision]?.involves($0) } == [true, false])
+    let origins: [ChangeOrigin] = try await records.origins(
+      of: [KeyVersion(key: Array("/a/admins".utf8), revision: applied.revision)], among: entries)
+    #expect(origins.flatMap(\.otherEditors).map(\.author.email) == ["bob@b"])
+  }
+
   @Test func aLargeGroupIsImpliedAndTwoHugeOnesAreUnknown() async throws {
     let name = String(repeating: "k", count: 900)
     let large: String = (0..<300).map { "\(name)\($0): 1\n" }.joined()

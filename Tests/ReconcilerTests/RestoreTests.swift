@@ -182,9 +182,9 @@ struct RestoreTests {
     let revert: CommitID = gate.commit(["api": 1])
     gate.source.change { $0.commits[revert]?.subject = "Revert \"s\"" }
     try await gate.onCall.setSuspended(false, of: "default", by: "ada", reason: "checked")
-    #expect(try await gate.run().applied == 0 && gate.live == "0 0 0")
-    gate.commit(files: ["dev/api.yaml": "v: 1"])
     #expect(try await gate.run().revisions.count == 1 && gate.live == "1 0 0")
+    gate.commit(files: ["dev/api.yaml": "v: 1"])
+    #expect(try await gate.run().applied == 1 && gate.live == "1 0 0")
   }
 
   @Test func aStandbyThatRebuildsLearnsOfTheCommitThatItMissed() async throws {

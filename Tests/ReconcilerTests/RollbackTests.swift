@@ -78,8 +78,8 @@ struct RollbackTests {
     #expect(try await repository.push(["typo.yaml": "a: ["]) != [])
     _ = try await repository.push(["app.yaml": "n: 8"], by: author, saying: "Revert \"s\"")
     #expect(repository.target.content == ["/app/n": value])
-    // Undoing the rollback has to wait for the repair.
-    #expect(try await repository.push(["app.yaml": "n: 1"], saying: "Revert \"Revert\"") != [])
+    // Taking the rollback back needs the same permission.
+    _ = try await repository.push(["app.yaml": "n: 1"], by: "eve@b", saying: "Revert \"Revert\"")
     #expect(repository.target.content == ["/app/n": value])
   }
 

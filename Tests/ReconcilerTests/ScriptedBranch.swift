@@ -121,6 +121,7 @@ final class ScriptedBranch {
       let parents: [CommitID] = [branch.head, side].compactMap(\.self)
       let id: CommitID = branch.commit(files, parents: parents, title.isEmpty ? "Change" : title)
       branch.commits[id]?.body = reverted.first.map { "This reverts commit \($0)." }
+      branch.commits[id]?.time = clock.now()
       commits[name] = id
     }
   }
@@ -172,7 +173,7 @@ final class ScriptedBranch {
       "rollout of "
         + (report.rollout?.commits.map { name($0.commit) } ?? []).joined(separator: ", ")
     case .failedRollout(let commit): "failed rollout of " + name(commit)
-    case .missingRevert(let commit): "missing revert " + name(commit)
+    case .missingRollback(let commit?): "missing revert " + name(commit)
     default: "\(report.waitReason)"
     }
   }

@@ -19,6 +19,17 @@ public struct Compilation: Sendable {
   var byteCount: Int?
   /// The keys that could be determined despite errors. They must never be published.
   package var partialKeys: KeySpace?
+  /// The keys and folders that files with syntax errors define.
+  package var unknownPrefixes: [ConfigPath] = []
+
+  package func isUnknown(_ key: ConfigPath) -> Bool { unknownPrefixes.contains { $0.covers(key) } }
+
+  /// The keys whose values are certain. An unparsed layer may override what its keys would inherit.
+  package var knownKeys: KeySpace? {
+    guard let partialKeys, !unknownPrefixes.isEmpty else { return keySpace ?? partialKeys }
+    let unknown: [ConfigPath] = partialKeys.items.map(\.key).filter(isUnknown)
+    return KeySpace(items: partialKeys.items.applying(unknown.map { (key: $0, value: nil) }))
+  }
 
   /// The part of the tree that was compiled.
   public enum Extent: Hashable, Sendable {
@@ -142,13 +153,13 @@ extension Compilation {
     {
       // A revert deletes only keys that the undone revisions added.
       if history.isConfirmedRevert { rules.removeAll { $0.code == .pruneProtected } }
-      rollbackSearch = RollbackSearch(from: last.keySpace, to: keySpace)
+      rollbackSearch = RollbackSearch(from: last, to: keySpace)
     }
     if let last, rules.contains(where: \.mayBeWaivedForRollback) {
       if history.isExemptRollback || history.restoresLiveValues && last.settings.exemptsRollbacks {
         rules = RollbackExemption(of: keySpace, policies: policies).applied(to: rules)
       } else if last.settings.exemptsRollbacks {
-        rollbackSearch = RollbackSearch(from: last.keySpace, to: keySpace)
+        rollbackSearch = RollbackSearch(from: last, to: keySpace)
       }
     }
     // Owners come last, because compiling refused commits must not use up the policies' deadline. A working
@@ -162,7 +173,7 @@ extension Compilation {
       owners.checkRules()
       if !(isOnCall && history.restoresLiveValues) { owners.check(keySpace) }
       if let last, isOnCall, !owners.diagnostics.isEmpty {
-        rollbackSearch = RollbackSearch(from: last.keySpace, to: keySpace)
+        rollbackSearch = RollbackSearch(from: last, to: keySpace)
       }
       diagnostics += owners.diagnostics
     }

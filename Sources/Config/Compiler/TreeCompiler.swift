@@ -100,6 +100,7 @@ struct TreeCompiler {
       compilation.byteCount = bytes - merged.items.count * CompilerLimits.keyOverheadBytes
     }
     if !isValid { compilation.partialKeys = KeySpace(items: resolved.items) }
+    compilation.unknownPrefixes = gaps
     if isValid, isPlain {
       state = CompiledState(
         tree, compilation,

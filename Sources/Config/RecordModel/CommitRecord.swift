@@ -76,8 +76,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   public var lineage: LineageRecord?
   /// The way in which the commit came through the rollout gate; nil if it was not staged.
   package var rollout: RolloutOutcome?
-  /// Set if the revision did not move the source's head, as for a rollback that went first. Such
-  /// a record is called an amendment.
+  /// Set if the keys are not those of `facts` alone, or if the source's head has not moved, as for a rollback
+  /// that went first. Such a record is called an amendment.
   package var files: LiveFiles?
   /// For a rollback that went first: the latest revision at which the keys were those of the head alone.
   package var baseRevision: Int64?
@@ -86,10 +86,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   package var undoes: [Int64]?
   /// True if this commit does not end a restore or a rebuild, because consumers may have had later values.
   package var holdsConsumers: Bool?
-  /// The earlier valid commits that share this revision, oldest first and without their bodies.
-  package var includes: [CommitFacts]?
-  /// The maximum number of commits in `includes`. Older ones are left out.
-  package static let includedLimit: Int = 500
+  /// The other commits that this revision carries, oldest first; nil if there are none.
+  package var includes: [IncludedCommit]?
   /// The last commit of an unfinished replay, up to which every commit gets its own revision.
   package var replayEnd: CommitID?
   /// For the first record after a restore: the time of the resumption. Records since the previous one may be lost.
@@ -153,7 +151,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     files = try container.decodeIfPresent(LiveFiles.self, forKey: .files)
     undoes = try container.decodeIfPresent([Int64].self, forKey: .undoes)
     holdsConsumers = try container.decodeIfPresent(Bool.self, forKey: .holdsConsumers)
-    includes = try container.decodeIfPresent([CommitFacts].self, forKey: .includes)
+    includes = try container.decodeIfPresent([IncludedCommit].self, forKey: .includes)
     replayEnd = try container.decodeIfPresent(CommitID.self, forKey: .replayEnd)
     gapEnd = try container.decodeIfPresent(String.self, forKey: .gapEnd)
     cluster = try container.decodeIfPresent(String.self, forKey: .cluster)

@@ -7,8 +7,6 @@ package enum SourceMode: Hashable, Sendable {
   case rolledBack
   /// An operator has overridden the rollbacks that the branch lacks.
   case overridden
-  /// The commits from before this time go live as one revision, because the store was restored.
-  case catchingUp(resumedAt: String)
   /// Every waiting commit gets its own revision, even if a later one reverts it.
   case replaying
 
@@ -19,12 +17,7 @@ package enum SourceMode: Hashable, Sendable {
     case .afterResume: self = .suspended
     case .forced: self = .overridden
     case nil where decision?.isSuspended == true: self = .suspended
-    case nil:
-      self = .following
-      guard let decision, revision > baseRevision else { return }
-
-      if decision.isAfterRestore == true { self = .catchingUp(resumedAt: decision.time) }
-      if decision.isReplay == true { self = .replaying }
+    case nil: self = decision?.isReplay == true && revision > baseRevision ? .replaying : .following
     }
   }
 }

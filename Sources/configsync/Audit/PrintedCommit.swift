@@ -3,6 +3,12 @@ import Records
 
 /// A change in the output of `log`, `history`, `blame` and `show`.
 struct PrintedCommit: Encodable {
+  struct Editor: Encodable {
+    let commit: String
+    let author: String
+    let email: String
+  }
+
   static let headers: [String] = ["REVISION", "COMMIT", "AUTHOR", "TIME"]
 
   var revision: Int64
@@ -41,6 +47,8 @@ struct PrintedCommit: Encodable {
   var rollout: RolloutOutcome?
   /// The other commits whose changes the revision made live; nil if there are none.
   var includes: [PrintedCommit]?
+  /// For a key: the other commits of the revision that edited a part of its value; nil if there are none.
+  var otherEditors: [Editor]?
   /// For a rollback: the revisions that it undid, and a description for people.
   var undoes: [Int64]?
   var rollback: String?
@@ -69,6 +77,11 @@ struct PrintedCommit: Encodable {
     user = origin.entry?.correction?.emergency?.by
     reason = origin.entry?.correction?.emergency?.reason
     note = origin.gap
+    if !origin.otherEditors.isEmpty {
+      otherEditors = origin.otherEditors.map {
+        Editor(commit: $0.commit.text, author: $0.changeAuthor.name, email: $0.changeAuthor.email)
+      }
+    }
     verified = origin.entry?.correction?.emergency?.isVerified
     rollback = origin.entry?.applied?.rollbackNote
     gap = origin.entry?.applied.flatMap {
@@ -128,8 +141,11 @@ struct PrintedCommit: Encodable {
     let request: String? = pullRequest.flatMap {
       (title ?? subject)?.contains($0) == true ? nil : $0
     }
+    let editors: String? = otherEditors?.map { "\($0.author) in \($0.commit.prefix(9))" }.joined(
+      separator: " and ")
     let remarks: [String] = [
-      request, mergedBy.map { "merged by \($0)" }, rollback, gap, note,
+      request, mergedBy.map { "merged by \($0)" }, editors.map { "also edited by \($0)" }, rollback,
+      gap, note,
       verified == false ? "unverified name" : nil,
     ]
     .compactMap(\.self)

@@ -185,9 +185,10 @@ struct ShowCommand: AsyncParsableCommand {
       try await records.commits(startingWith: id).isEmpty
     {
       if let refusal = try await records.refusals(startingWith: id).first {
-        return refusal.revision
+        let carrier: AuditEntry? = try await records.entry(carrying: id)
+        return carrier.flatMap { $0.applied?.included(id)?.fate == .kept ? $0.revision : nil }
+          ?? refusal.revision
       }
-
     }
     return try await client.revision(named: name, in: repository)
   }

@@ -106,7 +106,8 @@ struct ResumeCommand: AsyncParsableCommand {
   var replay: Bool = false
 
   @Flag(
-    help: "After an emergency rollback, apply the branch even if it still has the undone values.")
+    help:
+      "After an emergency rollback, apply the latest commit even if it lacks the restored values.")
   var force: Bool = false
 
   @OptionGroup var who: OperatorOptions
@@ -124,6 +125,7 @@ struct ResumeCommand: AsyncParsableCommand {
           + "reconciler finds a commit with the restored values. To apply the branch as it is, add --force"
       )
     }
+    if record.emergency?.release == .forced { try await checkOverride(of: source) }
     try form.show(SuspensionAnswer(source: source, suspended: false, by: who.name(cluster))) {
       print("source \(source) is resumed by \(printableLine(who.name(cluster)))")
       if record.isAfterRestore == true, !replay {
@@ -132,6 +134,33 @@ struct ResumeCommand: AsyncParsableCommand {
             + "one revision")
       }
     }
+  }
+
+  /// Asks the reconciler to apply the latest commit, which is all that an override may do.
+  ///
+  /// - Throws: `CommandFailure` unless that commit is live or in a rollout.
+  private func checkOverride(of source: String) async throws {
+    let status: SourceStatus? = try await cluster.withClient { client in
+      guard try await client.records().status(of: source)?.reconciler != nil else { return nil }
+      _ = try await client.sync(source, by: who.name(cluster), timeout: TimeSpan(.seconds(60)))
+      return try await client.records().status(of: source)
+    }
+    guard let status else {
+      return printError(
+        "configsync: no reconciler is running; the next one applies the latest commit, if that is valid"
+      )
+    }
+    if status.mode == .rolledBack || status.mode == .suspended {
+      throw CommandFailure(
+        .no,
+        "the latest commit of source \(source) can't go live, so nothing was applied, and the source stays suspended. 'configsync status' shows why"
+      )
+    }
+    guard status.mode == .overridden, status.rollout == nil else { return }
+    throw CommandFailure(
+      .no,
+      "source \(source) has not applied its latest commit yet\(status.state.map { " (\($0.kind.rawValue): \(printableLine($0.message)))" } ?? ""). "
+        + "It will as soon as it can; to cancel that, run 'configsync suspend'")
   }
 
   /// Asks the reconciler whether the branch agrees with an emergency rollback.

@@ -13,7 +13,7 @@ extension Team {
   func loseStore() async throws {
     try await settle()
     let backups: [Int64] = try restorableRevisions()
-    let wasRolledBack: Bool = try await holdBackBadCommit()
+    try await holdBackBadCommit()
     let before: [String: String] = values()
     let backup: Int64? = chance(oneIn: 3) ? nil : pick(backups)
     lastIncident = "a restore to \(backup ?? 0)"
@@ -27,22 +27,16 @@ extension Team {
     try await checkSurvivor()
     _ = try await runDaemon()
     try await checkSurvivor()
-    if wasRolledBack {
-      await #expect(throws: ReconcileError.self) { try await setSuspended(false) }
-    }
-    if wasRolledBack { try git.run("revert", "--no-edit", "HEAD") }
-    if try await status().mode == .suspended {
-      try await setSuspended(false, isForced: wasRolledBack)
-    }
+    if try await status().mode == .suspended { try await setSuspended(false) }
     _ = try await runDaemon()
     try #require(values() == before)
     try #require(await status().afterRestore(in: store.origin(), now: 0).restore == nil)
-    if !wasRolledBack { try git.run("revert", "--no-edit", "HEAD") }
+    try git.run("revert", "--no-edit", "HEAD")
     try await settle()
   }
 
-  /// Commits a value that is then rejected, refused or rolled back. Returns true for the last.
-  private func holdBackBadCommit() async throws -> Bool {
+  /// Commits a value that is then rejected, refused or rolled back.
+  private func holdBackBadCommit() async throws {
     let edit: Edit = try changeKey(in: "api")
     let kind: Int = pick([0, 1, 2])
     let commit: CommitID = try commit("Bad", by: kind == 0 ? "mallory" : nil)
@@ -56,7 +50,6 @@ extension Team {
       try await reconcile()
     }
     banned.insert(edit.new)
-    return kind == 2
   }
 
   /// Leaves out the revisions whose commit a force push has removed, since they need `--accept-rewrite`.

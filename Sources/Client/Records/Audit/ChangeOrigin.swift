@@ -30,6 +30,8 @@ package struct ChangeOrigin: Sendable {
   package let entry: AuditEntry?
   /// The commit that wrote the value; nil if there is none, or if it is unknown.
   package var contribution: Contribution?
+  /// The other commits of the revision that edited a part of the value.
+  package var otherEditors: [CommitFacts] = []
   /// The information that the records lack, for people.
   package var gap: String?
 
@@ -72,7 +74,10 @@ extension CommitRecord {
   /// The commits whose changes this one made live. A merge commit counts only if it merged none.
   package var contributions: [Contribution] {
     let credited: [Contribution] = (credits ?? []).map { Contribution($0.facts, merge: $0.merge) }
-    let others: [Contribution] = (credited + (includes ?? []).map { Contribution($0) })
+    let included: [IncludedCommit] = (includes ?? []).filter {
+      $0.fate == nil || $0.keys?.isEmpty == false
+    }
+    let others: [Contribution] = (credited + included.map { Contribution($0.facts) })
       .filter { $0.facts.commit != facts.commit }.uniqued(by: \.facts.commit)
     // Credits without a merge are those of refused commits that came before.
     let merged = Set((credits ?? []).filter { $0.merge != nil }.map(\.facts.commit))

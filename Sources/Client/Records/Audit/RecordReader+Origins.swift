@@ -18,6 +18,7 @@ private struct OriginIndex {
 
   private var listed: [[UInt8]: ChangeOrigin] = [:]
   private var rest: ChangeOrigin
+  private var editors: [[UInt8]: [CommitFacts]] = [:]
 
   /// - Parameter later: the credits that were found after the revision was written.
   init(of entry: AuditEntry?, adding later: [CommitRecord.Credit]) {
@@ -48,9 +49,19 @@ private struct OriginIndex {
     for key in record.provenance?.unchanged ?? [] {
       listed[Array(key.utf8)] = ChangeOrigin(rewriteAt: entry)
     }
+    for included in record.includes ?? [] where included.facts.parents.count == 1 {
+      for key in included.keys ?? [] {
+        editors[Array(key.utf8), default: []].append(included.facts)
+      }
+    }
   }
 
-  subscript(key: [UInt8]) -> ChangeOrigin { listed[key] ?? rest }
+  subscript(key: [UInt8]) -> ChangeOrigin {
+    var origin: ChangeOrigin = listed[key] ?? rest
+    origin.otherEditors =
+      editors[key]?.filter { $0.commit != origin.contribution?.facts.commit } ?? []
+    return origin
+  }
 }
 
 extension RecordReader {
@@ -79,6 +90,7 @@ extension RecordReader {
         of: wanted, in: source, scanLimit: scanLimit)
       for position in wanted.keys {
         origins[position].contribution = found[position]?.contribution
+        origins[position].otherEditors = found[position]?.otherEditors ?? []
         origins[position].gap = found[position].map(\.gap) ?? OriginIndex.unknownAuthor
       }
     }
@@ -100,8 +112,12 @@ extension RecordReader {
       guard let record: CommitRecord = entry.applied, record.files?.isAhead != false else {
         continue
       }
-      let carried: [CommitID] = record.contributions.map(\.facts.commit)
-      if carried.contains(where: { $0.text.hasPrefix(prefix) }) { return entry }
+      // Records of 0.12.0 and earlier name merged and refused commits only in their credits.
+      if record.included(prefix) != nil
+        || record.contributions.contains(where: { $0.facts.commit.text.hasPrefix(prefix) })
+      {
+        return entry
+      }
     }
     return nil
   }

@@ -63,6 +63,8 @@ extension RecordReader {
         refusals.minModRevision = commit.revision + 1
         if commit.revision < head.revision {
           amendment = try await self.amendment(at: head.revision, of: source)
+        } else if case .commit(let record) = commit.content, record.files != nil {
+          amendment = record
         }
       }
     }

@@ -110,9 +110,11 @@ extension RecordReader {
     -> CommitFate
   {
     let own: CommitFate = try await fate(ofCommit: prefix, in: source, except: unaffected)
-    guard own == .pending,
-      let carrier: CommitID = try await entry(
-        carrying: prefix.lowercased(), of: source, limit: limit)?.writtenCommit
+    guard own == .pending || own == .refused,
+      let entry: AuditEntry = try await entry(
+        carrying: prefix.lowercased(), of: source, limit: limit),
+      own == .pending || entry.applied?.included(prefix.lowercased())?.fate == .kept,
+      let carrier: CommitID = entry.writtenCommit
     else { return own }
     return try await fate(ofCommit: carrier.text, in: source, except: unaffected)
   }

@@ -47,15 +47,15 @@ package struct SourceTimeline: Sendable {
       incidentalKeys = record?.provenance?.unchanged ?? []
       prefix = record?.path
       claimsRevert =
-        record?.facts.claimsRevert == true
-        || record?.includes?.contains(where: \.claimsRevert) == true
+        record?.facts.claimsRevert == true || record?.undoes != nil
+        || record?.validCommits.contains(where: \.claimsRevert) == true
       // Records of earlier releases have only the message.
       isRollback =
         emergency != nil
-        || record?.undoes.map { !$0.isEmpty } ?? (record?.facts.hasRevertSubject == true)
+        || record?.undoes.map { !$0.isEmpty } ?? (record?.facts.hasRevertTitle == true)
       isWayBack = record?.rollout?.result == .reverted && record?.gapEnd == nil
       replacesRejected = record?.rollout?.replacesRejected == true
-      lostCommits = record?.gapEnd == nil ? [] : record?.includes?.map(\.commit) ?? []
+      lostCommits = record?.gapEnd == nil ? [] : record?.validCommits.map(\.commit) ?? []
       if let emergency, emergency.undoes == nil {
         undone = [min(emergency.revision + 1, entry.revision)...entry.revision]
       } else {

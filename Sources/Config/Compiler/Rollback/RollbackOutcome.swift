@@ -1,13 +1,15 @@
 import ConfigModel
 
 /// The keys that must be live after a change is undone: each key that it changed has its earlier
-/// value, and every other key is as it is now.
+/// value. Any other key is as it is now, unless a later change has made it depend on one of those.
 struct RollbackOutcome {
   let before: KeySpace
   let after: KeySpace
   let current: KeySpace
   /// The files in which both the undone and a later change edited the same lines.
   let contestedFiles: Set<String>
+  /// True if the files have changed since the undone change.
+  let hasLaterChanges: Bool
 
   /// Returns the keys for which `result` is wrong, sorted.
   func deviations(of result: KeySpace) -> [ConfigPath] {
@@ -18,7 +20,10 @@ struct RollbackOutcome {
   }
 
   private func isRight(_ item: KeySpace.Item?, for key: ConfigPath) -> Bool {
-    if before[key].hasValue(of: after[key]) { return item.hasValue(of: current[key]) }
+    if before[key].hasValue(of: after[key]) {
+      // A reference or a new environment follows, as after `git revert`. A merge within lines needs confirmation.
+      return item.hasValue(of: current[key]) || hasLaterChanges && contestedFiles.isEmpty
+    }
     if current[key].hasValue(of: after[key]) || current[key].hasValue(of: before[key]) {
       return item.hasValue(of: before[key])
     }

@@ -73,7 +73,9 @@ package struct RollbackPlan {
     let needed: [Edit] = apply(required: required, optional: optional)
     let edited = Set((required + needed).map { $0.path })
     untouched = changes.map(\.path).filter { !edited.contains($0) }
-    verify(before: old.keySpace, after: new.keySpace, current: current, rules: rules)
+    verify(
+      before: old.keySpace, after: new.keySpace, current: current, rules: rules,
+      hasLaterChanges: !current.changes(since: after).isEmpty)
     deviations.removeAll(where: handover.delegated.contains)
     guard let now: DelegatedPrefixes = readSettings(tree)?.delegated, !now.all.isEmpty else {
       return
@@ -160,7 +162,7 @@ package struct RollbackPlan {
 
   /// A state that does not compile has no keys to compare, and was never live.
   private mutating func verify(
-    before: KeySpace?, after: KeySpace?, current: SourceTree, rules: Rules
+    before: KeySpace?, after: KeySpace?, current: SourceTree, rules: Rules, hasLaterChanges: Bool
   ) {
     let compilation: Compilation = compileValues(tree, cache: cache)
     guard let result: KeySpace = compilation.keySpace else {
@@ -169,7 +171,8 @@ package struct RollbackPlan {
     }
     if let before, let after, let now: KeySpace = compileValues(current, cache: cache).keySpace {
       deviations = RollbackOutcome(
-        before: before, after: after, current: now, contestedFiles: contested
+        before: before, after: after, current: now, contestedFiles: contested,
+        hasLaterChanges: hasLaterChanges
       )
       .deviations(of: result)
     } else if let before, rules == .kept {

@@ -9,16 +9,16 @@ public struct RollbackSearch: Sendable {
   /// The number of revisions with changes that are searched. Older values count as new.
   public static let depth: Int = 100
 
-  package let live: KeySpace
+  package let liveTree: SourceTree
   package let desired: KeySpace
   /// The changed keys whose desired value has not been found yet.
   package private(set) var pending: Set<ConfigPath>
 
   /// - Returns: nil if the commit changes no key.
-  init?(from live: KeySpace, to desired: KeySpace) {
-    self.live = live
+  init?(from live: CommitHistory.Published, to desired: KeySpace) {
+    liveTree = live.tree
     self.desired = desired
-    pending = Set(KeySpaceDiff(from: live, to: desired).changes.map(\.key))
+    pending = Set(KeySpaceDiff(from: live.keySpace, to: desired).changes.map(\.key))
     if pending.isEmpty { return nil }
   }
 

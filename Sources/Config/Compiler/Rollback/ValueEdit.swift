@@ -1,118 +1,133 @@
+import ConfigModel
+
 /// The change of one key, divided into the fields, list items and lines that it edits.
+///
+/// It answers whether a later value still has the change, for holds, aborts, rejections and rollbacks alike. An edit
+/// of another field, item or line does not affect the answer.
 package struct ValueEdit {
-  private enum Step {
-    case field([UInt8])
-    case index(Int)
+  package enum Status: Sendable {
+    case present
+    case undone
+    /// The part has a third value, or can't be found.
+    case conflicting
   }
-
-  /// An edited place. Items and lines move, so they are counted instead of located.
-  private struct Place {
-    let path: [Step]
-    /// The items or lines that were removed or added; empty if the value at `path` was replaced.
-    var elements: [ValuePart] = []
-
-    func isSame(in left: ValuePart?, and right: ValuePart?) -> Bool {
-      let first: ValuePart? = value(in: left)
-      let second: ValuePart? = value(in: right)
-      guard !elements.isEmpty, let ours: [ValuePart] = first?.elements,
-        let theirs: [ValuePart] = second?.elements
-      else { return first == second }
-      return elements.allSatisfy { element in
-        ours.count { $0 == element } == theirs.count { $0 == element }
-      }
-    }
-
-    private func value(in root: ValuePart?) -> ValuePart? {
-      path.reduce(root) { value, step in
-        switch (value, step) {
-        case (.map(let members), .field(let name)): members[name]
-        case (.list(let items), .index(let index)) where index < items.count: items[index]
-        default: nil
-        }
-      }
-    }
-  }
-
-  /// The number of edited items or lines from which a list or text counts as replaced.
-  private static let elementLimit: Int = 200
 
   private let old: ValuePart?
   private let new: ValuePart?
-  private let places: [Place]
 
   package init(from old: ValuePart?, to new: ValuePart?) {
     self.old = old
     self.new = new
-    places = Self.places(from: old, to: new, at: [])
   }
 
   package init(_ change: KeySpaceDiff.Change) {
     self.init(from: change.old.map { ValuePart($0) }, to: change.new.map { ValuePart($0) })
   }
 
-  /// Returns true if a value has the old content in at least one edited place.
-  package func isPartlyUndone(in value: ValuePart?) -> Bool {
-    places.contains { $0.isSame(in: value, and: old) }
+  /// Returns the status of each edited part. Their number and order depend only on the edit.
+  package func statuses(in later: ValuePart?) -> [Status] {
+    guard old != new else { return [] }
+    let exact: Status? = later == new ? .present : later == old ? .undone : nil
+    guard let shape: Container = Container(new) ?? Container(old) else {
+      return [exact ?? .conflicting]
+    }
+    let before: Container? = shape.viewing(old)
+    let after: Container? = shape.viewing(new)
+    let current: Container? = shape.viewing(later)
+    let parts: [Status] = Container.statuses(
+      from: before ?? shape.emptied, to: after ?? shape.emptied, in: current ?? shape.emptied)
+    guard !parts.isEmpty else { return [exact ?? .conflicting] }
+    return parts.map { status in
+      // An empty container only stood in for a value of another kind, so agreeing with it proves nothing.
+      let isAssumed: Bool =
+        current == nil || before == nil && status == .undone || after == nil && status == .present
+      return exact ?? (isAssumed ? .conflicting : status)
+    }
   }
 
-  /// Returns true if a value has the old content in all edited places.
+  /// Returns true if a value has the old content in all edited parts.
   package func isUndone(in value: ValuePart?) -> Bool {
-    places.allSatisfy { $0.isSame(in: value, and: old) }
-      || value != nil && ValuePart.merge(base: new, ours: value, theirs: old, by: .lines) == value
+    statuses(in: value).allSatisfy { $0 == .undone }
   }
 
-  /// Returns true if `current` has some of the new content, and `desired` does not.
-  func separates(_ current: ValuePart?, from desired: ValuePart?) -> Bool {
-    places.contains { $0.isSame(in: current, and: new) && !$0.isSame(in: current, and: desired) }
+  /// Returns true if `current` has a part of the edit that `desired` lacks.
+  package func separates(_ current: ValuePart?, from desired: ValuePart?) -> Bool {
+    zip(statuses(in: current), statuses(in: desired)).contains { $0 == .present && $1 != .present }
   }
 
   /// Returns a value without this edit. If the two conflict, the value stays as it is.
   func undone(in value: ValuePart?) -> ValuePart? {
     value == new ? old : ValuePart.merge(base: new, ours: value, theirs: old, by: .lines) ?? value
   }
+}
 
-  private static func places(from old: ValuePart?, to new: ValuePart?, at path: [Step]) -> [Place] {
-    guard old != new else { return [] }
-    if case .map(let before) = old, case .map(let after) = new {
-      return Set(before.keys).union(after.keys).flatMap {
-        places(from: before[$0], to: after[$0], at: path + [.field($0)])
+/// A value whose parts can be edited independently.
+private enum Container {
+  case fields([[UInt8]: ValuePart])
+  case items([ValuePart])
+  case lines([[UInt8]])
+
+  init?(_ value: ValuePart?) {
+    switch value?.parsingJSON {
+    case .map(let members): self = .fields(members)
+    case .list(let items): self = .items(items)
+    case .text(let bytes): self = .lines(LineEdit.lines(of: bytes))
+    case .scalar, nil: return nil
+    }
+  }
+
+  var emptied: Container {
+    switch self {
+    case .fields: .fields([:])
+    case .items: .items([])
+    case .lines: .lines([])
+    }
+  }
+
+  /// Returns a value as a container of the same kind; nil if it is none.
+  func viewing(_ value: ValuePart?) -> Container? {
+    if case .lines = self, case .text(let bytes) = value {
+      return .lines(LineEdit.lines(of: bytes))
+    }
+    switch (self, Container(value)) {
+    case (.fields, .fields(let members)): return .fields(members)
+    case (.items, .items(let items)): return .items(items)
+    default: return nil
+    }
+  }
+
+  static func statuses(from old: Container, to new: Container, in later: Container) -> [ValueEdit
+    .Status]
+  {
+    switch (old, new, later) {
+    case (.fields(let old), .fields(let new), .fields(let later)):
+      Set(old.keys).union(new.keys).sorted { $0.lexicographicallyPrecedes($1) }.flatMap {
+        ValueEdit(from: old[$0], to: new[$0]).statuses(in: later[$0])
       }
+    case (.items(let old), .items(let new), .items(let later)):
+      ListEdit(from: old, to: new).statuses(in: later)
+    case (.lines(let old), .lines(let new), .lines(let later)):
+      LineEdit(old: old, new: new).statuses(in: later)
+    default: preconditionFailure("all versions are viewed as one kind")
     }
-    let whole: [Place] = [Place(path: path)]
-    guard let before: [ValuePart] = old?.elements, let after: [ValuePart] = new?.elements else {
-      return whole
-    }
-    var found: [Place] = []
-    for change in Alignment(from: before, to: after).changes {
-      for offset in 0..<max(change.old.count, change.new.count) {
-        let pair: [ValuePart] = [before[change.old], after[change.new]].compactMap {
-          $0.dropFirst(offset).first
-        }
-        if change.old == change.new, case .map = pair[0] {
-          found += places(
-            from: pair[0], to: pair[1], at: path + [.index(change.old.lowerBound + offset)])
-        } else {
-          found.append(Place(path: path, elements: pair))
-        }
-      }
-    }
-    guard found.count <= elementLimit else { return whole }
-    // Counting can't see an element that has only moved.
-    found.removeAll {
-      !$0.elements.isEmpty && Place(path: [], elements: $0.elements).isSame(in: old, and: new)
-    }
-    return found.isEmpty ? whole : found
   }
 }
 
 extension ValuePart {
-  /// The items of a list, or the lines of a text that has a line break.
-  fileprivate var elements: [ValuePart]? {
-    switch self {
-    case .list(let items): items
-    case .text(let bytes) where bytes.contains(UInt8(ascii: "\n")):
-      ThreeWayMerge.lines(bytes).map(ValuePart.text)
-    default: nil
+  /// The value without the distinctions in which a change could hide: the types of scalars, and indentation.
+  package var normalized: ValuePart {
+    switch parsingJSON {
+    case .scalar(let bytes): .text(bytes)
+    case .text(let bytes):
+      .text(Array(LineEdit.lines(of: bytes).map(LineEdit.trimmed).joined(separator: "\n".utf8)))
+    case .list(let items): .list(items.map(\.normalized))
+    case .map(let members): .map(members.mapValues(\.normalized))
     }
+  }
+
+  /// A raw file with a JSON object is compared by its fields, since it may be a single line.
+  fileprivate var parsingJSON: ValuePart {
+    guard case .text(let bytes) = self, bytes.first == UInt8(ascii: "{") else { return self }
+    return ValuePart(KeySpace.Item(value: bytes, origin: SourceSpan(file: ""), form: .json))
   }
 }

@@ -181,6 +181,10 @@ public enum ConfigurationSchema {
           "description": "With 'exempt', a commit that only restores previously live values is not stopped by prune or by policies that compare with previous. With 'always', a revert also passes freezes, protect and a broken branch.",
           "enum": ["checked", "exempt", "always"], "default": "checked"
         },
+        "overwritten": {
+          "description": "With 'skip', a waiting value that a later commit overwrites never goes live: the commits share a revision.",
+          "enum": ["apply", "skip"], "default": "apply"
+        },
         "freeze": {
           "description": "Time windows in which no commits are applied.",
           "type": "array", "maxItems": 100,

@@ -78,6 +78,8 @@ public struct Settings: Sendable {
   /// True if each commit must be signed by a signer whom the reconciler trusts.
   public internal(set) var requiresSignatures = false
   package internal(set) var rollbacks: RollbackPolicy = .checked
+  /// True if a waiting value that a later commit overwrites never goes live.
+  package internal(set) var skipsOverwritten: Bool = false
   /// True if rules about the size or direction of a change don't stop a rollback.
   public var exemptsRollbacks: Bool { rollbacks != .checked }
   public internal(set) var freezes: [FreezeWindow] = []
@@ -109,7 +111,7 @@ struct SettingsReader {
   private static let known: Set<String> = [
     "apiVersion", "name", "root", "prefix", "encode", "files", "layers", "limits",
     "policies", "owners", "prune", "protect", "signatures", "freeze", "rollbacks", "nulls", "types",
-    "allowCiphertext", "rollout", "onCall", "compose", "delegate",
+    "allowCiphertext", "rollout", "onCall", "compose", "delegate", "overwritten",
   ]
 
   var settings = Settings()
@@ -186,6 +188,7 @@ struct SettingsReader {
     case "freeze": readFreeze(value)
     case "onCall": readOnCall(value)
     case "rollbacks": readRollbacks(value)
+    case "overwritten": readOverwritten(value)
     case "rollout":
       var reader: RolloutReader = RolloutReader(prefix: settings.prefix)
       settings.rollout = reader.read(value)

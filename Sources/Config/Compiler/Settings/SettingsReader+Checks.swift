@@ -89,6 +89,13 @@ extension SettingsReader {
     settings.rollbacks = policy
   }
 
+  mutating func readOverwritten(_ value: ConfigValue) {
+    guard case .string(let name) = value.content, ["apply", "skip"].contains(name) else {
+      return invalid(value.span, "overwritten must be 'apply' or 'skip'")
+    }
+    settings.skipsOverwritten = name == "skip"
+  }
+
   mutating func readOnCall(_ value: ConfigValue) {
     let message: String = "onCall must be a list of email addresses, such as [alice@example.com]"
     guard case .sequence(let items) = value.content else { return invalid(value.span, message) }

@@ -44,7 +44,7 @@ package struct JudgedTree {
         try head.map { !Declassification.isAllowed(by: try repository.facts(of: $0).trailers) }
         ?? false
       let compilation: Compilation = try await LiveHistory(assumingAncestorsOf: head).compile(
-        tree, after: history, of: GitConfigSource(repository), cache: cache)
+        tree, after: history, in: FileHistory(of: GitConfigSource(repository), cache: cache))
       try self.init(tree, compilation)
     } catch let error as GitError {
       throw CheckoutError(.unknown, "\(error)")
@@ -71,7 +71,7 @@ package struct JudgedTree {
       try await repository.fill([tip])
       let tree = try repository.tree(of: tip)
       try repository.requireSettings(in: tree)
-      let live: CommitID? = merge?.live
+      let live: CommitID? = merge?.live?.commit
       if let live, !repository.directory.isRoot, try repository.isAncestor(tip, of: live) {
         // The new commits belong to other directories.
         var compilation: Compilation = compileValues(tree, cache: cache)
@@ -93,7 +93,11 @@ package struct JudgedTree {
         return
       }
       let review = CommitReview(of: source, cache: cache, cut: cut)
-      try self.init(tree, try await review.judge(tip, after: live))
+      if let files: LiveFiles = merge?.live {
+        try self.init(tree, try await review.judge(tip, on: files))
+      } else {
+        try self.init(tree, try await review.judge(tip, after: nil))
+      }
       baseNote = merge?.note
       if let merge, compilation.keySpace != nil {
         compilation.diagnostics += try await merge.warnings()

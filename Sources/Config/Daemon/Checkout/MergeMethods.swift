@@ -14,6 +14,8 @@ struct MergeMethods: Sendable {
     let error: Diagnostic?
     /// True if this happens only with an opener or a title that the commits don't suggest.
     var isConditional: Bool = false
+    /// The key that would get a temporary value, although the result is valid.
+    var draft: ConfigPath?
 
     /// The text that the pull request's title needs; nil if that would not help.
     var consent: String? {
@@ -27,12 +29,21 @@ struct MergeMethods: Sendable {
 
     /// The end of a status that starts with "valid if merged".
     var condition: String {
-      consent.map { "with \($0) in the title if squashed" }
+      guard draft == nil else {
+        return "but a rebase publishes a draft without 'overwritten: skip'"
+      }
+      return consent.map { "with \($0) in the title if squashed" }
         ?? (isConditional
           ? "with an owner as its opener if squashed" : "but not \(method.rawValue)")
     }
 
     var diagnostic: Diagnostic {
+      if let draft {
+        return Diagnostic(
+          .mergeMethod, .note, at: SourceSpan(file: Settings.fileName),
+          "a rebase merge would publish a draft of '\(draft.text)' that a later commit overwrites",
+          hint: "squash or merge the pull request, or set 'overwritten: skip'")
+      }
       if isConditional {
         return Diagnostic(
           .mergeMethod, .note, at: SourceSpan(file: Settings.fileName),
@@ -60,19 +71,21 @@ struct MergeMethods: Sendable {
 
   private var repository: GitRepository { source.repository }
 
-  func failures(after live: CommitID) async throws -> [Failure] {
+  func failures(after live: LiveFiles) async throws -> [Failure] {
     let commits: [CommitFacts] = try repository.commits(reachableFrom: head, butNotFrom: target)
       .map(repository.facts).filter { $0.parents.count == 1 }
-    let hasRules: Bool = try [live, head].contains {
+    let hasRules: Bool = try [live.commit, head].contains {
       try readSettings(repository.tree(of: $0))?.needsHistory != false
     }
-    guard hasRules || commits.contains(where: { !$0.trailers.isEmpty }),
+    let mayFail: Bool = hasRules || commits.contains { !$0.trailers.isEmpty }
+    guard mayFail || commits.count > 1,
       let last: CommitFacts = commits.last,
       let merged: String = try repository.mergedTree(of: target, and: head)
     else { return [] }
-    var found: [Failure] = try await failures(ofSquashing: commits, into: merged, after: live)
+    var found: [Failure] =
+      mayFail ? try await failures(ofSquashing: commits, into: merged, after: live) : []
     guard commits.count <= Self.rebasedCommits else {
-      return found + [Failure(method: .rebased, error: nil)]
+      return mayFail ? found + [Failure(method: .rebased, error: nil)] : []
     }
     // A commit that conflicts on its own is left to the next one.
     let steps: [Step] = try commits.compactMap { facts in
@@ -80,15 +93,21 @@ struct MergeMethods: Sendable {
         ($0, facts.author.email, facts.subject + "\n\n" + (facts.body ?? ""))
       }
     }
-    if let error = try await error(in: steps, after: live) {
+    if mayFail, let error = try await error(in: steps, after: live) {
       found.append(Failure(method: .rebased, error: error))
+    } else if steps.count > 1, case (let review, let tip) = try await adding(steps),
+      let key: ConfigPath = try await review.draft(upTo: tip, after: source.resolve(target.text))
+    {
+      found.append(Failure(method: .rebased, error: nil, draft: key))
     }
     return found
   }
 
   /// A squash has the pull request's opener and title, which Git doesn't know. Usually they are one of the authors
   /// and the first subject.
-  private func failures(ofSquashing commits: [CommitFacts], into tree: String, after live: CommitID)
+  private func failures(
+    ofSquashing commits: [CommitFacts], into tree: String, after live: LiveFiles
+  )
     async throws -> [Failure]
   {
     let title: String = commits[0].subject
@@ -110,7 +129,13 @@ struct MergeMethods: Sendable {
   private typealias Step = (tree: String, author: String, message: String)
 
   /// Adds commits to the target, and returns the first error of the last one.
-  private func error(in steps: [Step], after live: CommitID) async throws -> Diagnostic? {
+  private func error(in steps: [Step], after live: LiveFiles) async throws -> Diagnostic? {
+    let (review, tip) = try await adding(steps)
+    guard tip != live.commit else { return nil }
+    return try await review.judge(tip, on: live).diagnostics.first { $0.severity == .error }
+  }
+
+  private func adding(_ steps: [Step]) async throws -> (review: CommitReview, tip: CommitID) {
     var source: GitConfigSource = source
     var tip: CommitID = target
     for step in steps {
@@ -120,9 +145,6 @@ struct MergeMethods: Sendable {
         message: step.message + "\n")
       source.trialCommits.insert(tip)
     }
-    tip = try await source.resolve(tip.text)
-    guard tip != live else { return nil }
-    return try await CommitReview(of: source, cache: cache).judge(tip, after: live).diagnostics
-      .first { $0.severity == .error }
+    return (CommitReview(of: source, cache: cache), try await source.resolve(tip.text))
   }
 }

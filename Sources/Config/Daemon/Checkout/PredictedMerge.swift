@@ -14,8 +14,8 @@ package struct PredictedMerge: Sendable {
   package let tip: CommitID
   /// Nil if the revision is judged as it is.
   let methods: MergeMethods?
-  /// The commit that is live before the merge; nil if the base branch has no valid one.
-  package let live: CommitID?
+  /// The files that are live before the merge; nil if the base branch has no valid commit.
+  package let live: LiveFiles?
   /// True if `owners` may have refused a commit before those that were replayed.
   private var hasUncheckedHistory: Bool = false
 
@@ -62,10 +62,10 @@ package struct PredictedMerge: Sendable {
     // Without a new commit, nothing goes live that a refused one has left behind.
     let isStated: Bool = tip == self.base || isCommitID
     if isStated, compileValues(tree, cache: cache).keySpace != nil {
-      live = self.base
+      live = LiveFiles(self.base)
     } else {
       live = try await CommitReview(of: source, cache: cache, cut: repository.shallowCommits())
-        .liveCommit(at: self.base, isThorough: readSettings(tree)?.hasOwners == true)
+        .liveFiles(at: self.base, isThorough: readSettings(tree)?.hasOwners == true)
       let depth: Int = CommitReview.thoroughDepths[0]
       if readSettings(tree)?.hasOwners == true {
         hasUncheckedHistory =
@@ -82,14 +82,16 @@ package struct PredictedMerge: Sendable {
 
   /// An explanation for the user if the base is not live; otherwise nil.
   package var note: String? {
-    guard live != base else {
+    guard live != LiveFiles(base) else {
       return hasUncheckedHistory
         ? "this assumes that 'owners' has refused nothing before the last \(CommitReview.thoroughDepths[0]) commits of the base. "
           + "For an exact result, pass the live commit's ID as --base" : nil
     }
     guard let live else { return "the base branch has no valid commit, so all keys are new" }
     return
-      "the reconciler refuses the base commit \(base.short), so this compares with \(live.short). "
+      "the reconciler refuses the base commit \(base.short), so this compares with "
+      + ([live.commit.short] + live.reverts.map { "the rollback " + $0.short }).joined(
+        separator: " and ") + ". "
       + "If the base commit is live, pass its ID as --base"
   }
 }

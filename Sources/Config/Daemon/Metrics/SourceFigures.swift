@@ -115,6 +115,7 @@ public final class SourceFigures: Sendable {
   public func note(_ event: SourceEvent) {
     state.withLock { state in
       switch event.kind {
+      case .applied where event.isStatusOnly: break
       case .applied:
         state.applied += 1
         state.revision = event.revision ?? state.revision

@@ -26,9 +26,10 @@ struct MergeCheck: Sendable {
   ///
   /// - Parameters:
   ///   - tip: the latest commit of the target branch.
-  ///   - live: the commit in the store, whose rules apply; nil before the first sync.
+  ///   - live: the files in the store, whose rules apply; nil before the first sync.
   /// - Throws: an error if the result can't be determined.
-  func status(of head: CommitID, into tip: CommitID, live: CommitID?) async throws -> CommitStatus {
+  func status(of head: CommitID, into tip: CommitID, live: LiveFiles?) async throws -> CommitStatus
+  {
     let facts: CommitFacts = try clone.repository.facts(of: head)
     guard let merge = try clone.repository.trialMerge(of: head, into: tip) else {
       return CommitStatus(.failure, context: context, description: "conflicts with the base branch")
@@ -52,8 +53,11 @@ struct MergeCheck: Sendable {
     }
     var review = CommitReview(of: source, cache: cache)
     review.requiresSignatures = requiresSignatures
-    let diagnostics: [Diagnostic] = try await review.judge(merge, after: live).diagnostics
-    var errors: [Diagnostic] = diagnostics.filter { $0.severity == .error }
+    let result: Compilation =
+      if let live { try await review.judge(merge, on: live) } else {
+        try await review.judge(merge, after: nil)
+      }
+    var errors: [Diagnostic] = result.diagnostics.filter { $0.severity == .error }
       .map(clone.repository.directory.qualified)
     var failures: [MergeMethods.Failure] = []
     if errors.isEmpty, let live {
@@ -69,7 +73,7 @@ struct MergeCheck: Sendable {
       errors.removeAll { $0.code == .ownerDenied }
       conditions.append("by an owner")
     }
-    let ruling: Settings? = readSettings(try clone.repository.tree(of: live ?? tip))
+    let ruling: Settings? = readSettings(try clone.repository.tree(of: live?.commit ?? tip))
     if requiresSignatures || ruling?.requiresSignatures == true
       || errors.contains(where: { Self.signatureCodes.contains($0.code) })
     {

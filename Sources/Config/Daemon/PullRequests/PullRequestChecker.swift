@@ -23,10 +23,10 @@ actor PullRequestChecker {
       initial: spacing, maximum: .seconds(300), jitter: Backoff.narrowJitter)
   }
 
-  /// The commits that a status depends on, besides the pull request's head.
+  /// The commits and files that a status depends on, besides the pull request's head.
   private struct Base: Equatable {
     var tip: CommitID
-    var live: CommitID?
+    var live: LiveFiles?
   }
 
   private struct Entry {
@@ -104,7 +104,7 @@ actor PullRequestChecker {
       do {
         let condition: ReconcilerCondition = presence.current.condition
         if condition.isActive, let name: String = condition.entitledSource {
-          isIdle = try await round { try await records.head(of: name)?.commit }
+          isIdle = try await round { try await records.status(of: name)?.liveFiles }
         } else {
           // The active reconciler may replace these statuses.
           entries = [:]
@@ -130,7 +130,7 @@ actor PullRequestChecker {
   /// Brings the statuses up to date.
   ///
   /// - Returns: false if pull requests are left for the next round.
-  private func round(live: @Sendable () async throws -> CommitID?) async throws -> Bool {
+  private func round(live: @Sendable () async throws -> LiveFiles?) async throws -> Bool {
     let forge = ForgeClient(
       address, token: try SecretFile.read(destination.secretFile),
       by: try RequestSender(authorities: destination.authoritiesFile))
@@ -146,9 +146,9 @@ actor PullRequestChecker {
     let branch: String = try await check.clone.branch(named: source.branch)
     let requests: [OpenPullRequest] = open.filter { $0.base == branch }
     // The store is read first, so that the fetch includes its commit.
-    let liveCommit: CommitID? = try await live()
+    let files: LiveFiles? = try await live()
     let base = Base(
-      tip: try await check.clone.fetch(following: source.branch).tip, live: liveCommit)
+      tip: try await check.clone.fetch(following: source.branch).tip, live: files)
     let heads = try await heads(of: requests, into: branch, in: check.clone)
     let current: Set<CommitID> = Set(heads.map(\.commit))
     entries = entries.filter { current.contains($0.key) }

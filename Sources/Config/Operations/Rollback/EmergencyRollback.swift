@@ -216,14 +216,12 @@ package struct EmergencyRollback: Sendable {
       throw OperationError(
         .refused, "the source has applied no commit after revision \(target.restored.revision)")
     }
-    // The branch would not differ from the result, so nothing could hold it.
-    guard first.revision <= status.baseRevision else {
+    let isAhead: Bool = first.revision > status.baseRevision
+    guard !isAhead || first.origin == .commit else {
       throw OperationError(
         .refused,
-        "revision \(first.revision) is a rollback that is ahead of the branch. "
-          + (first.origin == .commit
-            ? "Revert its commit in Git, or return to a revision before the one that it undid with --to"
-            : "To override it, run 'configsync resume --force --reason TEXT'"))
+        "revision \(first.revision) is an emergency rollback. To override it, run 'configsync resume --force --reason TEXT'"
+      )
     }
     guard target.undone?.changesKeys != false || lost != nil else {
       throw OperationError(
@@ -236,7 +234,7 @@ package struct EmergencyRollback: Sendable {
       revision: first.revision - 1,
       headRevision: head.revision,
       release: status.mode == .suspended || status.restore != nil ? .afterResume : .onAgreement)
-    let start: LiveFiles = target.undone == nil ? LiveFiles(head.commit) : live
+    let start: LiveFiles = target.undone == nil && !isAhead ? LiveFiles(head.commit) : live
     hold.files = start.adding(
       LiveFiles.Rollback(
         emergencyFrom: target.undone?.files ?? start,
@@ -245,7 +243,7 @@ package struct EmergencyRollback: Sendable {
     let undone: [Int64] =
       target.undone == nil
       ? later.filter {
-        $0.changesKeys && $0.origin == .commit && $0.revision <= status.baseRevision
+        $0.changesKeys && $0.origin == .commit && (isAhead || $0.revision <= status.baseRevision)
       }.map(\.revision)
       : [first.revision] + (status.emergency.map { $0.undoes ?? [$0.headRevision] } ?? [])
     hold.undoes = Set(undone).sorted(by: >)

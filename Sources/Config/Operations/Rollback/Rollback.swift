@@ -123,14 +123,6 @@ package struct Rollback {
         + "then set them again in Git with 'configsync secret seal' or 'sops set'")
   }
 
-  /// Accepts the unintended changes that an emergency rollback has made live already.
-  mutating func accept(_ live: KeySpace, over committed: KeySpace, cache: CompileCache) {
-    guard let result: KeySpace = compileValues(files, cache: cache).keySpace else { return }
-    deviations.removeAll {
-      result[$0].hasValue(of: live[$0]) && !committed[$0].hasValue(of: live[$0])
-    }
-  }
-
   /// The reason why the commit would not have the intended outcome; nil if it would.
   package var mismatch: String? {
     if isUndecided {
@@ -139,7 +131,7 @@ package struct Rollback {
     }
     guard !deviations.isEmpty else { return nil }
     return "undoing the files would give the wrong result for "
-      + "\(Rollback.list(deviations.map(\.text))): later commits override, change or reuse the "
+      + "\(Rollback.list(deviations.map(\.text))): later commits override or change the "
       + "values that are rolled back"
   }
 
@@ -160,7 +152,7 @@ package struct Rollback {
       else { return false }
       let old: KeySpace = try repository.facts(of: commit).parents.first.flatMap(keys) ?? now
       return KeySpaceDiff(from: old, to: new).changes.contains {
-        result[$0.key].hasValue(of: $0.new) && !now[$0.key].hasValue(of: $0.new)
+        ValueEdit($0).separates(result.part(at: $0.key), from: now.part(at: $0.key))
       }
     }
   }
@@ -202,13 +194,5 @@ package struct Rollback {
       + "This reverts commit \(facts.commit)"
       + (before == facts.parents.first ? "" : ",\n\(CommitFacts.baseMarker)\(before)")
       + (live.map { ",\nand the commits after \($0)" } ?? "") + ".\n"
-  }
-}
-
-extension LiveFiles {
-  /// The commit that a message names for these files.
-  var latestCommit: CommitID {
-    rollbacks.last.map { $0.commit ?? ($0.from == LiveFiles(commit) ? $0.to.latestCommit : commit) }
-      ?? commit
   }
 }

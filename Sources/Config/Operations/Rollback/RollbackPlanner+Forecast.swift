@@ -44,7 +44,7 @@ extension RollbackPlanner {
     review.rejections = try await rejections()
     let known: LiveFiles? = try liveFiles(below: parent)
     let live: LiveFiles =
-      if let known { known } else { LiveFiles(try await review.liveCommit(at: parent) ?? parent) }
+      if let known { known } else { try await review.liveFiles(at: parent) ?? LiveFiles(parent) }
     let settings: Settings = try await git.settings(of: live.commit)
     decision.isStaged =
       settings.rollout != nil || source?.status.registration?.hasOwnRollout == true
@@ -54,7 +54,7 @@ extension RollbackPlanner {
     guard commit != live.commit else { return }
     let past: LiveHistory =
       if let source, known != nil { LiveHistory(source.timeline()) } else {
-        LiveHistory(assumingAncestorsOf: live.commit)
+        LiveHistory(assuming: live)
       }
     let alone = try await review.rollback(in: commit, on: live.committed, history: past)
     decision.undoes = alone?.undoing.states ?? []

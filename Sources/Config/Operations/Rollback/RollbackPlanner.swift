@@ -122,15 +122,9 @@ package struct RollbackPlanner {
         "\(branchLabel) does not contain a source's live commit; pull, or check --repo and --source"
       )
     }
-    var rollback = try await Rollback(
+    let rollback = try await Rollback(
       goal, onto: tip, droppingAllAfter: revertsWaiting ? live : nil,
       verifiedOn: wasLive ? live : nil, in: repository, cache: cache)
-    if let live, let held: LiveFiles = source?.status.liveFiles, held != live,
-      let keys: KeySpace = try await history.keys(of: held),
-      let committed: KeySpace = try await history.keys(of: live)
-    {
-      rollback.accept(keys, over: committed, cache: cache)
-    }
     if !request.isForced { try checkOutcome(of: rollback) }
     return rollback
   }

@@ -55,34 +55,9 @@ struct BranchReader {
     return false
   }
 
-  /// Returns the tip, or the commits from the last one that the rules accept. An empty store may replace one that has
-  /// refused a change, which an unrelated commit must not publish.
-  private func commitsSinceLastAccepted() async throws -> [CommitID] {
-    let tree: SourceTree = try await inputs.source.tree(of: inputs.tip)
-    guard !inputs.options.lacksHistory, let settings: Settings = readSettings(tree),
-      settings.hasOwners
-        || settings.looksBack && compileValues(tree, cache: inputs.cache).keySpace != nil
-    else { return [inputs.tip] }
-    var oldest: CommitID = inputs.tip
-    for _ in 0..<CommitJudge.historySearch {
-      guard let parent: CommitID = try await inputs.source.facts(of: oldest).parents.first,
-        try await inputs.source.holds(parent)
-      else { break }
-      oldest = parent
-    }
-    guard
-      let live: CommitID = try await CommitReview(
-        of: inputs.source, cache: inputs.cache, cut: [oldest]
-      )
-      .liveCommit(at: inputs.tip), live != inputs.tip,
-      let later: [CommitID] = try await inputs.source.commits(after: live, to: inputs.tip)
-    else { return [inputs.tip] }
-    return [live] + later
-  }
-
   private func firstCommits() async throws -> [CommitID] {
     switch inputs.options.history {
-    case .head: return try await commitsSinceLastAccepted()
+    case .head: return [inputs.tip]
     case .full: return try await inputs.source.firstParents(from: inputs.tip, until: nil).reversed()
     case .since(let revision):
       let first = try await inputs.source.resolve(revision)

@@ -8,10 +8,14 @@ struct Publication {
   var verdict: CommitJudge.Verdict
   /// The earlier valid commits that share the revision, oldest first.
   var included: [CommitFacts] = []
-  /// Set if the verdict is on these files instead of the commit's own. The head then stays.
+  /// Set if the verdict is on these files instead of the commit's own, or if the head stays.
   var files: LiveFiles?
-  /// The commit that wrote a rollback, which `facts` may only have merged.
-  var revert: CommitFacts?
+  /// Set for a rollback that goes first.
+  var revert: RevertClaim?
+  /// The last claim to be a revert among the commits.
+  var claim: RevertClaim?
+  /// See `CommitRecord.holdsConsumers`.
+  var holdsConsumers: Bool = false
   var freezeOverride: CommitRecord.Override?
   /// Nil if no staged key changes.
   var outcome: RolloutOutcome?
@@ -27,7 +31,6 @@ struct RevisionWriter {
   let store: SourceStore
   let secrets: SecretSync
   let marks: MarkSync
-  let restore: RestoreTracker
 
   /// Writes a commit's keys and records to the store in one transaction.
   func write(_ publication: Publication, with writes: StoreValidator.Writes) async throws -> (
@@ -37,17 +40,10 @@ struct RevisionWriter {
     let verdict: CommitJudge.Verdict = publication.verdict
     let facts: CommitFacts = publication.facts
     let earlier: StoredRecord? =
-      publication.files == nil ? try await store.reader.applications(of: facts.commit) : nil
+      store.actual.keepsHead(at: publication.files)
+      ? nil : try await store.reader.applications(of: facts.commit)
     let application: Plan.Application = earlier == nil ? .first : .again
-    var plan = Reconciler.plan(desired, for: facts.commit, on: store.actual, application)
-    plan.deletes.removeAll(where: verdict.compilation.settings.delegated.contains)
-    plan.add(writes.secrets, on: store.actual)
-    plan.add(writes.marks, from: desired)
-    plan.addPlaces(
-      in: desired, secrets.stage.access, on: store.actual,
-      after: try await formerValues(before: plan))
-    plan.changes?.list(writes.marks.types)
-    plan.access = writes.access?.differences ?? []
+    var plan: Plan = try await plan(of: publication, writes, application)
     var record: CommitRecord = plan.record(
       facts, at: inputs.now, signedBy: verdict.signer, over: publication.freezeOverride,
       branch: inputs.source.branch ?? store.actual.branch,
@@ -55,13 +51,20 @@ struct RevisionWriter {
       access: writes.access)
     record.delegated = verdict.compilation.settings.delegated
     record.directory = inputs.source.directory
-    record.describe(publication)
-
-    if publication.files?.isAhead == true { record.baseRevision = store.actual.baseRevision }
+    record.rollout = publication.outcome
+    record.files = publication.files
+    record.replayEnd = publication.replayEnd
+    if publication.revert != nil, publication.files != nil {
+      record.baseRevision = store.actual.baseRevision
+    }
     if let earlier { record.add(applications: earlier) }
     if !inputs.options.plansAhead {
       try await addAudit(of: plan, publishing: desired, in: publication, application, to: &record)
     }
+    plan.formerlyRefused = (record.includes ?? []).filter {
+      $0.fate == .kept && store.actual.refusals[$0.facts.commit] != nil
+    }
+    .suffix(BacklogLimits.batch).map(\.facts)
     func send() async throws -> (revision: Int64, rest: [MarkEdit]) {
       try await marks.commit(
         plan.transaction(record, access: writes.access, on: store.actual).merging(
@@ -90,22 +93,42 @@ struct RevisionWriter {
     return (written.revision, plan)
   }
 
+  private func plan(
+    of publication: Publication, _ writes: StoreValidator.Writes, _ application: Plan.Application
+  ) async throws -> Plan {
+    var plan = Reconciler.plan(
+      writes.keys, for: publication.facts.commit, on: store.actual, application)
+    plan.deletes.removeAll(where: publication.verdict.compilation.settings.delegated.contains)
+    plan.add(writes.secrets, on: store.actual)
+    plan.add(writes.marks, from: writes.keys)
+    plan.addPlaces(
+      in: writes.keys, secrets.stage.access, on: store.actual,
+      after: try await formerValues(before: plan))
+    plan.changes?.list(writes.marks.types)
+    plan.access = writes.access?.differences ?? []
+    return plan
+  }
+
   /// Adds the facts that only the audit trail and later rollbacks need.
   private func addAudit(
     of plan: Plan, publishing desired: KeySpace, in publication: Publication,
     _ application: Plan.Application, to record: inout CommitRecord
   ) async throws {
     record.lineage = try await lineage(of: record)
-    try await restore.noteRestore(
-      in: &record, for: publication, under: publication.verdict.compilation.settings.rollbacks)
+    record.gapEnd = store.actual.gapEnd
+    record.cluster = store.actual.origin.recordedCluster
+    record.holdsConsumers = publication.holdsConsumers ? true : nil
     record.rollout?.replacesRejected =
       await hasRejectingConsumers(before: publication.outcome) ? true : nil
     try await provenance(of: plan, publishing: desired, in: publication, application).write(
       to: &record)
-    record.undoes = await revisions(
-      undoneBy: desired,
-      claimedBy: publication.revert ?? publication.verdict.revert
-        ?? publication.included.last(where: \.claimsRevert))
+    record.undoes = await revisions(undoneBy: desired, claimedBy: publication.claim)
+    let changed = Set((plan.puts.map(\.path) + plan.deletes).map(\.text))
+    let included: [IncludedCommit] = await CarriedCommits(
+      inputs: inputs, keys: desired, changed: changed, credits: record.credits ?? []
+    )
+    .list(in: publication, after: store.actual.head)
+    record.includes = included.isEmpty ? nil : included
   }
 
   /// Returns true if a consumer rejects the staged keys that a commit is about to replace.
@@ -121,10 +144,10 @@ struct RevisionWriter {
   }
 
   /// Returns the value of `CommitRecord.undoes` for the next revision.
-  private func revisions(undoneBy desired: KeySpace, claimedBy revert: CommitFacts?) async
+  private func revisions(undoneBy desired: KeySpace, claimedBy revert: RevertClaim?) async
     -> [Int64]?
   {
-    guard let revert, let live: KeySpace = await store.compileLive()?.keySpace else { return nil }
+    guard let revert, let live: SourceTree = await store.liveTree() else { return nil }
     do {
       return try await store.history.undoing(
         from: live, to: desired, claimedBy: revert, in: inputs.files)?.recorded ?? []
@@ -137,7 +160,8 @@ struct RevisionWriter {
   /// Returns the summary of the earlier commits for the record of the next one.
   private func lineage(of next: CommitRecord) async throws -> LineageRecord {
     guard let head = store.actual.head else { return LineageRecord(after: 0) }
-    var isDescendant: Bool = next.files != nil || next.facts.parents.contains(head)
+    var isDescendant: Bool =
+      store.actual.keepsHead(at: next.files) || next.facts.parents.contains(head)
     // If the source can't tell, the commit counts as a rewrite, which only costs readers more requests.
     if !isDescendant {
       isDescendant = (try? await inputs.source.isAncestor(head, of: next.facts.commit)) == true
@@ -154,18 +178,6 @@ struct RevisionWriter {
 }
 
 extension CommitRecord {
-  fileprivate mutating func describe(_ publication: Publication) {
-    rollout = publication.outcome
-    files = publication.files
-    replayEnd = publication.replayEnd
-    guard !publication.included.isEmpty else { return }
-    includes = publication.included.suffix(Self.includedLimit).map { included in
-      var brief: CommitFacts = included
-      brief.body = nil
-      return brief
-    }
-  }
-
   /// The record for a commit that would otherwise be too large. Readers report what it lacks.
   fileprivate var withoutKeyLists: CommitRecord {
     var record: CommitRecord = self

@@ -16,21 +16,41 @@ final class SourceObserver {
   private let inputs: RunInputs
   private let store: SourceStore
   private let rollouts: RolloutReader
-  /// True if the store had no commit when the run began. A first sync is never staged.
-  private let isFirstSync: Bool
+  private let restore: RestoreTracker
+  private let search: CatchUpSearch
+  /// The first revision of an empty store, unless that replays the history.
+  private var start: CatchUp?
+  /// The suspension that a rebuilt store gets back after its first revision.
+  var lostSuspension: SuspensionRecord?
+  private let wasEmpty: Bool
 
-  init(_ inputs: RunInputs, store: SourceStore, rollouts: RolloutReader) {
-    self.inputs = inputs
-    self.store = store
+  init(_ search: CatchUpSearch, rollouts: RolloutReader, restore: RestoreTracker) {
+    inputs = search.inputs
+    store = search.validator.store
+    self.search = search
     self.rollouts = rollouts
+    self.restore = restore
     reader = rollouts.reader
-    isFirstSync = store.actual.head == nil
+    wasEmpty = store.actual.head == nil
   }
+
+  /// True for the first revision of a source, and for the replay of its history. Those are never staged.
+  private var isFirstSync: Bool { wasEmpty && (start == nil || store.actual.head == nil) }
 
   private var records: GateRecords { rollouts.records }
 
   /// Lists the commits after the live one, and withdraws a rollout that a rewrite has removed from the branch.
   func listCommits() async throws {
+    if let rebuilt = try await restore.rebuild(with: search) {
+      start = rebuilt.catchUp
+      lostSuspension = rebuilt.suspension
+    } else if wasEmpty, inputs.options.history == .head {
+      start = try await search.forEmptyStore()
+    }
+    if let first: CommitID = start?.files.commit {
+      waiting = try await [first] + (inputs.source.commits(after: first, to: inputs.tip) ?? [])[...]
+      return
+    }
     do {
       waiting = try await BranchReader(inputs: inputs, store: store).commits()[...]
     } catch let error as ReconcileError where error.unknownHead != nil {
@@ -75,8 +95,10 @@ final class SourceObserver {
     baseline.rejections = store.actual.rejections
     baseline.isHeld = actual.suspension?.isSuspended == true
     baseline.hasOutage = outage != nil
-    try await addRules(to: &baseline)
     try await addCatchUp(to: &baseline)
+    if baseline.restoring == nil || baseline.mode == .overridden {
+      try await addRules(to: &baseline)
+    }
     var backlog: Backlog = try await reader.read(
       waiting, after: baseline, history: store.history, during: records.rollout)
     backlog.rollout = try await rollouts.situation(of: backlog)
@@ -107,7 +129,10 @@ final class SourceObserver {
       let rules: Settings = try await reader.rules(after: baseline.files, for: next)
     else { return }
     baseline.policy = rules.rollbacks
-    guard let current: Freeze = try inputs.clock.freeze(by: rules.freezes) else { return }
+    baseline.skipsOverwritten = rules.skipsOverwritten
+    guard baseline.files != nil || start == nil,
+      let current: Freeze = try inputs.clock.freeze(by: rules.freezes)
+    else { return }
     freezeOverride = inputs.options.freezeOverride ?? records.rollout?.freezeOverride
     guard freezeOverride == nil else { return }
     freeze = current
@@ -116,19 +141,64 @@ final class SourceObserver {
   }
 
   private func addCatchUp(to baseline: inout Baseline) async throws {
+    guard let live: LiveFiles = baseline.files else {
+      // Any other first commit is validated like a new one.
+      if start?.isRemembered == true || start?.files.isAhead == true { baseline.restoring = start }
+      return
+    }
+    if baseline.mode == .overridden {
+      baseline.catchUpCount = waiting.count
+      if waiting.isEmpty { baseline.restoring = CatchUp(files: LiveFiles(live.commit)) }
+    }
     let actual: ActualState = store.actual
-    baseline.provenCommit = actual.provenCommit
-    baseline.isRestored = actual.restore != nil
-    if baseline.staging != nil {
-      baseline.lateRejections = Set(
-        actual.rejectionRevisions.filter { $0.value > actual.suspensionRevision }.keys)
+    guard actual.restore != nil, ![.suspended, .overridden].contains(baseline.mode) else { return }
+    baseline.mayEndRestore = inputs.options.staleness == nil && actual.hold == nil
+    guard actual.isCatchingUp else { return }
+    let found: CatchUp = try await catchUp(from: live, isStaged: baseline.staging != nil)
+    let isStaged: Bool =
+      try await !found.isRemembered
+      ? changesStagedKeys(from: live, to: found.files, under: baseline.staging) : false
+    if let last: CommitID = found.undecided ?? (isStaged ? found.files.commit : nil) {
+      baseline.catchUpCount = waiting.firstIndex(of: last).map { $0 + 1 - waiting.startIndex } ?? 0
+    } else if found.files != live || found.isRemembered && actual.hold == nil {
+      baseline.restoring = found
     }
-    if baseline.mode == .overridden { baseline.catchUpCount = waiting.count }
-    guard case .catchingUp(let time) = baseline.mode else { return }
+  }
+
+  private func catchUp(from live: LiveFiles, isStaged: Bool) async throws -> CatchUp {
+    let actual: ActualState = store.actual
+    let decisions = Set([actual.suspensionRevision] + actual.rejectionRevisions.values)
+    if let known = reader.cache.catchUp, known.tip == inputs.tip, known.decisions == decisions {
+      return known.result
+    }
+    var lost: [CommitID] = []
     for commit in waiting {
-      if try await inputs.source.facts(of: commit).isNewer(than: time) { break }
-      baseline.catchUpCount += 1
+      if actual.mode != .suspended,
+        try await inputs.source.facts(of: commit).isNewer(than: actual.suspension?.time ?? "")
+      {
+        break
+      }
+      lost.append(commit)
     }
+    // If the rollout of the catch-up fails, an earlier commit must not take its place.
+    let rejections: [CommitID: RejectionRecord] = actual.rejections.filter {
+      !isStaged || actual.rejectionRevisions[$0.key] ?? 0 <= actual.suspensionRevision
+        || actual.mode == .suspended
+    }
+    let found: CatchUp = try await search.afterRestore(
+      of: live, losing: lost, rejections: rejections)
+    reader.cache.catchUp = (inputs.tip, decisions, found)
+    return found
+  }
+
+  private func changesStagedKeys(
+    from live: LiveFiles, to files: LiveFiles, under settings: RolloutSettings?
+  ) async throws -> Bool {
+    guard let settings else { return false }
+    guard let old: PublishedState = try await reader.state(of: live),
+      let new: PublishedState = try await reader.state(of: files)
+    else { return true }
+    return new.changes(since: old).contains { settings.stagedFolder(of: $0) != nil }
   }
 
   /// An accepted rewrite yields only the tip. New commits must not restart its rollout, or escape its hold.

@@ -53,10 +53,12 @@ public struct SourceOperator: Sendable {
         )
       }
       record.emergency = last?.hold(since: status?.baseRevision ?? 0)
-      // A revert that went first can be overridden too, in case a force push has removed it.
-      if isForced, record.emergency == nil, let head = status?.head,
-        status?.state?.kind == .stopped, status?.liveFiles?.isAhead == true
-      {
+      // An override also covers a revert that a force push has removed, and a hold that a restore has lost.
+      let lacksHold: Bool =
+        status?.state?.kind == .stopped && status?.liveFiles?.isAhead == true
+        || last?.needsForce == true
+          && (status?.restore != nil || status?.liveFiles?.isAhead == true)
+      if isForced, record.emergency == nil, lacksHold, let head = status?.head {
         record.emergency = EmergencyHold(
           commit: head.commit, revision: head.revision, headRevision: head.revision,
           release: .forced)
@@ -92,7 +94,7 @@ public struct SourceOperator: Sendable {
     let records: RecordReader = StateReader(target: target, source: name).records
     if let carrier: CommitRecord = try await records.entry(
       carrying: commit.text, of: name, limit: BacklogLimits.batch)?.applied,
-      carrier.files != nil || carrier.includes?.contains(where: { $0.commit == commit }) == true
+      carrier.files != nil || carrier.validCommits.contains(where: { $0.commit == commit })
     {
       throw ReconcileError.alreadyApplied(commit)
     }

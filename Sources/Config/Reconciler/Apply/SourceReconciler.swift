@@ -50,12 +50,15 @@ public struct SourceReconciler: Sendable {
         (try? await source.tree(of: commit)).flatMap { compileValues($0, cache: cache).keySpace }
       }
       // The state is kept again at the end of the run. After a failure, the next run reads the store.
-      let actual: ActualState = try await refill(
-        reader.read(knowing: memory.take()), with: reader, for: opening, options: options)
-      let run = SourceRun(self, options, reader, to: opening, from: actual)
+      let run = SourceRun(
+        self, options, reader, to: opening, from: try await reader.read(knowing: memory.take()))
+      try await loadWatermark(for: opening)
       try await run.restore.suspendIfRestored()
-      if run.store.actual.head != nil || memory.watermark == nil { memory.hasLed = true }
-      defer { run.restore.noteWatermark() }
+      try await run.restore.prepareRebuild()
+      defer {
+        if run.store.actual.head != nil { memory.hasLed = true }
+        run.restore.noteWatermark()
+      }
       try await run.complete(began: began, finished: finished)
       memory.keep(run.store.actual)
       run.secrets.stage.endRun()

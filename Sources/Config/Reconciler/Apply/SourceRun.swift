@@ -10,7 +10,7 @@ final class SourceRun {
 
   let store: SourceStore
   let secrets: SecretSync
-  var restore: RestoreTracker
+  let restore: RestoreTracker
   private(set) var report: ReconcileReport
   private let inputs: RunInputs
   private let memory: ReconcilerMemory
@@ -55,7 +55,7 @@ final class SourceRun {
     defer { store.keepTimeline() }
     let runner = StepRunner(
       writer: RevisionWriter(
-        inputs: inputs, store: store, secrets: secrets, marks: marks, restore: restore),
+        inputs: inputs, store: store, secrets: secrets, marks: marks), restore: restore,
       cache: cache, memory: memory, report: report)
     // An emergency rollback changes keys without writing the head.
     if store.actual.hold != nil { store.actual.forgetItems() }
@@ -78,7 +78,6 @@ final class SourceRun {
     }
     try options.checkItems(store.actual)
     report = try await runner.run(reporting: finished)
-    try await restore.endHoldIfNothingFollows(tipErrors: report.tipFindings ?? [])
     describeStore()
     if looksForDrift || marks.hasUnfinishedMarks { try await restoreKeys() }
     await marks.recordMarkPermission()
@@ -98,7 +97,6 @@ final class SourceRun {
 
   private func prepare(_ observer: SourceObserver, looksForDrift: Bool) async throws {
     try await observer.listCommits()
-    try await restore.endRestoreIfCurrent(waiting: Array(observer.waiting))
     let isStaged: Bool = try await observer.staging() != nil
     if !observer.waiting.isEmpty { try await observer.reader.checkPremises() }
     try await checkForForeignGate()
@@ -128,16 +126,15 @@ final class SourceRun {
     if store.actual.suspension?.isSuspended == true { report.suspension = store.actual.suspension }
   }
 
-  /// Compares all keys with the store's commit and restores the changed ones, unless the source is
-  /// suspended or frozen.
+  /// Compares all keys with the store's commit and restores the changed ones, unless the source is suspended.
   private func restoreKeys() async throws {
     if report.freeze == nil { report.freeze = try await freezeOfHead() }
-    guard report.freeze == nil, store.actual.mode != .suspended else { return }
-    report.lookedForDrift = true
+    guard store.actual.mode != .suspended else { return }
+    report.lookedForDrift = report.freeze == nil
     report.drift = try await DriftCorrector(
       inputs: inputs, store: store, secrets: secrets, marks: marks,
       access: AccessSync(inputs: inputs, store: store)
-    ).correctDrift()
+    ).correctDrift(during: report.freeze)
   }
 
   /// Returns the freeze by the settings of the store's commit.

@@ -31,7 +31,8 @@ final class SourceStore {
 
   var history: LiveHistory {
     inputs.options.lacksHistory
-      ? LiveHistory(assumingAncestorsOf: actual.head) : LiveHistory(timeline)
+      ? actual.liveFiles.map(LiveHistory.init(assuming:)) ?? LiveHistory(timeline)
+      : LiveHistory(timeline)
   }
 
   var timeline: TimelineReader {

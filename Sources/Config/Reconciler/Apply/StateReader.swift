@@ -45,6 +45,8 @@ struct StateReader {
     }
     if actual.appliedRevision < actual.headRevision {
       actual.amendment = try await records.amendment(at: actual.headRevision, of: source)
+    } else if actual.headRecord?.files != nil {
+      actual.amendment = actual.headRecord
     }
     actual.ownership.baseline = actual.headRevision
     try await readDecisions(into: &actual)

@@ -18,7 +18,8 @@ final class StepRunner {
   private var conflicts: Int = 0
 
   init(
-    writer: RevisionWriter, cache: BacklogCache, memory: ReconcilerMemory, report: ReconcileReport
+    writer: RevisionWriter, restore: RestoreTracker, cache: BacklogCache, memory: ReconcilerMemory,
+    report: ReconcileReport
   ) {
     self.writer = writer
     self.report = report
@@ -30,9 +31,10 @@ final class StepRunner {
       inputs: inputs, store: store, secrets: writer.secrets, records: records, memory: memory)
     let reader = BacklogReader(inputs, cache: cache, validator: validator)
     observer = SourceObserver(
-      inputs, store: store,
+      CatchUpSearch(inputs: inputs, validator: validator),
       rollouts: RolloutReader(
-        inputs: inputs, store: store, reader: reader, records: records, candidates: candidates))
+        inputs: inputs, store: store, reader: reader, records: records, candidates: candidates),
+      restore: restore)
   }
 
   /// - Parameter finished: gets each commit and its result, in order.
@@ -69,15 +71,15 @@ final class StepRunner {
         try records.promoting($0, inAttempt: backlog.rollout.record?.attempt)
       }
     case .rollBackFirst(let revert): try await rollBack(with: revert, in: backlog, finished)
-    case .reapplyHead(let head):
-      let compilation: Compilation = try await inputs.files.compile(inputs.source.tree(of: head))
-      let publication = Publication(
-        facts: try await inputs.source.facts(of: head),
-        verdict: CommitJudge.Verdict(compilation: compilation, signatures: []),
-        files: LiveFiles(head))
-      guard let refusal = try await publish(publication, finished) else { return true }
-      try await refuse(publication.facts, for: refusal.errors, to: finished)
-      return false
+    case .restore(let catchUp): return try await restore(catchUp, finished)
+    case .endRestore:
+      try await store.write(
+        SuspensionRecord(
+          isSuspended: false, by: "configsync",
+          reason: "the restored store lacks no commit that was live", time: inputs.now))
+    case .cancelOverride:
+      try await reportRefusals(among: backlog.commits[...], to: finished)
+      try await cancelOverride()
     case .refuse(let revision, let error):
       observer.reader.refuse(revision, for: [error], given: [.retry(at: .zero)])
     case .setHeld(let isHeld):
@@ -149,6 +151,9 @@ final class StepRunner {
       let commit: CommitID = revision.target.commit
       var publication = Publication(
         facts: revision.target, verdict: revision.verdict, included: revision.members.dropLast(),
+        claim: revision.claim,
+        holdsConsumers: store.actual.restore != nil
+          && store.actual.headRecord?.holdsConsumers == true && commit != inputs.tip,
         freezeOverride: observer.freezeOverride, outcome: outcome, edits: edits,
         replayEnd: observer.replayEnd(after: commit))
       publication.edits.fences += publication.included.suffix(BacklogLimits.batch).map {
@@ -172,7 +177,8 @@ final class StepRunner {
     let facts: CommitFacts = try await observer.reader.facts(
       of: revert.claim.facts.commit, after: store.actual.head)
     var publication = Publication(
-      facts: facts, verdict: revert.verdict, files: revert.files, revert: revert.claim.origin,
+      facts: facts, verdict: revert.verdict, files: revert.files, revert: revert.claim,
+      claim: revert.claim,
       edits: records.withdrawal(for: revert))
     if backlog.baseline.freeze != nil {
       publication.freezeOverride = CommitRecord.Override(
@@ -200,6 +206,45 @@ final class StepRunner {
     }
   }
 
+  /// - Returns: false if the files can't be written.
+  private func restore(_ catchUp: CatchUp, _ finished: SourceRun.Observer) async throws -> Bool {
+    let files: LiveFiles = catchUp.files
+    let keepsHead: Bool = files.commit == store.actual.head
+    let named: CommitID = keepsHead ? files.rollbacks.last?.commit ?? files.commit : files.commit
+    let publication = Publication(
+      facts: try await observer.reader.facts(of: named, after: store.actual.head),
+      verdict: try await inputs.makeJudge(after: store.history).verdict(
+        onRestoring: files, after: store.actual.head),
+      included: catchUp.commits.filter { $0.revision != nil && $0.id != named }.map(\.facts),
+      files: files.isAhead || keepsHead ? files : nil, holdsConsumers: catchUp.mayLag,
+      freezeOverride: observer.freezeOverride)
+    try await reportRefusals(among: catchUp.commits.filter { $0.id != named }[...], to: finished)
+    if let refusal = try await publish(publication, finished) {
+      try await refuse(publication.facts, for: refusal.errors, to: finished)
+      report.waitReason = .refused
+      if store.actual.mode == .overridden { try await cancelOverride() }
+      return false
+    }
+    try await store.write(observer.lostSuspension.take())
+    return true
+  }
+
+  /// Puts back the hold that `resume --force` has lifted, so that no later commit passes it unasked.
+  private func cancelOverride() async throws {
+    var record: SuspensionRecord? = store.actual.suspension
+    record?.isSuspended = true
+    record?.by = "configsync"
+    record?.time = inputs.now
+    record?.reason = "'resume --force' could not apply the latest commit, \(inputs.tip.short)"
+    if store.actual.liveFiles?.isAhead == true {
+      record?.emergency?.release = .onAgreement
+    } else {
+      record?.emergency = nil
+      record?.needsForce = true
+    }
+    try await store.write(record)
+  }
+
   /// Checks a revision against the store as it is now, and writes it.
   ///
   /// - Returns: nil on success, and otherwise the reason why it is refused.
@@ -218,7 +263,7 @@ final class StepRunner {
     }
     // After a restore, the included commits were announced long ago.
     let announced: [CommitFacts] =
-      if case .catchingUp = store.actual.mode { [] } else { publication.included }
+      store.actual.isCatchingUp && !inputs.options.plansAhead ? [] : publication.included
     let (revision, plan) = try await writer.write(publication, with: writes)
     conflicts = 0
     report.applied += announced.count + 1
@@ -230,8 +275,8 @@ final class StepRunner {
           Plan(commit: facts.commit, puts: [], deletes: [], keyCount: plan.keyCount)))
     }
     finished(facts, .applied(revision: revision, plan))
+    observer.pass(publication.files?.commit ?? facts.commit)
     if publication.files == nil {
-      observer.pass(facts.commit)
       observer.reader.cache.states[LiveFiles(facts.commit)] = PublishedState(
         writes.keys, publication.verdict.compilation.settings)
     }

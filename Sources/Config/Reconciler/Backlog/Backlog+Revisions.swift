@@ -16,7 +16,6 @@ extension Backlog {
   /// Ends a group at each valid commit that may go live.
   private func groups() -> [[PendingRevision]] {
     let later = LaterValues(of: self)
-    let earliest: Int = catchUpEnd ?? 0
     var groups: [[PendingRevision]] = []
     var open: [PendingRevision] = []
     var store: KeySpace = stored
@@ -31,8 +30,9 @@ extension Backlog {
       carriesRejected =
         carriesRejected && baseline.policy == .always && commit.isRollback
         && !KeySpaceDiff(from: commit.rollback?.keys ?? stored, to: keys).changes.isEmpty
-      guard commit.includesRollbacks, !carriesRejected, index >= earliest,
-        index < replayCount || !later.takeBack(from: store, to: keys, after: index)
+      guard commit.includesRollbacks || baseline.mode == .overridden, !carriesRejected,
+        index + 1 >= baseline.catchUpCount,
+        index < baseline.replayCount || !later.takeBack(from: store, to: keys, after: index)
       else { continue }
       groups.append(open)
       open = []
@@ -41,13 +41,17 @@ extension Backlog {
     return groups
   }
 
-  /// Joins each group with the earlier ones whose staged keys it changes again, so that a value that was corrected
-  /// never goes live. Nothing replaces a commit whose rollout has passed.
+  /// Joins each group with the earlier ones whose keys it changes again, so that an overwritten value never goes live.
+  /// That applies to staged keys and, with `overwritten: skip`, to all. Nothing replaces a commit whose rollout has passed.
   private func joiningOverwritten(_ groups: [[PendingRevision]]) -> [[PendingRevision]] {
     let passed: [CommitID] = rollout.hasPassed ? rollout.record?.commits.map(\.commit) ?? [] : []
     var joined: [(parts: [PendingRevision], keys: Set<MarkSubject>)] = []
+    let replayed = Set(commits.prefix(baseline.replayCount).map(\.id))
     for parts in groups {
-      let keys = Set(parts.filter { !$0.passesAtOnce }.flatMap(\.staged))
+      var keys = Set(parts.filter { !$0.passesAtOnce }.flatMap(\.staged))
+      if baseline.skipsOverwritten {
+        keys.formUnion(parts.filter { !replayed.contains($0.commit) }.flatMap(\.changes))
+      }
       let first: Int =
         keys.isEmpty
         ? joined.count : joined.firstIndex { !$0.keys.isDisjoint(with: keys) } ?? joined.count
@@ -76,6 +80,7 @@ extension Backlog {
       changed.formUnion(part.changes)
     }
     whole.facts = lead.facts
+    whole.claim = parts.compactMap(\.claim).last
     whole.isWayBack = lead.isWayBack
     whole.members = parts.map(\.facts)
     whole.base = parts[0].base
@@ -84,49 +89,14 @@ extension Backlog {
     staging?.mark(&whole, after: previous)
     return whole
   }
-
-  private var provenCount: Int? {
-    staging == nil ? nil : commits.firstIndex { $0.id == baseline.provenCommit }.map { $0 + 1 }
-  }
-
-  private var replayCount: Int { provenCount ?? baseline.replayCount }
-
-  /// The index of the commit that a catch-up must reach; nil if there is none.
-  var catchUpEnd: Int? {
-    let range: ArraySlice<WaitingCommit> = commits.prefix(provenCount ?? baseline.catchUpCount)
-    // A catch-up ends at its last valid commit. If that has since failed its rollout, no older one may take its place.
-    let end: Int? = range.lastIndex {
-      $0.revision != nil || baseline.lateRejections.contains($0.id)
-    }
-    // Nor may it end before the commit that consumers had, even if that can't be applied right now.
-    if let proven: Int = range.firstIndex(where: {
-      $0.id == baseline.provenCommit && !$0.isRejected
-    }) {
-      return max(end ?? proven, proven)
-    }
-    guard let end, baseline.isRestored else { return end }
-    let unopened: Int? = range[end...].lastIndex {
-      $0.errors?.contains { $0.code == .secretUnopened } == true
-    }
-    guard unopened == nil, baseline.policy == .always, let keys: KeySpace = commits[end].keys else {
-      return unopened ?? end
-    }
-    // A revert behind a broken commit may have been live, and the value that it undid must not return.
-    return range[end...].lastIndex { commit in
-      commit.claimsRevert
-        && KeySpaceDiff(from: keys, to: commit.keys ?? keys).changes.contains {
-          stored.part(at: $0.key) != keys.part(at: $0.key)
-        }
-    } ?? end
-  }
 }
 
 /// The values that the waiting commits give each key.
-struct LaterValues {
+private struct LaterValues {
   private var values: [ConfigPath: [(index: Int, value: ValuePart?)]] = [:]
 
   init(of backlog: Backlog) {
-    var previous: KeySpace? = backlog.overridingKeys
+    var previous: KeySpace?
     for (index, commit) in backlog.commits.enumerated() {
       guard let keys: KeySpace = commit.keys else { continue }
       for change in previous.map({ KeySpaceDiff(from: $0, to: keys).changes }) ?? [] {
@@ -143,7 +113,7 @@ struct LaterValues {
         guard let later = values[change.key]?.drop(while: { $0.index <= index }), !later.isEmpty
         else { return false }
         let edit = ValueEdit(change)
-        return later.contains { edit.isPartlyUndone(in: $0.value) }
+        return later.contains { edit.statuses(in: $0.value).contains(.undone) }
       }
   }
 }

@@ -52,7 +52,9 @@ extension Backlog {
       return .rollout(.transferRejection(of: rewrite.aborted, to: rewrite.heir))
     }
     for failure in rollout.failures where isReleased(failure) { return .rollout(.forget(failure)) }
-    if catchUpEnd == nil, let action: RolloutAction = supersession { return .rollout(action) }
+    if baseline.catchUpCount == 0, let action: RolloutAction = supersession {
+      return .rollout(action)
+    }
     if let record: RolloutRecord = rollout.record {
       if let step: Step = step(during: record, for: revisions) { return step }
     } else if revisions.first?.passesAtOnce == true {

@@ -18,10 +18,13 @@ struct Backlog {
   var staging: Staging?
   var holds = HoldList()
   var rollout = RolloutSituation()
-  /// The keys of the source's head, if an operator has overridden its rollbacks.
-  var overridingKeys: KeySpace?
 
   func next() -> Step {
+    if let catchUp: CatchUp = baseline.restoring {
+      if baseline.mode == .rolledBack, baseline.isHeld { return .setHeld(false) }
+      return catchUp.files == baseline.files && baseline.mode != .overridden
+        ? .endRestore : .restore(catchUp)
+    }
     if let action: RolloutAction = closingAction { return .rollout(action) }
     if baseline.mode == .suspended { return .wait(.suspended) }
     let revisions: [PendingRevision] = revisions()
@@ -30,9 +33,12 @@ struct Backlog {
     }
     let isReady: Bool = revisions.first.map { $0.passesAtOnce || rollout.hasPassed } ?? false
     if !isReady, let step: Step = firstRollback { return step }
-    if revisions.isEmpty, let head: CommitID = headToReapply { return .reapplyHead(head) }
     if baseline.hasOutage { return .wait(.outage) }
     if let freeze: Freeze = baseline.freeze { return .wait(.frozen(freeze)) }
+    if baseline.mayEndRestore, holds.all.isEmpty, commits.allSatisfy(\.wasNeverLive) {
+      return .endRestore
+    }
+    if baseline.mode == .overridden, revisions.isEmpty { return .cancelOverride }
     if baseline.mode == .rolledBack, baseline.isHeld != revisions.isEmpty {
       return .setHeld(revisions.isEmpty)
     }
@@ -65,20 +71,12 @@ struct Backlog {
     return nil
   }
 
-  private var headToReapply: CommitID? {
-    guard let overridingKeys, catchUpEnd == nil, commits.allSatisfy(\.isExamined),
-      !LaterValues(of: self).takeBack(from: stored, to: overridingKeys, after: -1)
-    else { return nil }
-    return baseline.files?.commit
-  }
-
   /// The reason why no commit can go live, if nothing but the commits themselves is in the way.
   private var waitReason: WaitReason {
     if baseline.mode == .rolledBack { return .emergencyHold }
-    if baseline.mode == .overridden { return .refused }
-    if let revert: CommitID = baseline.files?.reverts.last, commits.last?.includesRollbacks != true
+    if let files: LiveFiles = baseline.files, files.isAhead, commits.last?.includesRollbacks != true
     {
-      return .missingRevert(revert)
+      return .missingRollback(revert: files.reverts.last)
     }
     guard let last: WaitingCommit = commits.last else { return .upToDate }
     guard last.revision != nil else {

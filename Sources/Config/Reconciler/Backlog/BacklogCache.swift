@@ -24,11 +24,13 @@ final class BacklogCache: @unchecked Sendable {
 
   /// The waiting commits with their `mergedAuthor`.
   var facts: [CommitID: CommitFacts] = [:]
-  var claims: [CommitID: (facts: CommitFacts, claims: [RevertClaim])] = [:]
+  var claims: [CommitID: (facts: CommitFacts, claim: RevertClaim?)] = [:]
   /// The results of making each claimed revert's change to the live files; nil if it is no rollback.
-  var rollbacks: [LiveFiles.Rollback: (revert: IsolatedRevert?, premises: [Premise])] = [:]
+  var rollbacks: [CommitID: (revert: IsolatedRevert?, premises: [Premise])] = [:]
   /// The settings that govern the next commit.
   var rules: (next: CommitID?, settings: Settings?)?
+  /// The result of following the commits that a restore has lost, and the revisions of the decisions behind it.
+  var catchUp: (tip: CommitID, decisions: Set<Int64>, result: CatchUp)?
   /// The states of compiled commits; nil for one that has errors.
   var states: [LiveFiles: PublishedState?] = [:] {
     didSet { if states.count > BacklogLimits.historyStates { states = [:] } }
@@ -75,12 +77,14 @@ final class BacklogCache: @unchecked Sendable {
     claims = [:]
     rollbacks = [:]
     rules = nil
+    catchUp = nil
     files = live
   }
 
   /// Discards all results, because one of their premises has changed.
   func removeResults() {
     keepResults { _, _ in false }
+    catchUp = nil
     rollbacks = [:]
   }
 

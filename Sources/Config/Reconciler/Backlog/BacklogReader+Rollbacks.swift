@@ -11,29 +11,25 @@ extension BacklogReader {
     let latest: CommitID? = waiting.last { baseline.rejections[$0] == nil }
     var commits: [WaitingCommit] = []
     for id in waiting {
-      let (facts, claims) = try await claims(in: id, after: files.commit)
+      let (facts, claim) = try await claim(of: id, after: files.commit)
       var commit = WaitingCommit(facts: facts)
-      commit.claimsRevert = !claims.isEmpty
-      for claim in claims
-      where commit.rollback == nil && !files.reverts.contains(claim.facts.commit)
-        && baseline.rejections[id] == nil && baseline.rejections[claim.facts.commit] == nil
-        && validator?.store.directoryMismatch == nil
+      if let claim, !files.reverts.contains(id), baseline.rejections[id] == nil,
+        validator?.store.directoryMismatch == nil,
+        let revert: IsolatedRevert = try await isolate(claim, on: files, by: judge)
       {
-        guard let revert: IsolatedRevert = try await isolate(claim, on: files, by: judge) else {
-          continue
-        }
-        if claim.facts.commit == id, claim.facts.parents.count == 1, revert.verdict.isUnauthorized {
+        if facts.parents.count == 1, revert.verdict.isUnauthorized {
           commit.denial = revert.verdict.compilation.diagnostics
         }
-        guard revert.keys != nil, isRecent(revert, under: baseline.staging),
+        if revert.keys != nil, isRecent(revert, under: baseline.staging, in: history),
           try await !revert.isTakenBack(in: judge.knownKeys(of: latest ?? id) ?? .empty)
-        else { continue }
-        commit.rollback = revert
+        {
+          commit.rollback = revert
+        }
       }
       commit.mergesRejected = try await joinsRevert(commit.facts, withOneOf: baseline.rejections)
       commit.isRollback =
         commit.rollback != nil || commit.mergesRejected
-        || files.isAhead && claims.contains { $0.facts.commit == id }
+        || files.isAhead && claim != nil
       commits.append(commit)
     }
     return commits
@@ -41,15 +37,15 @@ extension BacklogReader {
 
   /// Notes that a rollback can't go first, as long as some premises hold.
   func discard(_ revert: IsolatedRevert, given premises: [Premise]) {
-    cache.rollbacks[revert.claim.change] = (nil, premises + revert.verdict.premises)
+    cache.rollbacks[revert.claim.facts.commit] = (nil, premises + revert.verdict.premises)
   }
 
-  private func claims(in commit: CommitID, after head: CommitID) async throws -> (
-    facts: CommitFacts, claims: [RevertClaim]
+  private func claim(of commit: CommitID, after head: CommitID) async throws -> (
+    facts: CommitFacts, claim: RevertClaim?
   ) {
     if let known = cache.claims[commit] { return known }
     let facts: CommitFacts = try await inputs.source.facts(of: commit)
-    let found = (facts, try await RevertClaim.all(in: facts, after: head, of: inputs.source))
+    let found = (facts, try await RevertClaim(facts, after: head, of: inputs.source))
     if cache.claims.count < BacklogLimits.examinations { cache.claims[commit] = found }
     return found
   }
@@ -57,10 +53,10 @@ extension BacklogReader {
   private func isolate(_ claim: RevertClaim, on files: LiveFiles, by judge: CommitJudge)
     async throws -> IsolatedRevert?
   {
-    if let known = cache.rollbacks[claim.change] { return known.revert }
+    if let known = cache.rollbacks[claim.facts.commit] { return known.revert }
     let revert: IsolatedRevert? = try await judge.isolate(claim, on: files)
     if cache.rollbacks.count < BacklogLimits.examinations {
-      cache.rollbacks[claim.change] = (revert, revert?.verdict.premises ?? [])
+      cache.rollbacks[claim.facts.commit] = (revert, revert?.verdict.premises ?? [])
     }
     return revert
   }
@@ -77,9 +73,12 @@ extension BacklogReader {
     .contains { rejections[$0] != nil }
   }
 
-  /// A rollback of staged keys must be within their `revertWindow`.
-  private func isRecent(_ revert: IsolatedRevert, under settings: RolloutSettings?) -> Bool {
-    guard let settings, !revert.stagedFolders(under: settings).isEmpty else { return true }
+  /// A rollback of staged keys must be within their `revertWindow`, as far as the records tell.
+  private func isRecent(
+    _ revert: IsolatedRevert, under settings: RolloutSettings?, in history: LiveHistory
+  ) -> Bool {
+    guard let settings, history.timeline != nil, !revert.stagedFolders(under: settings).isEmpty
+    else { return true }
     return revert.undoing.isWithinWindow(of: settings, now: inputs.clock.now())
   }
 }

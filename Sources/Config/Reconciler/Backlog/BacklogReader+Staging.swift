@@ -4,10 +4,11 @@ import RecordModel
 extension BacklogReader {
   /// Finds out whether a valid commit needs a rollout, and whether a failed one holds it.
   func stage(
-    _ valid: PendingRevision, at index: Int, after chain: inout Chain, in backlog: inout Backlog,
+    _ valid: PendingRevision, after chain: inout Chain, in backlog: inout Backlog,
     history: LiveHistory
   ) async throws -> WaitingCommit.Standing {
-    guard var staging: Staging = backlog.staging else { return .valid(valid) }
+    guard var staging: Staging = backlog.staging, let files: LiveFiles = backlog.baseline.files
+    else { return .valid(valid) }
     let live: PublishedState = backlog.live
     if staging.followed == nil,
       staging.group(valid.changes).keys.contains(where: { !live.hasKeys(in: $0) })
@@ -25,18 +26,15 @@ extension BacklogReader {
         restored)
       differences[folder] = differing.isEmpty ? nil : differing
     }
-    let isProven: Bool = backlog.commits[index...].contains {
-      $0.id == backlog.baseline.provenCommit
-    }
     let window = RevertWindow(
-      reader: self, history: history, settings: staging.settings, live: live)
-    revision.isWayBack =
-      isProven ? true : try await window.admits(revision, in: differences.keys.sorted())
+      reader: self, history: history, settings: staging.settings, live: live, files: files)
+    revision.isWayBack = try await window.admits(revision, in: differences.keys.sorted())
     var state: PublishedState = revision.state
     if !revision.isWayBack {
       try await openAbortedSecrets(of: &backlog.holds, in: &state, of: revision.commit)
     }
-    if let error: Diagnostic = backlog.holds.pass(state, isWayBack: revision.isWayBack)
+    if let error: Diagnostic = backlog.holds.pass(
+      revision.commit, with: state, isWayBack: revision.isWayBack)
       ?? (revision.passesAtOnce ? nil : revision.exposure)
     {
       return .refused([error])
@@ -77,8 +75,11 @@ extension BacklogReader {
       }
       guard !paths.isEmpty else { continue }
       if !paths.isSubset(of: hold.state.plaintexts.keys) {
-        holds.all[index].change.after.plaintexts.merge(
-          try await plaintexts(of: paths, in: hold.commit)
+        holds.all[index].state.plaintexts.merge(try await plaintexts(of: paths, in: hold.commit)) {
+          $1
+        }
+        holds.all[index].before.plaintexts.merge(
+          try await plaintexts(of: paths, in: hold.base ?? hold.commit)
         ) { $1 }
       }
       state.plaintexts.merge(try await plaintexts(of: paths, in: commit)) { $1 }

@@ -29,10 +29,6 @@ extension BacklogReader {
     var commit: WaitingCommit =
       index < backlog.commits.count ? backlog.commits[index] : WaitingCommit(facts: facts)
     commit.facts = facts
-    let rollbacks: [LiveFiles.Rollback] = baseline.files?.rollbacks ?? []
-    if !chain.missing.isEmpty, try await descends(id, from: rollbacks) {
-      chain.missing = MissingRollback()
-    }
     backlog.holds.reach(id)
     if let rejection: RejectionRecord = baseline.rejections[id] {
       commit.standing = .rejected(rejection)
@@ -40,8 +36,10 @@ extension BacklogReader {
       if let settings: RolloutSettings = baseline.staging,
         var state = try? await state(of: LiveFiles(id))
       {
-        state.keys = chain.missing.applied(to: state.keys)
-        backlog.holds.add(rejection, of: id, with: state, after: chain.state, under: settings)
+        state.keys = try await missing(chain.rollbacks, in: id, keys: state.keys).applied(
+          to: state.keys)
+        backlog.holds.add(
+          rejection, of: id, with: state, after: (chain.base, chain.state), under: settings)
       }
     } else if let error: Diagnostic = groupFailure(of: id, in: backlog) {
       commit.standing = .refused([error])
@@ -52,17 +50,15 @@ extension BacklogReader {
         commit.keys = keys
       case .valid(let revision):
         commit.standing = try await stage(
-          revision, at: index, after: &chain, in: &backlog, history: history)
+          revision, after: &chain, in: &backlog, history: history)
         commit.keys = revision.verdict.compilation.keySpace
-        chain.missing.note(storedSecrets: revision.storedSecrets, in: commit.keys ?? .empty)
+        let lacking: [LiveRollback] = try await missing(
+          chain.rollbacks, in: id, keys: commit.keys ?? .empty,
+          storedSecrets: revision.storedSecrets)
+        commit.includesRollbacks = lacking.isEmpty
+        if commit.revision != nil { chain.missing = lacking }
       }
     }
-    if let keys: KeySpace = commit.keys { chain.missing.advance(to: keys) }
-    // A manual fix before a revert has its keys, but would bring back the permissions that it undid.
-    commit.includesRollbacks =
-      try await descends(id, from: rollbacks.filter { $0.restoresRules == true })
-      && chain.missing.isEmpty
-      || baseline.mode == .overridden
     if index < backlog.commits.count {
       backlog.commits[index] = commit
     } else {
@@ -71,18 +67,7 @@ extension BacklogReader {
     guard let revision: PendingRevision = commit.revision else { return }
     chain.base = id
     chain.state = revision.state
-    chain.judge.live.add(id)
-  }
-
-  private func descends(_ commit: CommitID, from rollbacks: [LiveFiles.Rollback]) async throws
-    -> Bool
-  {
-    for rollback in rollbacks {
-      guard let revert: CommitID = rollback.commit,
-        try await inputs.source.isAncestor(revert, of: commit)
-      else { return false }
-    }
-    return true
+    chain.judge.live.add(LiveFiles(id))
   }
 
   /// Returns the error for a commit whose rollout has failed as part of a later one.
@@ -106,57 +91,53 @@ extension BacklogReader {
     if let known: BacklogCache.Result = cache[key] { return known }
     let start: Duration = inputs.clock.uptime()
     await lookahead.take()?.value
-    let verdict: CommitJudge.Verdict = try await chain.judge.verdict(on: facts, after: chain.base)
+    let verdict: CommitJudge.Verdict = try await chain.judge.verdict(
+      on: facts, after: chain.base, rolledBack: rolledBackTree(for: facts.commit, after: chain))
     compileTime += inputs.clock.uptime() - start
     var premises: [Premise] = verdict.premises
-    let result: BacklogCache.Result
-    let checked: StoreValidator.Result? = try await validator?.validate(
-      verdict, on: LiveFiles(facts.commit))
-    if case .invalid(let errors, let given) = checked {
+    var errors: [Diagnostic] = verdict.compilation.diagnostics
+    var valid: PendingRevision? = try await revision(of: facts, verdict, after: chain)
+    switch try await validator?.validate(verdict, on: LiveFiles(facts.commit)) {
+    case .valid(let writes): valid?.note(writes, after: chain.state, live: live)
+    case .invalid(let found, let given):
+      valid = nil
+      errors = found
       premises += given
-      if errors.contains(where: { $0.code == .limitJsonnet }) {
-        premises.append(.retry(at: inputs.clock.uptime() + Self.limitRetryDelay))
-      }
-      result = .invalid(errors, keys: try await revertKeys(of: facts, verdict, after: chain))
-    } else if let keys: KeySpace = verdict.compilation.keySpace {
-      var revision: PendingRevision = await revision(of: facts, verdict, keys: keys, after: chain)
-      if case .valid(let writes) = checked { revision.note(writes, after: chain.state, live: live) }
-      result = .valid(revision)
-    } else {
-      result = .invalid(
-        verdict.compilation.diagnostics,
-        keys: try await revertKeys(of: facts, verdict, after: chain))
+    case nil: break
     }
+    if errors.contains(where: { $0.code == .limitJsonnet }) {
+      premises.append(.retry(at: inputs.clock.uptime() + Self.limitRetryDelay))
+    }
+    let result: BacklogCache.Result =
+      if let valid { .valid(valid) } else {
+        .invalid(errors, keys: try await revertKeys(of: verdict, after: chain.base))
+      }
     cache.insert(result, for: key, given: premises)
     return result
   }
 
-  private func revision(
-    of facts: CommitFacts, _ verdict: CommitJudge.Verdict, keys: KeySpace, after chain: Chain
-  )
-    async -> PendingRevision
+  private func revision(of facts: CommitFacts, _ verdict: CommitJudge.Verdict, after chain: Chain)
+    async throws -> PendingRevision?
   {
-    let state = PublishedState(chain.missing.applied(to: keys), verdict.compilation.settings)
+    guard let keys: KeySpace = verdict.compilation.keySpace else { return nil }
+    let missing: [LiveRollback] = try await missing(chain.rollbacks, in: facts.commit, keys: keys)
+    let state = PublishedState(missing.applied(to: keys), verdict.compilation.settings)
     let isChanged: Bool = await settingsFile(of: facts.commit) != settingsFile(of: chain.base)
     return PendingRevision(
       facts: facts, members: [facts], verdict: verdict, base: chain.base, state: state,
       changes: chain.base == nil ? [] : state.changes(since: chain.state),
-      endsBatch: isChanged || state.access != chain.state.access)
+      endsBatch: isChanged || state.access != chain.state.access, claim: verdict.revert)
   }
 
   /// Returns the keys of the base with only the change of a refused revert, which still shows what the branch has
-  /// taken back. While a rollback is missing, any commit may be its revert.
-  private func revertKeys(of facts: CommitFacts, _ verdict: CommitJudge.Verdict, after chain: Chain)
-    async throws
+  /// taken back.
+  private func revertKeys(of verdict: CommitJudge.Verdict, after base: CommitID?) async throws
     -> KeySpace?
   {
-    guard let base: CommitID = chain.base,
-      let revert: CommitFacts = verdict.revert ?? (chain.missing.isEmpty ? nil : facts),
-      let parent: CommitID = revert.parents.first
+    guard let base, let claim: RevertClaim = verdict.revert,
+      !(verdict.isUnauthorized && claim.facts.parents.contains(base))
     else { return nil }
-    if facts.parents.contains(base), verdict.isUnauthorized, chain.missing.isEmpty { return nil }
-    return try await inputs.files.keys(
-      of: LiveFiles(base).adding(LiveFiles.Rollback(commit: revert.commit, parent: parent)))
+    return try await inputs.files.keys(of: LiveFiles(base).adding(claim.change))
   }
 
   /// Returns the bytes of a commit's configsync.yaml; nil if there is none, or if it can't be read.

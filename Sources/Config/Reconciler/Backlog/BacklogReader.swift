@@ -9,7 +9,9 @@ final class BacklogReader {
     var base: CommitID?
     var state: PublishedState
     var judge: CommitJudge
-    var missing = MissingRollback()
+    var rollbacks: [LiveRollback] = []
+    /// The live rollbacks that `base` lacks.
+    var missing: [LiveRollback] = []
     /// The staged keys that differ from the live ones, by prefix.
     var differences: [ConfigPath: Set<MarkSubject>] = [:]
   }
@@ -60,26 +62,24 @@ final class BacklogReader {
   ) async throws -> Backlog {
     var backlog = Backlog(baseline: baseline)
     backlog.rollout.record = rollout
-    guard baseline.mode != .suspended else { return backlog }
+    guard baseline.mode != .suspended, baseline.restoring == nil else { return backlog }
     cache.enter(baseline.files)
     if baseline.staging == nil {
       cache.states = cache.states.filter { $0.key.commit == baseline.files?.commit }
     }
     // In a replay, no later commit can affect the next one.
     let isReplay: Bool =
-      baseline.replayCount == waiting.count && baseline.staging == nil
-      && baseline.files?.isAhead != true
+      baseline.files == nil
+      || baseline.replayCount == waiting.count && baseline.staging == nil
+        && baseline.files?.isAhead == false
     if !isReplay, let files: LiveFiles = baseline.files {
       backlog.commits = try await findRollbacks(among: waiting, on: files, baseline, history)
-      if baseline.mode == .overridden {
-        backlog.overridingKeys = try await state(of: LiveFiles(files.commit))?.keys
-      }
     }
     guard baseline.freeze == nil, !baseline.hasOutage else { return backlog }
     backlog.staging = baseline.staging.map {
       Staging(settings: $0, foreign: validator?.store.actual.ownership.foreign ?? [])
     }
-    guard !waiting.isEmpty || baseline.files?.isAhead == true else { return backlog }
+    guard !waiting.isEmpty else { return backlog }
     try await examine(
       waiting, into: &backlog, history: history, limit: isReplay ? nil : BacklogLimits.lookahead)
     backlog.stored = storedValues(in: backlog)
@@ -159,11 +159,8 @@ final class BacklogReader {
     let store: SourceStore? = validator?.store
     let live: PublishedState? = store?.directoryMismatch == nil ? try await state(of: files) : nil
     chain.state = live ?? store.map { PublishedState(guessedFrom: $0.actual) } ?? chain.state
-    if files.isAhead {
-      chain.missing = MissingRollback(
-        head: try await state(of: LiveFiles(files.commit))?.keys, live: live?.keys,
-        except: chain.state.delegated)
-    }
+    chain.rollbacks = try await liveRollbacks(of: files, giving: chain.state)
+    chain.missing = chain.rollbacks
     return chain
   }
 

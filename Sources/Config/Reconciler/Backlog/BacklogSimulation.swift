@@ -1,62 +1,144 @@
 import Compiler
 import RecordModel
 
-/// Follows a branch as a reconciler would, without a store.
+/// Follows a branch as a reconciler would, without writing anything.
 final class BacklogSimulation {
+  enum FreezeRule {
+    case ignored
+    case enforced
+    /// The current freeze holds the commits that were made during it. Earlier ones may have been live before.
+    case sinceItsStart
+  }
+
   /// The live files, and the decisions that are in force.
   var baseline: Baseline
-  /// True to go on during a freeze.
-  var ignoresFreezes: Bool = true
+  var freezes: FreezeRule = .ignored
   /// Returns the rollout settings, given those of the live commit.
   var staging: (RolloutSettings?) -> RolloutSettings? = { _ in nil }
-  /// The last backlog that was read.
+  /// The last backlog that was read, and the reason why it waits.
   private(set) var backlog: Backlog
+  private(set) var waitReason: WaitReason = .upToDate
+  /// The commits that have left the backlog, oldest first.
+  private(set) var passed: [WaitingCommit] = []
+  private(set) var revisions: [PendingRevision] = []
   /// The rollbacks that have gone first.
   private(set) var rollbacks: [IsolatedRevert] = []
+  private(set) var files: LiveFiles
   private var history: LiveHistory
-  private var waiting: ArraySlice<CommitID> = []
+  private var waiting: [CommitID] = []
   private let reader: BacklogReader
 
-  init(_ inputs: RunInputs, after files: LiveFiles, history: LiveHistory) {
+  /// - Parameter validator: nil to skip the checks that need a store.
+  init(
+    _ inputs: RunInputs, after files: LiveFiles, history: LiveHistory? = nil,
+    validator: StoreValidator? = nil
+  ) {
     baseline = Baseline(files: files)
     backlog = Backlog(baseline: baseline)
-    self.history = history
-    reader = BacklogReader(inputs, cache: BacklogCache(), validator: nil)
+    self.files = files
+    self.history = history ?? LiveHistory(assuming: files)
+    reader = BacklogReader(inputs, cache: BacklogCache(), validator: validator)
+  }
+
+  /// Receives commits one at a time, as if the reconciler had kept up with them.
+  func follow(_ commits: some Sequence<CommitID>) async throws {
+    for commit in commits { try await receive([commit]) }
   }
 
   /// Adds commits to the branch, and takes all steps that need neither a canary nor an operator.
-  @discardableResult
-  func receive(_ commits: [CommitID]) async throws -> WaitReason {
+  func receive(_ commits: [CommitID]) async throws {
     waiting += commits
     while true {
-      let rules: Settings? = try await reader.rules(after: baseline.files, for: waiting.first)
-      baseline.policy = rules?.rollbacks ?? .checked
-      baseline.staging = staging(rules?.rollout)
-      baseline.freeze =
-        ignoresFreezes || waiting.isEmpty
-        ? nil : try reader.inputs.clock.freeze(by: rules?.freezes ?? [])
-      backlog = try await reader.read(waiting, after: baseline, history: history)
+      try await readBacklog()
       switch backlog.next() {
-      case .apply(let revisions), .promote(let revisions):
-        for revision in revisions {
-          let commit: CommitID = revision.target.commit
-          waiting = waiting.drop { $0 != commit }.dropFirst()
-          baseline.files = LiveFiles(commit)
-          history.add(commit)
-        }
+      case .apply(let due), .promote(let due):
+        revisions += due
+        for revision in due { advance(to: LiveFiles(revision.target.commit)) }
       case .rollBackFirst(let revert):
-        baseline.files = revert.files
         rollbacks.append(revert)
+        advance(to: revert.files)
       case .refuse(let revision, let error): reader.refuse(revision, for: [error], given: [])
       case .rollout(.supersede(let commits, _)):
         for commit in commits {
           baseline.rejections[commit] = RejectionRecord(
             by: "configsync", reason: RejectionRecord.supersession, time: "")
         }
-      case .rollout: return .rollout
-      case .reapplyHead, .setHeld: preconditionFailure("a simulation has no suspension record")
-      case .wait(let reason): return reason
+      case .rollout:
+        waitReason = .rollout
+        return
+      case .wait(let reason):
+        waitReason = reason
+        return
+      case .restore, .endRestore, .cancelOverride, .setHeld:
+        preconditionFailure("a simulation has no suspension record")
       }
     }
+  }
+
+  /// Makes some files the live ones.
+  func advance(to next: LiveFiles) {
+    if let index: Int = waiting.firstIndex(of: next.commit) {
+      let leaving = Set(waiting[...index])
+      passed += backlog.commits.filter { leaving.contains($0.id) }
+      waiting.removeFirst(index + 1)
+    }
+    if next != files { history.add(next) }
+    files = next
+  }
+
+  private func readBacklog() async throws {
+    let rules: Settings? = try await reader.rules(after: files, for: waiting.first)
+    baseline.files = files
+    baseline.policy = rules?.rollbacks ?? .checked
+    baseline.skipsOverwritten = rules?.skipsOverwritten == true
+    baseline.staging = staging(rules?.rollout)
+    baseline.freeze = nil
+    if freezes != .ignored, let next: CommitID = waiting.last,
+      let freeze: Freeze = try reader.inputs.clock.freeze(by: rules?.freezes ?? []),
+      try await reader.inputs.source.facts(of: next).isNewer(
+        than: timestamp(secondsSince1970: freeze.start - 1)) || freezes == .enforced
+    {
+      baseline.freeze = freeze
+    }
+    backlog = try await reader.read(waiting[...], after: baseline, history: history)
+  }
+}
+
+extension BacklogSimulation {
+  /// Returns the files that are live once a reconciler has followed a branch up to `inputs.tip`; nil if none of the
+  /// last commits compiles. Git knows nothing of rejections and rollouts.
+  ///
+  /// - Parameters:
+  ///   - depths: the numbers of commits to follow. The oldest one that compiles counts as live.
+  ///   - hasParents: returns false for the first commit of a shallow clone.
+  static func liveFiles(
+    by inputs: RunInputs, depths: [Int], freezes: FreezeRule = .ignored,
+    hasParents: (CommitFacts) async throws -> Bool
+  ) async throws -> LiveFiles? {
+    var live: LiveFiles?
+    // Following from a refused commit can refuse the fix, so a longer run has to confirm it.
+    for depth in depths where live != LiveFiles(inputs.tip) {
+      var commits: [CommitID] = [inputs.tip]
+      while commits.count < depth, case let facts = try await inputs.source.facts(of: commits[0]),
+        let parent: CommitID = facts.parents.first, try await hasParents(facts)
+      {
+        commits.insert(parent, at: 0)
+      }
+      live = nil
+      for (index, commit) in commits.enumerated() {
+        let tree: SourceTree = try await inputs.source.tree(of: commit)
+        guard compileValues(tree, cache: inputs.cache).keySpace != nil else { continue }
+        live = LiveFiles(commit)
+        // Before its first configsync.yaml, a repository may not have been a source at all.
+        guard tree.file(at: Settings.fileName) != nil else { continue }
+        let simulation = BacklogSimulation(inputs, after: LiveFiles(commit))
+        simulation.freezes = freezes
+        try await simulation.follow(commits[(index + 1)...])
+        live = simulation.files
+        break
+      }
+      if commits.count < depth { break }
+    }
+    return live
   }
 }

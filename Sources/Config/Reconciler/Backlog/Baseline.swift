@@ -10,6 +10,7 @@ struct Baseline {
   var isHeld: Bool = false
   var rejections: [CommitID: RejectionRecord] = [:]
   var policy: RollbackPolicy = .checked
+  var skipsOverwritten: Bool = false
   /// Nil if the source stages no commits.
   var staging: RolloutSettings?
   /// Nil if there is no freeze, or if an operator has overridden it.
@@ -20,11 +21,10 @@ struct Baseline {
   var isFirstSync: Bool = false
   /// The number of waiting commits that each get their own revision, whatever follows them.
   var replayCount: Int = 0
-  /// The number of waiting commits that must share the next revision, as after a restore.
+  /// The number of waiting commits that the next revision must include.
   var catchUpCount: Int = 0
-  /// The commit that was live before a restore.
-  var provenCommit: CommitID?
-  var isRestored: Bool = false
-  /// The commits whose rollout has failed since the source was resumed.
-  var lateRejections: Set<CommitID> = []
+  /// The files that must be written before any waiting commit.
+  var restoring: CatchUp?
+  /// True if consumers wait for the end of a restore, and the reconciler has the branch's latest commit.
+  var mayEndRestore: Bool = false
 }

@@ -34,6 +34,14 @@ struct PublishedState: Sendable {
     access = actual.access
   }
 
+  /// Returns a key's value, with its secrets if they have been opened.
+  func part(at path: ConfigPath) -> ValuePart? {
+    guard let item: KeySpace.Item = keys[path], let opened: Plaintext = plaintexts[path] else {
+      return keys.part(at: path)
+    }
+    return ValuePart(KeySpace.Item(value: opened.exposed, origin: item.origin, form: item.form))
+  }
+
   /// Returns the published type mark of a key or folder.
   func mark(of subject: MarkSubject) -> TypeMark? { publishesTypes ? keys.mark(of: subject) : nil }
 

@@ -8,6 +8,7 @@ struct RevertWindow {
   let history: LiveHistory
   let settings: RolloutSettings
   let live: PublishedState
+  let files: LiveFiles
 
   /// Returns true if each of some staged prefixes is as it recently was, or without a recent change that the commit
   /// reverts.
@@ -18,10 +19,11 @@ struct RevertWindow {
     }
     for folder in folders {
       if try await wasLive(revision, in: folder) { continue }
-      guard let revert: CommitFacts = revision.verdict.revert,
+      guard let revert: RevertClaim = revision.verdict.revert,
+        let tree: SourceTree = try await reader.inputs.files.tree(of: files),
         revision.state.publishesTypes == live.publishesTypes,
         let undoing: Undoing = try await history.undoing(
-          from: live.keys, to: revision.state.keys, claimedBy: revert, in: reader.inputs.files,
+          from: tree, to: revision.state.keys, claimedBy: revert, in: reader.inputs.files,
           where: { $0 == folder || $0.isInside(folder) }),
         undoing.isWithinWindow(of: settings, now: reader.inputs.clock.now())
       else { return false }

@@ -8,8 +8,12 @@ enum Step {
   case promote([PendingRevision])
   /// Write only this revert's change to the live files.
   case rollBackFirst(IsolatedRevert)
-  /// Drop the live rollbacks, as an operator has asked.
-  case reapplyHead(CommitID)
+  /// Write files that have been live before, without a freeze or a rollout.
+  case restore(CatchUp)
+  /// Release the consumers of a restored store, because it lacks nothing that was live.
+  case endRestore
+  /// Hold the source again, because `resume --force` can't apply the latest commit.
+  case cancelOverride
   /// Refuse the last commit of a revision that can't be staged.
   case refuse(PendingRevision, Diagnostic)
   /// Show a source with an emergency rollback as suspended, or as resumed.
@@ -54,16 +58,16 @@ package enum WaitReason: Equatable, Sendable {
   case refused
   /// No valid commit includes the emergency rollback.
   case emergencyHold
-  /// This revert is live, but a force push has removed it from the branch.
-  case missingRevert(CommitID)
+  /// The branch lacks a live rollback, as after a force push. An emergency rollback has no revert.
+  case missingRollback(revert: CommitID?)
   /// The valid commits follow a rollback that would publish a rejected commit.
   case rejectedCommit
 
   /// The message for operators, unless a refusal, a suspension or a rollout shows the reason.
   var impasse: String? {
     switch self {
-    case .missingRevert(let revert):
-      "the rollback \(revert.short) is live, but is not on the branch. Push it, or discard it with 'configsync resume --force --reason TEXT'"
+    case .missingRollback(let revert):
+      "\(revert.map { "the rollback " + $0.short } ?? "an emergency rollback") is live, but is not on the branch. Push it, or discard it with 'configsync resume --force --reason TEXT'"
     case .rejectedCommit:
       "commits wait, because a rollback must not publish the rejected commit before it. Revert the rejected commit"
     case .upToDate, .suspended, .frozen, .outage, .rollout, .failedRollout, .refused,

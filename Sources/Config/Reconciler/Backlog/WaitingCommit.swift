@@ -17,9 +17,8 @@ struct WaitingCommit {
   var standing: Standing = .unexamined
   /// For a refused commit, the keys that its own change would give, if they count.
   var keys: KeySpace?
-  /// False if the commit lacks a rollback that is live.
+  /// False if the commit is valid, and lacks a rollback that is live.
   var includesRollbacks: Bool = true
-  var claimsRevert: Bool = false
   /// True if the commit is a rollback that has gone first or could do so.
   var isRollback: Bool = false
   /// True if the commit merges a rejected one into a revert, as `git pull` does.
@@ -36,6 +35,10 @@ struct WaitingCommit {
   }
   var isRejected: Bool { if case .rejected = standing { true } else { false } }
   var isExamined: Bool { if case .unexamined = standing { false } else { true } }
+
+  /// True if the commit is refused because a secret can't be opened, which may have been possible before.
+  var hasUnopenedSecret: Bool { errors?.contains { $0.code == .secretUnopened } == true }
+  var wasNeverLive: Bool { errors != nil && !hasUnopenedSecret }
 
   /// Nil unless the commit is refused or rejected.
   var errors: [Diagnostic]? {
@@ -79,6 +82,8 @@ struct PendingRevision {
   var exposure: Diagnostic?
   /// True if each staged prefix is as it is live, or as it recently was.
   var isWayBack: Bool = false
+  /// The last claim to be a revert among the commits.
+  var claim: RevertClaim?
 
   var commit: CommitID { facts.commit }
   /// The commit that becomes the head.

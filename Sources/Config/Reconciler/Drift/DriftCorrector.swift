@@ -11,8 +11,9 @@ struct DriftCorrector {
 
   /// Compares the keys with the commit that the store holds, and restores them if the options say so.
   ///
+  /// - Parameter freeze: during one, only secrets that were rotated outside Git are written.
   /// - Throws: `ReconcileError.uncompiled` if that commit no longer compiles.
-  func correctDrift() async throws -> DriftReport {
+  func correctDrift(during freeze: Freeze?) async throws -> DriftReport {
     if let mismatch: ReconcileError = store.directoryMismatch { throw mismatch }
     // The source may lack the store's commit, because it was not pushed yet or the branch was
     // rewritten. Then there is nothing to compare the keys with.
@@ -30,27 +31,30 @@ struct DriftCorrector {
       compilation.settings.prefix, except: store.actual.delegated, in: &store.actual)
     try await secrets.assumeLocked(hold: desired)
     // Marks come first, so that a deleted key returns with its type.
-    try await marks.restoreMarks(of: desired, compilation.settings)
-    let opened = await secrets.open(compilation)
-    var report = try await correctKeys(desired, opened, of: head)
+    if freeze == nil { try await marks.restoreMarks(of: desired, compilation.settings) }
+    let opened: OpenedKeys = await secrets.open(compilation)
+    let found: SecretSync.SecretDrift = try await secrets.secretDrift(of: opened)
+    var report = DriftReport()
+    report.refreshed = found.outdated.map(\.path)
+    report.refreshes = try await putBack(
+      all: found.outdated, Correction(keys: desired, secrets: opened, isRefresh: true), of: head)
+    guard freeze == nil else { return report }
+    try await correctKeys(Correction(keys: desired, secrets: opened), found, of: head, &report)
     try await correctAccess(compilation.settings.access, of: head, &report)
     return report
   }
 
   private func correctKeys(
-    _ desired: KeySpace, _ opened: OpenedKeys, of head: CommitID
-  ) async throws -> DriftReport {
-    var report = DriftReport()
-    let secrets = try await self.secrets.secretDrift(of: opened)
+    _ correction: Correction, _ secrets: SecretSync.SecretDrift, of head: CommitID,
+    _ report: inout DriftReport
+  ) async throws {
+    let desired: KeySpace = correction.keys
     let drift = (DriftCorrection.drift(of: store.actual, from: desired) + secrets.changed).sorted {
       $0.path < $1.path
     }
     report.reported = (secrets.stuck + (inputs.options.drift == .report ? drift : [])).sorted {
       $0.path < $1.path
     }
-    report.refreshed = secrets.outdated.map(\.path)
-    report.refreshes = try await putBack(
-      all: secrets.outdated, Correction(keys: desired, secrets: opened, isRefresh: true), of: head)
     if inputs.options.drift == .correct, !drift.isEmpty {
       let hourAgo = timestamp(secondsSince1970: inputs.clock.now() - 3600)
       let recent: [CorrectionRecord] = try await store.reader.corrections(since: hourAgo)
@@ -58,10 +62,9 @@ struct DriftCorrector {
       report.contested = drift.filter { contested.contains($0.path) }
       report.corrected = drift.filter { !contested.contains($0.path) }
       report.revisions = try await putBack(
-        all: report.corrected, Correction(keys: desired, secrets: opened), of: head)
+        all: report.corrected, correction, of: head)
     }
     if report.openMessage == nil { store.actual.noteWhole(desired) }
-    return report
   }
 
   /// Compares the users and roles with the access.yaml of the store's commit, and restores them if the

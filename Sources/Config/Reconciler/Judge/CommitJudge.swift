@@ -14,8 +14,8 @@ struct CommitJudge {
     var signer: Signer?
     /// The signatures that the verdict depends on.
     var signatures: [(commit: CommitID, verdict: SignatureVerdict)]
-    /// The commit whose message calls this one a revert; nil if there is none.
-    var revert: CommitFacts?
+    /// Nil unless the commit claims to be a revert.
+    var revert: RevertClaim?
     /// Returns the trailers of the commit, and of those that it merges.
     var trailers: @Sendable () async throws -> [CommitFacts.Trailer] = { [] }
   }
@@ -37,10 +37,14 @@ struct CommitJudge {
 
   /// Compiles a commit and checks its signatures.
   ///
-  /// - Parameter head: the commit that the store holds; nil before the first.
+  /// - Parameters:
+  ///   - head: the commit that the store holds; nil before the first.
+  ///   - rolledBack: the files of `head` with live rollbacks, if the commit is compared with those.
   /// - Throws: `ReconcileError.uncompiled` if it can't be found out whether the commit is valid;
   ///   `noSigners` if signatures are required and no keys are trusted.
-  func verdict(on facts: CommitFacts, after head: CommitID?) async throws -> Verdict {
+  func verdict(on facts: CommitFacts, after head: CommitID?, rolledBack: SourceTree? = nil)
+    async throws -> Verdict
+  {
     let base = try await base(of: facts, head)
     let pending: PendingCommits = try await PendingCommits(
       upTo: facts, after: head, base: base, in: source)
@@ -50,13 +54,8 @@ struct CommitJudge {
     let tree = try await source.tree(of: facts.commit)
     // Before the first sync there are no records, and the latest commit may well be a rollback.
     let live: LiveHistory = head == nil ? LiveHistory(assumingAncestorsOf: base) : live
-    var revert: CommitFacts?
-    var rolledBack: SourceTree?
-    if let head, head == base {
-      revert = try await RevertClaim.all(in: facts, after: head, of: source).first?.origin
-      let ahead: LiveFiles = try await rolledBackFiles(of: head, before: facts)
-      if ahead.isAhead { rolledBack = try await files.tree(of: ahead) }
-    }
+    var revert: RevertClaim?
+    if let head, head == base { revert = try await RevertClaim(facts, after: head, of: source) }
     var authorship = Authorship()
     func compile(_ facts: CommitFacts) async throws -> Compilation {
       var history = try await history(
@@ -66,7 +65,7 @@ struct CommitJudge {
       if isFirstSync { history.allowsPlaintext = true }
       if isFirstSync || revert != nil && carried.isEmpty { history.mayLoseKeys = true }
       return try await live.compile(
-        tree, after: history, claimedBy: revert, of: source, cache: cache)
+        tree, after: history, claimedBy: revert, in: files)
     }
     var compilation: Compilation = try await compile(facts)
     if let base, compilation.diagnostics.contains(where: { $0.code == .ownerDenied }),
@@ -89,6 +88,24 @@ struct CommitJudge {
     }
     var verdict = try Verdict(of: compilation, signatures: checked)
     verdict.revert = revert
+    verdict.trailers = { try await pending.commits(of: pending.latest).flatMap(\.trailers) }
+    return verdict
+  }
+
+  /// Compiles files that have been live, so that no rule compares them with others.
+  func verdict(onRestoring live: LiveFiles, after head: CommitID?) async throws -> Verdict {
+    guard let tree: SourceTree = try await files.tree(of: live) else {
+      throw ReconcileError.uncompiled(
+        "can't rebuild the files that were live at \(live.commit.short)")
+    }
+    let facts: CommitFacts = try await source.facts(of: live.commit)
+    let pending = try await PendingCommits(
+      upTo: facts, after: nil, base: facts.parents.first, in: source)
+    let checked: SignatureCheck.Answer? =
+      head == live.commit ? nil : try await signatures(of: pending, after: nil)
+    // Only a first sync has no earlier rules by which the commit was accepted.
+    var verdict = try Verdict(of: files.compile(tree), signatures: head == nil ? checked : nil)
+    verdict.signer = checked?.signer
     verdict.trailers = { try await pending.commits(of: pending.latest).flatMap(\.trailers) }
     return verdict
   }
@@ -173,7 +190,7 @@ struct CommitJudge {
       : try await source.firstParents(from: base, until: nil, limit: CommitJudge.historySearch)
     var trees: [SourceTree] = []
     for id in ids { trees.append(try await source.tree(of: id)) }
-    if let rolledBack { trees = [rolledBack] }
+    if let rolledBack, head == base { trees = [rolledBack] }
     let (known, isWhole) = (trees, head != base && ids.count < CommitJudge.historySearch)
     return CommitHistory(
       of: facts, signedBy: signer, isFirst: head == nil, afterPublished: head == base,

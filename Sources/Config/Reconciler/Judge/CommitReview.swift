@@ -15,7 +15,7 @@ public struct CommitReview: Sendable {
     }
   }
 
-  /// The numbers of commits that `liveCommit` replays. The oldest one that compiles counts as live.
+  /// The numbers of commits that `liveFiles` follows.
   private static let replayDepths: [Int] = [20, 100]
   package static let thoroughDepths: [Int] = [80, 100]
 
@@ -43,24 +43,49 @@ public struct CommitReview: Sendable {
   /// - Throws: `Failure`; `ReconcileError.uncompiled` if it can't be found out whether the commit is
   ///   valid.
   public func judge(_ tip: CommitID, after base: CommitID?) async throws -> Compilation {
-    guard let base else {
-      let head: CommitID? = try await lastValid(before: tip)
-      return try await verdict(on: tip, after: head, LiveHistory(assumingAncestorsOf: head))
-    }
-    let (compilation, judge, live) = try await replay(
-      to: tip, after: base, LiveHistory(assumingAncestorsOf: base))
-    guard compilation.keySpace == nil else { return compilation }
+    if let base { return try await judge(tip, on: LiveFiles(base)) }
+    let head: CommitID? = try await lastValid(before: tip)
+    return try await inputs(to: tip).makeJudge(after: LiveHistory(assumingAncestorsOf: head))
+      .verdict(on: source.facts(of: tip), after: head).compilation
+  }
+
+  /// Judges a commit after all others that follow some live files.
+  package func judge(_ tip: CommitID, on files: LiveFiles) async throws -> Compilation {
+    let commits: [CommitID] = try await newCommits(after: files.commit, to: tip)
+    guard !commits.isEmpty else { throw Failure.nothingNew(tip: tip, base: files.commit) }
+    let simulation = BacklogSimulation(inputs(to: tip), after: files)
+    try await simulation.follow(commits)
+    let own: WaitingCommit? = simulation.backlog.commits.last ?? simulation.passed.last
     // A check must not block a revert that would pass the refused commits before it.
-    let facts: CommitFacts = try await source.facts(of: tip)
-    guard
-      let claim: RevertClaim = try await RevertClaim.all(in: facts, after: live, of: source).first,
-      claim.facts == facts, claim.parent != live,
-      try await judge.ruling(on: facts, after: live)?.rollbacks == .always,
-      let revert: IsolatedRevert = try await judge.isolate(
-        claim, on: judge.rolledBackFiles(of: live, before: source.facts(of: claim.parent))),
-      revert.keys != nil
-    else { return compilation }
-    return revert.verdict.compilation
+    if let verdict: CommitJudge.Verdict = own?.revision?.verdict
+      ?? simulation.rollbacks.last(where: { $0.claim.facts.commit == tip })?.verdict
+    {
+      return verdict.compilation
+    }
+    guard let errors: [Diagnostic] = own?.errors else {
+      throw ReconcileError.uncompiled(
+        "too many commits wait before \(tip.short), or one of them can't be validated")
+    }
+    var compilation: Compilation = compileValues(try await source.tree(of: tip), cache: cache)
+    compilation.keySpace = nil
+    compilation.diagnostics = errors
+    return compilation
+  }
+
+  /// Returns an unstaged key that would have a temporary value if the commits after `base` were pushed at once.
+  package func draft(upTo tip: CommitID, after base: CommitID) async throws -> ConfigPath? {
+    let simulation = BacklogSimulation(inputs(to: tip), after: LiveFiles(base))
+    try await simulation.receive(newCommits(after: base, to: tip))
+    guard let last: PendingRevision = simulation.revisions.last else { return nil }
+    for revision in simulation.revisions {
+      for case .key(let path) in revision.changes
+      where !revision.state.agrees(with: last.state, on: .key(path))
+        && revision.verdict.compilation.settings.rollout?.stagedFolder(of: .key(path)) == nil
+      {
+        return path
+      }
+    }
+    return nil
   }
 
   /// The way in which a commit would go live.
@@ -80,16 +105,13 @@ public struct CommitReview: Sendable {
     of tip: CommitID, after files: LiveFiles, history: LiveHistory, clock: ReconcilerClock,
     staging: @escaping (RolloutSettings?) -> RolloutSettings?
   ) async throws -> Forecast {
-    var options = ReconcileOptions(requiresSignatures: requiresSignatures)
-    options.takesUnchecked = true
     let simulation = BacklogSimulation(
-      RunInputs(source: source, cache: cache, clock: clock, options: options, tip: tip),
-      after: files, history: history)
+      inputs(to: tip, clock: clock), after: files, history: history)
     simulation.baseline.rejections = rejections
     simulation.staging = staging
-    simulation.ignoresFreezes = false
+    simulation.freezes = .enforced
     var forecast = Forecast()
-    var reason: WaitReason = try await simulation.receive(newCommits(after: files.commit, to: tip))
+    try await simulation.receive(newCommits(after: files.commit, to: tip))
     if simulation.rollbacks.contains(where: { $0.claim.facts.commit == tip }) {
       return Forecast(isIsolated: true)
     }
@@ -98,18 +120,18 @@ public struct CommitReview: Sendable {
     {
       forecast.isIsolated = own.isRollback || own.denial != nil
     }
-    if case .frozen = reason {
-      forecast.waits.append(reason)
-      simulation.ignoresFreezes = true
-      reason = try await simulation.receive([])
+    if case .frozen = simulation.waitReason {
+      forecast.waits.append(simulation.waitReason)
+      simulation.freezes = .ignored
+      try await simulation.receive([])
     }
-    guard simulation.baseline.files?.reverts.contains(tip) == false,
+    guard !simulation.files.reverts.contains(tip),
       let commit: WaitingCommit = simulation.backlog.commits.last
     else { return forecast }
     if commit.errors?.first?.code == .rolloutHeld, let hold = simulation.backlog.holds.all.first {
       forecast.waits.append(.failedRollout(hold.commit))
     } else {
-      forecast.waits.append(reason)
+      forecast.waits.append(simulation.waitReason)
       forecast.errors = commit.errors
     }
     return forecast
@@ -121,70 +143,24 @@ public struct CommitReview: Sendable {
   package func rollback(in commit: CommitID, on files: LiveFiles, history: LiveHistory) async throws
     -> (result: Compilation, undoing: Undoing)?
   {
-    try await isolate(commit, on: files, history: history).map {
+    guard
+      let claim = try await RevertClaim(source.facts(of: commit), after: files.commit, of: source)
+    else { return nil }
+    return try await inputs(to: commit).makeJudge(after: history).isolate(claim, on: files).map {
       ($0.verdict.compilation, $0.undoing)
     }
   }
 
-  private func isolate(_ commit: CommitID, on files: LiveFiles, history: LiveHistory) async throws
-    -> IsolatedRevert?
-  {
-    let claims: [RevertClaim] = try await RevertClaim.all(
-      in: source.facts(of: commit), after: files.commit, of: source)
-    guard let claim: RevertClaim = claims.first else { return nil }
-    return try await makeJudge(history).isolate(claim, on: files)
-  }
-
-  /// Judges the commits up to `tip`, and returns its result and the commit that is live before it.
-  private func replay(to tip: CommitID, after base: CommitID, _ history: LiveHistory) async throws
-    -> (compilation: Compilation, judge: CommitJudge, live: CommitID)
-  {
-    let commits: [CommitID] = try await newCommits(after: base, to: tip)
-    guard let last: CommitID = commits.last else { throw Failure.nothingNew(tip: tip, base: base) }
-    var live: CommitID = base
-    var history: LiveHistory = history
-    for commit in commits.dropLast() where rejections[commit] == nil {
-      guard try await verdict(on: commit, after: live, history).keySpace != nil else { continue }
-      live = commit
-      history.add(commit)
-    }
-    return (try await verdict(on: last, after: live, history), makeJudge(history), live)
-  }
-
-  /// Returns the commit that is live once a reconciler has followed a branch up to `tip`; nil if none
-  /// of the last commits compiles. Rejections and rollouts are unknown without the store.
+  /// Returns the files that are live once a reconciler has followed a branch up to `tip`; nil if none
+  /// of the last commits compiles.
   ///
   /// - Parameter isThorough: true to look further back, for a refusal that leaves no error in the later commits.
-  package func liveCommit(at tip: CommitID, isThorough: Bool = false) async throws -> CommitID? {
-    var live: CommitID?
-    // A replay that starts at a refused commit can refuse the fix, so a longer one has to confirm it.
-    for depth in isThorough ? CommitReview.thoroughDepths : CommitReview.replayDepths
-    where live != tip {
-      var commits: [CommitID] = [tip]
-      while commits.count < depth, !cut.contains(commits[0]),
-        let parent: CommitID = try await source.facts(of: commits[0]).parents.first
-      {
-        commits.insert(parent, at: 0)
-      }
-      live = try await replay(commits)
-      if commits.count < depth { break }
+  package func liveFiles(at tip: CommitID, isThorough: Bool = false) async throws -> LiveFiles? {
+    try await BacklogSimulation.liveFiles(
+      by: inputs(to: tip), depths: isThorough ? Self.thoroughDepths : Self.replayDepths
+    ) {
+      !cut.contains($0.commit)
     }
-    return live
-  }
-
-  private func replay(_ commits: [CommitID]) async throws -> CommitID? {
-    var live: CommitID?
-    for commit in commits {
-      let tree: SourceTree = try await source.tree(of: commit)
-      // Before its first configsync.yaml, a repository may not have been a source at all.
-      if let known = live, try await source.tree(of: known).file(at: Settings.fileName) != nil {
-        let history = LiveHistory(assumingAncestorsOf: known)
-        if try await verdict(on: commit, after: known, history).keySpace != nil { live = commit }
-      } else if compileValues(tree, cache: cache).keySpace != nil {
-        live = commit
-      }
-    }
-    return live
   }
 
   /// Returns the commits after `base`, oldest first. If the branch does not contain `base`, they are
@@ -223,15 +199,12 @@ public struct CommitReview: Sendable {
     return nil
   }
 
-  func verdict(on commit: CommitID, after head: CommitID?, _ live: LiveHistory) async throws
-    -> Compilation
-  {
-    try await makeJudge(live).verdict(on: source.facts(of: commit), after: head).compilation
-  }
-
-  private func makeJudge(_ live: LiveHistory) -> CommitJudge {
-    CommitJudge(
-      source: source, cache: cache, requiresSignatures: requiresSignatures, takesUnchecked: true,
-      acceptsLostHead: false, live: live)
+  /// - Parameter clock: matters only for freezes and the revert window.
+  private func inputs(
+    to tip: CommitID, clock: ReconcilerClock = ReconcilerClock(now: { 0 }, offset: { _, _ in 0 })
+  ) -> RunInputs {
+    var options = ReconcileOptions(requiresSignatures: requiresSignatures)
+    options.takesUnchecked = true
+    return RunInputs(source: source, cache: cache, clock: clock, options: options, tip: tip)
   }
 }

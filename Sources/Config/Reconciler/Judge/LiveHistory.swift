@@ -14,8 +14,6 @@ package struct LiveHistory {
     let keys: [KeySpaceDiff.Change]
     /// The earlier commit, if only Git's ancestry says that it was live.
     let assumedParent: CommitID?
-
-    var commit: CommitID { files.commit }
   }
 
   /// The treatment of the time before a source's first record.
@@ -30,8 +28,8 @@ package struct LiveHistory {
   /// The number of ancestors that stand in for missing records.
   private static let ancestorLimit: Int = 2_000
 
-  /// The commits that have passed validation without being applied, latest first.
-  private var recent: [CommitID] = []
+  /// The states that count as live although no record has them, latest first.
+  private var recent: [LiveFiles] = []
   let timeline: TimelineReader?
   private let latest: CommitID?
 
@@ -47,32 +45,44 @@ package struct LiveHistory {
     latest = commit
   }
 
-  /// Counts a commit as the latest live one.
-  mutating func add(_ commit: CommitID) { recent.insert(commit, at: 0) }
+  /// Assumes the same of some live files, and of the rollbacks that led to them.
+  package init(assuming files: LiveFiles) {
+    self.init(assumingAncestorsOf: files.commit)
+    recent = files.stages.dropFirst().reversed()
+  }
+
+  /// Counts some files as the latest live ones.
+  mutating func add(_ files: LiveFiles) { recent.insert(files, at: 0) }
 
   /// Compiles a tree, with the exemptions for rollbacks that the settings and the history grant.
   ///
-  /// - Parameter revert: the commit that calls the tree a revert, if there is one.
   /// - Complexity: the history is searched only if a rule objects that a rollback may pass.
   package func compile(
-    _ tree: SourceTree, after history: CommitHistory, claimedBy revert: CommitFacts? = nil,
-    of source: any ConfigSource, cache: CompileCache
+    _ tree: SourceTree, after history: CommitHistory, in files: FileHistory
   ) async throws -> Compilation {
-    let compilation: Compilation = Compiler.compile(tree, after: history, cache: cache)
+    try await compile(tree, after: history, claimedBy: nil, in: files)
+  }
+
+  func compile(
+    _ tree: SourceTree, after history: CommitHistory, claimedBy revert: RevertClaim?,
+    in files: FileHistory
+  )
+    async throws -> Compilation
+  {
+    let compilation: Compilation = Compiler.compile(tree, after: history, cache: files.cache)
     guard compilation.unknown == nil, let search: RollbackSearch = compilation.rollbackSearch else {
       return compilation
     }
-    let files = FileHistory(of: source, cache: cache)
     var exempt: CommitHistory = history
     if let found: Undoing = try await undoing(
-      from: search.live, to: search.desired, claimedBy: revert, in: files)
+      from: search.liveTree, to: search.desired, claimedBy: revert, in: files)
     {
       exempt.isConfirmedRevert = revert != nil && !found.undoesRollback
     } else if try await !completes(search, in: files) {
       return compilation
     }
     exempt.restoresLiveValues = true
-    return Compiler.compile(tree, after: exempt, cache: cache)
+    return Compiler.compile(tree, after: exempt, cache: files.cache)
   }
 
   /// Visits the last `RollbackSearch.depth` changes, latest first, until `visit` returns false.
@@ -86,7 +96,7 @@ package struct LiveHistory {
     var later: (point: Point, keys: KeySpace)?
     var left: Int = RollbackSearch.depth
     var previous: Point?
-    var isBeforeHead: Bool = !recent.isEmpty
+    var isBeforeHead: Bool = recent.last?.isAhead == false
     var age: Int = 0
     var lost: [CommitID] = []
     while left > 0, age < recent.count + SourceTimeline.limit {
@@ -146,7 +156,7 @@ package struct LiveHistory {
   private func point(age: Int, before later: Point?, gap: Gap, in source: any ConfigSource)
     async throws -> Point?
   {
-    if age < recent.count { return Point(files: LiveFiles(recent[age])) }
+    if age < recent.count { return Point(files: recent[age]) }
     if let timeline {
       if let state: SourceTimeline.State = try await timeline.state(age: age - recent.count) {
         return Point(files: state.files, state: state)

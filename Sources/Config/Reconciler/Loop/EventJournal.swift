@@ -65,6 +65,16 @@ public final class EventJournal: Sendable {
           && state.rollouts.hasReportedFailure(of: facts.commit)
       }
       tell(event)
+      guard case .applied(let revision, let plan) = result else { return }
+      for carried in plan.formerlyRefused {
+        var update = SourceEvent(
+          .applied, "applied with \(facts.commit.short) as revision \(revision)",
+          commit: carried.commit)
+        update.facts = carried
+        update.revision = revision
+        update.isStatusOnly = true
+        tell(update)
+      }
     }
   }
 

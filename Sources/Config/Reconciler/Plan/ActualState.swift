@@ -68,6 +68,9 @@ public struct ActualState: Sendable {
     head.map { LiveFiles(head: $0, revision: headRevision, amendment: amendment, hold: hold) }
   }
 
+  /// Returns true if a revision with these files, as `CommitRecord.files` names them, leaves the head where it is.
+  func keepsHead(at files: LiveFiles?) -> Bool { files != nil && files?.commit == head }
+
   /// True if another client has created one of the keys, or written one since the source last did.
   var hasForeignWrites: Bool {
     let latest: Int64 = max(headRevision, correctionRevision)
@@ -115,7 +118,7 @@ extension ActualState {
     ownership.add(commitAt: revision, keeping: items.values)
     headRevision = revision
     amendment = record.files == nil ? nil : record
-    guard amendment == nil else { return }
+    guard !keepsHead(at: record.files) else { return }
     refusals = [:]
     head = plan.commit
     headRecord = record

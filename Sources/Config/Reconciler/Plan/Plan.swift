@@ -24,6 +24,8 @@ public struct Plan: Hashable, Sendable {
   public var access: [AccessDifference] = []
   var secrets: SecretsRecord?
   var changes: ChangesRecord?
+  /// The refused commits whose whole changes go live with this one.
+  var formerlyRefused: [CommitFacts] = []
 }
 
 /// Compares a commit's keys with those in the store. `Plan.add` adds the puts of keys with secrets.
@@ -150,7 +152,7 @@ extension Plan {
     var allPuts = puts.plain
     // An amendment writes the head too, which fences all other writers.
     allPuts.append((head, Array((record.files?.commit ?? commit).text.utf8)))
-    let suffix: String = record.files == nil ? "" : "-\(actual.headRevision)"
+    let suffix: String = actual.keepsHead(at: record.files) ? "-\(actual.headRevision)" : ""
     allPuts.append(
       (
         Array((ReservedKeys.commits(of: source) + commit.text + suffix).utf8),

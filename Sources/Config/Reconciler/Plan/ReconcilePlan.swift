@@ -78,8 +78,18 @@ extension SourceReconciler {
   /// - Throws: `ReconcileError.uncompiled` if `base` does not compile.
   public func plan(_ options: ReconcileOptions, after base: CommitID) async throws -> ReconcilePlan
   {
+    try await plan(options, on: LiveFiles(base))
+  }
+
+  private func plan(_ options: ReconcileOptions, on files: LiveFiles) async throws -> ReconcilePlan
+  {
+    let base: CommitID = files.commit
     let store = PlanningTarget(over: nil)
-    let compilation = compileValues(try await source.tree(of: base), cache: cache)
+    let tree: SourceTree? = try await FileHistory(of: source, cache: cache).tree(of: files)
+    let compilation: Compilation =
+      if let tree { compileValues(tree, cache: cache) } else {
+        compileValues(try await source.tree(of: base), cache: cache)
+      }
     guard let keySpace = compilation.keySpace else {
       throw ReconcileError.uncompiled(
         "the base commit \(base.short) does not compile, so there is nothing to compare against")
@@ -100,6 +110,7 @@ extension SourceReconciler {
     var record: CommitRecord = first.record(
       facts, signedBy: nil, prefix: compilation.settings.prefix)
     record.directory = source.directory
+    record.files = files.isAhead ? files : nil
     let transaction = try first.transaction(
       record,
       access: policy == nil ? nil : access, on: actual)
@@ -119,16 +130,18 @@ extension SourceReconciler {
   /// Finds out what a merge would change. The refused commits of the base branch are not listed.
   ///
   /// - Parameter live: nil for an empty store.
-  package func plan(_ options: ReconcileOptions, after live: CommitID?, mergingInto base: CommitID)
+  package func plan(_ options: ReconcileOptions, after live: LiveFiles?, mergingInto base: CommitID)
     async throws -> ReconcilePlan
   {
     var options: ReconcileOptions = options
     options.takesUnchecked = true
     guard let live else { return try await plan(options, on: PlanningTarget(over: nil)) }
-    var plan: ReconcilePlan = try await plan(options, after: live)
-    if let last: Int = plan.commits.dropLast().lastIndex(where: { $0.facts.commit == base }) {
-      plan.commits.removeSubrange(...last)
+    var plan: ReconcilePlan = try await plan(options, on: live)
+    var own: [ReconcilePlan.Commit] = []
+    for commit in plan.commits where try await !source.isAncestor(commit.facts.commit, of: base) {
+      own.append(commit)
     }
+    if !own.isEmpty { plan.commits = own }
     return plan
   }
 

@@ -21,7 +21,7 @@ struct ValueProbe {
     init(compiling tree: SourceTree, cache: CompileCache) {
       let compilation: Compilation = compileValues(tree, cache: cache)
       self.tree = tree
-      keys = compilation.keySpace ?? compilation.partialKeys ?? .empty
+      keys = compilation.knownKeys ?? .empty
       isComplete = compilation.keySpace != nil
     }
 

@@ -3,17 +3,21 @@ import ConfigModel
 import RecordModel
 import StoreModel
 
-/// A backup lacks the suspensions and rejections that came after it, and the commits since then include
-/// those that were rolled back. So a restored source waits for an operator, and then catches up in one step.
+/// Notices that the store was restored or rebuilt, and gives it back the decisions that this reconciler knows.
+///
+/// A backup lacks the suspensions and rejections that came after it. So a restored source waits for an operator.
 struct RestoreTracker {
   let inputs: RunInputs
   let store: SourceStore
   let memory: ReconcilerMemory
   let watermarks: WatermarkStorage?
-  /// True if this run only lays the base of a rebuilt store, which consumers must not take yet.
-  var laysBase: Bool = false
 
-  /// Suspends the source if the store was restored, and writes back the decisions that this reconciler knows.
+  /// The state of the store that the empty one replaces; nil if there was none, or if nobody remembers it.
+  private var lost: Watermark? {
+    store.actual.head == nil && store.actual.suspension == nil ? memory.watermark : nil
+  }
+
+  /// Suspends the source if the store was restored.
   func suspendIfRestored() async throws {
     do {
       store.actual.origin = try await store.target.origin()
@@ -26,8 +30,10 @@ struct RestoreTracker {
       && (store.actual.restore == .unrecorded || known?.isAhead(of: store.actual) == true)
     if isNew || store.actual.restore != nil && known?.isAfterRestore == false {
       let rollback: SuspensionRecord? = known?.lostRollback(in: store.actual)
+      let needsForce: Bool = try await hasUnknownRollback(known)
       var record: SuspensionRecord? =
-        isNew || rollback != nil ? suspension(lacking: rollback) : store.actual.suspension
+        isNew || needsForce
+        ? suspension(lacking: rollback, needsForce: needsForce) : store.actual.suspension
       let lost: [Watermark.Rejection] = known?.lostRejections(in: store.actual) ?? []
       if let live = known?.lastLive,
         live.revision >= record?.lastLive?.revision ?? store.actual.headRevision
@@ -42,6 +48,39 @@ struct RestoreTracker {
     noteWatermark()
   }
 
+  /// Gives an empty store the lost rejections. It stays empty if no files have the values that were live.
+  ///
+  /// - Throws: `ReconcileError.rewritten` if the branch lacks the commit that was live.
+  func prepareRebuild() async throws {
+    guard let lost else { return }
+    if !inputs.options.acceptsRewrite,
+      try await !inputs.source.isAncestor(lost.head, of: inputs.tip)
+    {
+      throw ReconcileError.rewritten(head: lost.head, tip: inputs.tip)
+    }
+    var record: SuspensionRecord?
+    if try await files(in: lost) == nil {
+      record = try await suspension(afterLosing: lost)
+      record?.reason += ". The source has no keys until it resumes"
+    }
+    try await store.write(record, restoring: lost.lostRejections(in: store.actual))
+  }
+
+  /// Returns the first revision of a rebuilt store, and the suspension that must follow it; nil if they are unknown.
+  func rebuild(with search: CatchUpSearch) async throws -> (
+    catchUp: CatchUp, suspension: SuspensionRecord?
+  )? {
+    guard let lost, let files: LiveFiles = try await files(in: lost) else { return nil }
+    var suspension: SuspensionRecord? = try await suspension(afterLosing: lost)
+    suspension?.isAfterRestore = true
+    suspension?.lastLive = SuspensionRecord.LastLive(files, revision: 0)
+    var catchUp: CatchUp = try await search.forEmptyStore(
+      remembering: files, isCurrent: memory.hasLed || suspension != nil)
+    // An operator may have overridden keys during the suspension.
+    if suspension != nil { catchUp.mayLag = true }
+    return (catchUp, suspension)
+  }
+
   /// Remembers the state for the next run of a daemon. Call it only after `suspendIfRestored`.
   func noteWatermark() {
     guard inputs.options.isRepeated, let watermark = Watermark(of: store.actual, at: inputs.now)
@@ -50,72 +89,40 @@ struct RestoreTracker {
     memory.watermark = watermark
   }
 
-  /// Adds the facts about a restore to a commit's record.
-  func noteRestore(
-    in record: inout CommitRecord, for publication: Publication, under policy: RollbackPolicy
-  ) async throws {
-    record.gapEnd = store.actual.gapEnd
-    record.cluster = store.actual.origin.recordedCluster
-    record.holdsConsumers = try await holdsConsumers(after: publication, under: policy) ? true : nil
+  /// Returns the files that were live; nil if they can't be rebuilt from this branch.
+  private func files(in known: Watermark) async throws -> LiveFiles? {
+    guard let files: LiveFiles = known.liveFiles, try await inputs.files.tree(of: files) != nil,
+      try await inputs.source.isAncestor(files.commit, of: inputs.tip)
+    else { return nil }
+    return files
   }
 
-  /// Returns true if consumers may have had later values than those of this revision, so that the restore continues.
-  private func holdsConsumers(after publication: Publication, under policy: RollbackPolicy)
-    async throws
-    -> Bool
-  {
-    guard store.actual.restore == .waiting, publication.files == nil,
-      publication.facts.commit != inputs.tip
-    else {
-      return laysBase
+  /// Returns true if the store has lost an emergency rollback that no files describe.
+  private func hasUnknownRollback(_ known: Watermark?) async throws -> Bool {
+    guard let known, known.lostRollback(in: store.actual) != nil else { return false }
+    return try await files(in: known) == nil || known.suspension?.needsForce == true
+  }
+
+  private func suspension(afterLosing known: Watermark) async throws -> SuspensionRecord? {
+    let needsForce: Bool = try await hasUnknownRollback(known)
+    guard let lost: SuspensionRecord = known.suspension, needsForce || known.wasSuspended else {
+      return nil
     }
-    if store.actual.headRecord?.holdsConsumers == true { return true }
-    guard policy == .always else { return false }
-    // A revert behind a broken commit gets its own revision next.
-    return try await RevertClaim.lastCommit(
-      after: publication.facts.commit, to: inputs.tip, of: inputs.source) != nil
-  }
-
-  /// Ends a restore that has lost no commit, so that no revision would end it.
-  func endRestoreIfCurrent(waiting commits: [CommitID]) async throws {
-    guard store.actual.restore != nil, store.actual.mode != .suspended,
-      store.actual.liveFiles?.isAhead == false,
-      store.actual.provenCommit == store.actual.head
-        || inputs.options.staleness == nil
-          && commits.allSatisfy({ store.actual.rejections[$0] != nil })
-    else { return }
-    try await endRestore()
-  }
-
-  /// Releases the consumers of a rebuilt store if all later commits are refused for reasons that held before, too.
-  func endHoldIfNothingFollows(tipErrors: [Diagnostic]) async throws {
-    guard !laysBase, store.actual.headRecord?.holdsConsumers == true, store.actual.restore != nil,
-      store.actual.mode != .suspended,
-      inputs.options.staleness == nil, store.actual.provenCommit == nil,
-      !tipErrors.contains(where: { $0.code == .secretUnopened }),
-      let head: CommitID = store.actual.head,
-      let later: [CommitID] = try await inputs.source.commits(after: head, to: inputs.tip),
-      later.allSatisfy({
-        store.actual.refusals[$0] != nil
-          && store.actual.rejectionRevisions[$0] ?? 0 < store.actual.headRevision
-      }),
-      try await RevertClaim.lastCommit(after: head, to: inputs.tip, of: inputs.source) == nil
-    else { return }
-    try await endRestore()
-  }
-
-  private func endRestore() async throws {
-    try await store.write(
-      SuspensionRecord(
-        isSuspended: false, by: "configsync",
-        reason: "the restored store lacks no commit that was live", time: inputs.now))
+    var record = SuspensionRecord(
+      isSuspended: true, by: "configsync",
+      reason:
+        "the store was rebuilt during \(needsForce ? "an emergency rollback" : "a suspension") by \(lost.by): \(lost.reason)"
+        + (needsForce ? ". Revert that change, and resume with --force" : ""),
+      time: inputs.now)
+    record.needsForce = needsForce ? true : nil
+    return record
   }
 
   /// Returns the record that leads a rebuilt store on to a commit which its builder had missed; nil if it has that commit.
   private func correction(ofBaseTo live: SuspensionRecord.LastLive?) async throws
     -> SuspensionRecord?
   {
-    guard let live, let head: CommitID = store.actual.head, head != live.commit,
+    guard let live, let head: CommitID = store.actual.head, store.actual.liveFiles != live.files,
       try await inputs.source.isAncestor(head, of: live.commit)
     else { return nil }
     var record = SuspensionRecord(
@@ -126,14 +133,15 @@ struct RestoreTracker {
     return record
   }
 
-  private func suspension(lacking rollback: SuspensionRecord?) -> SuspensionRecord {
+  private func suspension(lacking rollback: SuspensionRecord?, needsForce: Bool) -> SuspensionRecord
+  {
     var record: SuspensionRecord = .afterRestore(of: store.actual.source, at: inputs.now)
     record.emergency = store.actual.hold
     record.emergency?.release = .afterResume
-    record.needsForce = rollback == nil ? store.actual.suspension?.needsForce : true
+    record.needsForce = needsForce ? true : store.actual.suspension?.needsForce
     if let rollback {
       record.reason +=
-        ". It also lacks an emergency rollback by \(rollback.by), so revert that change and add --force: \(rollback.reason)"
+        ". It also lacks an emergency rollback by \(rollback.by), \(needsForce ? "so revert that change and add --force" : "which 'resume' brings back"): \(rollback.reason)"
     } else if let own: SuspensionRecord = [memory.watermark?.suspension, store.actual.suspension]
       .compactMap(\.self).first(where: { $0.isSuspended && $0.isAfterRestore != true })
     {

@@ -1,7 +1,7 @@
 import ConfigModel
 import RecordModel
 
-/// The live commit and the open decisions that a reconciler has last seen in the store.
+/// The live files and the open decisions that a reconciler has last seen in the store.
 ///
 /// Reads are linearizable, so a store that is behind it was restored or rebuilt.
 struct Watermark: Equatable, Sendable, Codable {
@@ -17,7 +17,7 @@ struct Watermark: Equatable, Sendable, Codable {
   /// The time of the read, in the format of records.
   var time: String
   let suspension: SuspensionRecord?
-  /// The commit whose values were live; nil if a rollback had combined several.
+  /// Nil if they are unknown, because the store had been restored. Release 0.12.0 also omits them during a rollback.
   let lastLive: SuspensionRecord.LastLive?
   /// True if the store had been restored already, and had been given all that the reconciler knew.
   let isAfterRestore: Bool
@@ -34,21 +34,22 @@ struct Watermark: Equatable, Sendable, Codable {
     suspension = actual.suspension
     isAfterRestore = actual.restore != nil
     hold = actual.hold?.release == .forced ? nil : actual.hold
-    let live: CommitID? = actual.liveFiles?.isAhead == false ? head : nil
     lastLive =
       isAfterRestore
-      ? suspension?.lastLive : live.map { .init(commit: $0, revision: actual.headRevision) }
+      ? suspension?.lastLive
+      : actual.liveFiles.map {
+        .init($0, revision: actual.hold == nil ? actual.headRevision : actual.decidedRevision)
+      }
     rejections = actual.rejections.sorted {
       ($0.value.time, $0.key.text) < ($1.value.time, $1.key.text)
     }
     .suffix(Self.rejectionLimit).map { Rejection(commit: $0.key, record: $0.value) }
   }
 
-  /// The commit with which a rebuilt store starts; nil if none has the values that were live.
-  var rebuildStart: CommitID? {
-    lastLive?.commit
-      ?? hold.flatMap { $0.commit == head || $0.files?.rollbackCount ?? 1 > 1 ? nil : $0.commit }
-  }
+  var liveFiles: LiveFiles? { lastLive?.files ?? hold?.files }
+
+  /// True if an operator had suspended the source. An emergency hold alone only looks like a suspension.
+  var wasSuspended: Bool { suspension?.isSuspended == true && hold?.release != .onAgreement }
 
   func lostRejections(in actual: ActualState) -> [Rejection] {
     rejections.filter { actual.rejections[$0.commit] == nil }
@@ -87,6 +88,11 @@ extension ActualState {
   /// The value of `CommitRecord.gapEnd` for the next revision.
   var gapEnd: String? {
     restore != nil && suspensionRevision > headRevision ? suspension?.time : nil
+  }
+
+  /// True if the commits up to the latest decision go live as one revision, because the store was restored.
+  var isCatchingUp: Bool {
+    suspension?.isAfterRestore == true && suspensionRevision > baseRevision && mode != .replaying
   }
 
   /// The commit that consumers had before a restore, and that therefore needs no rollout.

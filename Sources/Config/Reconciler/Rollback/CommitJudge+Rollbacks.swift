@@ -11,7 +11,7 @@ struct IsolatedRevert {
   let verdict: CommitJudge.Verdict
 
   /// The resulting keys; nil if the revert may never go first.
-  var keys: KeySpace? { undoing.undoesRollback ? nil : verdict.compilation.keySpace }
+  var keys: KeySpace? { undoing.mayGoFirst(on: files) ? verdict.compilation.keySpace : nil }
 }
 
 extension CommitJudge {
@@ -51,13 +51,13 @@ extension CommitJudge {
       let tree: SourceTree = try await files.applying(change, to: before),
       let new: KeySpace = try files.compile(tree).keySpace,
       let undoing: Undoing = try await live.undoing(
-        from: old, to: new, claimedBy: claim.origin, in: files)
+        from: before, to: new, claimedBy: claim, in: files)
     else { return nil }
     let pending = try await PendingCommits(
       upTo: claim.facts, after: nil, base: claim.parent, in: source)
     let checked: SignatureCheck.Answer? = try await signatures(of: pending, after: base.commit)
     var facts: CommitFacts = claim.facts
-    facts.trailers += claim.origin.trailers
+    facts.trailers = claim.trailers
     var history = CommitHistory(of: facts, signedBy: checked?.signer, afterPublished: true) {
       $0 == 1 ? before : nil
     }
@@ -89,37 +89,9 @@ extension CommitJudge {
       ? revert : try judge(change, giving: tree)
   }
 
-  /// Returns the files of `head` with the reverts that may pass the refused commits up to `facts`.
-  ///
-  /// The commit that repairs the branch is compared with these, so its author need not answer for a
-  /// rollback. They follow from Git alone, so checks without a store agree with the reconciler.
-  func rolledBackFiles(of head: CommitID, before facts: CommitFacts) async throws -> LiveFiles {
-    var result = LiveFiles(head)
-    guard facts.parents != [head] else { return result }
-    var claims: [RevertClaim] = []
-    for commit in try await source.commits(after: head, to: facts.commit)?.prefix(
-      BacklogLimits.lookahead) ?? []
-    {
-      claims += try await RevertClaim.all(in: source.facts(of: commit), after: head, of: source)
-    }
-    claims.removeAll { $0.facts.commit == facts.commit }
-    guard !claims.isEmpty, try await ruling(on: facts, after: head)?.rollbacks == .always,
-      let keys: KeySpace = try await knownKeys(of: facts.commit)
-    else { return result }
-    for claim in claims {
-      guard let revert: IsolatedRevert = try await isolate(claim, on: result), revert.keys != nil
-      else { continue }
-      // A pull request may have tried a revert, and dropped it again.
-      let isMerged: Bool = try await !source.isAncestor(claim.facts.commit, of: facts.parents[0])
-      if !isMerged || !revert.isTakenBack(in: keys) { result = revert.files }
-    }
-    return result
-  }
-
   /// Returns the keys of a commit, as far as its errors allow.
   func knownKeys(of commit: CommitID) async throws -> KeySpace? {
-    let compilation: Compilation = compileValues(try await source.tree(of: commit), cache: cache)
-    return compilation.keySpace ?? compilation.partialKeys
+    compileValues(try await source.tree(of: commit), cache: cache).knownKeys
   }
 }
 
@@ -128,7 +100,7 @@ extension IsolatedRevert {
   /// since an error may hide it.
   func isTakenBack(in keys: KeySpace) -> Bool {
     changes.contains {
-      keys[$0.key] != nil && ValueEdit($0).isPartlyUndone(in: keys.part(at: $0.key))
+      keys[$0.key] != nil && ValueEdit($0).statuses(in: keys.part(at: $0.key)).contains(.undone)
     }
   }
 }

@@ -37,10 +37,9 @@ package struct FileHistory: Sendable {
       let undone: KeySpace = try await keys(of: last.from),
       let restored: KeySpace = try await keys(of: last.to)
     else { return nil }
-    let earlier: LiveFiles = files.rollbacks.dropLast().reduce(LiveFiles(files.commit)) {
-      $0.adding($1)
+    guard let current: KeySpace = try await keys(of: files.stages[files.rollbacks.count - 1]) else {
+      return nil
     }
-    guard let current: KeySpace = try await keys(of: earlier) else { return nil }
     let changes: [KeySpaceDiff.Change] = KeySpaceDiff(from: restored, to: undone).changes
     // It compared plaintexts, so it has also undone the secrets whose ciphertext had changed since.
     let secrets: [KeySpaceDiff.Change] = changes.filter {
@@ -60,15 +59,8 @@ package struct FileHistory: Sendable {
       return plan.tree
     }
     let plan = try RollbackPlan(before: to, after: from, current: live, rules: .kept, cache: cache)
-    guard plan.conflicts.isEmpty, try compile(plan.tree).keySpace != nil else { return nil }
-    // A key that has since come to reference an undone value follows it, as after `git revert`.
-    let isExact: Bool =
-      try plan.deviations.isEmpty
-      || Set(plan.deviations).isDisjoint(
-        with:
-          KeySpaceDiff(from: compile(to).keySpace ?? .empty, to: compile(from).keySpace ?? .empty)
-          .changes.map(\.key))
-    return isExact ? plan.tree : nil
+    guard plan.conflicts.isEmpty, plan.deviations.isEmpty else { return nil }
+    return try compile(plan.tree).keySpace == nil ? nil : plan.tree
   }
 
   /// Returns the files with the policies and access.yaml as a series of changes leaves them.

@@ -1,69 +1,55 @@
 import RecordModel
 
-/// A commit that says that it is a revert, or that merges one.
+/// A commit of the followed branch that says that its whole change is a revert.
 struct RevertClaim: Sendable {
-  /// The number of a merged branch's commits that are searched for a revert.
+  /// The number of a merged branch's commits that are read. A longer one needs a title that makes the claim.
   private static let mergedCommitLimit: Int = 20
 
   let facts: CommitFacts
-  /// The parent against which the commit makes the revert's change.
+  /// The parent against which the commit makes its change.
   let parent: CommitID
-  /// The commit whose message makes the claim: `facts`, or the one that it merges.
-  let origin: CommitFacts
+  /// The commits that it merges, oldest first and without merge commits.
+  private var merged: [CommitFacts] = []
+
+  /// Returns nil unless the commit's message makes the claim, or it merges nothing but reverts.
+  ///
+  /// - Parameter head: the live commit. After `git pull`, it may be only on the side of the second parent.
+  init?(_ facts: CommitFacts, after head: CommitID, of source: any ConfigSource) async throws {
+    guard var parent: CommitID = facts.parents.first else { return nil }
+    if facts.parents.count == 2 {
+      if try await !source.isAncestor(head, of: parent) { parent = facts.parents[1] }
+      // A shallow clone may end within the merged branch.
+      let commits: [CommitID] =
+        (try? await source.withoutFetching.commits(reachableFrom: facts.commit, butNotFrom: parent))
+        ?? []
+      for commit in commits where commits.count <= Self.mergedCommitLimit {
+        if case let own = try await source.facts(of: commit), own.parents.count == 1 {
+          merged.append(own)
+        }
+      }
+    }
+    guard facts.claimsRevert || !merged.isEmpty && merged.allSatisfy(\.claimsRevert) else {
+      return nil
+    }
+    self.facts = facts
+    self.parent = parent
+  }
 
   var change: LiveFiles.Rollback { LiveFiles.Rollback(commit: facts.commit, parent: parent) }
 
-  /// Returns the claims that a commit of the followed branch brings, its own first.
-  ///
-  /// After `git pull`, the branch is the second parent, so both sides of a merge are searched.
-  static func all(in facts: CommitFacts, after head: CommitID, of source: any ConfigSource)
-    async throws -> [RevertClaim]
-  {
-    guard facts.parents.count == 2 else {
-      return facts.claimsRevert
-        ? facts.parents.prefix(1).map { RevertClaim(facts: facts, parent: $0, origin: facts) } : []
-    }
-    var own: [RevertClaim] = []
-    var merged: [RevertClaim] = []
-    for (parent, side) in zip(facts.parents, facts.parents.reversed()) {
-      let reverts: [CommitFacts] = try await reverts(from: side, notIn: [head, parent], of: source)
-      if let origin: CommitFacts = reverts.first ?? (facts.claimsRevert ? facts : nil),
-        try await source.isAncestor(head, of: parent)
-      {
-        own.append(RevertClaim(facts: facts, parent: parent, origin: origin))
-      }
-      merged += reverts.reversed().map { RevertClaim(facts: $0, parent: $0.parents[0], origin: $0) }
-    }
-    return own + merged
+  /// The commit that wrote the revert: the last one that it merges, unless it also merges others.
+  var origin: CommitFacts {
+    merged.count == 1 || merged.allSatisfy(\.claimsRevert) ? merged.last ?? facts : facts
   }
 
-  /// Returns the last commit of the followed branch that brings a claim; nil if none does.
-  static func lastCommit(after head: CommitID, to tip: CommitID, of source: any ConfigSource)
-    async throws -> CommitID?
-  {
-    for commit in try await (source.commits(after: head, to: tip) ?? []).reversed()
-    where try await !all(in: source.facts(of: commit), after: head, of: source).isEmpty {
-      return commit
-    }
-    return nil
+  /// The commits that the messages name as reverted.
+  var named: [CommitID] { ([facts] + merged).flatMap(\.claimedReverts) }
+
+  /// True if a title makes the claim. Otherwise one of `named` must be undone, since a squash lists all messages of
+  /// its branch.
+  var isInTitle: Bool {
+    facts.hasRevertTitle || !merged.isEmpty && merged.allSatisfy(\.hasRevertTitle)
   }
 
-  private static func reverts(
-    from tip: CommitID, notIn others: [CommitID], of source: any ConfigSource
-  ) async throws -> [CommitFacts] {
-    var found: [CommitFacts] = []
-    var commit: CommitID = tip
-    for _ in 0..<mergedCommitLimit where !others.contains(commit) {
-      // A shallow clone may end here, and its older commits are live.
-      guard let facts: CommitFacts = try? await source.withoutFetching.facts(of: commit),
-        let parent: CommitID = facts.parents.first
-      else { break }
-      if facts.claimsRevert {
-        for other in others where try await source.isAncestor(commit, of: other) { return found }
-        found.append(facts)
-      }
-      commit = parent
-    }
-    return found
-  }
+  var trailers: [CommitFacts.Trailer] { ([facts] + merged).flatMap(\.trailers) }
 }

@@ -20,52 +20,86 @@ package struct Undoing: Sendable {
 
   /// The value of `CommitRecord.undoes`.
   var recorded: [Int64] { undoesRollback ? [] : states.map(\.revision) }
+
+  /// Returns true if the change may pass other commits. Undoing a rollback may only while that one is ahead of the
+  /// branch, where a mistake would otherwise stay live as long as the commits that it has passed wait.
+  func mayGoFirst(on live: LiveFiles) -> Bool {
+    !undoesRollback
+      || steps.allSatisfy { $0.from.commit == live.commit && $0.from.rollbacks.last?.commit != nil }
+  }
+
+  fileprivate mutating func add(_ change: LiveHistory.Change, in files: FileHistory) async throws {
+    reachesGap = change.assumedParent != nil
+    steps.append((change.files, change.earlierFiles))
+    if let state: SourceTimeline.State = change.state {
+      states.append(state)
+    } else {
+      undoesUnrecordedRevert = try await files.source.facts(of: change.files.latestCommit)
+        .hasRevertTitle
+    }
+  }
 }
 
 extension LiveHistory {
-  /// Decides whether a change is a rollback, for the rules, the gate and `rollback` alike.
+  /// Decides whether a change is a rollback: whether undoing earlier revisions in the live files gives its keys.
   ///
-  /// - Parameter revert: its message may point at one of several commits that shared a revision.
-  /// - Returns: nil if the change is empty, or anything but the undoing of earlier changes.
+  /// - Returns: nil if the change is empty, does anything else, or undoes other commits than its claim names.
   func undoing(
-    from live: KeySpace, to desired: KeySpace, claimedBy revert: CommitFacts?,
+    from tree: SourceTree, to desired: KeySpace, claimedBy claim: RevertClaim?,
     in files: FileHistory,
     where isInScope: @escaping (ConfigPath) -> Bool = { _ in true }
   ) async throws -> Undoing? {
+    guard let live: KeySpace = try files.compile(tree).keySpace else { return nil }
     var match = RollbackMatch(from: live, to: desired, where: isInScope)
     guard !match.isComplete else { return nil }
-    let named: [CommitID] = revert?.claimedReverts ?? []
-    var found = Undoing()
+    let named: [CommitID] = claim?.named ?? []
+    // Undoing the keys is cheap, and enough unless other keys have come to depend on them.
+    var byKeys = Undoing()
+    var byFiles: (undoing: Undoing, tree: SourceTree?) = (Undoing(), claim == nil ? nil : tree)
+    var found: Undoing?
     // No record lists a secret that was only encrypted again.
     let hasSecrets: Bool =
-      revert != nil
+      claim != nil
       && KeySpaceDiff(from: live, to: desired).changes.contains { $0.old?.secret != nil }
-    try await forEachChange(in: files, gap: revert == nil ? .unknown : .fromAncestry) { state in
+    try await forEachChange(in: files, gap: claim == nil ? .unknown : .fromAncestry) { state in
       hasSecrets || named.contains(state.commit) || state.mayChange(match.concerns)
     } visit: { change in
       var next: RollbackMatch = match
-      let keys: [KeySpaceDiff.Change] = change.keys.filter {
-        !change.onlyReseals($0) || match.concerns($0.key)
-      }
-      guard next.undo(keys) else { return true }
+      guard next.undo(change.keys.filter { !change.onlyReseals($0) || match.concerns($0.key) })
+      else { return true }
       if !next.isComplete, match.onlyRestores(change.before),
-        let part: [KeySpaceDiff.Change] = try await changes(of: named, in: change.commit, files)
+        let part: [KeySpaceDiff.Change] = try await changes(
+          of: named, in: change.files.commit, files)
       {
         var narrow: RollbackMatch = match
         if narrow.undo(part), narrow.isComplete { next = narrow }
       }
-      if next.isComplete, try await !wasLive(before: change, in: files) { return false }
       match = next
-      found.reachesGap = change.assumedParent != nil
-      found.steps.append((change.files, change.earlierFiles))
-      found.states += change.state.map { [$0] } ?? []
-      if change.state == nil {
-        found.undoesUnrecordedRevert = try await files.source.facts(of: change.commit)
-          .hasRevertSubject
+      try await byKeys.add(change, in: files)
+      if match.isComplete {
+        found = byKeys
+      } else if let current: SourceTree = byFiles.tree, change.isPartlyUndone(in: desired) {
+        byFiles.tree = try await files.applying(
+          LiveFiles.Rollback(emergencyFrom: change.files, to: change.earlierFiles), to: current)
+        try await byFiles.undoing.add(change, in: files)
+        guard let keys: KeySpace = try byFiles.tree.flatMap({ try files.compile($0).keySpace })
+        else { return true }
+        if RollbackMatch(from: keys, to: desired, where: isInScope).isComplete {
+          found = byFiles.undoing
+        }
       }
-      return !match.isComplete
+      guard found != nil else { return true }
+      if try await !wasLive(before: change, in: files) { found = nil }
+      return false
     }
-    return match.isComplete ? found : nil
+    guard let found, claim?.isInTitle == false else { return found }
+    for commit in named where try await files.source.holds(commit) {
+      for step in found.steps
+      where try await files.source.isAncestor(commit, of: step.from.latestCommit) {
+        if try await !files.source.isAncestor(commit, of: step.to.latestCommit) { return found }
+      }
+    }
+    return nil
   }
 
   /// Returns what some ancestors of a commit contribute to its keys; nil if that is unknown.
@@ -75,7 +109,7 @@ extension LiveHistory {
     var without = LiveFiles(commit)
     for id in named where try await files.source.holds(id) {
       let facts: CommitFacts = try await files.source.facts(of: id)
-      guard !facts.hasRevertSubject, let parent: CommitID = facts.parents.first,
+      guard !facts.hasRevertTitle, let parent: CommitID = facts.parents.first,
         try await files.source.isAncestor(id, of: commit)
       else { continue }
       without = without.adding(LiveFiles.Rollback(commit: parent, parent: id))
@@ -88,6 +122,10 @@ extension LiveHistory {
 }
 
 extension LiveHistory.Change {
+  fileprivate func isPartlyUndone(in desired: KeySpace) -> Bool {
+    keys.contains { ValueEdit($0).statuses(in: desired.part(at: $0.key)).contains(.undone) }
+  }
+
   fileprivate func onlyReseals(_ change: KeySpaceDiff.Change) -> Bool {
     change.new?.secret != nil && state?.mayChange { $0 == change.key } == false
   }

@@ -1,20 +1,12 @@
 extension CommitFacts {
-  private static let revertTitles: [String] = ["Revert \"", "Roll back to \""]
+  /// True if the message may say that the commit is a revert. Only values can prove it, and a message without
+  /// `hasRevertTitle` counts only if it names the commit that is undone.
+  package var claimsRevert: Bool { hasRevertTitle || !claimedReverts.isEmpty }
 
-  /// True if the message says that the commit is a revert, as those of `git revert`, a provider's
-  /// Revert button and `rollback` do, also after a squash. Only values can prove it.
-  package var claimsRevert: Bool {
-    hasRevertSubject || body?.hasPrefix("Reverts ") == true
-      || (Self.revertTitles + ["This reverts commit ", "This reverts merge request "]).contains {
-        body?.contains($0) == true
-      }
-  }
-
-  /// True if the subject says so. Where no values can decide, this is the better guess, because a
-  /// squash lists all messages of its branch in the body.
-  package var hasRevertSubject: Bool {
-    subject.prefix(while: \.isLetter).lowercased() == "revert"
-      || Self.revertTitles.contains { subject.contains($0) }
+  /// True if the title has the word "revert", or is one that `rollback --to` writes.
+  package var hasRevertTitle: Bool {
+    title.lowercased().split { !$0.isLetter }.contains("revert")
+      || title.contains("Roll back to \"")
   }
 
   /// The commits that the message claims to revert.

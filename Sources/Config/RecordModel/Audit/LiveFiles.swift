@@ -58,6 +58,17 @@ package struct LiveFiles: Hashable, Sendable, Codable {
   /// The commits of the rollbacks, oldest first.
   package var reverts: [CommitID] { rollbacks.compactMap(\.commit) }
 
+  /// The commit that a message names for these files.
+  package var latestCommit: CommitID {
+    rollbacks.last.map { $0.commit ?? ($0.from == LiveFiles(commit) ? $0.to.latestCommit : commit) }
+      ?? commit
+  }
+
+  /// The files after each rollback, oldest first, beginning with those of `commit` alone.
+  package var stages: [LiveFiles] {
+    rollbacks.reduce(into: [LiveFiles(commit)]) { $0.append($0[$0.count - 1].adding($1)) }
+  }
+
   /// The number of rollbacks, including those that describe others.
   package var rollbackCount: Int {
     rollbacks.reduce(0) { $0 + 1 + $1.from.rollbackCount + $1.to.rollbackCount }

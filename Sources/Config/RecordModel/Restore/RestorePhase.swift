@@ -42,15 +42,19 @@ extension StoreOrigin {
 }
 
 extension SuspensionRecord {
-  /// A commit that a reconciler saw live before a restore, and its revision in the lost history.
+  /// The files that a reconciler saw live before a restore, and their revision in the lost history.
   package struct LastLive: Hashable, Sendable, Codable {
     package let commit: CommitID
     package let revision: Int64
+    private let rollbacks: [LiveFiles.Rollback]?
 
-    package init(commit: CommitID, revision: Int64) {
-      self.commit = commit
+    package init(_ files: LiveFiles, revision: Int64) {
+      commit = files.commit
+      rollbacks = files.isAhead ? files.rollbacks : nil
       self.revision = revision
     }
+
+    package var files: LiveFiles { (rollbacks ?? []).reduce(LiveFiles(commit)) { $0.adding($1) } }
   }
 
   /// Takes over the facts about an unfinished restore from the record that this one replaces.

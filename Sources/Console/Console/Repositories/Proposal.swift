@@ -62,7 +62,7 @@ struct Proposal: Sendable {
     review.requiresSignatures = requiresSignatures
     let findings: [Diagnostic] =
       if let rollback { rollback.refusal?.errors ?? [] } else {
-        judged == order.head ? [] : try await review.judge(judged, after: order.head).diagnostics
+        judged == order.head ? [] : try await review.judge(judged, on: order.live).diagnostics
       }
     verdict = RefusalRecord(
       facts: try repository.facts(of: commit), diagnostics: findings, in: tree)

@@ -94,7 +94,8 @@ struct RolloutReader {
       guard backlog.position(of: commit) == nil,
         let rejection: RejectionRecord = store.actual.rejections[commit],
         rejection.isByOperator, rejection.retriedFrom == nil,
-        let heir: PendingRevision = try await heir(of: commit, among: revisions, live: backlog.live)
+        let heir: PendingRevision = try await heir(
+          of: commit, rejection, among: revisions, live: backlog.live)
       else { continue }
       return (commit, heir)
     }
@@ -102,7 +103,10 @@ struct RolloutReader {
   }
 
   /// Returns the first revision that stages a value which a commit outside the branch introduced.
-  private func heir(of commit: CommitID, among revisions: [PendingRevision], live: PublishedState)
+  private func heir(
+    of commit: CommitID, _ rejection: RejectionRecord, among revisions: [PendingRevision],
+    live: PublishedState
+  )
     async throws
     -> PendingRevision?
   {
@@ -111,14 +115,13 @@ struct RolloutReader {
       let rejected: PublishedState = try await reader.state(of: LiveFiles(commit)),
       let parent: CommitID = try await inputs.source.facts(of: commit).parents.first
     else { return nil }
-    let change = SuspectChange(
-      before: try await reader.state(of: LiveFiles(parent)) ?? live, after: rejected)
-    let subjects: [MarkSubject] = rejected.changes(since: change.before)
+    let before: PublishedState = try await reader.state(of: LiveFiles(parent)) ?? live
+    let hold = HoldList.Hold(
+      commit: commit, rejection: rejection, base: parent, before: before, state: rejected,
+      subjects: rejected.changes(since: before))
     for revision in revisions
     where !revision.isWayBack
-      && subjects.contains(where: {
-        revision.staged.contains($0) && change.isCarried(by: revision.state, in: $0)
-      })
+      && !revision.staged.isDisjoint(with: hold.remaining(in: revision.state))
     {
       if try await !inputs.source.isAncestor(revision.commit, of: commit) { return revision }
     }

@@ -1,0 +1,93 @@
+import Compiler
+import RecordModel
+
+/// The files that were live before the store was restored or lost.
+struct CatchUp {
+  var files: LiveFiles
+  /// The commits between the store's head and those files, as far as they were validated.
+  var commits: [WaitingCommit] = []
+  /// True if a reconciler saw those files live, or earlier ones from which they need no rollout.
+  var isRemembered: Bool = false
+  /// True if consumers may have had later values.
+  var mayLag: Bool = false
+  /// The last later commit that may have been live, although it can't be validated now.
+  var undecided: CommitID?
+}
+
+/// Derives a `CatchUp` from what a reconciler remembers, or else from Git.
+struct CatchUpSearch {
+  let inputs: RunInputs
+  let validator: StoreValidator
+
+  private var actual: ActualState { validator.store.actual }
+
+  /// Returns the first revision of an empty store, which may replace one that has refused a change.
+  func forEmptyStore() async throws -> CatchUp {
+    let latest = CatchUp(files: LiveFiles(inputs.tip))
+    let tree: SourceTree = try await inputs.source.tree(of: inputs.tip)
+    let settings: Settings? = readSettings(tree)
+    // Otherwise the latest commit is live whatever came before it.
+    guard !inputs.options.lacksHistory,
+      try settings?.looksBack != false || inputs.clock.freeze(by: settings?.freezes ?? []) != nil
+        || compileValues(tree, cache: inputs.cache).keySpace == nil,
+      let files: LiveFiles = try await BacklogSimulation.liveFiles(
+        by: inputs, depths: [ReconcileOptions.firstSyncCommits],
+        freezes: inputs.options.freezeOverride == nil ? .sinceItsStart : .ignored,
+        hasParents: { try await inputs.source.holds($0.parents[0]) }),
+      try await inputs.source.tree(of: files.commit).file(at: Settings.fileName) != nil
+    else { return latest }
+    return CatchUp(files: files)
+  }
+
+  /// Returns the first revision of a rebuilt store.
+  ///
+  /// - Parameter isCurrent: false if another reconciler may have applied later commits.
+  func forEmptyStore(remembering files: LiveFiles, isCurrent: Bool) async throws -> CatchUp {
+    guard !isCurrent else { return CatchUp(files: files, isRemembered: true) }
+    let simulation = BacklogSimulation(inputs, after: files)
+    try await followCautiously(
+      inputs.source.commits(after: files.commit, to: inputs.tip) ?? [], in: simulation)
+    return CatchUp(
+      files: simulation.files, isRemembered: true,
+      mayLag: !simulation.backlog.commits.allSatisfy(\.wasNeverLive))
+  }
+
+  /// Returns the files that a restored store must return to.
+  ///
+  /// - Parameter rejections: those that the simulation obeys.
+  func afterRestore(
+    of live: LiveFiles, losing commits: [CommitID], rejections: [CommitID: RejectionRecord]
+  ) async throws -> CatchUp {
+    let simulation = BacklogSimulation(
+      inputs, after: live, history: validator.store.history, validator: validator)
+    simulation.baseline.rejections = rejections
+    var isRemembered: Bool = false
+    if let known: LiveFiles = actual.suspension?.lastLive?.files,
+      let count: Int = ([live.commit] + commits).firstIndex(of: known.commit),
+      ([known.commit] + known.reverts).allSatisfy({ rejections[$0] == nil }),
+      try await inputs.files.tree(of: known) != nil
+    {
+      isRemembered = true
+      try await simulation.follow(commits.prefix(count))
+      simulation.advance(to: known)
+      try await followCautiously(Array(commits.dropFirst(count)), in: simulation)
+    } else {
+      simulation.freezes = inputs.options.freezeOverride == nil ? .sinceItsStart : .ignored
+      try await simulation.follow(commits)
+    }
+    return CatchUp(
+      files: simulation.files, commits: simulation.passed, isRemembered: isRemembered,
+      undecided: isRemembered
+        ? nil : simulation.backlog.commits.last(where: \.hasUnopenedSecret)?.id)
+  }
+
+  /// Follows commits as long as they need neither a rollout nor the end of a freeze.
+  private func followCautiously(_ commits: [CommitID], in simulation: BacklogSimulation)
+    async throws
+  {
+    simulation.baseline.rejections = actual.rejections
+    simulation.freezes = .enforced
+    simulation.staging = { inputs.rollout.settings ?? $0 }
+    try await simulation.follow(commits)
+  }
+}
