@@ -297,7 +297,7 @@ package struct EmergencyRollback: Sendable {
     let suspensionKey = Array(ReservedKeys.suspension(of: status.name).utf8)
     var transaction = StoreTransaction(
       fences: [
-        .init(key: Array(ReservedKeys.head(of: status.name).utf8), modRevision: hold.headRevision),
+        .init(ReservedKeys.head(of: status.name), at: hold.headRevision),
         .init(key: suspensionKey, modRevision: status.suspensionRevision),
       ],
       puts: [

@@ -53,10 +53,9 @@ extension RollbackPlanner {
     /// - Throws: `OperationError` if the store would refuse a commit that changes this many keys.
     func checkTransaction(of keyCount: Int) async throws {
       // etcd doesn't report its limit, but applies it to the conditions of a read-only transaction too.
-      let fence = StoreTransaction.Fence(
-        key: Array(ReservedKeys.head(of: status.name).utf8), modRevision: 0)
+      let fence = StoreTransaction.Fence(ReservedKeys.head(of: status.name), at: 0)
       let probe = StoreTransaction(
-        fences: Array(repeating: fence, count: keyCount + Self.recordCount), puts: [], deletes: [])
+        fences: Array(repeating: fence, count: keyCount + Self.recordCount))
       do {
         _ = try await store?.commit(probe)
       } catch {

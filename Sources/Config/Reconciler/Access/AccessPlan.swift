@@ -1,4 +1,3 @@
-import Compiler
 import RecordModel
 
 /// The changes that make the store's users and roles agree with access.yaml.
@@ -11,7 +10,7 @@ struct AccessPlan {
   private(set) var changes: [AccessChange] = []
   /// True if a locked user lacks a role. The store then does not match the policy, even after the changes.
   private(set) var withholdsRoles: Bool = false
-  private let policy: AccessPolicy?
+  let policy: AccessPolicy?
   private let applied: AppliedAccess
   private let before: StoredAccess
   private var after: StoredAccess
@@ -96,7 +95,9 @@ struct AccessPlan {
 
   /// Returns the finding that refuses the policy, because it takes something from a role that the
   /// source has not made; nil if there is none. Another source or an administrator may rely on it.
-  func takeover(after former: AccessPolicy?, in settings: Settings) -> Diagnostic? {
+  func takeover(after former: AccessPolicy?, at place: (_ role: String) -> SourceSpan)
+    -> Diagnostic?
+  {
     // The loss of keys says more than that of their marks.
     for change in changes.filter({ !$0.concernsMirrors }) + changes.filter(\.concernsMirrors) {
       let (role, loss): (String, String)
@@ -112,7 +113,7 @@ struct AccessPlan {
       }
       guard former?.roles[role] == nil else { continue }
       return Diagnostic(
-        .configInvalid, at: settings.place(ofRole: role),
+        .configInvalid, at: place(role),
         "the role '\(role)' was not created by this file, and would lose \(loss)",
         hint: "add that to the file, or use a different role name")
     }

@@ -1,4 +1,3 @@
-import Compiler
 import RecordModel
 
 /// Compares the store's users and roles with access.yaml.
@@ -38,13 +37,15 @@ struct AccessSync {
   ///
   /// - Throws: `ReconcileError.fenced` if another reconciler has moved the head. Then it has changed the
   ///   roles, too, and they are no longer those of the access.yaml that this run knows.
-  func refusal(of plan: AccessPlan, in settings: Settings) async throws -> Diagnostic? {
-    let new = Set((settings.access ?? AccessPolicy()).roles.keys)
+  func refusal(of plan: AccessPlan, at place: (_ role: String) -> SourceSpan) async throws
+    -> Diagnostic?
+  {
+    let new = Set((plan.policy ?? AccessPolicy()).roles.keys)
       .subtracting((store.actual.access ?? AccessPolicy()).roles.keys)
-    var finding = plan.takeover(after: store.actual.access, in: settings)
+    var finding = plan.takeover(after: store.actual.access, at: place)
     if let (role, other) = try await store.reader.owner(ofOneOf: new) {
       finding = Diagnostic(
-        .configInvalid, at: settings.place(ofRole: role),
+        .configInvalid, at: place(role),
         "the role '\(role)' belongs to the source '\(other)'",
         hint: "use a different role name")
     }
@@ -54,6 +55,17 @@ struct AccessSync {
       throw ReconcileError.fenced(source: store.actual.source)
     }
     return finding
+  }
+
+  /// Adds the missing grants on type marks and candidates. That is neither reported nor recorded as drift.
+  func grantMirrors(_ plan: AccessPlan) async throws {
+    guard !inputs.options.plansAhead else { return }
+    var transaction = StoreTransaction(fences: store.actual.fences)
+    transaction.access = try plan.edit(of: store.actual.source)
+    // If another client has changed permissions meanwhile, the next comparison retries.
+    guard try await store.target.send(transaction) != .fenced else { return }
+    store.actual.appliedAccess = try await store.reader.appliedAccess(after: plan)
+    store.actual.soundAccess = store.actual.appliedAccess.matchedRevision
   }
 
   /// Returns true if users or roles have changed since they were last compared with access.yaml.

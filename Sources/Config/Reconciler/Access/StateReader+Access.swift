@@ -4,11 +4,7 @@ import Records
 extension StateReader {
   /// Returns the users and roles; nil if the revision of the permissions is still `revision`.
   func access(unlessAt revision: UInt64? = nil) async throws -> StoredAccess? {
-    do {
-      return try await target.access(unlessAt: revision)
-    } catch let error as StoreFailure {
-      throw ReconcileError.target(error)
-    }
+    try await ReconcileError.wrapping { try await target.access(unlessAt: revision) }
   }
 
   /// Returns the users and roles that a change of the policy concerns.
@@ -54,11 +50,7 @@ extension StateReader {
   }
 
   private func access(ofRoles roles: [String], users: [ExactText]) async throws -> StoredAccess {
-    do {
-      return try await target.access(ofRoles: roles, users: users)
-    } catch let error as StoreFailure {
-      throw ReconcileError.target(error)
-    }
+    try await ReconcileError.wrapping { try await target.access(ofRoles: roles, users: users) }
   }
 
   /// Returns the access.yaml that the store follows for a source.

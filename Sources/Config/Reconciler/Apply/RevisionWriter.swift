@@ -20,7 +20,7 @@ struct Publication {
   /// Nil if no staged key changes.
   var outcome: RolloutOutcome?
   /// The changes of rollout records that share the transaction.
-  var edits: StoreTransaction = .nothing
+  var edits = StoreTransaction()
   /// See `CommitRecord.replayEnd`.
   var replayEnd: CommitID?
 }

@@ -17,7 +17,7 @@ extension SourceOperator {
   public func remove(
     _ name: String, keepingKeys keepsKeys: Bool, by: String, reason: String
   ) async throws -> Int {
-    if let holder = try await target.item(Array(ReservedKeys.lease(of: name).utf8)) {
+    if let holder = try await target.item(ReservedKeys.lease(of: name)) {
       throw ReconcileError.reconciled(
         source: name, by: String(decoding: holder.value, as: UTF8.self))
     }
@@ -44,7 +44,7 @@ extension SourceOperator {
     }
     // The head goes last, with the record of the removal: until then the source exists, and the
     // records still tell which keys belong to it.
-    let records = try await target.items(under: Array(ReservedKeys.source(name).utf8))
+    let records = try await target.items(under: ReservedKeys.source(name))
       .filter { $0.key != head }
     let all = owned + records
     for start in stride(from: 0, to: all.count, by: Self.deletesAtOnce) {
@@ -62,27 +62,18 @@ extension SourceOperator {
 
   /// Deletes the candidate of the source's rollout, also if the live keys are kept.
   private func withdrawRollout(of actual: ActualState) async throws {
-    let key: [UInt8] = Array(ReservedKeys.rollout(of: actual.source).utf8)
-    guard let record = try await target.item(key), let prefix = actual.headRecord?.path else {
-      return
-    }
-    var transaction: StoreTransaction = StoreTransaction(
-      fences: actual.fences + [StoreTransaction.Fence(key: key, modRevision: record.modRevision)],
-      puts: [], deletes: [key])
-    transaction.deletedRanges = CandidateKeys.spans(of: prefix, except: actual.delegated)
-    do {
-      guard try await target.commit(transaction) != .fenced else {
-        throw ReconcileError.fenced(source: actual.source)
-      }
-    } catch let failure as StoreFailure {
-      throw ReconcileError.target(failure)
-    }
+    guard let record = try await target.item(ReservedKeys.rollout(of: actual.source)),
+      let prefix = actual.headRecord?.path
+    else { return }
+    let transaction = StoreTransaction(
+      fences: actual.fences + [.init(record)], deletes: [record.key],
+      ranges: CandidateKeys.spans(of: prefix, except: actual.delegated))
+    try await target.write(transaction, of: actual.source)
   }
 
   /// Deletes the type marks. They go after the keys, so that no value changes its type.
   private func delete(_ marks: [MarkEdit], headRevision: Int64, of name: String) async throws {
-    let head: StoreTransaction.Fence = StoreTransaction.Fence(
-      key: Array(ReservedKeys.head(of: name).utf8), modRevision: headRevision)
+    let head = StoreTransaction.Fence(ReservedKeys.head(of: name), at: headRevision)
     do {
       try await MarkWriter(target: target, source: name, fences: [head]).write(marks)
     } catch ReconcileError.target(let failure) where failure.cause == .permissionDenied {
@@ -97,19 +88,13 @@ extension SourceOperator {
     of name: String, _ access: AccessPlan? = nil
   ) async throws {
     let head = Array(ReservedKeys.head(of: name).utf8)
-    var fences = deletes.filter { $0.key != head }.map {
-      StoreTransaction.Fence(key: $0.key, modRevision: $0.modRevision)
-    }
-    fences.append(.init(key: head, modRevision: headRevision))
-    fences.append(.init(key: Array(ReservedKeys.lease(of: name).utf8), modRevision: 0))
-    do {
-      let outcome = try await target.commit(
-        StoreTransaction(
-          fences: fences, puts: puts, deletes: deletes.map(\.key),
-          access: try access?.edit(of: name)))
-      if outcome == .fenced { throw ReconcileError.fenced(source: name) }
-    } catch let error as StoreFailure {
-      throw ReconcileError.target(error)
-    }
+    var transaction = StoreTransaction(
+      fences: deletes.filter { $0.key != head }.map(StoreTransaction.Fence.init), puts: puts,
+      deletes: deletes.map(\.key),
+      access: try access?.edit(of: name))
+    transaction.fences += [
+      .init(key: head, modRevision: headRevision), .init(ReservedKeys.lease(of: name), at: 0),
+    ]
+    try await target.write(transaction, of: name)
   }
 }

@@ -6,8 +6,8 @@ extension SourceOperator {
   ///
   /// - Throws: `ReconcileError.reconciled` if the source has an active reconciler.
   package func retireReconciler(of name: String, by: String, reason: String) async throws {
-    let key: [UInt8] = Array(ReservedKeys.registration(of: name).utf8)
-    do {
+    let key: String = ReservedKeys.registration(of: name)
+    try await ReconcileError.wrapping {
       // A reconciler that takes over after this read writes the record, which fences the transaction.
       let revision: Int64 = try await target.item(key)?.modRevision ?? 0
       let status: SourceStatus? = try await StateReader(target: target, source: name).records
@@ -18,17 +18,12 @@ extension SourceOperator {
       var record: RegistrationRecord = status?.registration ?? RegistrationRecord(instance: "")
       record.retirement = RegistrationRecord.Retirement(
         by: oneLine(by), reason: oneLine(reason), time: now)
-      let outcome: CommitOutcome = try await target.commit(
-        StoreTransaction(
-          fences: [.init(key: key, modRevision: revision)],
-          puts: [
-            (key, try ReservedKeys.encode(record)),
-            try DecisionRecord(.retire, by: by, reason: reason, time: now).put(
-              in: name, after: revision),
-          ], deletes: []))
-      if outcome == .fenced { throw ReconcileError.fenced(source: name) }
-    } catch let error as StoreFailure {
-      throw ReconcileError.target(error)
+      var transaction = StoreTransaction(fences: [.init(key, at: revision)])
+      try transaction.put(record, at: key)
+      transaction.puts.append(
+        try DecisionRecord(.retire, by: by, reason: reason, time: now).put(
+          in: name, after: revision))
+      try await target.write(transaction, of: name)
     }
   }
 }

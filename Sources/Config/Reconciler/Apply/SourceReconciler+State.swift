@@ -7,16 +7,15 @@ extension SourceReconciler {
 
   /// Asks the active reconciler of a source to fetch it, by a write to the store.
   func ring(_ name: String) async throws {
-    let request: [UInt8] = try ReservedKeys.encode(SyncRecord(requestedAt: now, by: nil))
-    _ = try await target.commit(
-      StoreTransaction(
-        fences: [], puts: [(Array(ReservedKeys.ring(of: name).utf8), request)], deletes: []))
+    var request = StoreTransaction()
+    try request.put(SyncRecord(requestedAt: now, by: nil), at: ReservedKeys.ring(of: name))
+    _ = try await target.commit(request)
   }
 
   /// Returns true if one of the keys belongs to the source, or may do so. An empty list stands for
   /// unknown keys.
   func mayPublish(_ keys: [[UInt8]]) -> Bool {
-    guard !keys.isEmpty, let published = memory.published else { return true }
+    guard !keys.isEmpty, let published = memory.actual?.published else { return true }
     return keys.contains { key in
       String(validating: key, as: UTF8.self).map { published[ConfigPath(key: $0)] != nil }
         ?? false
@@ -35,7 +34,7 @@ extension SourceReconciler {
     _ state: (kind: StateRecord.Kind, message: String), of name: String,
     lookedForDrift: Bool = true, drifted: [DriftedKey] = []
   ) async throws {
-    let key = Array(ReservedKeys.state(of: name).utf8)
+    let key: String = ReservedKeys.state(of: name)
     let item = try await target.item(key)
     // A damaged record is replaced.
     let last: StateRecord? = item.flatMap { try? ReservedKeys.decode(from: $0.value) }
@@ -50,15 +49,10 @@ extension SourceReconciler {
       }
       record.keyCount = drifted.count
     }
-    do {
-      // If another reconciler has written the record first, the next run compares the states again.
-      _ = try await target.commit(
-        StoreTransaction(
-          fences: [.init(key: key, modRevision: item?.modRevision ?? 0)],
-          puts: [(key, try ReservedKeys.encode(record))], deletes: []))
-    } catch let error as StoreFailure {
-      throw ReconcileError.target(error)
-    }
+    // If another reconciler has written the record first, the next run compares the states again.
+    var transaction = StoreTransaction(fences: [.init(key, at: item?.modRevision ?? 0)])
+    try transaction.put(record, at: key)
+    _ = try await target.send(transaction)
   }
 
   /// Returns true if the record needs no update. The message of `stale` is ignored: its wording

@@ -51,7 +51,8 @@ public struct SourceReconciler: Sendable {
       }
       // The state is kept again at the end of the run. After a failure, the next run reads the store.
       let run = SourceRun(
-        self, options, reader, to: opening, from: try await reader.read(knowing: memory.take()))
+        self, options, reader, to: opening,
+        from: try await reader.read(knowing: memory.take(\.actual)))
       try await loadWatermark(for: opening)
       try await run.restore.suspendIfRestored()
       try await run.restore.prepareRebuild()
@@ -60,7 +61,7 @@ public struct SourceReconciler: Sendable {
         run.restore.noteWatermark()
       }
       try await run.complete(began: began, finished: finished)
-      memory.keep(run.store.actual)
+      memory.actual = run.store.actual
       run.secrets.stage.endRun()
       memory.secrets = run.secrets.stage
       memory.name = opening.name

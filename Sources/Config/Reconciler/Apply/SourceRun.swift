@@ -50,8 +50,8 @@ final class SourceRun {
       report.prefix = record.path
       store.actual.branch = record.branch
     }
-    let cache: BacklogCache = memory.takeBacklog().valid(for: options)
-    defer { memory.keep(cache) }
+    let cache: BacklogCache = (memory.take(\.backlog) ?? BacklogCache()).valid(for: options)
+    defer { memory.backlog = cache }
     defer { store.keepTimeline() }
     let runner = StepRunner(
       writer: RevisionWriter(
@@ -79,7 +79,7 @@ final class SourceRun {
     try options.checkItems(store.actual)
     report = try await runner.run(reporting: finished)
     describeStore()
-    if looksForDrift || marks.hasUnfinishedMarks { try await restoreKeys() }
+    if looksForDrift || marks.hasUnfinishedMarks { try await restoreKeys(runner.observer.reader) }
     await marks.recordMarkPermission()
     report.revisions = store.revisions + report.drift.revisions + report.drift.refreshes
     report.secretProblem = secrets.problem
@@ -111,7 +111,7 @@ final class SourceRun {
   private func checkForForeignGate() async throws {
     guard inputs.rollout.defersToDaemon, inputs.rollout.settings == nil, !inputs.options.plansAhead,
       let item: StoredItem = try await store.target.item(
-        Array(ReservedKeys.registration(of: report.source).utf8)),
+        ReservedKeys.registration(of: report.source)),
       // A corrupt registration says nothing, and the daemon replaces it.
       let registration: RegistrationRecord = try? ReservedKeys.decode(from: item.value),
       registration.hasOwnRollout == true, registration.retirement == nil
@@ -127,22 +127,16 @@ final class SourceRun {
   }
 
   /// Compares all keys with the store's commit and restores the changed ones, unless the source is suspended.
-  private func restoreKeys() async throws {
-    if report.freeze == nil { report.freeze = try await freezeOfHead() }
+  private func restoreKeys(_ reader: BacklogReader) async throws {
+    if report.freeze == nil, inputs.options.freezeOverride == nil {
+      report.freeze = try await inputs.clock.freeze(
+        by: reader.rules(after: store.actual.liveFiles, for: nil)?.freezes ?? [])
+    }
     guard store.actual.mode != .suspended else { return }
     report.lookedForDrift = report.freeze == nil
     report.drift = try await DriftCorrector(
       inputs: inputs, store: store, secrets: secrets, marks: marks,
       access: AccessSync(inputs: inputs, store: store)
     ).correctDrift(during: report.freeze)
-  }
-
-  /// Returns the freeze by the settings of the store's commit.
-  private func freezeOfHead() async throws -> Freeze? {
-    guard inputs.options.freezeOverride == nil, let head: CommitID = store.actual.head,
-      try await inputs.source.isAncestor(head, of: inputs.tip),
-      let settings: Settings = readSettings(try await inputs.source.tree(of: head))
-    else { return nil }
-    return try inputs.clock.freeze(by: settings.freezes)
   }
 }

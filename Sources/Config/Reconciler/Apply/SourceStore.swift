@@ -91,25 +91,13 @@ final class SourceStore {
 
   // MARK: - Writing
 
-  /// - Throws: `ReconcileError.target`.
-  func send(_ transaction: StoreTransaction) async throws -> CommitOutcome {
-    do {
-      return try await target.commit(transaction)
-    } catch let failure as StoreFailure {
-      throw ReconcileError.target(failure)
-    }
-  }
-
   /// Commits some edits on the condition that the head and the suspension are unchanged, and returns the revision.
   ///
   /// - Throws: `ReconcileError.fenced` or `.target`.
   func write(_ edits: StoreTransaction) async throws -> Int64 {
     var transaction: StoreTransaction = edits
     transaction.fences = actual.fences + edits.fences.filter { !actual.fences.contains($0) }
-    guard case .applied(let revision) = try await send(transaction) else {
-      throw ReconcileError.fenced(source: actual.source)
-    }
-    return revision
+    return try await target.write(transaction, of: actual.source)
   }
 
   /// Writes a decision and lost rejections, unless an operator or another reconciler has written first.
@@ -118,15 +106,11 @@ final class SourceStore {
   {
     var record: SuspensionRecord? = decision
     record?.cluster = actual.origin.recordedCluster
-    var edits: StoreTransaction = .nothing
-    if let record {
-      edits.puts.append(
-        (Array(ReservedKeys.suspension(of: actual.source).utf8), try ReservedKeys.encode(record)))
-    }
+    var edits = StoreTransaction()
+    if let record { try edits.put(record, at: ReservedKeys.suspension(of: actual.source)) }
     for rejection in rejections {
-      edits.puts.append(
-        (actual.rejectionFence(of: rejection.commit).key, try ReservedKeys.encode(rejection.record))
-      )
+      try edits.put(
+        rejection.record, at: ReservedKeys.rejections(of: actual.source) + rejection.commit.text)
     }
     guard !edits.puts.isEmpty else { return }
     let revision: Int64 = try await write(edits)
@@ -204,22 +188,5 @@ final class SourceStore {
       }
     }
     if let failure { throw ReconcileError.target(failure) }
-  }
-}
-
-extension StoreTransaction {
-  /// A transaction without conditions or effects.
-  static var nothing: StoreTransaction { StoreTransaction(fences: [], puts: [], deletes: []) }
-
-  /// Returns the transaction with the conditions and the changes of keys of another one.
-  func merging(_ other: StoreTransaction?) -> StoreTransaction {
-    guard let other else { return self }
-    var whole: StoreTransaction = self
-    whole.fences += other.fences.filter { !fences.contains($0) }
-    whole.puts += other.puts
-    whole.deletes += other.deletes
-    whole.secrets += other.secrets
-    whole.deletedRanges += other.deletedRanges
-    return whole
   }
 }

@@ -59,7 +59,7 @@ extension StateReader {
 
   /// Returns the record of a commit's earlier applications; nil if it was never applied.
   func applications(of commit: CommitID) async throws -> StoredRecord? {
-    try await target.item(Array((ReservedKeys.commits(of: source) + commit.text).utf8))
+    try await target.item(ReservedKeys.commits(of: source) + commit.text)
       .map(StoredRecord.init)
   }
 }

@@ -31,9 +31,16 @@ struct StateReader {
   /// state.
   func read() async throws -> ActualState {
     var actual = ActualState(source: source)
-    for key in [ReservedKeys.head, ReservedKeys.state].map({ $0(source) }) {
-      guard let item = try await target.item(Array(key.utf8)) else { continue }
-      try StateReader.take(StoredRecord(item), &actual)
+    // Corrupt records of these kinds are tolerated, since an error would block all later commits.
+    if let item = try await target.item(ReservedKeys.head(of: source)),
+      case .head(let commit)? = try? Self.content(of: StoredRecord(item))
+    {
+      actual.head = commit
+      actual.headRevision = item.modRevision
+    }
+    if let item = try await target.item(ReservedKeys.state(of: source)) {
+      actual.state = try? ReservedKeys.decode(from: item.value)
+      actual.stateRevision = item.modRevision
     }
     actual.appliedAccess = try await appliedAccess(of: source)
     actual.appliedRevision = actual.headRevision
@@ -59,25 +66,27 @@ struct StateReader {
     actual.rejections = [:]
     actual.rejectionRevisions = [:]
     actual.correctionRevision = try await latestCorrection()
-    var items: [StoredRecord] = try await records.all(matching: RecordQuery(rejectionsOf: source))
-    if let item = try await target.item(Array(ReservedKeys.suspension(of: source).utf8)) {
-      items.append(StoredRecord(item))
+    for stored in try await records.all(matching: RecordQuery(rejectionsOf: source))
+    where stored.name.flatMap({ CommitID($0.item) }) != nil {
+      guard case .rejection(let commit, let rejection) = try Self.content(of: stored) else {
+        continue
+      }
+      actual.rejections[commit] = rejection
+      actual.rejectionRevisions[commit] = stored.modRevision
     }
-    for item in items { try StateReader.take(item, &actual) }
-    if let last: StoredRecord = items.last, let suspension = actual.suspension,
-      suspension.isSuspended
-    {
-      actual.suspension?.by = try await records.signer(of: last, claiming: suspension.by).name
+    guard
+      let stored = try await target.item(ReservedKeys.suspension(of: source)).map(
+        StoredRecord.init),
+      case .suspension(var suspension) = try Self.content(of: stored)
+    else { return }
+    if suspension.isSuspended {
+      suspension.by = try await records.signer(of: stored, claiming: suspension.by).name
     }
+    actual.suspension = suspension
+    actual.suspensionRevision = stored.modRevision
   }
 
-  /// Reads and decodes one record; nil if it does not exist.
-  ///
-  /// - Throws: `ReconcileError.record` if it is corrupt.
-  func content(at key: String) async throws -> SourceRecord.Content? {
-    try await target.item(Array(key.utf8)).map { try StateReader.content(of: StoredRecord($0)) }
-  }
-
+  /// - Throws: `ReconcileError.record` if the record is corrupt.
   static func content(of record: StoredRecord) throws -> SourceRecord.Content {
     do {
       return try record.decoded().content
@@ -92,41 +101,6 @@ struct StateReader {
     if let former = actual.headRecord?.path { prefixes.insert(former) }
     for prefix in prefixes where !actual.prefixes.contains(prefix) {
       try await readItems(under: prefix, into: &actual)
-    }
-  }
-
-  /// Adds one record to the state; ignores records of other kinds.
-  private static func take(_ record: StoredRecord, _ actual: inout ActualState) throws {
-    guard let key = record.name else { return }
-    // Corrupt records of these kinds are tolerated, since an error would block all later commits.
-    switch key.kind {
-    case .head:
-      guard case .head(let commit)? = try? content(of: record) else { return }
-      actual.head = commit
-      actual.headRevision = record.modRevision
-    case .state:
-      if case .state(let state)? = try? content(of: record) { actual.state = state }
-      actual.stateRevision = record.modRevision
-    case .access, .commits, .corrections, .lease, .reconciler, .reconcilers, .refused, .ring: break
-    case .rejected where CommitID(key.item) == nil: break
-    case .rejected, .suspension:
-      take(try content(of: record), at: record.modRevision, into: &actual)
-    }
-  }
-
-  private static func take(
-    _ content: SourceRecord.Content, at revision: Int64, into actual: inout ActualState
-  ) {
-    switch content {
-    case .suspension(let suspension):
-      actual.suspension = suspension
-      actual.suspensionRevision = revision
-    case .rejection(let commit, let rejection):
-      actual.rejections[commit] = rejection
-      actual.rejectionRevisions[commit] = revision
-    case .access, .commit, .correction, .head, .lease, .presence, .refusal, .registration, .ring,
-      .state:
-      break
     }
   }
 
@@ -150,14 +124,11 @@ struct StateReader {
     try await records.head(of: source).map { ($0.commit, $0.revision) }
   }
 
-  /// Returns the record of a commit of this source; nil if it was not applied.
-  func record(of commit: CommitID) async throws -> CommitRecord? {
-    try await record(of: commit, in: source)
-  }
-
-  func record(of commit: CommitID, in source: String) async throws -> CommitRecord? {
-    let key: String = ReservedKeys.commits(of: source) + commit.text
-    guard case .commit(let record)? = try await content(at: key) else { return nil }
+  /// Returns the record of a commit of this source or another; nil if it was not applied.
+  func record(of commit: CommitID, in other: String? = nil) async throws -> CommitRecord? {
+    guard let item = try await target.item(ReservedKeys.commits(of: other ?? source) + commit.text),
+      case .commit(let record) = try Self.content(of: StoredRecord(item))
+    else { return nil }
     return record
   }
 
@@ -175,7 +146,7 @@ struct StateReader {
       found.append(item)
       if item.secrecy == .locked { actual.locked.insert(path) }
     }
-    if !prefix.text.isEmpty, let item = try await target.item(Array(prefix.text.utf8)) {
+    if !prefix.text.isEmpty, let item = try await target.item(prefix.text) {
       actual.items[prefix] = item
       found.append(item)
     }

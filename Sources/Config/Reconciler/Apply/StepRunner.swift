@@ -64,7 +64,7 @@ final class StepRunner {
       let fences: [StoreTransaction.Fence] =
         records.isRead && backlog.staging != nil ? [records.current.fence] : []
       try await apply(revisions, in: backlog, finished) {
-        ($0.outcome(.reverted), StoreTransaction(fences: fences, puts: [], deletes: []))
+        ($0.outcome(.reverted), StoreTransaction(fences: fences))
       }
     case .promote(let revisions):
       try await apply(revisions, in: backlog, finished) {
@@ -83,12 +83,9 @@ final class StepRunner {
     case .refuse(let revision, let error):
       observer.reader.refuse(revision, for: [error], given: [.retry(at: .zero)])
     case .setHeld(let isHeld):
-      var record: SuspensionRecord? = store.actual.suspension
-      record?.isSuspended = isHeld
-      record?.by = "configsync"
-      record?.time = inputs.now
-      record?.reason = "\(isHeld ? "no" : "a") valid commit includes the emergency rollback"
-      try await store.write(record)
+      try await store.write(
+        suspension(
+          isHeld, because: "\(isHeld ? "no" : "a") valid commit includes the emergency rollback"))
     case .rollout(let action): try await perform(action, in: backlog, finished)
     case .wait(let reason):
       try await wait(for: reason, in: backlog, finished)
@@ -231,11 +228,8 @@ final class StepRunner {
 
   /// Puts back the hold that `resume --force` has lifted, so that no later commit passes it unasked.
   private func cancelOverride() async throws {
-    var record: SuspensionRecord? = store.actual.suspension
-    record?.isSuspended = true
-    record?.by = "configsync"
-    record?.time = inputs.now
-    record?.reason = "'resume --force' could not apply the latest commit, \(inputs.tip.short)"
+    var record: SuspensionRecord? = suspension(
+      true, because: "'resume --force' could not apply the latest commit, \(inputs.tip.short)")
     if store.actual.liveFiles?.isAhead == true {
       record?.emergency?.release = .onAgreement
     } else {
@@ -243,6 +237,15 @@ final class StepRunner {
       record?.needsForce = true
     }
     try await store.write(record)
+  }
+
+  private func suspension(_ isSuspended: Bool, because reason: String) -> SuspensionRecord? {
+    var record: SuspensionRecord? = store.actual.suspension
+    record?.isSuspended = isSuspended
+    record?.by = "configsync"
+    record?.time = inputs.now
+    record?.reason = reason
+    return record
   }
 
   /// Checks a revision against the store as it is now, and writes it.
@@ -304,7 +307,7 @@ final class StepRunner {
       PlannedRollout(
         commits: batch, settings: staging.settings.resolved(for: batch.flatMap(\.folders))))
     try await apply(Array(revisions.prefix(batch.count)), in: backlog, finished) {
-      ($0.outcome(.passed), .nothing)
+      ($0.outcome(.passed), StoreTransaction())
     }
   }
 

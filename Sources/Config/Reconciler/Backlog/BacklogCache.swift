@@ -44,11 +44,8 @@ final class BacklogCache: @unchecked Sendable {
   init(byteLimit: Int = BacklogLimits.diagnosticBytes) { self.byteLimit = byteLimit }
 
   /// The premises of all results, without duplicates.
-  var premises: [Premise] {
-    var seen: Set<Premise.Subject> = []
-    return (results.values.flatMap(\.premises) + rollbacks.values.flatMap(\.premises)).filter {
-      seen.insert($0.subject).inserted
-    }
+  var premises: Set<Premise> {
+    Set(results.values.flatMap(\.premises) + rollbacks.values.flatMap(\.premises))
   }
 
   subscript(key: Key) -> Result? { results[key]?.result }

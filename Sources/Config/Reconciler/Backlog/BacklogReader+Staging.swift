@@ -63,9 +63,7 @@ extension BacklogReader {
   /// Decrypts the aborted secrets whose ciphertext a commit changes, since their values may be the same.
   private func openAbortedSecrets(
     of holds: inout HoldList, in state: inout PublishedState, of commit: CommitID
-  )
-    async throws
-  {
+  ) async throws {
     for (index, hold) in holds.all.enumerated() where hold.rejection.isByOperator {
       var paths: Set<ConfigPath> = []
       for case .key(let path) in hold.subjects
@@ -96,8 +94,7 @@ extension BacklogReader {
 extension ConfigTarget {
   /// Returns the records of the running consumers under a prefix.
   func consumers(of prefix: ConfigPath) async throws -> [ConsumerRecord] {
-    let items: [StoredItem] = try await items(
-      under: Array(ReservedKeys.consumers(of: prefix.inside).utf8))
+    let items: [StoredItem] = try await items(under: ReservedKeys.consumers(of: prefix.inside))
     return ConsumerRecord.all(in: items.map { ($0.key, $0.value, $0.lease) })
   }
 }

@@ -49,8 +49,7 @@ extension BacklogReader {
         commit.standing = .refused(errors)
         commit.keys = keys
       case .valid(let revision):
-        commit.standing = try await stage(
-          revision, after: &chain, in: &backlog, history: history)
+        commit.standing = try await stage(revision, after: &chain, in: &backlog, history: history)
         commit.keys = revision.verdict.compilation.keySpace
         let lacking: [LiveRollback] = try await missing(
           chain.rollbacks, in: id, keys: commit.keys ?? .empty,

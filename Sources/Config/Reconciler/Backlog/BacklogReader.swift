@@ -105,8 +105,7 @@ final class BacklogReader {
   func facts(of commit: CommitID, after head: CommitID?) async throws -> CommitFacts {
     if let known: CommitFacts = cache.facts[commit] { return known }
     let facts: CommitFacts = try await MergeAuthors(source: inputs.source, cache: inputs.cache)
-      .naming(
-        inputs.source.facts(of: commit), after: head)
+      .naming(inputs.source.facts(of: commit), after: head)
     if cache.facts.count < BacklogLimits.examinations { cache.facts[commit] = facts }
     return facts
   }

@@ -61,9 +61,7 @@ extension BacklogReader {
   func missing(
     _ rollbacks: [LiveRollback], in commit: CommitID, keys: KeySpace,
     storedSecrets: Set<ConfigPath> = []
-  )
-    async throws -> [LiveRollback]
-  {
+  ) async throws -> [LiveRollback] {
     for (index, live) in rollbacks.enumerated()
     where !live.isIncluded(in: keys, storedSecrets: storedSecrets) {
       if try await !descends(commit, from: live) { return Array(rollbacks[index...]) }

@@ -34,9 +34,7 @@ struct RevertWindow {
   /// Searches the earlier states of a folder, latest first. The revision that last left the wanted
   /// state decides: if it was a rollback, the state is suspect. So it is after an unexplained way
   /// back, or if consumers had rejected it, unless the commit is a revert.
-  private func wasLive(_ revision: PendingRevision, in folder: ConfigPath)
-    async throws -> Bool
-  {
+  private func wasLive(_ revision: PendingRevision, in folder: ConfigPath) async throws -> Bool {
     let oldest: String = settings.windowStart(now: reader.inputs.clock.now())
     let spans: [KeySpan] = [
       KeySpan(prefix: folder.inside.utf8), KeySpan(key: Array(folder.text.utf8)),

@@ -24,8 +24,7 @@ struct DriftCorrector {
     let head: CommitID = files.commit
     let compilation = compileValues(tree, cache: inputs.cache)
     guard let desired = compilation.keySpace else {
-      throw ReconcileError.uncompiled(
-        "the live commit \(head.short) no longer compiles")
+      throw ReconcileError.uncompiled("the live commit \(head.short) no longer compiles")
     }
     try await store.reader.include(
       compilation.settings.prefix, except: store.actual.delegated, in: &store.actual)
@@ -61,8 +60,7 @@ struct DriftCorrector {
       let contested = DriftCorrection.contested(drift, recent, since: hourAgo)
       report.contested = drift.filter { contested.contains($0.path) }
       report.corrected = drift.filter { !contested.contains($0.path) }
-      report.revisions = try await putBack(
-        all: report.corrected, correction, of: head)
+      report.revisions = try await putBack(all: report.corrected, correction, of: head)
     }
     if report.openMessage == nil { store.actual.noteWhole(desired) }
   }

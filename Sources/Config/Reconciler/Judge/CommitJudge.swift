@@ -64,8 +64,7 @@ struct CommitJudge {
       history.authorship = authorship
       if isFirstSync { history.allowsPlaintext = true }
       if isFirstSync || revert != nil && carried.isEmpty { history.mayLoseKeys = true }
-      return try await live.compile(
-        tree, after: history, claimedBy: revert, in: files)
+      return try await live.compile(tree, after: history, claimedBy: revert, in: files)
     }
     var compilation: Compilation = try await compile(facts)
     if let base, compilation.diagnostics.contains(where: { $0.code == .ownerDenied }),

@@ -66,9 +66,7 @@ package struct LiveHistory {
   func compile(
     _ tree: SourceTree, after history: CommitHistory, claimedBy revert: RevertClaim?,
     in files: FileHistory
-  )
-    async throws -> Compilation
-  {
+  ) async throws -> Compilation {
     let compilation: Compilation = Compiler.compile(tree, after: history, cache: files.cache)
     guard compilation.unknown == nil, let search: RollbackSearch = compilation.rollbackSearch else {
       return compilation

@@ -43,8 +43,8 @@ final class StoreValidator {
     }
     last = nil
     let settings: Settings = verdict.compilation.settings
-    if let error: Diagnostic = try await overlap(of: settings) {
-      return .invalid([error], given: [.overlap(settings, error)])
+    if let error: Diagnostic = try await overlap(of: settings.prefix, except: settings.delegated) {
+      return .invalid([error], given: [.overlap(settings.prefix, settings.delegated, error)])
     }
     if case let errors = try await takeOver(with: verdict), !errors.isEmpty {
       return .invalid(errors, given: [])
@@ -53,8 +53,8 @@ final class StoreValidator {
       return .invalid([error], given: [])
     }
     let roles: AccessPlan? = try await access.planAccess(settings.access)
-    if let roles, let error: Diagnostic = try await access.refusal(of: roles, in: settings) {
-      return .invalid([error], given: [.access(settings, error)])
+    if let roles, let error: Diagnostic = try await access.refusal(of: roles, at: settings.place) {
+      return .invalid([error], given: [.access(settings.access, error)])
     }
     if !store.hasApplied { try inputs.options.checkItems(store.actual) }
     let types: MarkPlan = try await marks.planMarks(of: keys, settings)
@@ -71,7 +71,7 @@ final class StoreValidator {
   }
 
   /// Returns true if all premises still hold. This compiles nothing.
-  func hold(_ premises: [Premise]) async throws -> Bool {
+  func hold(_ premises: Set<Premise>) async throws -> Bool {
     last = nil
     var opened: [(secret: Secret, hash: Int)] = []
     for premise in premises {
@@ -79,11 +79,11 @@ final class StoreValidator {
       case .signature(let commit, let verdict):
         // After a rewrite the commit may be gone. Validation reports any error that remains.
         guard (try? await inputs.source.signature(of: commit)) == verdict else { return false }
-      case .overlap(let settings, let diagnostic):
-        guard try await overlap(of: settings) == diagnostic else { return false }
-      case .access(let settings, let diagnostic):
-        guard let plan: AccessPlan = try await access.planAccess(settings.access),
-          try await access.refusal(of: plan, in: settings) == diagnostic
+      case .overlap(let prefix, let delegated, let diagnostic):
+        guard try await overlap(of: prefix, except: delegated) == diagnostic else { return false }
+      case .access(let policy, let diagnostic):
+        guard let plan: AccessPlan = try await access.planAccess(policy),
+          try await access.refusal(of: plan, at: { _ in diagnostic.span }) == diagnostic
         else { return false }
       case .secret(let secret, let hash): opened.append((secret, hash))
       case .retry(let time):
@@ -127,9 +127,11 @@ final class StoreValidator {
   /// - Returns: the finding that refuses the commit if another source publishes there; else nil.
   /// - Throws: `ReconcileError.overlaps` for the first commit of a source, since the whole source is
   ///   misplaced then.
-  private func overlap(of settings: Settings) async throws -> Diagnostic? {
+  private func overlap(of prefix: ConfigPath, except delegated: DelegatedPrefixes) async throws
+    -> Diagnostic?
+  {
     do {
-      try await store.reader.include(settings.prefix, except: settings.delegated, in: &store.actual)
+      try await store.reader.include(prefix, except: delegated, in: &store.actual)
       return nil
     } catch let error as ReconcileError {
       guard case .overlaps = error, store.actual.head != nil else { throw error }

@@ -53,17 +53,10 @@ struct StoreListener: Sendable {
   func watchKeys(
     on clock: some Clock<Duration>, _ isOurs: @escaping @Sendable ([[UInt8]]) -> Bool
   ) async {
-    var iterator = prefixes.stream.makeAsyncIterator()
-    var next = await iterator.next()
-    while let prefix = next {
-      next = await withTaskGroup(of: Void.self) { group in
-        group.addTask { await watchKeys(under: prefix, on: clock, isOurs) }
-        group.addTask { await watchMarks(under: prefix, on: clock) }
-        defer { group.cancelAll() }
-        var next = await iterator.next()
-        while let same = next, same == prefix { next = await iterator.next() }
-        return next
-      }
+    await prefixes.stream.forLatest { prefix in
+      async let marks: Void = watchMarks(under: prefix, on: clock)
+      await watchKeys(under: prefix, on: clock, isOurs)
+      await marks
     }
   }
 

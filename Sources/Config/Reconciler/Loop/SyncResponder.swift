@@ -30,8 +30,7 @@ final class SyncResponder: Sendable {
   ///
   /// - Returns: true if one is pending.
   func readRequest(of source: String) async throws -> Bool {
-    let item: StoredItem? = try await reconciler.target.item(
-      Array(ReservedKeys.ring(of: source).utf8))
+    let item: StoredItem? = try await reconciler.target.item(ReservedKeys.ring(of: source))
     let request: Request? = item.map {
       Request(key: $0.key, revision: $0.modRevision, record: SyncRecord(stored: $0.value))
     }

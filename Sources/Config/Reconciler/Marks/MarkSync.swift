@@ -117,8 +117,7 @@ final class MarkSync {
   private func record(_ permission: StoredMarks.Permission) async throws -> Bool {
     let key: [UInt8] = Array(MarkDenialRecord.key(of: store.actual.source).utf8)
     let stored: StoredItem? = try await store.target.item(key)
-    var transaction: StoreTransaction = StoreTransaction(
-      fences: store.actual.fences, puts: [], deletes: [])
+    var transaction = StoreTransaction(fences: store.actual.fences)
     switch permission {
     case .sufficient:
       guard stored != nil else { return true }
@@ -155,9 +154,7 @@ final class MarkSync {
     }
   }
 
-  private func completeMarks(_ edits: [MarkEdit], toward desired: DesiredMarks)
-    async throws
-  {
+  private func completeMarks(_ edits: [MarkEdit], toward desired: DesiredMarks) async throws {
     do {
       try await writeMarks(edits)
       store.actual.marks.matched = desired
@@ -191,7 +188,7 @@ final class MarkSync {
   private func checkAcceptance(of transaction: StoreTransaction) async throws {
     var probe: StoreTransaction = transaction
     probe.fences[0].modRevision = 1
-    _ = try await store.send(probe)
+    _ = try await store.target.send(probe)
   }
 }
 

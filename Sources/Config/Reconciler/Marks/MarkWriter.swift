@@ -22,17 +22,12 @@ struct MarkWriter: Sendable {
     while !rest.isEmpty {
       let batch: ArraySlice<MarkEdit> = rest.prefix(size)
       do {
-        let transaction: StoreTransaction = StoreTransaction(fences: fences, puts: [], deletes: [])
-        guard case .applied(let revision) = try await target.commit(transaction.adding(batch))
-        else {
-          throw ReconcileError.fenced(source: source)
-        }
-        wrote(batch, revision)
+        wrote(
+          batch, try await target.write(StoreTransaction(fences: fences).adding(batch), of: source))
         rest = rest.dropFirst(batch.count)
-      } catch let failure as StoreFailure {
-        guard [.tooManyOperations, .tooLarge].contains(failure.cause), batch.count > 1 else {
-          throw ReconcileError.target(failure)
-        }
+      } catch ReconcileError.target(let failure)
+        where [.tooManyOperations, .tooLarge].contains(failure.cause) && batch.count > 1
+      {
         size = batch.count > MarkWriter.etcdBatch ? MarkWriter.etcdBatch : batch.count / 2
       }
     }

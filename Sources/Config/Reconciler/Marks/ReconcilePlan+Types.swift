@@ -2,24 +2,19 @@ import Compiler
 import RecordModel
 
 extension SourceReconciler {
-  /// Adds the changes of type between two commits to the changes of a plan.
+  /// Adds the changes of type between two sets of files to the changes of a plan.
   ///
   /// They come from Git and not from the store's marks, which may be missing or unreadable.
   func addingTypes(
-    to changes: [ReconcilePlan.Change], from head: CommitID?, to last: CommitID?
+    to changes: [ReconcilePlan.Change], from live: LiveFiles?, to last: LiveFiles?
   ) async -> [ReconcilePlan.Change] {
     // If the source lacks a commit, the plan shows only bytes.
-    guard let last, last != head, let tree = try? await source.tree(of: last) else {
-      return changes
-    }
-    let after: Compilation = compileValues(tree, cache: cache)
-    var before: KeySpace? = head == nil ? .empty : nil
-    if let head, let old = try? await source.tree(of: head) {
-      before = compileValues(old, cache: cache).keySpace
-    }
-    guard let before, let keys = after.keySpace, after.settings.publishesTypes else {
-      return changes
-    }
+    let history = FileHistory(of: source, cache: cache)
+    guard let last, last != live, let tree: SourceTree = try? await history.tree(of: last),
+      case let after = compileValues(tree, cache: cache), let keys = after.keySpace,
+      after.settings.publishesTypes,
+      let before: KeySpace = live == nil ? .empty : try? await history.keys(of: live ?? last)
+    else { return changes }
     var found: [ConfigPath: ReconcilePlan.Change] = [:]
     for change in KeySpaceDiff(from: before, to: keys).visible(
       given: ([], after.diagnostics), declassified: nil)

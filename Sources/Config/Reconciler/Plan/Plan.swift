@@ -162,12 +162,10 @@ extension Plan {
       // The commit must not have been rejected meanwhile, and the keys that it deletes must be
       // unchanged.
       fences: actual.fences + [
-        .init(
-          key: Array((ReservedKeys.rejections(of: source) + commit.text).utf8), modRevision: 0)
+        .init(ReservedKeys.rejections(of: source) + commit.text, at: 0)
       ]
         + deletes.map { path in
-          .init(
-            key: Array(path.text.utf8), modRevision: actual.items[path]?.modRevision ?? 0)
+          .init(path.text, at: actual.items[path]?.modRevision ?? 0)
         }, puts: allPuts, deletes: deletes.map { Array($0.text.utf8) },
       access: try access?.edit(of: source), secrets: puts.secret)
   }
@@ -187,16 +185,14 @@ extension ActualState {
   /// Fences of every transaction: the head and the suspension record must be unchanged.
   var fences: [StoreTransaction.Fence] {
     [
-      .init(key: Array(ReservedKeys.head(of: source).utf8), modRevision: headRevision),
-      .init(
-        key: Array(ReservedKeys.suspension(of: source).utf8), modRevision: suspensionRevision),
+      .init(ReservedKeys.head(of: source), at: headRevision),
+      .init(ReservedKeys.suspension(of: source), at: suspensionRevision),
     ]
   }
 
   /// Returns the condition that a commit's rejection is as the run knows it.
   func rejectionFence(of commit: CommitID) -> StoreTransaction.Fence {
     StoreTransaction.Fence(
-      key: Array((ReservedKeys.rejections(of: source) + commit.text).utf8),
-      modRevision: rejectionRevisions[commit] ?? 0)
+      ReservedKeys.rejections(of: source) + commit.text, at: rejectionRevisions[commit] ?? 0)
   }
 }

@@ -181,7 +181,7 @@ extension SourceReconciler {
     return ReconcilePlan(
       version: ReconcilePlan.currentVersion, source: report.source, head: head?.commit,
       headRevision: head?.revision ?? 0, tip: tip, commits: commits,
-      changes: await addingTypes(to: changes, from: head?.commit, to: report.head),
+      changes: await addingTypes(to: changes, from: report.initialFiles, to: report.files),
       access: store.accessChanges.isEmpty ? nil : store.accessChanges,
       drifted: report.drift.corrected.map(\.path.text),
       leftDrifted: (report.drift.reported + report.drift.contested).map(\.path.text),

@@ -9,9 +9,7 @@ extension RevisionWriter {
   func provenance(
     of plan: Plan, publishing keys: KeySpace, in publication: Publication,
     _ application: Plan.Application
-  )
-    async throws -> Provenance
-  {
+  ) async throws -> Provenance {
     let facts: CommitFacts = publication.facts
     var found = Provenance()
     guard !facts.parents.isEmpty else { return found }

@@ -16,7 +16,7 @@ extension SourceReconciler {
     guard let entry: AuditEntry = try await cursor.next(), let record: CommitRecord = entry.applied,
       record.provenance?.hasUnknown == true,
       case let prefix = ReservedKeys.credits(at: entry.revision, of: name),
-      try await target.item(Array((prefix + "0").utf8)) == nil
+      try await target.item(prefix + "0") == nil
     else { return }
     let recordKey = Array((ReservedKeys.commits(of: name) + record.facts.commit.text).utf8)
     // The source may be removed during the search.

@@ -19,11 +19,7 @@ struct RestoreTracker {
 
   /// Suspends the source if the store was restored.
   func suspendIfRestored() async throws {
-    do {
-      store.actual.origin = try await store.target.origin()
-    } catch let failure as StoreFailure {
-      throw ReconcileError.target(failure)
-    }
+    store.actual.origin = try await ReconcileError.wrapping { try await store.target.origin() }
     let known: Watermark? = memory.watermark
     let isNew: Bool =
       store.actual.head != nil

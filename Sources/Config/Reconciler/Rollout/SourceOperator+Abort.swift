@@ -29,8 +29,7 @@ extension SourceOperator {
           failure, reason: reason, time: decision.time)
         transaction.puts.append(try decision.put(in: name, after: stored.record.attempt))
         let ring: SyncRecord = SyncRecord(requestedAt: now, by: by)
-        transaction.puts.append(
-          (Array(ReservedKeys.ring(of: name).utf8), try ReservedKeys.encode(ring)))
+        try transaction.put(ring, at: ReservedKeys.ring(of: name))
         if case .applied = try await self.commit(failing: transaction, of: stored.record) {
           return true
         }
@@ -52,8 +51,7 @@ extension SourceOperator {
     else { return false }
     for followed in stored.record.prefixes
     where try await target.item(CandidateKeys.selection(for: followed.prefix)) != nil {
-      var deletion = StoreTransaction(fences: stored.fences, puts: [], deletes: [])
-      deletion.deletedRanges = stored.record.candidateSpans
+      let deletion = StoreTransaction(fences: stored.fences, ranges: stored.record.candidateSpans)
       return try await self.commit(failing: deletion, of: stored.record) != .fenced
     }
     return false

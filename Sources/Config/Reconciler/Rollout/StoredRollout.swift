@@ -15,10 +15,8 @@ package struct StoredRollout: Hashable, Sendable {
   package var fences: [StoreTransaction.Fence] {
     [
       StoreTransaction.Fence(key: key, modRevision: revision),
-      StoreTransaction.Fence(
-        key: Array(ReservedKeys.head(of: source).utf8), modRevision: headRevision),
-      StoreTransaction.Fence(
-        key: Array(ReservedKeys.suspension(of: source).utf8), modRevision: suspensionRevision),
+      StoreTransaction.Fence(ReservedKeys.head(of: source), at: headRevision),
+      StoreTransaction.Fence(ReservedKeys.suspension(of: source), at: suspensionRevision),
     ]
   }
 
@@ -49,25 +47,18 @@ package struct StoredRollout: Hashable, Sendable {
     }
     let failed: RolloutRecord = record.failed(failure, reason: reason)
     var transaction: StoreTransaction = try replacing(with: rest ?? failed)
-    transaction.puts.append(
-      (
-        Array((ReservedKeys.rejections(of: source) + failure.commit.text).utf8),
-        try ReservedKeys.encode(rejection)
-      ))
+    try transaction.put(rejection, at: ReservedKeys.rejections(of: source) + failure.commit.text)
     if rest == nil {
       transaction.deletedRanges = record.candidateSpans
     } else {
-      transaction.puts.append(
-        (Array(ReservedKeys.failedRollout(of: source).utf8), try ReservedKeys.encode(failed)))
+      try transaction.put(failed, at: ReservedKeys.failedRollout(of: source))
     }
     return transaction
   }
 
   /// Returns the transaction that deletes the candidate and the record, and rejects no commit.
   package func withdrawing() -> StoreTransaction {
-    var transaction: StoreTransaction = StoreTransaction(fences: fences, puts: [], deletes: [key])
-    transaction.deletedRanges = record.candidateSpans
-    return transaction
+    StoreTransaction(fences: fences, deletes: [key], ranges: record.candidateSpans)
   }
 }
 
@@ -79,13 +70,12 @@ extension StoredRollout {
     of source: String, from target: any ConfigTarget
   ) async throws -> StoredRollout? {
     let key: String = ReservedKeys.rollout(of: source)
-    guard let item: StoredItem = try await target.item(Array(key.utf8)) else { return nil }
+    guard let item: StoredItem = try await target.item(key) else { return nil }
     guard let record: RolloutRecord = try? ReservedKeys.decode(from: item.value),
       !record.commits.isEmpty, record.step >= 1, record.step <= record.settings.steps.count
     else { throw ReconcileError.record(key: key) }
-    let head: StoredItem? = try await target.item(Array(ReservedKeys.head(of: source).utf8))
-    let suspension: StoredItem? = try await target.item(
-      Array(ReservedKeys.suspension(of: source).utf8))
+    let head: StoredItem? = try await target.item(ReservedKeys.head(of: source))
+    let suspension: StoredItem? = try await target.item(ReservedKeys.suspension(of: source))
     // A corrupt suspension stops the source, too.
     let isSuspended: Bool? = suspension.map {
       (try? ReservedKeys.decode(SuspensionRecord.self, from: $0.value))?.isSuspended ?? true

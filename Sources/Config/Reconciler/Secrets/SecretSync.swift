@@ -43,9 +43,7 @@ final class SecretSync {
   /// outage, or a bad value in another store, holds up no other commit.
   ///
   /// - Throws: `ReconcileError.uncompiled` if a service that has a new secret does not answer.
-  func secretWrites(of compilation: Compilation, _ marks: MarkPlan) async throws
-    -> SecretWrites
-  {
+  func secretWrites(of compilation: Compilation, _ marks: MarkPlan) async throws -> SecretWrites {
     let opened = await open(compilation)
     let needsHead = !store.actual.locked.isEmpty || opened.firstFailure != nil
     let head = needsHead ? await store.compileLive() : nil

@@ -22,15 +22,16 @@ struct CandidateWriter {
     for revision in revisions.prefix(batch.count) {
       parts.append(try await candidate(of: revision, at: prefix))
     }
-    let versions: [String: String]? = try await secretVersions(
-      in: revisions.prefix(batch.count))
+    let versions: [String: String]? = try await secretVersions(in: revisions.prefix(batch.count))
     let claim: StoreTransaction.Fence = try await claimAttempt(at: prefix)
     // The claim may have revealed a failure that the backlog predates, and the fences below would accept it.
     guard batch.allSatisfy({ store.actual.rejections[$0.commit] == nil }) else {
       throw ReconcileError.fenced(source: store.actual.source)
     }
     while true {
-      var edits: StoreTransaction = parts.prefix(batch.count).reduce(.nothing) { $0.merging($1) }
+      var edits: StoreTransaction = parts.prefix(batch.count).reduce(StoreTransaction()) {
+        $0.merging($1)
+      }
       var record: RolloutRecord = RolloutRecord(
         attempt: claim.modRevision, base: head,
         prefix: CommitRecord.prefix(of: prefix),
@@ -103,8 +104,7 @@ struct CandidateWriter {
   {
     guard let staged: [String: String] = rollout.secretVersions, rollout.phase != .passed,
       inputs.clock.uptime()
-        >= min(
-          memory.nextSecretCheck, secrets.stage.nextLook ?? memory.nextSecretCheck)
+        >= min(memory.nextSecretCheck, secrets.stage.nextLook ?? memory.nextSecretCheck)
     else { return false }
     let current: [String: String] =
       try await secretVersions(in: revisions.prefix(rollout.commits.count)) ?? [:]
@@ -152,7 +152,7 @@ struct CandidateWriter {
   {
     let opened: [ConfigPath: Plaintext] = await secrets.open(revision.verdict.compilation)
       .values
-    var edits: StoreTransaction = .nothing
+    var edits = StoreTransaction()
     // If the commit moves the source, its new keys have no consumers within the live prefix.
     for subject in revision.changes where subject.belongs(to: prefix) {
       let mark: TypeMark? = revision.state.mark(of: subject)

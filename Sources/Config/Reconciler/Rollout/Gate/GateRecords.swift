@@ -58,10 +58,8 @@ final class GateRecords {
   func read() async throws {
     guard !inputs.options.plansAhead else { return }
     let name: String = store.actual.source
-    let items: [StoredItem] = try await store.target.items(
-      under: Array(ReservedKeys.rollout(of: name).utf8))
-    let decision: StoredItem? = try await store.target.item(
-      Array(ReservedKeys.decision(of: name).utf8))
+    let items: [StoredItem] = try await store.target.items(under: ReservedKeys.rollout(of: name))
+    let decision: StoredItem? = try await store.target.item(ReservedKeys.decision(of: name))
     current = Stored(ReservedKeys.rollout(of: name), among: items)
     failed = Stored(ReservedKeys.failedRollout(of: name), among: items)
     self.decision = Stored(
@@ -102,8 +100,7 @@ final class GateRecords {
 
   /// Returns the edits that delete a record, and the candidate if it is that of the current rollout.
   func removal(of stored: Stored<RolloutRecord>) -> StoreTransaction {
-    var edits = StoreTransaction(
-      fences: [stored.fence], puts: [], deletes: [stored.key])
+    var edits = StoreTransaction(fences: [stored.fence], deletes: [stored.key])
     // A rollout that was skipped before its start has no candidate, and needs no permission for one.
     if stored.key == current.key, stored.content?.candidateKeys != 0 {
       edits.deletedRanges = candidateRanges(of: stored.content)
@@ -120,7 +117,7 @@ final class GateRecords {
 
   /// Returns the edits that keep a failed rollout's record when the next rollout takes its place.
   func keepingFailure() throws -> StoreTransaction {
-    var edits: StoreTransaction = .nothing
+    var edits = StoreTransaction()
     if let record = current.content, record.phase == .failed {
       edits.puts = [(failed.key, try ReservedKeys.encode(record))]
     }
@@ -131,7 +128,7 @@ final class GateRecords {
   func answering(_ answer: RolloutDecision.Answer, because refusal: String? = nil) throws
     -> StoreTransaction
   {
-    guard var request = request else { return .nothing }
+    guard var request = request else { return StoreTransaction() }
     request.answer = answer
     request.refusal = refusal
     var puts: [(key: [UInt8], value: [UInt8])] = [
@@ -177,7 +174,7 @@ final class GateRecords {
       by: "configsync",
       reason: RejectionRecord.supersession + "\(revert.short), which reverts or replaces it",
       time: inputs.now)
-    var edits: StoreTransaction = .nothing
+    var edits = StoreTransaction()
     for commit in rejected {
       edits.fences.append(store.actual.rejectionFence(of: commit))
       edits.puts.append(
@@ -228,7 +225,7 @@ final class GateRecords {
   /// rejection is deleted.
   func liftingHolds(of rejected: [CommitID], in backlog: Backlog) throws -> StoreTransaction {
     guard let request, let position: Int = backlog.position(of: request.commit) else {
-      return .nothing
+      return StoreTransaction()
     }
     let start: CommitID = request.commit
     // Further holds are lifted in the next round, which then answers. Each takes two operations.
@@ -271,9 +268,10 @@ final class GateRecords {
   func transferringRejection(of commit: CommitID, to heir: PendingRevision) throws
     -> StoreTransaction
   {
-    guard var rejection: RejectionRecord = store.actual.rejections[commit] else { return .nothing }
-    var edits = StoreTransaction(
-      fences: [heir.commit, commit].map(store.actual.rejectionFence), puts: [], deletes: [])
+    guard var rejection: RejectionRecord = store.actual.rejections[commit] else {
+      return StoreTransaction()
+    }
+    var edits = StoreTransaction(fences: [heir.commit, commit].map(store.actual.rejectionFence))
     edits.puts.append((edits.fences[0].key, try ReservedKeys.encode(rejection)))
     rejection.retriedFrom = heir.commit
     edits.puts.append((edits.fences[1].key, try ReservedKeys.encode(rejection)))
@@ -327,7 +325,7 @@ final class GateRecords {
     let isAffected: Bool = revert.changes.contains { change in
       tried.contains { change.key.inside.utf8.starts(with: $0.utf8) }
     }
-    return isAffected ? removal(of: current) : .nothing
+    return isAffected ? removal(of: current) : StoreTransaction()
   }
 
   // MARK: - Waiting
@@ -338,12 +336,9 @@ final class GateRecords {
     let commits: [CommitID] = revisions.flatMap(\.members).map(\.commit)
     for commit in commits where !memory.unrefused.contains(commit) {
       if let item = try await store.target.item(refusalKey(of: commit)) {
-        let fence = StoreTransaction.Fence(
-          key: item.key, modRevision: item.modRevision)
         try await write(
           StoreTransaction(
-            fences: [fence, store.actual.rejectionFence(of: commit)], puts: [], deletes: [item.key])
-        )
+            fences: [.init(item), store.actual.rejectionFence(of: commit)], deletes: [item.key]))
       }
       store.actual.refusals[commit] = nil
     }
@@ -371,7 +366,7 @@ final class GateRecords {
 
   /// Returns the edits that delete some records of failed rollouts, and corrupt ones.
   func forgetting(where isReleased: (RolloutRecord) -> Bool) -> StoreTransaction {
-    [current, failed].reduce(StoreTransaction.nothing) { edits, stored in
+    [current, failed].reduce(StoreTransaction()) { edits, stored in
       let isActive: Bool = stored.key == current.key && rollout != nil
       guard stored.exists, !isActive, stored.content.map(isReleased) ?? true
       else { return edits }

@@ -106,10 +106,7 @@ struct RolloutReader {
   private func heir(
     of commit: CommitID, _ rejection: RejectionRecord, among revisions: [PendingRevision],
     live: PublishedState
-  )
-    async throws
-    -> PendingRevision?
-  {
+  ) async throws -> PendingRevision? {
     guard try await inputs.source.hasFetched(commit),
       try await !inputs.source.isAncestor(commit, of: inputs.tip),
       let rejected: PublishedState = try await reader.state(of: LiveFiles(commit)),

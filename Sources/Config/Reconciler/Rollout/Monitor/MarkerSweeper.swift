@@ -54,11 +54,10 @@ struct MarkerSweeper: Sendable {
     let keys: RecordPage = try await target.records(
       matching: RecordQuery(keysIn: KeySpan(prefix: folder.utf8)))
     // Without this fence, the markers of a rollout that has just started would be deleted.
-    var transaction: StoreTransaction = StoreTransaction(
+    var transaction = StoreTransaction(
       fences: [
-        StoreTransaction.Fence(
-          key: Array(ReservedKeys.rollout(of: source).utf8), modRevision: rollout?.revision ?? 0)
-      ], puts: [], deletes: [])
+        StoreTransaction.Fence(ReservedKeys.rollout(of: source), at: rollout?.revision ?? 0)
+      ])
     for key in keys.records.map(\.key) where TrialMarker.isKey(key) {
       guard let item: StoredItem = try await target.item(key),
         let marker: TrialMarker = TrialMarker(key: key, value: item.value),

@@ -75,7 +75,7 @@ package struct RolloutMonitor: Sendable {
       poll.checks = step.queries
       poll.pause = step.pause
     } else if let approval {
-      var refusal: StoreTransaction = StoreTransaction(fences: [], puts: [], deletes: [])
+      var refusal = StoreTransaction()
       let reason: String =
         approval.decision.action == .abort
         ? "the rollout has already ended; 'configsync reject' holds a commit that still waits"
@@ -119,25 +119,20 @@ package struct RolloutMonitor: Sendable {
       var query: RecordQuery = RecordQuery(keysIn: span)
       query.limit = 1
       guard try await !target.records(matching: query).records.isEmpty else { continue }
-      var deletion: StoreTransaction = StoreTransaction(
-        fences: rollout.fences, puts: [], deletes: [])
-      deletion.deletedRanges = rollout.record.candidateSpans
-      return deletion
+      return StoreTransaction(fences: rollout.fences, ranges: rollout.record.candidateSpans)
     }
     return nil
   }
 
   private func unansweredDecision() async throws -> PendingApproval? {
     guard
-      let item: StoredItem = try await target.item(Array(ReservedKeys.decision(of: source).utf8)),
+      let item: StoredItem = try await target.item(ReservedKeys.decision(of: source)),
       // A decision that can't be read has no effect, and the next one replaces it.
       var decision: RolloutDecision = try? ReservedKeys.decode(from: item.value),
       decision.answer == nil
     else { return nil }
     decision.sign(as: try await target.author(of: item.key, at: item.modRevision))
-    return PendingApproval(
-      decision: decision,
-      fence: StoreTransaction.Fence(key: item.key, modRevision: item.modRevision))
+    return PendingApproval(decision: decision, fence: StoreTransaction.Fence(item))
   }
 
   private mutating func observe(
@@ -148,7 +143,7 @@ package struct RolloutMonitor: Sendable {
     var consumers: [StoredItem] = []
     var denial: String?
     do {
-      consumers = try await target.items(under: Array(rollout.record.consumers.utf8))
+      consumers = try await target.items(under: rollout.record.consumers)
     } catch let failure as StoreFailure where failure.kind == .refused {
       denial = failure.description
     }

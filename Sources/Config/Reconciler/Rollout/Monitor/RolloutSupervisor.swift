@@ -26,8 +26,8 @@ struct RolloutSupervisor: Sendable {
   ///
   /// - Parameter failed: gets the first error of each series of failed polls during a rollout.
   func run(on clock: some Clock<Duration>, failed: @escaping @Sendable (any Error) -> Void) async {
-    await RolloutSupervisor.forLatest(of: names.stream) { source in
-      await monitor(source, on: clock, failed: failed)
+    await names.stream.forLatest { source in
+      if let source { await monitor(source, on: clock, failed: failed) }
     }
   }
 
@@ -42,7 +42,8 @@ struct RolloutSupervisor: Sendable {
         group.addTask { await watch(key, ringing: changes, on: clock) }
       }
       group.addTask {
-        await RolloutSupervisor.forLatest(of: consumers.stream) { folder in
+        await consumers.stream.forLatest { folder in
+          guard let folder else { return }
           async let _: Void = watch(
             ReservedKeys.suspension(of: source), ringing: changes, on: clock)
           await watch(folder, ringing: changes, on: clock)
@@ -88,22 +89,5 @@ struct RolloutSupervisor: Sendable {
       try? await reconciler.target.watch(under: prefix) { _, _ in bell.ring(.rollout) }
       bell.ring(.rollout)
     } while (try? await clock.sleep(for: MonitorLimits.retryPause)) != nil && !Task.isCancelled
-  }
-
-  /// Runs `body` for the latest value unless that is nil, and cancels it when the value changes.
-  private static func forLatest(
-    of values: AsyncStream<String?>, _ body: @escaping @Sendable (String) async -> Void
-  ) async {
-    var iterator: AsyncStream<String?>.Iterator = values.makeAsyncIterator()
-    var next: String?? = await iterator.next()
-    while let value: String? = next {
-      next = await withTaskGroup(of: Void.self) { group in
-        if let value { group.addTask { await body(value) } }
-        defer { group.cancelAll() }
-        var next: String?? = await iterator.next()
-        while next == .some(value) { next = await iterator.next() }
-        return next
-      }
-    }
   }
 }

@@ -64,7 +64,7 @@ extension SourceReconciler {
   private func head(including report: ReconcileReport) async throws -> CommitID? {
     func revision(of commit: CommitID?) async throws -> Int64 {
       let key: String = ReservedKeys.commits(of: report.source) + (commit?.text ?? "")
-      return try await target.item(Array(key.utf8))?.modRevision ?? 0
+      return try await target.item(key)?.modRevision ?? 0
     }
     // A commit that was live before a rewrite has a record, too, but an older one.
     guard try await revision(of: report.tip) > revision(of: report.head) else { return nil }
