@@ -167,6 +167,8 @@ struct MainJobScenarioTests {
 
   @Test func rollbackOfRules() async throws { try await run("Recovery/rules") }
 
+  @Test func rollbackOfSharedRevisions() async throws { try await run("Recovery/shared-revisions") }
+
   @Test func rollbackOfSecrets() async throws { try await run("Recovery/secrets") }
 
   @Test func largeRollback() async throws { try await run("Recovery/large-rollback") }

@@ -9,6 +9,20 @@ import Testing
 struct BacklogCacheTests {
   private static let header: String = "apiVersion: configsync/v1\n"
 
+  @Test func anOutageDoesNotHideTheRevertBehindIt() async throws {
+    let fixture = try await Fixture()
+    fixture.outside.secret.withLock {
+      $0 = .failure(SecretFailure(.unavailable, "the service is down"))
+    }
+    let secret: String = "password: !from file:password\n"
+    try fixture.commit(["a.yaml": "x: 2\n"])
+    try fixture.commit(["a.yaml": "x: 2\n", "b.yaml": secret])
+    try fixture.commit(["a.yaml": "x: 1\n", "b.yaml": secret])
+    let revision: Int64 = fixture.target.revision
+    await #expect(throws: ReconcileError.self) { try await fixture.poll() }
+    #expect(fixture.target.revision == revision)
+  }
+
   /// A reconciler with a valid first commit, and the state outside it that tests change.
   private final class Fixture: Sendable {
     final class Outside: Sendable {

@@ -83,7 +83,7 @@ struct CorrectionReadingTests {
     target.corrections.withLock { $0 = 0 }
     _ = try await running.run(ReconcileOptions())
     #expect(target.corrections.withLock { $0 } == 1)
-    #expect(running.memory.take()?.correctionRevision == latest)
+    #expect(running.memory.take(\.actual)?.correctionRevision == latest)
   }
 
   @Test func correctionsThatARestoreHasUndoneAreForgotten() async throws {

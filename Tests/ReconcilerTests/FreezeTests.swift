@@ -98,6 +98,20 @@ struct FreezeTests {
     #expect(try await reconciler(source, target, at: 60).run(ReconcileOptions()).applied == 1)
   }
 
+  @Test(arguments: ["Revert the change", "Change"]) func aPlanIsOnHoldUnlessItPassesTheFreeze(
+    title: String
+  ) async throws {
+    var source = ScriptedSource()
+    let settings: String =
+      "apiVersion: configsync/v1\nrollbacks: always\nfreeze: [{cron: '0 0 * * *', duration: 1h}]\n"
+    _ = source.commit(["configsync.yaml": settings, "a.yaml": "x: 1\n"])
+    let base: CommitID = source.commit(["configsync.yaml": settings, "a.yaml": "x: 2\n"])
+    _ = source.commit(["configsync.yaml": settings, "a.yaml": "x: 1\n"], title)
+    let plan: ReconcilePlan = try await reconciler(source, ModelTarget(), at: 60).plan(
+      ReconcileOptions(), after: base)
+    #expect((plan.waiting != nil) == (title == "Change"))
+  }
+
   @Test func aRotatedSecretIsRefreshedWhileDriftStays() async throws {
     var source = ScriptedSource()
     let target = ModelTarget()

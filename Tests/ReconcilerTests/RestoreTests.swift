@@ -218,6 +218,65 @@ struct RestoreTests {
     #expect(gate.applied(try #require(gate.first)) == nil)
   }
 
+  @Test func aRestoredRevertDoesNotCarryTheCommitsThatItPassed() async throws {
+    let gate = try await GateFixture([
+      "configsync.yaml": "apiVersion: configsync/v1\nrollbacks: always"
+    ])
+    gate.commit(["api": 1])
+    try await gate.run()
+    var backup: ModelTarget.State = gate.target.state.withLock { $0 }
+    backup.restoredRevision = backup.revision
+    let broken: CommitID = gate.commit(files: ["dev/api.yaml": "v: ["])
+    let revert: CommitID = gate.commit(["api": 0])
+    gate.source.change { $0.commits[revert]?.subject = "Revert \"s\"" }
+    try await gate.run()
+    gate.target.state.withLock { $0 = backup }
+    try await gate.run()
+    try await gate.onCall.setSuspended(false, of: "default", by: "ada", reason: "checked")
+    try await gate.run()
+    let records: RecordReader = StateReader(target: gate.target, source: "default").records
+    #expect(gate.live == "0 0 0")
+    #expect(try await records.fate(ofCommit: broken.text, in: nil, searching: nil) == .refused)
+  }
+
+  @Test(arguments: [false, true]) func aPushFixesACatchUpWhoseSecretIsLost(isRebuilt: Bool)
+    async throws
+  {
+    let shared = SharedSource()
+    let isLost = Mutex<Bool>(false)
+    var secrets = SecretAccess { all, _ in
+      all.map { _ in
+        isLost.withLock { $0 }
+          ? .failure(SecretFailure(.inaccessible, "gone"))
+          : .success(OpenedSecret(Plaintext([49]), version: "1"))
+      }
+    }
+    secrets.allowsUnencrypted = true
+    let daemon = SourceReconciler(
+      source: shared, target: target, clock: fixedClock(), secrets: secrets)
+    var options = ReconcileOptions()
+    options.isRepeated = true
+    func push(_ text: String) async throws {
+      shared.change { _ = $0.commit(["a.yaml": text]) }
+      _ = try await daemon.run(options)
+    }
+    try await push("n: 1")
+    var backup: ModelTarget.State = target.state.withLock { $0 }
+    backup.restoredRevision = backup.revision
+    try await push("n: 2\npassword: !from file:password")
+    isLost.withLock { $0 = true }
+    target.state.withLock { $0 = isRebuilt ? ModelTarget.State() : backup }
+    _ = try await daemon.run(options)
+    if !isRebuilt {
+      try await SourceOperator(target, clock: fixedClock(at: -1)).setSuspended(
+        false, of: "default", by: "ada", reason: "checked")
+    }
+    _ = try await daemon.run(options)
+    #expect(target.content["/a/n"] == (isRebuilt ? nil : "1"))
+    try await push("n: 3")
+    #expect(target.content == ["/a/n": "3"])
+  }
+
   @Test func aRebuildStopsAtABranchThatLacksTheLiveCommit() async throws {
     let gate = try await GateFixture()
     var branch = ScriptedSource()

@@ -102,7 +102,14 @@ extension CommitRecord {
   /// The revisions that this one rolled back and the safeguards that it passed, for people.
   package var rollbackNote: String? {
     guard let undoes, !undoes.isEmpty else {
-      return files?.isAhead == false ? "applied again by 'resume --force'" : nil
+      guard let files else { return nil }
+      if !files.isAhead { return "applied again by 'resume --force'" }
+      if baseRevision != nil {
+        return "takes a rollback back ahead of waiting commits"
+          + (freezeOverride == nil ? "" : " during a freeze")
+      }
+      return "restored with "
+        + (files == files.committed ? "the reverts that had gone first" : "an emergency rollback")
     }
     let revisions: String = undoes.map(String.init).joined(separator: ", ")
     return "rolls back revision\(undoes.count > 1 ? "s" : "") \(revisions)"

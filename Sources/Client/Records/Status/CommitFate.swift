@@ -116,7 +116,10 @@ extension RecordReader {
       own == .pending || entry.applied?.included(prefix.lowercased())?.fate == .kept,
       let carrier: CommitID = entry.writtenCommit
     else { return own }
-    return try await fate(ofCommit: carrier.text, in: source, except: unaffected)
+    let fate: CommitFate = try await fate(ofCommit: carrier.text, in: source, except: unaffected)
+    // A restored revision has the commits before the one that it withdraws.
+    return fate == .withdrawn && entry.applied?.files?.commit == carrier
+      ? .superseded(revision: entry.revision) : fate
   }
 
   /// Returns the keys of the records that begin with `prefix`.
@@ -164,6 +167,13 @@ extension RecordReader {
     let revision: Int64 = applied.modRevision
     let status: SourceStatus? = try await status(of: name.source)
     if status?.emergency?.hasUndone(revision: revision) == true { return .withdrawn }
+    // A restore brings an emergency rollback back without its hold.
+    if status?.emergency == nil,
+      status?.liveFiles?.rollbacks.contains(where: { $0.commit == nil && $0.from == LiveFiles(id) })
+        == true
+    {
+      return .withdrawn
+    }
     if status?.liveFiles?.reverts.contains(id) == true { return .live(revision: revision) }
     // A revert that went first may have no other record, from which its ancestry could be read.
     if name.item != id.text, status?.head?.commit != id { return .superseded(revision: revision) }

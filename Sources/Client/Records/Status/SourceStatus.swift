@@ -100,7 +100,8 @@ package struct SourceStatus: Sendable {
 
   /// The commit to show as live. It is never one that a rollback has just undone.
   package var liveCommit: CommitID? {
-    liveFiles?.rollbacks.last.flatMap { $0.commit ?? emergency?.commit } ?? head?.commit
+    liveFiles?.rollbacks.last.flatMap { $0.commit ?? emergency?.commit ?? liveFiles?.latestCommit }
+      ?? head?.commit
   }
 
   /// The latest revision at which the keys were those of the head alone.

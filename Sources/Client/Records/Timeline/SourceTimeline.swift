@@ -52,7 +52,7 @@ package struct SourceTimeline: Sendable {
       // Records of earlier releases have only the message.
       isRollback =
         emergency != nil
-        || record?.undoes.map { !$0.isEmpty } ?? (record?.facts.hasRevertTitle == true)
+        || record?.undoes.map { !$0.isEmpty } ?? (record?.facts.hasGeneratedRevertTitle == true)
       isWayBack = record?.rollout?.result == .reverted && record?.gapEnd == nil
       replacesRejected = record?.rollout?.replacesRejected == true
       lostCommits = record?.gapEnd == nil ? [] : record?.validCommits.map(\.commit) ?? []
@@ -98,5 +98,13 @@ package struct SourceTimeline: Sendable {
   package func completesRollback(_ state: State) -> Bool {
     state.isRollback
       || state.claimsRevert && self.state(at: state.revision - 1)?.files.isAhead == true
+  }
+}
+
+extension CommitFacts {
+  /// The test by which earlier releases recognized a revert. They compared no other commit's values.
+  fileprivate var hasGeneratedRevertTitle: Bool {
+    subject.prefix(while: \.isLetter).lowercased() == "revert" || subject.contains("Revert \"")
+      || subject.contains("Roll back to \"")
   }
 }

@@ -75,6 +75,11 @@ extension RollbackPlanner {
     }
     own.wasLive = true
     if state.lostCommits.contains(commit) { return own }
+    let record: CommitRecord? = try await source.records.entries(at: [state.revision])[
+      state.revision]?.applied
+    let shared: [IncludedCommit] = record?.includes?.filter { $0.fate == nil } ?? []
+    // Returning to a commit inside a revision undoes the later ones of that revision too.
+    if request.isRestore, shared.contains(where: { $0.facts.commit == commit }) { return own }
     let reader: TimelineReader = source.timeline(through: state.revision)
     // Before the first record, only Git knows the history.
     guard try await reader.state(age: 1) != nil else { return own }
@@ -100,7 +105,7 @@ extension RollbackPlanner {
       }
       return own
     }
-    if state.commit == commit { return whole }
+    if state.commit == commit, shared.allSatisfy({ $0.keys == [] }) { return whole }
     guard !request.isForced else { return own }
     throw OperationError(
       .refused,

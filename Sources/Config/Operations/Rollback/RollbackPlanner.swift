@@ -150,9 +150,10 @@ package struct RollbackPlanner {
     guard let source, let live,
       decision.preview.changes?.isEmpty == false || source.status.mode == .rolledBack
     else { return nil }
-    let reverts: [CommitFacts] = try waitingCommits(after: live, upTo: decision.commit).filter {
-      request.isRestore ? $0.claimsRevert : $0.claimedReverts.contains(decision.target)
-    }
+    let git = GitConfigSource(repository)
+    let reverts: [CommitFacts] = try await CommitReview(of: git, cache: cache)
+      .claimedReverts(upTo: git.resolve(decision.commit.text), after: live.commit)
+      .filter { request.isRestore || $0.claimedReverts.contains(decision.target) }
     for revert in reverts where try await !source.hasDenied(revert.commit) { return nil }
     guard reverts.isEmpty else { return reverts }
     let mayGoFirst: Bool =
@@ -173,11 +174,6 @@ package struct RollbackPlanner {
     return found
   }
 
-  private func waitingCommits(after live: LiveFiles, upTo tip: CommitID) throws -> [CommitFacts] {
-    try DirectoryHistory(of: repository).commits(reachableFrom: tip, butNotFrom: live.commit).map(
-      repository.facts)
-  }
-
   /// Returns a warning if the rollback also takes changes off the branch that are not live yet.
   private func discarded(by rollback: Rollback, after live: LiveFiles) async throws -> [String] {
     if let old: KeySpace = try await history.keys(of: live),
@@ -186,9 +182,10 @@ package struct RollbackPlanner {
     {
       return []
     }
-    let names: [String] = try waitingCommits(after: live, upTo: rollback.parent).filter {
-      !live.reverts.contains($0.commit)
-    }
+    let names: [String] = try DirectoryHistory(of: repository).commits(
+      reachableFrom: rollback.parent, butNotFrom: live.commit
+    )
+    .filter { !live.reverts.contains($0) }.map(repository.facts)
     .map { "\($0.commit.short) by \(oneLine($0.changeAuthor.name))" }
     return names.isEmpty
       ? []

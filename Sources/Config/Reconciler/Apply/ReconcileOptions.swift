@@ -130,6 +130,8 @@ public struct ReconcileReport: Sendable {
   var plannedRollouts: [PlannedRollout] = []
   /// The keys that a plan changes without a rollout, although the source has rollout settings.
   var unstagedKeys: Set<ConfigPath> = []
+  /// False if all commits of a plan are rollbacks that pass a freeze.
+  var hasOrdinaryCommits: Bool = false
   /// The files that were live before the run, and those that are live after it.
   var initialFiles: LiveFiles?
   package var files: LiveFiles?

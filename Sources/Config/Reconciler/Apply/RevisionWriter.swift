@@ -183,7 +183,9 @@ extension CommitRecord {
     var record: CommitRecord = self
     record.changes?.keys = nil
     record.changes?.types = nil
-    record.includes = nil
+    record.includes = includes?.suffix(BacklogLimits.batch).map {
+      IncludedCommit($0.facts, fate: $0.fate, keys: nil)
+    }
     if credits != nil || provenance?.unchanged != nil || provenance?.unknown != nil {
       record.credits = nil
       record.provenance = ProvenanceRecord(rest: .unknown)

@@ -23,6 +23,7 @@ final class SourceObserver {
   /// The suspension that a rebuilt store gets back after its first revision.
   var lostSuspension: SuspensionRecord?
   private let wasEmpty: Bool
+  private var isCatchUpRefused: Bool = false
 
   init(_ search: CatchUpSearch, rollouts: RolloutReader, restore: RestoreTracker) {
     inputs = search.inputs
@@ -41,7 +42,7 @@ final class SourceObserver {
 
   /// Lists the commits after the live one, and withdraws a rollout that a rewrite has removed from the branch.
   func listCommits() async throws {
-    if let rebuilt = try await restore.rebuild(with: search) {
+    if !isCatchUpRefused, let rebuilt = try await restore.rebuild(with: search) {
       start = rebuilt.catchUp
       lostSuspension = rebuilt.suspension
     } else if wasEmpty, inputs.options.history == .head {
@@ -68,6 +69,18 @@ final class SourceObserver {
       isFirstSync || store.actual.mode == .replaying
       || inputs.options.history == .full && !inputs.options.isRepeated
     replayEnd = startsReplay ? waiting.last : store.actual.headRecord?.replayEnd
+  }
+
+  /// Lets a later valid commit take the place of files that the store refuses.
+  ///
+  /// - Returns: false if that would lose an operator's decision.
+  func abandon(_ catchUp: CatchUp) async throws -> Bool {
+    guard !isCatchUpRefused, catchUp.files == catchUp.files.committed, lostSuspension == nil else {
+      return false
+    }
+    isCatchUpRefused = true
+    if store.actual.head == nil { try await listCommits() }
+    return true
   }
 
   /// Moves past a commit that has become the head.
@@ -152,15 +165,20 @@ final class SourceObserver {
     }
     let actual: ActualState = store.actual
     guard actual.restore != nil, ![.suspended, .overridden].contains(baseline.mode) else { return }
-    baseline.mayEndRestore = inputs.options.staleness == nil && actual.hold == nil
-    guard actual.isCatchingUp else { return }
+    let isCurrent: Bool = inputs.options.staleness == nil
+    guard actual.isCatchingUp else {
+      baseline.mayEndRestore = isCurrent && actual.hold == nil
+      return
+    }
     let found: CatchUp = try await catchUp(from: live, isStaged: baseline.staging != nil)
     let isStaged: Bool =
       try await !found.isRemembered
       ? changesStagedKeys(from: live, to: found.files, under: baseline.staging) : false
-    if let last: CommitID = found.undecided ?? (isStaged ? found.files.commit : nil) {
+    if let last: CommitID = found.undecided
+      ?? (isStaged || isCatchUpRefused ? found.files.commit : nil)
+    {
       baseline.catchUpCount = waiting.firstIndex(of: last).map { $0 + 1 - waiting.startIndex } ?? 0
-    } else if found.files != live || found.isRemembered && actual.hold == nil {
+    } else if found.files != live || (found.isRemembered || isCurrent) && actual.hold == nil {
       baseline.restoring = found
     }
   }

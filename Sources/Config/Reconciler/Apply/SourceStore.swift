@@ -156,7 +156,7 @@ final class SourceStore {
   /// Records that a commit was refused: once, and again if another commit was applied since.
   func recordRefusal(_ findings: [Diagnostic], of facts: CommitFacts) async throws {
     guard actual.refusals[facts.commit] == nil else { return }
-    let key = Array((ReservedKeys.refusals(of: actual.source) + facts.commit.text).utf8)
+    let key: String = ReservedKeys.refusals(of: actual.source) + facts.commit.text
     let former: Int64 = try await target.item(key)?.modRevision ?? 0
     guard former <= actual.appliedRevision else {
       actual.refusals[facts.commit] = former
@@ -170,23 +170,12 @@ final class SourceStore {
     if await target.restrictsAccess() || hasRoles {
       record.withholdFileContents(live: actual.head, directory: inputs.source.directory)
     }
-    let value = try ReservedKeys.encode(record)
     // The fence lets only one reconciler write the record.
-    let transaction = StoreTransaction(
-      fences: [.init(key: key, modRevision: former)], puts: [(key, value)], deletes: [])
-    var failure: StoreFailure?
-    for _ in 0..<Self.attempts {
-      do {
-        switch try await target.commit(transaction) {
-        case .applied(let revision): actual.refusals[facts.commit] = revision
-        // Another reconciler has written the record, or an earlier attempt of this call.
-        case .fenced: actual.refusals[facts.commit] = actual.headRevision + 1
-        }
-        return
-      } catch let error as StoreFailure {
-        failure = error
-      }
+    var transaction = StoreTransaction(fences: [.init(key, at: former)])
+    try transaction.put(record, at: key)
+    switch try await target.send(transaction) {
+    case .applied(let revision): actual.refusals[facts.commit] = revision
+    case .fenced: actual.refusals[facts.commit] = actual.headRevision + 1
     }
-    if let failure { throw ReconcileError.target(failure) }
   }
 }

@@ -162,6 +162,8 @@ final class StepRunner {
       if let refusal = try await publish(publication, finished) {
         return observer.reader.refuse(revision, for: refusal.errors, given: refusal.premises)
       }
+      let isRollback: Bool = revision.members.count == 1 && rest.first?.rollback != nil
+      if !isRollback || backlog.baseline.policy != .always { report.hasOrdinaryCommits = true }
       if inputs.options.plansAhead, backlog.staging != nil {
         report.unstagedKeys.formUnion(revision.unstagedKeys)
       }
@@ -219,7 +221,8 @@ final class StepRunner {
     if let refusal = try await publish(publication, finished) {
       try await refuse(publication.facts, for: refusal.errors, to: finished)
       report.waitReason = .refused
-      if store.actual.mode == .overridden { try await cancelOverride() }
+      guard store.actual.mode == .overridden else { return try await observer.abandon(catchUp) }
+      try await cancelOverride()
       return false
     }
     try await store.write(observer.lostSuspension.take())

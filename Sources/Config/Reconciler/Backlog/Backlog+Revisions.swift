@@ -19,17 +19,18 @@ extension Backlog {
     var groups: [[PendingRevision]] = []
     var open: [PendingRevision] = []
     var store: KeySpace = stored
-    var carriesRejected: Bool = false
+    var rejected: [KeySpaceDiff.Change] = []
     for (index, commit) in commits.enumerated() {
-      if commit.isRejected || commit.mergesRejected { carriesRejected = true }
+      rejected += commit.rejectedEdits
       guard let revision: PendingRevision = commit.revision, let keys: KeySpace = commit.keys else {
         continue
       }
       open.append(revision)
       // The next ordinary commit publishes a rejected one's changes, but a rollback must not.
-      carriesRejected =
-        carriesRejected && baseline.policy == .always && commit.isRollback
-        && !KeySpaceDiff(from: commit.rollback?.keys ?? stored, to: keys).changes.isEmpty
+      if baseline.policy != .always || !commit.isRollback { rejected = [] }
+      let carriesRejected: Bool = rejected.contains {
+        ValueEdit($0).separates(keys.part(at: $0.key), from: store.part(at: $0.key))
+      }
       guard commit.includesRollbacks || baseline.mode == .overridden, !carriesRejected,
         index + 1 >= baseline.catchUpCount,
         index < baseline.replayCount || !later.takeBack(from: store, to: keys, after: index)

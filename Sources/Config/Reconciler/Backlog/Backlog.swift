@@ -83,7 +83,7 @@ struct Backlog {
       return holds.all.first.map { .failedRollout($0.commit) } ?? .refused
     }
     let hasOthers: Bool = commits.contains {
-      $0.revision != nil && ($0.mergesRejected || !$0.isRollback)
+      $0.revision != nil && (!$0.rejectedEdits.isEmpty || !$0.isRollback)
     }
     return hasOthers ? .rejectedCommit : .refused
   }

@@ -26,10 +26,15 @@ extension BacklogReader {
           commit.rollback = revert
         }
       }
-      commit.mergesRejected = try await joinsRevert(commit.facts, withOneOf: baseline.rejections)
-      commit.isRollback =
-        commit.rollback != nil || commit.mergesRejected
-        || files.isAhead && claim != nil
+      let isPull: Bool = try await joinsRevert(facts, withOneOf: baseline.rejections)
+      // An operator may reject a commit because its files can't be read.
+      if isPull || baseline.rejections[id] != nil, let parent: CommitID = facts.parents.first,
+        let old: KeySpace = try? await judge.knownKeys(of: parent),
+        let new: KeySpace = try? await judge.knownKeys(of: id)
+      {
+        commit.rejectedEdits = KeySpaceDiff(from: old, to: new).changes
+      }
+      commit.isRollback = commit.rollback != nil || isPull || files.isAhead && claim != nil
       commits.append(commit)
     }
     return commits
@@ -73,11 +78,13 @@ extension BacklogReader {
     .contains { rejections[$0] != nil }
   }
 
-  /// A rollback of staged keys must be within their `revertWindow`, as far as the records tell.
+  /// A rollback of staged keys must be within their `revertWindow`, as far as the records tell. Taking one back
+  /// only returns to the values of the source's head.
   private func isRecent(
     _ revert: IsolatedRevert, under settings: RolloutSettings?, in history: LiveHistory
   ) -> Bool {
-    guard let settings, history.timeline != nil, !revert.stagedFolders(under: settings).isEmpty
+    guard let settings, history.timeline != nil, !revert.undoing.undoesRollback,
+      !revert.stagedFolders(under: settings).isEmpty
     else { return true }
     return revert.undoing.isWithinWindow(of: settings, now: inputs.clock.now())
   }

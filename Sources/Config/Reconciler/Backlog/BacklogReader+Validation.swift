@@ -65,6 +65,7 @@ extension BacklogReader {
     }
     guard let revision: PendingRevision = commit.revision else { return }
     chain.base = id
+    chain.isAtStart = false
     chain.state = revision.state
     chain.judge.live.add(LiveFiles(id))
   }
@@ -96,7 +97,15 @@ extension BacklogReader {
     var premises: [Premise] = verdict.premises
     var errors: [Diagnostic] = verdict.compilation.diagnostics
     var valid: PendingRevision? = try await revision(of: facts, verdict, after: chain)
-    switch try await validator?.validate(verdict, on: LiveFiles(facts.commit)) {
+    let checked: StoreValidator.Result?
+    do {
+      checked = try await validator?.validate(verdict, on: LiveFiles(facts.commit))
+    } catch ReconcileError.uncompiled where !chain.isAtStart {
+      // An outage must not hide the later commits, which may take an earlier one back. The check is repeated before a write.
+      checked = nil
+      premises.append(.retry(at: .zero))
+    }
+    switch checked {
     case .valid(let writes): valid?.note(writes, after: chain.state, live: live)
     case .invalid(let found, let given):
       valid = nil

@@ -9,6 +9,8 @@ final class BacklogReader {
     var base: CommitID?
     var state: PublishedState
     var judge: CommitJudge
+    /// True until a valid commit is added.
+    var isAtStart: Bool = true
     var rollbacks: [LiveRollback] = []
     /// The live rollbacks that `base` lacks.
     var missing: [LiveRollback] = []

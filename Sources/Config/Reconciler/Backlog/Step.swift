@@ -67,7 +67,7 @@ package enum WaitReason: Equatable, Sendable {
   var impasse: String? {
     switch self {
     case .missingRollback(let revert):
-      "\(revert.map { "the rollback " + $0.short } ?? "an emergency rollback") is live, but is not on the branch. Push it, or discard it with 'configsync resume --force --reason TEXT'"
+      "\(revert.map { "the rollback " + $0.short } ?? "an emergency rollback") is live, but is not on the branch. \(revert == nil ? "Revert that change in Git" : "Push it"), or discard it with 'configsync resume --force --reason TEXT'"
     case .rejectedCommit:
       "commits wait, because a rollback must not publish the rejected commit before it. Revert the rejected commit"
     case .upToDate, .suspended, .frozen, .outage, .rollout, .failedRollout, .refused,

@@ -21,8 +21,8 @@ struct WaitingCommit {
   var includesRollbacks: Bool = true
   /// True if the commit is a rollback that has gone first or could do so.
   var isRollback: Bool = false
-  /// True if the commit merges a rejected one into a revert, as `git pull` does.
-  var mergesRejected: Bool = false
+  /// The edits of a rejected commit, or of those that a merge joins with a revert, as `git pull` does.
+  var rejectedEdits: [KeySpaceDiff.Change] = []
   /// The commit's change to the live files, if it is a valid rollback that is not live yet.
   var rollback: IsolatedRevert?
   /// The errors of a rollback whose author had no right to make it.
@@ -33,7 +33,6 @@ struct WaitingCommit {
   var revision: PendingRevision? {
     if case .valid(let revision) = standing { revision } else { nil }
   }
-  var isRejected: Bool { if case .rejected = standing { true } else { false } }
   var isExamined: Bool { if case .unexamined = standing { false } else { true } }
 
   /// True if the commit is refused because a secret can't be opened, which may have been possible before.

@@ -151,6 +151,18 @@ public struct CommitReview: Sendable {
     }
   }
 
+  /// Returns the commits behind each claim to be a revert among those that wait.
+  package func claimedReverts(upTo tip: CommitID, after head: CommitID) async throws
+    -> [CommitFacts]
+  {
+    var found: [CommitFacts] = []
+    for commit in try await newCommits(after: head, to: tip) {
+      found +=
+        try await RevertClaim(source.facts(of: commit), after: head, of: source)?.origins ?? []
+    }
+    return found
+  }
+
   /// Returns the files that are live once a reconciler has followed a branch up to `tip`; nil if none
   /// of the last commits compiles.
   ///

@@ -58,13 +58,7 @@ package struct LiveHistory {
   ///
   /// - Complexity: the history is searched only if a rule objects that a rollback may pass.
   package func compile(
-    _ tree: SourceTree, after history: CommitHistory, in files: FileHistory
-  ) async throws -> Compilation {
-    try await compile(tree, after: history, claimedBy: nil, in: files)
-  }
-
-  func compile(
-    _ tree: SourceTree, after history: CommitHistory, claimedBy revert: RevertClaim?,
+    _ tree: SourceTree, after history: CommitHistory, claimedBy revert: RevertClaim? = nil,
     in files: FileHistory
   ) async throws -> Compilation {
     let compilation: Compilation = Compiler.compile(tree, after: history, cache: files.cache)

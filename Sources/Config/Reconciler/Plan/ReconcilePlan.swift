@@ -228,6 +228,7 @@ extension SourceReconciler {
 extension ReconcileReport {
   fileprivate var waiting: String? {
     if let suspension { return "suspended by \(suspension.by): \(suspension.reason)" }
+    guard applied == 0 || hasOrdinaryCommits else { return nil }
     return freeze.map { "frozen until \($0.endText) (freeze window '\($0.window)')" }
   }
 }

@@ -14,13 +14,15 @@ struct CarriedCommits {
   func list(in publication: Publication, after head: CommitID?) async -> [IncludedCommit] {
     let own: CommitID = publication.facts.commit
     var commits: [CommitID] = publication.included.map(\.commit)
+    // The commits before a restored revert still wait.
+    let last: CommitID = publication.revert == nil ? publication.files?.commit ?? own : own
     // A shallow clone may end within a merged branch.
     if let base: CommitID = publication.revert?.parent ?? head, publication.facts.parents != [base],
-      own != base,
-      let all: [CommitID] = try? await inputs.source.withoutFetching.commits(
-        reachableFrom: own, butNotFrom: base)
+      last != base
     {
-      commits = all
+      commits =
+        (try? await inputs.source.withoutFetching.commits(reachableFrom: last, butNotFrom: base))
+        ?? commits
     }
     if publication.revert == nil { commits += publication.files?.reverts ?? [] }
     let valid: [CommitID: CommitFacts] = Dictionary(publication.included.map { ($0.commit, $0) }) {

@@ -61,8 +61,8 @@ extension RevisionWriter {
       found.unknown += keys
       return
     }
+    let origin: CommitFacts = claim.origins.last ?? claim.facts
     found.credit(
-      keys, to: claim.origin,
-      through: claim.origin == claim.facts ? nil : MergeRecord(of: claim.facts))
+      keys, to: origin, through: origin == claim.facts ? nil : MergeRecord(of: claim.facts))
   }
 }

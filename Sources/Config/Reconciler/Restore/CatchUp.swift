@@ -44,7 +44,7 @@ struct CatchUpSearch {
   /// - Parameter isCurrent: false if another reconciler may have applied later commits.
   func forEmptyStore(remembering files: LiveFiles, isCurrent: Bool) async throws -> CatchUp {
     guard !isCurrent else { return CatchUp(files: files, isRemembered: true) }
-    let simulation = BacklogSimulation(inputs, after: files)
+    let simulation = BacklogSimulation(inputs, after: files, validator: validator)
     try await followCautiously(
       inputs.source.commits(after: files.commit, to: inputs.tip) ?? [], in: simulation)
     return CatchUp(

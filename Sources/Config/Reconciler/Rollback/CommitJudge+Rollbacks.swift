@@ -24,9 +24,10 @@ extension CommitJudge {
     if let own: IsolatedRevert = try await isolate(claim.change, of: claim, on: base) { return own }
     // A manual fix that still waits leaves the revert less to change, or nothing. The commit then
     // has to contain the whole rollback that it names, and add nothing else.
-    guard let undone: CommitID = claim.origin.claimedReverts.first, try await source.holds(undone),
+    guard let undone: CommitID = claim.origins.last?.claimedReverts.first,
+      try await source.holds(undone),
       case let parent = try await source.facts(of: undone).parents.first,
-      let earlier: CommitID = claim.origin.claimedBase ?? parent,
+      let earlier: CommitID = claim.origins.last?.claimedBase ?? parent,
       let whole: IsolatedRevert = try await isolate(
         LiveFiles.Rollback(commit: claim.facts.commit, undoing: undone, since: earlier), of: claim,
         on: base),

@@ -1,7 +1,7 @@
 import RecordModel
 
 /// A commit of the followed branch that says that its whole change is a revert.
-struct RevertClaim: Sendable {
+package struct RevertClaim: Sendable {
   /// The number of a merged branch's commits that are read. A longer one needs a title that makes the claim.
   private static let mergedCommitLimit: Int = 20
 
@@ -37,9 +37,9 @@ struct RevertClaim: Sendable {
 
   var change: LiveFiles.Rollback { LiveFiles.Rollback(commit: facts.commit, parent: parent) }
 
-  /// The commit that wrote the revert: the last one that it merges, unless it also merges others.
-  var origin: CommitFacts {
-    merged.count == 1 || merged.allSatisfy(\.claimsRevert) ? merged.last ?? facts : facts
+  /// The commits that wrote the revert: those that it merges, unless it also merges others. Not empty.
+  var origins: [CommitFacts] {
+    merged.count == 1 || !merged.isEmpty && merged.allSatisfy(\.claimsRevert) ? merged : [facts]
   }
 
   /// The commits that the messages name as reverted.

@@ -10,6 +10,8 @@ package struct Undoing: Sendable {
   fileprivate(set) var steps: [(from: LiveFiles, to: LiveFiles)] = []
   /// True if no record shows that the restored values were live.
   fileprivate(set) var reachesGap: Bool = false
+  /// The oldest of the undone changes that have no record.
+  fileprivate var unrecorded: LiveHistory.Change?
   fileprivate var undoesUnrecordedRevert: Bool = false
 
   /// True if a value would return that has been rolled back.
@@ -28,14 +30,13 @@ package struct Undoing: Sendable {
       || steps.allSatisfy { $0.from.commit == live.commit && $0.from.rollbacks.last?.commit != nil }
   }
 
-  fileprivate mutating func add(_ change: LiveHistory.Change, in files: FileHistory) async throws {
+  fileprivate mutating func add(_ change: LiveHistory.Change) {
     reachesGap = change.assumedParent != nil
     steps.append((change.files, change.earlierFiles))
     if let state: SourceTimeline.State = change.state {
       states.append(state)
     } else {
-      undoesUnrecordedRevert = try await files.source.facts(of: change.files.latestCommit)
-        .hasRevertTitle
+      unrecorded = change
     }
   }
 }
@@ -75,13 +76,13 @@ extension LiveHistory {
         if narrow.undo(part), narrow.isComplete { next = narrow }
       }
       match = next
-      try await byKeys.add(change, in: files)
+      byKeys.add(change)
       if match.isComplete {
         found = byKeys
       } else if let current: SourceTree = byFiles.tree, change.isPartlyUndone(in: desired) {
         byFiles.tree = try await files.applying(
           LiveFiles.Rollback(emergencyFrom: change.files, to: change.earlierFiles), to: current)
-        try await byFiles.undoing.add(change, in: files)
+        byFiles.undoing.add(change)
         guard let keys: KeySpace = try byFiles.tree.flatMap({ try files.compile($0).keySpace })
         else { return true }
         if RollbackMatch(from: keys, to: desired, where: isInScope).isComplete {
@@ -91,6 +92,9 @@ extension LiveHistory {
       guard found != nil else { return true }
       if try await !wasLive(before: change, in: files) { found = nil }
       return false
+    }
+    if let change: Change = found?.unrecorded {
+      found?.undoesUnrecordedRevert = try await change.isRollback(in: files)
     }
     guard let found, claim?.isInTitle == false else { return found }
     for commit in named where try await files.source.holds(commit) {
@@ -122,6 +126,20 @@ extension LiveHistory {
 }
 
 extension LiveHistory.Change {
+  /// Returns what the change's record would say, if it had one.
+  fileprivate func isRollback(in history: FileHistory) async throws -> Bool {
+    if files.rollbacks.last.map({ $0.commit == nil }) == true { return true }
+    guard
+      let claim = try await RevertClaim(
+        history.source.facts(of: files.latestCommit), after: earlierFiles.commit, of: history.source
+      ),
+      let tree: SourceTree = try await history.tree(of: earlierFiles),
+      let keys: KeySpace = try await history.keys(of: files)
+    else { return false }
+    return try await LiveHistory(assuming: earlierFiles).undoing(
+      from: tree, to: keys, claimedBy: claim, in: history)?.undoesRollback == false
+  }
+
   fileprivate func isPartlyUndone(in desired: KeySpace) -> Bool {
     keys.contains { ValueEdit($0).statuses(in: desired.part(at: $0.key)).contains(.undone) }
   }
