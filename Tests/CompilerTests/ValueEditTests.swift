@@ -70,9 +70,13 @@ struct ValueEditTests {
         var later: RouteTable = start
         for step in 0..<4 {
           let found = Set(edit.statuses(in: later.value(as: format)))
-          // Sections have equal lines. If one of those may be the edited line, the change counts as present.
+          // In a text, a line that may be the edited one or an equal one elsewhere counts as not undone. Sections have
+          // equal lines, and any new line above a restored one may be the heading of another section.
+          let isRemoval: Bool = round % 3 == 2
           let isAmbiguous: Bool =
-            format == .sections && step > 0 && (status != .present || round % 3 == 2)
+            step > 0
+            && (format == .sections && (status != .present || isRemoval)
+              || format == .lines && isRemoval && status == .undone)
           let isCautious: Bool = status != .present || found.contains(.present)
           #expect(
             isAmbiguous ? isCautious : found == [status],

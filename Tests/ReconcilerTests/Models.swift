@@ -227,6 +227,12 @@ final class ModelTarget: ConfigTarget {
           createRevision: state.items[put.key]?.createRevision ?? state.revision,
           modRevision: state.revision, lease: put.lease)
       }
+      for secret in transaction.secrets {
+        state.items[secret.key] = StoredItem(
+          key: secret.key, value: [],
+          createRevision: state.items[secret.key]?.createRevision ?? state.revision,
+          modRevision: state.revision, .encrypted(secret.value))
+      }
       for put in transaction.puts + puts {
         let created = state.items[put.key]?.createRevision ?? state.revision
         state.items[put.key] = StoredItem(

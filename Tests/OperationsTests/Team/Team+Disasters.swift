@@ -28,6 +28,8 @@ extension Team {
     _ = try await runDaemon()
     try await checkSurvivor()
     if try await status().mode == .suspended { try await setSuspended(false) }
+    // Until the catch-up, the store has the backup's values, which may have been rolled back since.
+    if backup != nil { checkedRevision = store.revision + 1 }
     _ = try await runDaemon()
     try #require(values() == before)
     try #require(await status().afterRestore(in: store.origin(), now: 0).restore == nil)

@@ -79,7 +79,7 @@ final class SourceRun {
     try options.checkItems(store.actual)
     report = try await runner.run(reporting: finished)
     describeStore()
-    if looksForDrift || marks.hasUnfinishedMarks { try await restoreKeys(runner.observer.reader) }
+    if looksForDrift || marks.hasUnfinishedMarks { try await restoreKeys(runner.observer) }
     await marks.recordMarkPermission()
     report.revisions = store.revisions + report.drift.revisions + report.drift.refreshes
     report.secretProblem = secrets.problem
@@ -127,10 +127,11 @@ final class SourceRun {
   }
 
   /// Compares all keys with the store's commit and restores the changed ones, unless the source is suspended.
-  private func restoreKeys(_ reader: BacklogReader) async throws {
+  private func restoreKeys(_ observer: SourceObserver) async throws {
     if report.freeze == nil, inputs.options.freezeOverride == nil {
       report.freeze = try await inputs.clock.freeze(
-        by: reader.rules(after: store.actual.liveFiles, for: nil)?.freezes ?? [])
+        by: observer.reader.rules(after: store.actual.liveFiles, for: observer.waiting.first)?
+          .freezes ?? [])
     }
     guard store.actual.mode != .suspended else { return }
     report.lookedForDrift = report.freeze == nil

@@ -23,46 +23,50 @@ extension RevisionWriter {
     if let previous { found.unchanged = written.filter { previous[$0].hasValue(of: keys[$0]) } }
     let isDirect: Bool = previous != nil && facts.parents == [store.actual.head]
     guard !isDirect || !found.unchanged.isEmpty else { return found }
-    var changed: Set<ConfigPath> = Set(written).subtracting(found.unchanged)
-    let files: LiveFiles = publication.files ?? LiveFiles(facts.commit)
-    var committed: KeySpace = keys
-    for (stage, rollback) in zip(files.stages, files.rollbacks).reversed() where !changed.isEmpty {
-      committed = try await inputs.files.keys(of: stage) ?? .empty
-      let own: Set<ConfigPath> = changed.filter { !committed[$0].hasValue(of: keys[$0]) }
-      changed.subtract(own)
-      try await credit(own, to: rollback, after: files.commit, in: &found)
-    }
-    guard !changed.isEmpty else { return found }
+    let changed: Set<ConfigPath> = Set(written).subtracting(found.unchanged)
     var live: ValueProbe.Snapshot?
     // A force push may have removed the live commit.
-    if let previous, let tree: SourceTree = await store.liveTree() {
+    if let previous, !changed.isEmpty, let tree: SourceTree = await store.liveTree() {
       live = ValueProbe.Snapshot(tree: tree, keys: previous)
     }
-    let applied = ValueProbe.Snapshot(
-      tree: try await inputs.source.tree(of: files.commit), keys: committed)
-    try await AuthorSearch(
-      source: inputs.source.withoutFetching, cache: inputs.cache, uptime: inputs.clock.uptime,
-      probe: ValueProbe(applied: applied, previous: live),
-      live: live == nil ? nil : store.actual.head
-    ).trace(
-      changed, from: files.commit == facts.commit ? facts : inputs.source.facts(of: files.commit),
+    try await trace(
+      changed, to: publication.files ?? LiveFiles(facts.commit), giving: keys, after: live,
       into: &found)
     return found
   }
 
-  private func credit(
-    _ keys: Set<ConfigPath>, to rollback: LiveFiles.Rollback, after head: CommitID,
-    in found: inout Provenance
+  /// Credits each key to the last rollback that changed it, or else to the commit that wrote it.
+  private func trace(
+    _ changed: Set<ConfigPath>, to files: LiveFiles, giving keys: KeySpace,
+    after live: ValueProbe.Snapshot?, into found: inout Provenance
   ) async throws {
-    guard let commit: CommitID = rollback.commit,
-      let claim = try await RevertClaim(
-        inputs.source.facts(of: commit), after: head, of: inputs.source)
-    else {
-      found.unknown += keys
-      return
+    guard !changed.isEmpty else { return }
+    guard let rollback: LiveFiles.Rollback = files.rollbacks.last else {
+      let applied = ValueProbe.Snapshot(
+        tree: try await inputs.source.tree(of: files.commit), keys: keys)
+      return try await AuthorSearch(
+        source: inputs.source.withoutFetching, cache: inputs.cache, uptime: inputs.clock.uptime,
+        probe: ValueProbe(applied: applied, previous: live),
+        live: live == nil ? nil : store.actual.head
+      ).trace(changed, from: inputs.source.facts(of: files.commit), into: &found)
     }
-    let origin: CommitFacts = claim.origins.last ?? claim.facts
-    found.credit(
-      keys, to: origin, through: origin == claim.facts ? nil : MergeRecord(of: claim.facts))
+    let earlier: LiveFiles = files.stages[files.rollbacks.count - 1]
+    let before: KeySpace = try await inputs.files.keys(of: earlier) ?? .empty
+    let own: Set<ConfigPath> = changed.filter { !before[$0].hasValue(of: keys[$0]) }
+    try await trace(
+      changed.subtracting(own), to: earlier, giving: before, after: live, into: &found)
+    if let commit: CommitID = rollback.commit,
+      let claim = try await RevertClaim(
+        inputs.source.facts(of: commit), after: files.commit, of: inputs.source)
+    {
+      let origin: CommitFacts = claim.origins.last ?? claim.facts
+      return found.credit(
+        own, to: origin, through: origin == claim.facts ? nil : MergeRecord(of: claim.facts))
+    }
+    // An emergency rollback brings back the values of earlier commits.
+    let restored: KeySpace = try await inputs.files.keys(of: rollback.to) ?? .empty
+    let known: Set<ConfigPath> = own.filter { restored[$0].hasValue(of: keys[$0]) }
+    found.unknown += own.subtracting(known)
+    try await trace(known, to: rollback.to, giving: restored, after: live, into: &found)
   }
 }
