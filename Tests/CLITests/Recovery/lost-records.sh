@@ -40,11 +40,13 @@ says 0 '' configsync rollback --emergency --reason 'four is too many'
 logs run 'four is too many'
 restore
 says 1 'four is too many' configsync status
-says 1 --force configsync resume --reason checked
 has /app/size 1
-says 0 '' git revert --no-edit HEAD
-says 0 resumed configsync resume --force --reason reverted
+says 0 resumed configsync resume --reason checked
 eventually has /app/size 2
+says 1 '' configsync wait HEAD --timeout 1s
+says 0 '' git revert --no-edit HEAD
+says 0 '' configsync wait HEAD
+has /app/size 2
 
 # An emergency rollback takes the lost values from a clone, with their types.
 echo "size: '5'" >app.yaml && commit && eventually has /app/size 5

@@ -18,6 +18,7 @@ extension Team {
     let backup: Int64? = chance(oneIn: 3) ? nil : pick(backups)
     lastIncident = "a restore to \(backup ?? 0)"
     store.restore(to: backup)
+    let restored: [String: String] = values()
     untraced.formUnion(before.values)
     checkedRevision = store.revision + 1
     func checkSurvivor() async throws {
@@ -28,9 +29,11 @@ extension Team {
     _ = try await runDaemon()
     try await checkSurvivor()
     if try await status().mode == .suspended { try await setSuspended(false) }
-    // Until the catch-up, the store has the backup's values, which may have been rolled back since.
-    if backup != nil { checkedRevision = store.revision + 1 }
     _ = try await runDaemon()
+    // Until the catch-up, the store has the backup's values, which may have been rolled back since.
+    while checkedRevision < store.revision, values(at: checkedRevision) == restored {
+      checkedRevision += 1
+    }
     try #require(values() == before)
     try #require(await status().afterRestore(in: store.origin(), now: 0).restore == nil)
     try git.run("revert", "--no-edit", "HEAD")

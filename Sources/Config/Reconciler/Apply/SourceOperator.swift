@@ -55,7 +55,7 @@ public struct SourceOperator: Sendable {
       record.emergency = last?.hold(since: status?.baseRevision ?? 0)
       // An override also covers a revert that a force push has removed, and a hold that a restore has lost.
       let lacksHold: Bool =
-        status?.liveFiles != status?.liveFiles?.committed
+        [status?.liveFiles, record.lastLive?.files].contains { $0 != $0?.committed }
         || status?.state?.kind == .stopped && status?.liveFiles?.isAhead == true
         || last?.needsForce == true
           && (status?.restore != nil || status?.liveFiles?.isAhead == true)
