@@ -50,6 +50,21 @@ struct ProvenanceTests {
       try await authors(of: ["/prod/a/x", "/prod/a/y"], after: source) == ["author@b", "fixer@b"])
   }
 
+  @Test func aReferenceFollowsAnEditOfAFileThatDidNotParse() async throws {
+    var source = ScriptedSource()
+    var files: [String: String] = ["a.yaml": "host: old\nurl: ${/a/host}:80\n"]
+    _ = source.commit(files, by: "first@b")
+    _ = try await authors(of: [], after: source)
+    for (author, host, typo) in [
+      ("typo@b", "old", "x: [\n"), ("author@b", "new", "x: [\n"), ("fixer@b", "new", ""),
+    ] {
+      files["a.yaml"] = "host: \(host)\nurl: ${/a/host}:80\n" + typo
+      _ = source.commit(files, by: author)
+    }
+    #expect(
+      try await authors(of: ["/a/host", "/a/url"], after: source) == ["author@b", "author@b"])
+  }
+
   @Test func aRevisionListsTheRefusedCommitsThatItCarries() async throws {
     var source = ScriptedSource()
     var files: [String: String] = ["a.yaml": "admins: [ann]\nx: 1"]

@@ -25,6 +25,6 @@ git switch -q main && git merge -q --no-ff --no-edit topic
 says 1 refused apply
 has /api/a 0
 configsync rollback "$revision" >/dev/null
-says 1 refused apply
+says 0 '1 applied' apply
 has /api/a 30
 has /web/a 2

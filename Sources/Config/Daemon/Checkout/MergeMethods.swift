@@ -95,8 +95,9 @@ struct MergeMethods: Sendable {
     }
     if mayFail, let error = try await error(in: steps, after: live) {
       found.append(Failure(method: .rebased, error: error))
-    } else if steps.count > 1, case (let review, let tip) = try await adding(steps),
-      let key: ConfigPath = try await review.draft(upTo: tip, after: source.resolve(target.text))
+    } else if steps.count > 1, try await live == LiveFiles(source.resolve(target.text)),
+      case (let review, let tip) = try await adding(steps),
+      let key: ConfigPath = try await review.draft(upTo: tip, after: live.commit)
     {
       found.append(Failure(method: .rebased, error: nil, draft: key))
     }

@@ -82,7 +82,9 @@ extension BacklogReader {
     where try await descends(commit, from: live) || !live.isIgnored(by: keys) {
       files = files.adding(live.rollback)
     }
-    return try await inputs.files.tree(of: files)
+    // The base may have changed the same lines since, and then stands for itself.
+    let tree: SourceTree? = try await inputs.files.tree(of: files)
+    return try tree.flatMap { try inputs.files.compile($0).keySpace == nil ? nil : $0 }
   }
 
   private func descends(_ commit: CommitID, from live: LiveRollback) async throws -> Bool {

@@ -114,7 +114,9 @@ struct AuthorSearch {
     for parent in parents {
       proven = try probe.differingLines(of: proven, in: parent.snapshot.tree)
     }
-    let unproven: Set<ConfigPath> = hidden.subtracting(proven)
+    let unproven: Set<ConfigPath> = hidden.subtracting(proven).filter {
+      probe.agrees(position.snapshot, on: $0) != true
+    }
     found.credit(position.keys.subtracting(unproven), to: position.facts, through: position.merge)
     position.keys = unproven
   }
@@ -128,7 +130,7 @@ struct AuthorSearch {
     {
       tree = tree.applying([(Settings.fileName, settings)])
     }
-    return ValueProbe.Snapshot(compiling: tree, cache: cache)
+    return try probe.snapshot(of: tree, cache: cache)
   }
 
   /// Returns the indices of a merge's parents that are not live. Without that knowledge, a merge on the

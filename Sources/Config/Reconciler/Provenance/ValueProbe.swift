@@ -11,6 +11,8 @@ struct ValueProbe {
     let tree: SourceTree
     let keys: KeySpace
     let isComplete: Bool
+    /// For an invalid commit: the keys without its faulty lines. They show what a change did to the keys that reference it.
+    var repaired: KeySpace?
 
     init(tree: SourceTree, keys: KeySpace) {
       self.tree = tree
@@ -80,7 +82,39 @@ struct ValueProbe {
       \.key)
     let known = Set(changed.filter { keys.contains($0) && !earlier.hides($0) })
     guard !earlier.isComplete else { return known }
-    return try known.union(differingLines(of: keys.filter(earlier.hides), in: earlier.tree))
+    let hidden: Set<ConfigPath> = keys.filter(earlier.hides)
+    return try known.union(differingLines(of: hidden, in: earlier.tree))
+      .union(hidden.filter { agrees(earlier, on: $0) == false })
+  }
+
+  /// Returns true if a repaired commit has the applied value; nil if it could not be repaired.
+  func agrees(_ snapshot: Snapshot, on key: ConfigPath) -> Bool? {
+    snapshot.repaired.map { $0[key].hasValue(of: applied.keys[key]) }
+  }
+
+  /// Compiles an earlier commit. A file with errors is repaired by leaving out the lines that no valid version has.
+  func snapshot(of tree: SourceTree, cache: CompileCache) throws -> Snapshot {
+    var snapshot = Snapshot(compiling: tree, cache: cache)
+    guard !snapshot.isComplete else { return snapshot }
+    func lines(of path: String, in tree: SourceTree?) throws -> [ArraySlice<UInt8>] {
+      try tree?.file(at: path)?.bytes().split(separator: UInt8(ascii: "\n")) ?? []
+    }
+    let faulty = Set(
+      compileValues(tree, cache: cache).diagnostics.filter { $0.severity == .error }.map(
+        \.span.file))
+    let files: [(String, SourceTree.File?)] = try faulty.sorted().filter {
+      tree.file(at: $0)?.byteCount ?? .max <= CompilerLimits.fileBytes
+    }.map { path in
+      let valid = Set(try lines(of: path, in: applied.tree) + lines(of: path, in: previous?.tree))
+      let kept: [UInt8] = try lines(of: path, in: tree).filter(valid.contains).flatMap {
+        $0 + "\n".utf8
+      }
+      return (
+        path, kept.isEmpty ? nil : SourceTree.File(path: path, byteCount: kept.count) { kept }
+      )
+    }
+    snapshot.repaired = compileValues(tree.applying(files), cache: cache).keySpace
+    return snapshot
   }
 
   /// Returns the keys whose new or previous definition does not occur as often in a tree as in the
