@@ -32,7 +32,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
         event = json.loads(body)
         if event["delivery"] not in seen:
             seen.add(event["delivery"])
-            print(event["source"], event["event"], event["message"], flush=True)
+            print(event["text"], flush=True)
         self.send_response(204)
         self.end_headers()
 

@@ -1,3 +1,4 @@
+import Daemon
 import GitSource
 import KeyServices
 
@@ -48,37 +49,37 @@ struct BootstrapCredentials {
     }
     for (file, text) in given {
       guard !text.allSatisfy(\.isWhitespace) else {
-        throw BootstrapError(.refused, "the file of --\(file.flag) is empty")
+        throw OperationError(.refused, "the file of --\(file.flag) is empty")
       }
       guard file.field == "sshKeyFile" else { continue }
       guard text.contains("PRIVATE KEY-----"), !text.contains("ENCRYPTED"),
         !text.contains("OPENSSH") || text.contains(BootstrapCredentials.unprotectedKeyStart)
       else {
-        throw BootstrapError(.refused, "--ssh-key must be a private key without a passphrase")
+        throw OperationError(.refused, "--ssh-key must be a private key without a passphrase")
       }
     }
   }
 
   /// Adds the credentials to those of earlier runs, and drops those that don't fit the URL.
   ///
-  /// - Throws: `BootstrapError` if the hosts could not fetch the repository with the result.
+  /// - Throws: `OperationError` if the hosts could not fetch the repository with the result.
   func apply(to state: inout BootstrapState) throws {
     guard let remote: GitRemote = try GitRemote(state.repository) else {
-      throw BootstrapError(.unusable, "--repo must be a URL that the hosts can fetch, not a path")
+      throw OperationError(.unknown, "--repo must be a URL that the hosts can fetch, not a path")
     }
     for file in BootstrapCredentials.files where file.kind != remote.kind {
       state.credentialFiles[file.field] = nil
     }
     for (file, _) in given {
       guard file.kind == remote.kind else {
-        throw BootstrapError(.unusable, "--\(file.flag) requires an \(file.kind) URL in --repo")
+        throw OperationError(.unknown, "--\(file.flag) requires an \(file.kind) URL in --repo")
       }
       state.credentialFiles[file.field] = file.name
     }
     state.gitUser = remote.kind == .https ? user ?? state.gitUser : nil
     guard remote.kind != .ssh || state.credentialFiles.count == 2 else {
-      throw BootstrapError(
-        .unusable,
+      throw OperationError(
+        .unknown,
         "an SSH URL requires --ssh-key and --ssh-known-hosts, because the hosts can't use your own")
     }
   }
@@ -93,7 +94,7 @@ struct BootstrapCredentials {
         guard previous.credentialFiles[file.field] != nil else { continue }
         try directory.remove("common/" + file.name)
       } else if !directory.has("common/" + file.name) {
-        throw BootstrapError(.refused, "common/\(file.name) is missing: pass --\(file.flag) again")
+        throw OperationError(.refused, "common/\(file.name) is missing: pass --\(file.flag) again")
       }
     }
   }

@@ -1,3 +1,4 @@
+import Daemon
 import Foundation
 import HostSystem
 import Identity
@@ -26,7 +27,7 @@ extension BootstrapDirectory {
       )
     }
     guard end > now + Self.day || state.rotation != nil else {
-      throw BootstrapError(.refused, "the CA is expiring: rotate it with --rotate-ca")
+      throw OperationError(.refused, "the CA is expiring: rotate it with --rotate-ca")
     }
     let existing: [Leaf] = leaves.filter { has($0.name + ".key") }
     let margin: TimeInterval = renewalMargin ?? Double(state.certificateDays) * Self.day / 4
@@ -152,12 +153,12 @@ extension BootstrapDirectory {
     try StagedFile(Array(issued.key.utf8), creating: path(name + ".key")).commit()
   }
 
-  /// - Throws: `BootstrapError` if the certificate is missing, revoked, or for another key or name.
+  /// - Throws: `OperationError` if the certificate is missing, revoked, or for another key or name.
   private func expiry(of leaf: Leaf, by authority: PrivateAuthority) throws -> Date {
     let settings: TLSSettings = tls(of: leaf.name)
     let list: Data = FileManager.default.contents(atPath: path(CertificateLedger.crlName)) ?? Data()
-    func unusable(_ reason: String) -> BootstrapError {
-      BootstrapError(
+    func unusable(_ reason: String) -> OperationError {
+      OperationError(
         .refused,
         "can't use '\(settings.certificateFile)': \(reason). To issue a new key and certificate, "
           + "delete '\(settings.keyFile)' and run this command again")

@@ -18,7 +18,7 @@ extension BootstrapDirectory {
     guard state.phase != .generating else { return }
     for name in ["ca.pem", "ca.key", "ca.crl", Self.masterKeyName, Self.sealingKeyName]
     where !has(name) {
-      throw BootstrapError(
+      throw OperationError(
         .refused,
         "'\(path(name))' is missing, and a new one would not work with the cluster. Restore it "
           + "from your backup of the directory. Nothing was changed")
@@ -26,7 +26,7 @@ extension BootstrapDirectory {
     do {
       _ = try SecretSettings.keys(in: [path(Self.sealingKeyName)])
     } catch {
-      throw BootstrapError(
+      throw OperationError(
         .refused, "\(error). Restore it from your backup of the directory. Nothing was changed")
     }
   }
@@ -66,7 +66,7 @@ extension BootstrapDirectory {
     }
     if FileStatus(resolving: clone.publicKeyFile) != nil {
       guard try clone.publicKeys().contains(where: keys.map(\.publicKey).contains) else {
-        throw BootstrapError(
+        throw OperationError(
           .refused,
           "the repository already has keys in \(KeyFile.publicName): pass one of their private "
             + "keys with --secret-key")

@@ -1,3 +1,4 @@
+import Daemon
 import Foundation
 import HostSystem
 import KeyServices
@@ -23,14 +24,14 @@ package final class BootstrapDirectory: Sendable {
 
   /// Opens an existing directory.
   ///
-  /// - Throws: `BootstrapError` if it holds unrelated files, or another run uses it.
+  /// - Throws: `OperationError` if it holds unrelated files, or another run uses it.
   init(_ root: String, terminal: BootstrapTerminal) throws {
     let entries: [String] = try FileManager.default.contentsOfDirectory(atPath: root)
     guard
       entries.contains(BootstrapDirectory.stateName)
         || entries.allSatisfy(BootstrapDirectory.precedesState)
     else {
-      throw BootstrapError(
+      throw OperationError(
         .refused,
         "'\(root)' is not empty, and has no \(BootstrapDirectory.stateName): use a new --dir")
     }
@@ -39,7 +40,7 @@ package final class BootstrapDirectory: Sendable {
     lock = open(root + "/" + BootstrapDirectory.lockName, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
     guard lock >= 0 else { throw FileProblem(failedTo: "lock", root) }
     guard flock(lock, LOCK_EX | LOCK_NB) == 0 else {
-      throw BootstrapError(.unusable, "another 'configsync bootstrap' is using '\(root)'")
+      throw OperationError(.unknown, "another 'configsync bootstrap' is using '\(root)'")
     }
   }
 
@@ -59,13 +60,13 @@ package final class BootstrapDirectory: Sendable {
     directory: BootstrapDirectory, state: BootstrapState
   ) {
     guard exists(at: root) else {
-      throw BootstrapError(
-        .unusable, "\(SecretPath.display(root)) has no cluster: run 'configsync bootstrap' first")
+      throw OperationError(
+        .unknown, "\(SecretPath.display(root)) has no cluster: run 'configsync bootstrap' first")
     }
     let directory = try BootstrapDirectory(root, terminal: terminal)
     let state: BootstrapState = try directory.loadState()
     guard state.phase != .generating else {
-      throw BootstrapError(.refused, "'configsync bootstrap' did not complete: run it again first")
+      throw OperationError(.refused, "'configsync bootstrap' did not complete: run it again first")
     }
     return (directory, state)
   }
@@ -112,8 +113,8 @@ package final class BootstrapDirectory: Sendable {
         state.hosts.map { "\($0.name)=\($0.address)" }.joined(separator: ",")))
         == state.hosts
     else {
-      throw BootstrapError(
-        .unusable, "'\(file)' is unreadable, corrupt, or from a later version. Nothing was changed")
+      throw OperationError(
+        .unknown, "'\(file)' is unreadable, corrupt, or from a later version. Nothing was changed")
     }
     return state
   }

@@ -31,7 +31,7 @@ package struct BootstrapFinish: Sendable {
     let passwordFile: String = directory.path(BootstrapDirectory.passwordName)
     let password: String = try directory.read(BootstrapDirectory.passwordName).trimmingCharacters(
       in: .newlines)
-    guard !password.isEmpty else { throw BootstrapError(.refused, "'\(passwordFile)' is empty") }
+    guard !password.isEmpty else { throw OperationError(.refused, "'\(passwordFile)' is empty") }
     let deadline: ContinuousClock.Instant = .now + timeout
     try await wait(for: "the members", until: deadline) { client in
       let health: ClusterHealth = try await client.health(depth: .data)
@@ -84,7 +84,7 @@ package struct BootstrapFinish: Sendable {
     if let source: SourceStatus = report.sources.first(where: {
       $0.restore != nil && $0.state?.kind == .suspended
     }) {
-      throw BootstrapError(
+      throw OperationError(
         .refused,
         "the source '\(source.name)' waits after a restore. Check 'configsync plan', run 'configsync resume --source \(source.name) --reason TEXT', and repeat this command"
       )
@@ -119,7 +119,7 @@ package struct BootstrapFinish: Sendable {
       if obstacles.isEmpty { return }
       let details: String = obstacles.map { "\n  " + TerminalText.line($0) }.joined()
       guard .now < deadline else {
-        throw BootstrapError(
+        throw OperationError(
           .refused,
           "timed out waiting for \(subject):\(details)\nCheck \"journalctl -u 'configsync*'\" on each "
             + "host, then run this command again")

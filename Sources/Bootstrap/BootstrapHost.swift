@@ -1,4 +1,5 @@
 import Compiler
+import Daemon
 import Foundation
 import HostSystem
 
@@ -16,7 +17,7 @@ struct BootstrapHost: Codable, Hashable, Sendable, CustomStringConvertible {
 
   /// Parses `HOST` or `NAME=HOST`.
   ///
-  /// - Throws: `BootstrapError` for anything else, such as a URL or a host with a port.
+  /// - Throws: `OperationError` for anything else, such as a URL or a host with a port.
   init(_ text: String, flag: String = "--hosts") throws {
     let parts: [Substring] = text.split(
       separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
@@ -30,14 +31,14 @@ struct BootstrapHost: Codable, Hashable, Sendable, CustomStringConvertible {
       SecretPath.isKeyOrToken(text) || text.contains("@")
       ? "a host" : "'\(TerminalText.line(text))'"
     guard addressBytes.map({ $0.contains { $0 != 0 } }) ?? isDNSName else {
-      throw BootstrapError(
-        .unusable,
+      throw OperationError(
+        .unknown,
         "\(flag): \(shown) must be a DNS name or an IP address at which the other hosts reach it, "
           + "without a scheme, user or port")
     }
     guard name.wholeMatch(of: /[A-Za-z0-9][A-Za-z0-9._-]{0,63}/) != nil else {
-      throw BootstrapError(
-        .unusable,
+      throw OperationError(
+        .unknown,
         "\(flag): \(shown) needs a member name of at most 64 letters, digits, '.', '-' and '_': "
           + "write NAME=HOST")
     }
@@ -51,12 +52,12 @@ struct BootstrapHost: Codable, Hashable, Sendable, CustomStringConvertible {
       try BootstrapHost($0.trimmingCharacters(in: .whitespaces), flag: flag)
     }
     guard counts.contains(hosts.count) else {
-      throw BootstrapError(
-        .unusable, "\(flag) must list \(counts.lowerBound) to \(counts.upperBound) hosts")
+      throw OperationError(
+        .unknown, "\(flag) must list \(counts.lowerBound) to \(counts.upperBound) hosts")
     }
     for (index, host) in hosts.enumerated()
     where hosts[..<index].contains(where: { $0.name == host.name || $0.isAt(host) }) {
-      throw BootstrapError(.unusable, "\(flag) lists the name or address of '\(host)' twice")
+      throw OperationError(.unknown, "\(flag) lists the name or address of '\(host)' twice")
     }
     return hosts
   }

@@ -27,14 +27,14 @@ package struct BootstrapRequest: Sendable {
 
   func newState(in root: String) throws -> BootstrapState {
     guard let hosts, let repo else {
-      throw BootstrapError(
-        .unusable,
+      throw OperationError(
+        .unknown,
         "\(SecretPath.display(root)) has no cluster yet: a new one needs --hosts and --repo")
     }
     let name: String = name ?? URL(fileURLWithPath: root).lastPathComponent.lowercased()
     guard name.wholeMatch(of: /[a-z0-9][a-z0-9._-]{0,63}/) != nil else {
-      throw BootstrapError(
-        .unusable, "--name must have at most 64 lowercase letters, digits, '.', '-' and '_'")
+      throw OperationError(
+        .unknown, "--name must have at most 64 lowercase letters, digits, '.', '-' and '_'")
     }
     return BootstrapState(
       name: name, token: name + "-" + BootstrapDirectory.randomText(length: 8),
@@ -44,13 +44,13 @@ package struct BootstrapRequest: Sendable {
   /// Applies the flags. Those that are not given keep their values from the previous run.
   func update(_ state: inout BootstrapState) throws {
     guard name == nil || name == state.name else {
-      throw BootstrapError(.refused, "this cluster is named '\(state.name)', and can't be renamed")
+      throw OperationError(.refused, "this cluster is named '\(state.name)', and can't be renamed")
     }
     if let wanted: [BootstrapHost] = try hosts.map({ try BootstrapHost.list($0) }),
       Set(wanted) != Set(state.hosts)
     {
       guard changeHosts || state.phase == .generating else {
-        throw BootstrapError(
+        throw OperationError(
           .refused,
           "this cluster's hosts are \(state.hosts.map(\.description).joined(separator: ",")). "
             + "Nothing was changed. --change-hosts writes the files for other hosts; in a running "
@@ -61,7 +61,7 @@ package struct BootstrapRequest: Sendable {
     // A running cluster passes through even sizes as it grows.
     let count: Int = state.hosts.count
     guard count % 2 == 1 || state.phase == .running else {
-      throw BootstrapError(
+      throw OperationError(
         .refused,
         "\(count) hosts tolerate no more failures than \(count - 1), because quorum needs more "
           + "than half of them: use an odd number")
@@ -82,8 +82,8 @@ package struct BootstrapRequest: Sendable {
     -> SealingFolder
   {
     guard let repository: GitRepository = try? GitRepository(clone ?? ".") else {
-      throw BootstrapError(
-        .unusable, "run this command in a clone of the repository, or name one with --clone")
+      throw OperationError(
+        .unknown, "run this command in a clone of the repository, or name one with --clone")
     }
     let known: SourceDirectory = state.path.flatMap { SourceDirectory($0) } ?? .root
     let directory: SourceDirectory =
@@ -93,7 +93,7 @@ package struct BootstrapRequest: Sendable {
       folder.tree.files.contains(where: { $0.path == Settings.fileName })
         || !folder.tree.files.contains(where: { $0.path.hasSuffix("/" + Settings.fileName) })
     else {
-      throw BootstrapError(
+      throw OperationError(
         .refused, "this repository's sources are in subdirectories: select one with --path")
     }
     // `inside` resolves only paths whose directory exists.
@@ -102,11 +102,11 @@ package struct BootstrapRequest: Sendable {
       entry.deleteLastPathComponent()
     }
     guard folder.inside(entry) == nil else {
-      throw BootstrapError(
+      throw OperationError(
         .refused, "--dir is inside the repository, where its private keys could get committed")
     }
     guard state.phase != .running || folder.settings.name == state.source else {
-      throw BootstrapError(
+      throw OperationError(
         .refused,
         "this clone is named '\(folder.settings.name)' in configsync.yaml, but the cluster "
           + "follows '\(state.source)'. To add a source, edit \(root)/common/run.yaml")

@@ -17,7 +17,7 @@ struct HostFiles {
   /// Validates the settings with the code that will read them on the host.
   ///
   /// - Returns: the files that the settings name but that aren't shipped, which the host must have.
-  /// - Throws: `BootstrapError`, which names the invalid file.
+  /// - Throws: `OperationError`, which names the invalid file.
   func validate(with terminal: BootstrapTerminal) throws -> [String] {
     var named: [String] = []
     for (name, path) in paths.sorted(by: { $0.key < $1.key }) {
@@ -32,7 +32,7 @@ struct HostFiles {
           named += try masterKeyFiles(at: path)
         }
       } catch {
-        throw BootstrapError(
+        throw OperationError(
           .refused, "'\(path)' is invalid, so the install scripts were not updated: \(error)")
       }
     }
@@ -61,7 +61,7 @@ struct HostFiles {
       }
     }
     guard settings.variables["KEEP"].map({ $0.wholeMatch(of: /[1-9][0-9]*/) != nil }) ?? true else {
-      throw BootstrapError(.refused, "KEEP must be a positive number of snapshots")
+      throw OperationError(.refused, "KEEP must be a positive number of snapshots")
     }
     try terminal.check(local)
   }
@@ -71,7 +71,7 @@ struct HostFiles {
       Array(try PrivateFile.read(path).utf8), named: path)
     guard let file: DaemonFile = read else {
       // The lines are left out, since they may hold a secret by mistake.
-      throw BootstrapError(.refused, "\n" + HumanRenderer(.plain) { _ in nil }.render(diagnostics))
+      throw OperationError(.refused, "\n" + HumanRenderer(.plain) { _ in nil }.render(diagnostics))
     }
     var named: [String] =
       file.hooks.map(\.secretFile) + [file.tls.certificateFile, file.tls.keyFile]

@@ -1,5 +1,6 @@
 import Compiler
 import ConfigModel
+import Daemon
 import Foundation
 
 /// A shell script that installs one host's files for the packaged units, and starts the units.
@@ -30,14 +31,14 @@ struct InstallScript {
   /// Adds a file for `/etc/configsync`. It replaces an earlier file of the same name.
   mutating func add(_ name: String, content: Data) throws {
     guard name.wholeMatch(of: /[A-Za-z0-9][A-Za-z0-9._-]*/) != nil else {
-      throw BootstrapError(
+      throw OperationError(
         .refused,
         "can't install '\(TerminalText.line(name))': use only letters, digits, '.', '-' and '_' in its name"
       )
     }
     files = files.filter { $0.name != name } + [(name, content)]
     guard files.map(\.content.count).reduce(0, +) <= InstallScript.maximumBytes else {
-      throw BootstrapError(
+      throw OperationError(
         .refused, "the files for \(host) exceed \(InstallScript.maximumBytes) bytes")
     }
   }

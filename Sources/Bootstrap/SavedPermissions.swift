@@ -135,7 +135,7 @@ package struct SavedPermissions: Sendable {
     guard let data: Data = FileManager.default.contents(atPath: path),
       let content = try? JSONDecoder().decode(Content.self, from: data), content.version == 1
     else {
-      throw BootstrapError(.unusable, "'\(path)' is unreadable, corrupt, or from a later version")
+      throw OperationError(.unknown, "'\(path)' is unreadable, corrupt, or from a later version")
     }
     return content
   }

@@ -1,6 +1,7 @@
 import Compiler
 import ConfigModel
 import ConfigSyncClient
+import Daemon
 import Foundation
 import Identity
 
@@ -14,14 +15,14 @@ package struct ServiceAccess: Sendable {
 
   package init(name: String, prefixes: [String]) throws {
     guard name.wholeMatch(of: /[A-Za-z0-9][A-Za-z0-9._-]{0,63}/) != nil else {
-      throw BootstrapError(
-        .unusable, "the name must have at most 64 letters, digits, '.', '-' and '_'")
+      throw OperationError(
+        .unknown, "the name must have at most 64 letters, digits, '.', '-' and '_'")
     }
     guard !Self.reservedNames.contains(name) else {
-      throw BootstrapError(.refused, "the cluster itself uses the name '\(name)': choose another")
+      throw OperationError(.refused, "the cluster itself uses the name '\(name)': choose another")
     }
     guard !prefixes.isEmpty, prefixes.allSatisfy({ $0.hasPrefix("/") && !$0.contains("=/") }) else {
-      throw BootstrapError(.unusable, "--prefix must be a key prefix, such as /production/api/")
+      throw OperationError(.unknown, "--prefix must be a key prefix, such as /production/api/")
     }
     self.name = name
     self.prefixes = prefixes.map(ConfigKeys.folder)
@@ -31,7 +32,7 @@ package struct ServiceAccess: Sendable {
   package func connect(in root: String, terminal: BootstrapTerminal) async throws {
     let (directory, state) = try BootstrapDirectory.completed(at: root, terminal: terminal)
     guard state.phase == .running else {
-      throw BootstrapError(
+      throw OperationError(
         .refused, "permissions are not enabled yet: run 'configsync bootstrap finish' first")
     }
     try directory.checkKeys(of: state)
@@ -105,7 +106,7 @@ package struct ServiceAccess: Sendable {
       $0.certificate.subject == user && $0.certificate.publicKey != own
     }
     guard let other else { return }
-    throw BootstrapError(
+    throw OperationError(
       .refused,
       "\(user) already has another key, which would get the service's permissions. Choose another "
         + "name, or first run 'configsync cert revoke --serial \(other.certificate.serial)', "

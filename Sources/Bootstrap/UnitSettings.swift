@@ -1,3 +1,4 @@
+import Daemon
 import Foundation
 
 /// The environment with which one of the package's systemd units starts.
@@ -17,7 +18,7 @@ package struct UnitSettings: Sendable {
 
   /// Parses an `EnvironmentFile` of systemd.
   ///
-  /// - Throws: `BootstrapError` for a line that systemd would silently ignore or misread.
+  /// - Throws: `OperationError` for a line that systemd would silently ignore or misread.
   init(of unit: Unit, parsing text: String) throws {
     self.unit = unit
     var pending: String = ""
@@ -31,12 +32,12 @@ package struct UnitSettings: Sendable {
         continue
       }
       guard let match = line.wholeMatch(of: /([A-Za-z_][A-Za-z0-9_]*)\s*=\s*(.*)/) else {
-        throw BootstrapError(
+        throw OperationError(
           .refused, "line \(index + 1) must be NAME=VALUE, without 'export' or a byte order mark")
       }
       let quoted: Substring? = match.2.wholeMatch(of: /(["'])(.*)\1/)?.2
       guard quoted != nil || !match.2.contains(/^["']|\s#/) else {
-        throw BootstrapError(
+        throw OperationError(
           .refused,
           "line \(index + 1) has an unclosed quote or a trailing comment, which systemd would read "
             + "as part of the value")

@@ -24,7 +24,8 @@ struct ConfigSync: AsyncParsableCommand {
       CommandGroup(
         name: "Write configuration",
         subcommands: [
-          InitCommand.self, ImportCommand.self, ValidateCommand.self, TestCommand.self,
+          InitCommand.self, ImportCommand.self, SetCommand.self, ValidateCommand.self,
+          TestCommand.self,
           BuildCommand.self,
           DiffCommand.self, SchemaCommand.self, SecretCommand.self, CommentCommand.self,
         ]),
@@ -104,6 +105,7 @@ struct ConfigSync: AsyncParsableCommand {
       if let text: String = Help.overview(for: arguments) { return print(text) }
       arguments = CommandNames.movingLeadingFlags(arguments)
       try CommandNames.check(arguments)
+      arguments = SetCommand.shieldingNumbers(in: arguments)
       if arguments.first == ServerCommand.configuration.commandName {
         let written = try EtcdCommandLine(
           Array(arguments.dropFirst()), environment: ProcessInfo.processInfo.environment)
@@ -121,9 +123,9 @@ struct ConfigSync: AsyncParsableCommand {
       fail(failure.description, status: failure.kind.rawValue)
     } catch let error as ProgramError {
       fail(printableLine(error.description), status: error.status)
-    } catch let error as CheckoutError {
-      fail(
-        "\(error)", status: (error.kind == .invalid ? CommandFailure.Kind.no : .unknown).rawValue)
+    } catch let error as OperationError {
+      let failure = CommandFailure(error)
+      fail(failure.description, status: failure.kind.rawValue)
     } catch let error as ServerSettingsError {
       fail("\(error)")
     } catch  where error is EditableFile.Problem || error is ConfigRejection {

@@ -33,7 +33,7 @@ struct BootstrapTests {
     "fd00::1,fd00:0::1", "a,b,c,d,e,f,g,h,i,j",
   ])
   func anInvalidHostListIsRefused(text: String) {
-    #expect(throws: BootstrapError.self) { try BootstrapHost.list(text) }
+    #expect(throws: OperationError.self) { try BootstrapHost.list(text) }
   }
 
   @Test func aMemberOfARunningClusterNeverBootstraps() throws {
@@ -88,7 +88,7 @@ struct BootstrapTests {
     #expect(try expiry(afterRunOn: 280) == 645)
     // Expired certificates are renewed, too, but not beyond the CA's own expiry.
     #expect(try expiry(afterRunOn: 3500) == 3650)
-    #expect(throws: BootstrapError.self) { try expiry(afterRunOn: 3651) }
+    #expect(throws: OperationError.self) { try expiry(afterRunOn: 3651) }
     #expect(try directory.read("hosts/fd00::3/member.key") == key)
   }
 }

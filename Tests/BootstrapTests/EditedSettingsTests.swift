@@ -1,3 +1,4 @@
+import Daemon
 import Foundation
 import Testing
 
@@ -27,7 +28,7 @@ struct EditedSettingsTests {
 
   @Test(arguments: ["export A=1", "A: 1", "A=1 # one", "A=\"1", "\u{feff}A=1"])
   func aLineThatSystemdWouldMisreadIsRefused(line: String) {
-    #expect(throws: BootstrapError.self) { try UnitSettings(of: .member, parsing: line) }
+    #expect(throws: OperationError.self) { try UnitSettings(of: .member, parsing: line) }
   }
 
   @Test func aStateFromBeforeRelaysAndWebhooksIsRead() throws {

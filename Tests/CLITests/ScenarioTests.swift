@@ -252,6 +252,19 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
   }
 }
 
+@Suite(.serialized) struct AuthorScenarioTests {
+  @Test(arguments: ["set-push", "local", "same-as-cluster"])
+  func alone(_ name: String) async throws { try await run("Authors/" + name) }
+
+  @Test(.needsNamespaces) func dev() async throws { try await run("Authors/dev") }
+
+  @Test(.enabled(if: isInstalled("helm") && pythonOfClient("consumers") != nil))
+  func withHelmAndOtherParsers() async throws { try await run("Authors/set") }
+
+  @Test(.enabled(if: isInstalled("gitea") && pythonOfClient("browser") != nil))
+  func withGiteaAndChromium() async throws { try await run("Authors/pull-requests") }
+}
+
 struct ImportScenarioTests {
   @Test func fromFilesAndAMember() async throws { try await run("Import/files") }
 

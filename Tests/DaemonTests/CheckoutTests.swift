@@ -33,7 +33,7 @@ import Testing
     let tip: JudgedTree = try await validate("HEAD", in: clone.path)
     #expect(tip.lacksParent)
     #expect(tip.compilation.keySpace?.count == 2)
-    let error = await #expect(throws: CheckoutError.self) {
+    let error = await #expect(throws: OperationError.self) {
       try await validate("HEAD~1", in: clone.path)
     }
     #expect(error?.kind == .unknown)
@@ -59,13 +59,13 @@ import Testing
     #expect(try checkout.path(of: git.path + "/app/a.yaml") == "app/a.yaml")
     #expect(try checkout.path(of: "app/new.yaml") == "app/new.yaml")
     for name in [outside.path + "/a.yaml", git.path + "/link/a.yaml"] {
-      #expect(throws: CheckoutError.self) { try checkout.path(of: name) }
+      #expect(throws: OperationError.self) { try checkout.path(of: name) }
     }
   }
 
   @Test func aMissingFileIsEmptyOnlyOnRequest() throws {
     let checkout: SealingFolder = try checkout()
-    #expect(throws: CheckoutError.self) { try checkout.read("new/c.yaml") }
+    #expect(throws: OperationError.self) { try checkout.read("new/c.yaml") }
     #expect(try checkout.read("new/c.yaml", absence: .isEmpty).bytes.isEmpty)
     try checkout.write(Array("x: 3\n".utf8), to: "new/c.yaml")
     #expect(try checkout.read("new/c.yaml").bytes == Array("x: 3\n".utf8))
@@ -76,10 +76,10 @@ import Testing
   }
 
   @Test func invalidSettingsDifferFromAMissingPublicKey() throws {
-    let missing = #expect(throws: CheckoutError.self) { try checkout().publicKeys() }
+    let missing = #expect(throws: OperationError.self) { try checkout().publicKeys() }
     #expect(missing?.kind == .unknown)
     try git.write(["configsync.yaml": "apiVersion: [\n"])
-    let error = #expect(throws: CheckoutError.self) { try checkout() }
-    #expect(error?.kind == .invalid)
+    let error = #expect(throws: OperationError.self) { try checkout() }
+    #expect(error?.kind == .refused)
   }
 }

@@ -104,7 +104,7 @@ struct SourceDirectoryTests {
     await #expect(throws: GitError.noSource(directory: path)) {
       try await GitConfigSource(repository).tip()
     }
-    await #expect(throws: CheckoutError.self) {
+    await #expect(throws: OperationError.self) {
       try await JudgedTree(at: nil, of: repository, CompileCache())
     }
   }
@@ -127,9 +127,12 @@ struct SourceDirectoryTests {
 
   @Test func aProposalWritesIntoTheDirectory() throws {
     let repository: GitRepository = try open()
+    let tip: CommitID = try repository.resolve()
+    let file = SourceTree.File(path: "app.yaml", byteCount: 5) { Array("x: 5\n".utf8) }
+    let tree: String = try repository.writeTree(
+      repository.tree(of: tip).applying([(file.path, file)]), onto: tip)
     let written: CommitID = try repository.commit(
-      .write(Array("x: 5\n".utf8), to: "app.yaml"), onto: repository.resolve(), by: "ada",
-      message: "Edit")
+      .tree(tree), onto: tip, by: "ada", message: "Edit")
     #expect(try git.run("diff", "--name-only", "HEAD", written.text) == "teams/a/app.yaml")
   }
 

@@ -166,9 +166,11 @@ struct ApprovalTests {
     for _ in 0..<PendingCommits.stepLimit { history.commit(by: .ada) }
     // Only the tip is validated, since the cost of all commits is quadratic.
     func errors(of history: MergeHistory) async throws -> [Diagnostic] {
-      let judge: CommitJudge = CommitJudge(
-        source: history.source, cache: CompileCache(), requiresSignatures: false,
-        takesUnchecked: false, acceptsLostHead: false, live: LiveHistory(assumingAncestorsOf: nil))
+      let inputs = RunInputs(
+        source: history.source, cache: CompileCache(),
+        clock: ReconcilerClock(now: { 0 }, offset: { _, _ in 0 }), options: ReconcileOptions(),
+        tip: history.tip)
+      let judge = CommitJudge(inputs: inputs, live: LiveHistory(assumingAncestorsOf: nil))
       let verdict: CommitJudge.Verdict = try await judge.verdict(
         on: history.source.facts(of: history.tip), after: history.live)
       return verdict.compilation.diagnostics

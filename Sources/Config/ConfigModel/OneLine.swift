@@ -17,3 +17,9 @@ public func oneLine(_ text: String, bytes limit: Int = 1024) -> String {
   }
   return String(line)
 }
+
+/// Returns the first of some names, and the number of the others: "a, b and 3 more".
+package func shortList(of names: [String], limit: Int = 5) -> String {
+  names.prefix(limit).joined(separator: ", ")
+    + (names.count > limit ? " and \(names.count - limit) more" : "")
+}

@@ -21,6 +21,8 @@ public struct FollowedSource: Sendable {
   /// The directory for the watermark; nil to keep it in memory.
   var stateDirectory: String?
   package var rollout: RolloutOptions = RolloutOptions()
+  /// Gets each event after it is logged.
+  package var observer: (@Sendable (SourceEvent) -> Void)?
 
   /// - Parameters:
   ///   - stallTimeout: time without progress after which the reconciler counts as stalled; nil for
@@ -80,7 +82,7 @@ public struct FollowedSource: Sendable {
       loop.willRun = { await presence.activate(source: $0, branch: source.branch) }
       await loop.run(
         logger: logger, announcer: announcer, figures: figures,
-        watcher: RolloutWatcher(client: client, logger: logger))
+        watcher: RolloutWatcher(client: client, logger: logger), observer: observer)
     }
   }
 

@@ -17,9 +17,10 @@ extension ReconcileLoop {
 
   /// - Parameter watcher: follows the source's rollouts; nil to report none.
   func run(
-    logger: Logger, announcer: Announcer?, figures: SourceFigures?, watcher: RolloutWatcher?
+    logger: Logger, announcer: Announcer?, figures: SourceFigures?, watcher: RolloutWatcher?,
+    observer: (@Sendable (SourceEvent) -> Void)? = nil
   ) async {
-    let log = ReconcileLog(logger, announcer, figures)
+    let log = ReconcileLog(logger, announcer, figures, observer: observer)
     await cancelWhenGracefulShutdown {
       async let _: Void = log.followRollouts(with: watcher)
       await run(on: ContinuousClock(), finished: log.tell, ended: log.tell)
@@ -45,13 +46,17 @@ private final class ReconcileLog: Sendable {
   /// Yields the source's name in the store after each run.
   private let names = AsyncStream.makeStream(of: String.self, bufferingPolicy: .bufferingNewest(1))
 
-  init(_ logger: Logger, _ announcer: Announcer?, _ figures: SourceFigures?) {
+  init(
+    _ logger: Logger, _ announcer: Announcer?, _ figures: SourceFigures?,
+    observer: (@Sendable (SourceEvent) -> Void)?
+  ) {
     self.logger = logger
     self.figures = figures
     journal = EventJournal { event in
       if !event.isStatusOnly { logger.log(event) }
       announcer?.announce(event)
       figures?.note(event)
+      observer?(event)
     }
   }
 
@@ -133,6 +138,7 @@ extension Logger {
       facts["puts"] = "\(event.puts)"
       facts["deletes"] = "\(event.deletes)"
       facts["author"] = event.facts.map { "\($0.changeAuthor.name)" }
+      facts["subject"] = event.facts.map { "\($0.title)" }
       notice("applied a commit", metadata: facts)
     case .refused:
       facts["finding"] = "\(event.message)"

@@ -1,4 +1,5 @@
 import CLibGit2
+import ConfigModel
 
 /// An error of reading from, or writing to, a Git repository.
 public enum GitError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -36,10 +37,10 @@ public enum GitError: Error, Hashable, Sendable, CustomStringConvertible {
     case .unknownRevision(let revision): "there is no commit '\(revision)' in the repository"
     case .missingParent(let commit): "\(commit) is the first commit, so it has no parent"
     case .uncommittedChanges(let paths):
-      "the working tree has uncommitted changes: \(GitError.list(paths)). Commit or stash "
+      "the working tree has uncommitted changes: \(shortList(of: paths)). Commit or stash "
         + "them first"
     case .conflicts(let commit, let paths):
-      "reverting \(commit) conflicts with later changes to \(GitError.list(paths)). Revert "
+      "reverting \(commit) conflicts with later changes to \(shortList(of: paths)). Revert "
         + "the later commits first (--with-waiting, if they are not live), or use rollback --to to restore an entire earlier state"
     case .noSource(let directory):
       "the repository has no '\(directory)/configsync.yaml'. A source's path is relative to the "
@@ -56,11 +57,6 @@ public enum GitError: Error, Hashable, Sendable, CustomStringConvertible {
       return location
     }
     return "…" + location[end...]
-  }
-
-  private static func list(_ paths: [String]) -> String {
-    let shown = paths.prefix(5).joined(separator: ", ")
-    return paths.count > 5 ? "\(shown) and \(paths.count - 5) more" : shown
   }
 }
 

@@ -49,6 +49,15 @@ extension GitRepository {
       remote: remote, name: name, tip: try resolve(gitLine("rev-parse", "--verify", own) ?? own))
   }
 
+  /// Returns false if a branch of the repository at a location lacked a commit when it was last fetched or pushed; nil
+  /// if no remote of this clone is known to have that branch.
+  package func isPushed(_ commit: CommitID, to branch: String, at location: String) -> Bool? {
+    guard let remote: String = remote(at: location),
+      let tip: CommitID = try? resolve("refs/remotes/\(remote)/\(branch)")
+    else { return nil }
+    return try? isAncestor(commit, of: tip)
+  }
+
   /// Returns the CA file with which the user's Git verifies a server; nil for the system's CAs.
   package func caFile(for url: String) -> String? {
     ProcessInfo.processInfo.environment["GIT_SSL_CAINFO"]

@@ -58,7 +58,7 @@ extension GitRepository {
       try git(["read-tree", "-m", "-u", tip.text, commit.text], to: "update the working tree")
     }
     try git(
-      ["update-ref", "-m", "rollback", "HEAD", commit.text, tip.text], to: "update the branch")
+      ["update-ref", "-m", "configsync", "HEAD", commit.text, tip.text], to: "update the branch")
   }
 
   /// - Throws: `.uncommittedChanges` if tracked files differ from the latest commit.

@@ -248,7 +248,8 @@ type Attention = {
   consumers?: Consumer[];
   count?: number;
 };
-type Issue = { cause: string; source?: string; message: string; detail?: string; fix: string };
+type Issue = { cause: string; source?: string; prefixes?: string[]; message: string; detail?: string; fix: string };
+type Edit = { key: string; value?: string; copy?: string; shared?: string; reason?: string };
 type Pulse = { revision: number; rights: string; states: string };
 type Status = {
   cluster: string;

@@ -84,25 +84,36 @@ struct ConsumerOptions: ParsableArguments {
     return labels
   }
 
-  func settings(_ cluster: ClusterOptions, _ logger: Logger) throws -> ConsumerSettings {
+  func settings(_ cluster: ClusterOptions, _ logger: Logger, feed: LocalKeys.Feed? = nil) throws
+    -> ConsumerSettings
+  {
     guard !prefix.isEmpty else {
       throw CommandFailure(.unknown, "--prefix is required, as in --prefix /production/api/")
     }
-    return try settings(cluster, logger, prefixes: prefix)
+    return try settings(cluster, logger, prefixes: prefix, feed: feed)
   }
 
-  /// - Parameter prefixes: at least one prefix. If one is repeated, its last position counts.
-  func settings(_ cluster: ClusterOptions, _ logger: Logger, prefixes: [String]) throws
+  /// - Parameters:
+  ///   - prefixes: at least one prefix. If one is repeated, its last position counts.
+  ///   - feed: takes the place of the cluster, whose flags and context are then not read.
+  func settings(
+    _ cluster: ClusterOptions, _ logger: Logger, prefixes: [String], feed: LocalKeys.Feed? = nil
+  ) throws
     -> ConsumerSettings
   {
     var seen: Set<ExactText> = []
     let distinct: [String] = prefixes.reversed()
       .filter { seen.insert(ExactText(ConfigKeys.folder($0))).inserted }.reversed()
     var settings = ConsumerSettings(
-      endpoints: cluster.endpoints.commaSeparated, prefix: distinct[0])
+      endpoints: feed == nil ? cluster.endpoints.commaSeparated : [], prefix: distinct[0])
     settings.otherPrefixes = Array(distinct.dropFirst())
-    (settings.credentials, settings.tls) = (try cluster.credentials(), cluster.tls)
     (settings.secrets, settings.logger) = (secret, logger)
+    if let feed {
+      settings.feed = feed
+      settings.instance = nil
+      return settings
+    }
+    (settings.credentials, settings.tls) = (try cluster.credentials(), cluster.tls)
     if noRecord || !instance.isEmpty { settings.instance = noRecord ? nil : instance }
     settings.labels = try ConsumerOptions.labels(in: label)
     if let recordTTL { settings.recordLifetime = recordTTL.duration }
@@ -111,7 +122,9 @@ struct ConsumerOptions: ParsableArguments {
 
   /// Rejects a prefix without keys, which is mostly a misspelt one.
   func checkPresence(of keys: ConfigKeys) throws {
-    guard !allowEmpty, let empty: ConfigKeys = keys.all.first(where: { $0.count == 0 }) else {
+    guard !allowEmpty,
+      let empty: ConfigKeys = keys.all.first(where: { $0.count == 0 && !$0.hasOmittedKeys })
+    else {
       return
     }
     throw ConfigRejection(emptyPrefix: empty.prefix)

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ConfigModel
 import ConfigSyncClient
 import Foundation
 import HostProcess
@@ -17,8 +18,9 @@ struct ExecCommand: AsyncParsableCommand {
       Keys are accepted and cached once the process has stayed up for --settle-time or passed \
       --ready-check. If it fails before then, the keys are reported as rejected.
 
-      Example:
+      Examples:
         configsync exec --prefix /production/api/ -- ./server --port 8080
+        configsync exec --repo . --prefix /staging/api/ -- pytest
       """)
 
   @OptionGroup var keys: ConsumerOptions
@@ -28,8 +30,11 @@ struct ExecCommand: AsyncParsableCommand {
   @Flag(help: "Read the keys once instead of watching them.")
   var once = false
 
-  @Option(help: "How long to wait for further changes before updating the process.")
-  var quietPeriod = TimeSpan(.seconds(1))
+  @Option(
+    help:
+      "How long to wait for further changes before updating the process. Default: 1s, or 0 with --repo."
+  )
+  var quietPeriod: TimeSpan?
 
   @Option(
     help: """
@@ -49,6 +54,7 @@ struct ExecCommand: AsyncParsableCommand {
 
   @OptionGroup(title: "Rollout") var rollout: RolloutOptions
   @OptionGroup var last: LastKeysOptions
+  @OptionGroup(title: "Without a cluster") var local: WorkingTreeOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
   @OptionGroup var logging: LoggingOptions
 
@@ -67,11 +73,17 @@ struct ExecCommand: AsyncParsableCommand {
     guard !once || !rollout.fallback || last.cacheFile != nil else {
       throw ValidationError("with --once, --fallback needs --cache-file")
     }
+    guard local.repo == nil || rollout.stagger == nil && last.cacheFile == nil else {
+      throw ValidationError(
+        "--stagger and --cache-file can't be combined with --repo, which uses no cluster")
+    }
   }
 
   func run() async throws {
-    var settings = try keys.settings(cluster, logging.makeLogger("exec"))
-    (settings.cache, settings.quietPeriod) = (last.preparedCache(), quietPeriod.duration)
+    var settings = try keys.settings(
+      cluster, logging.makeLogger("exec"), feed: local.feed(advice: standIns))
+    settings.cache = last.preparedCache()
+    settings.quietPeriod = quietPeriod?.duration ?? (local.repo == nil ? .seconds(1) : .zero)
     settings.mayBeCanary = !once
     if envFile != nil { settings.retryPause = SidecarLimits.retryPause }
     // A program that can't be run has exit codes of its own.
@@ -86,6 +98,17 @@ struct ExecCommand: AsyncParsableCommand {
       }
     }
     Foundation.exit(try result.get())
+  }
+
+  /// Names the variables that the process inherits in place of omitted keys.
+  @Sendable private func standIns(for omitted: [ConfigPath]) -> String {
+    let variables: [String] = omitted.map { key in
+      let folder: String? = keys.prefix.map(ConfigKeys.folder).filter(key.text.hasPrefix).max {
+        $0.count < $1.count
+      }
+      return names.naming.name(of: key.text, below: folder ?? key.parent?.inside ?? "")
+    }
+    return ". To supply a value, set its variable: " + shortList(of: variables, limit: 20)
   }
 
   private func programSettings(prefix: String) -> ProgramSettings {

@@ -21,6 +21,7 @@ struct RenderCommand: AsyncParsableCommand {
 
       Examples:
         configsync render --prefix /production/proxy.conf --out proxy.conf
+        configsync render --repo . --prefix /staging/api/ --format json --out config.json
         configsync render --prefix /production/web/ --template nginx.conf.mustache --out nginx.conf \\
           --check 'nginx -t -c "$CONFIGSYNC_FILE"' --command 'nginx -s reload'
       """)
@@ -37,6 +38,7 @@ struct RenderCommand: AsyncParsableCommand {
   @Option(help: "How often to detect and restore deleted or modified outputs. 0: never.")
   var repairInterval: TimeSpan = TimeSpan(RenderLimits.repairInterval)
 
+  @OptionGroup(title: "Without a cluster") var local: WorkingTreeOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
   @OptionGroup var logging: LoggingOptions
 
@@ -60,7 +62,8 @@ struct RenderCommand: AsyncParsableCommand {
     let hangUps: UnixSignalsSequence? =
       once || outputs.isForStandardOutput ? nil : await UnixSignalsSequence(trapping: .sighup)
     let job: RenderJob = try outputs.job(for: keys)
-    var base: ConsumerSettings = try keys.settings(cluster, logger, prefixes: job.prefixes)
+    var base: ConsumerSettings = try keys.settings(
+      cluster, logger, prefixes: job.prefixes, feed: local.feed())
     base.quietPeriod = quietPeriod.duration
     base.mayBeCanary = !once
     let settings: ConsumerSettings = base

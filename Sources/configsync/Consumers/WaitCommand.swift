@@ -56,6 +56,8 @@ struct WaitCommand: AsyncParsableCommand {
     let names: Mutex<(commit: CommitID?, consumers: [ConsumerRecord]?)> = Mutex((nil, nil))
     let clone: GitRepository? = try? GitRepository(environment("REPO", "."))
     let start: ContinuousClock.Instant = .now
+    /// Polls are timed in whole seconds, so only one after this time has surely begun after the command.
+    let startTime: String = timestamp(secondsSince1970: ReconcilerClock.system.now() + 1)
     let notes = Mutex<Set<String>>([])
     /// The result of the one sync that a source is asked for.
     let syncs = Mutex<[String: Bool]>([:])
@@ -277,7 +279,7 @@ struct WaitCommand: AsyncParsableCommand {
     case .pending:
 
       guard let number = Int64(revision), String(number) == revision else {
-        try await explainAbsence(from: tracker.statuses(), progress)
+        try await explainAbsence(from: tracker.statuses(), client, progress)
         return nil
       }
       progress.obstacle.withLock { $0 = "the store has not reached \(revision)" }
@@ -287,17 +289,28 @@ struct WaitCommand: AsyncParsableCommand {
   }
 
   /// Says what `status` knows about sources that have not seen the commit.
-  private func explainAbsence(from sources: [SourceStatus], _ progress: Progress) {
+  private func explainAbsence(
+    from sources: [SourceStatus], _ client: ConfigClient, _ progress: Progress
+  ) async throws {
     // The commit may have arrived since the last look.
     guard !sources.contains(where: { $0.head?.commit.text == revision }) else { return }
     let start: String = "the store has not reached \(revision.prefix(9)): "
     let obstacles: [String] = sources.compactMap(\.obstacles)
-
-    let states: [String] = sources.map { status in
-      "source \(status.name) is at \(status.head?.commit.short ?? "no commit")"
-        + (status.reconciler == nil
-          ? ", and has no reconciler, so run 'configsync apply'"
-          : ". Check that the commit is pushed to \(status.branch.flatMap { $0 == "HEAD" ? nil : $0 } ?? "its branch"); 'configsync sync' polls at once")
+    var states: [String] = []
+    for status in sources {
+      let poll: String? = try await status.lastPoll(
+        now: ReconcilerClock.system.now(), secondsSinceRenewal: client.secondsSinceRenewal)
+      let branch: String = status.branch.flatMap { $0 == "HEAD" ? nil : $0 } ?? "its branch"
+      let advice: String =
+        if status.reconciler == nil {
+          ", and has no reconciler, so run 'configsync apply'"
+        } else if poll ?? "" > progress.startTime {
+          ". Check that the commit is pushed to \(branch)"
+        } else {
+          ", and waits for its next poll; 'configsync sync' polls at once"
+        }
+      states.append(
+        "source \(status.name) is at \(status.head?.commit.short ?? "no commit")" + advice)
     }
     let text: String =
       start
@@ -316,7 +329,7 @@ struct WaitCommand: AsyncParsableCommand {
       progress)
     // A user who may not ask for a sync keeps waiting.
     let result: SyncRecord.Result? = try? await client.sync(
-      name, by: cluster.operatorName, timeout: RollbackCommand.syncTimeout)
+      name, by: cluster.operatorName, timeout: Delivery.syncTimeout)
     progress.syncs.withLock { $0[name] = result?.outcome == .synced }
     return result?.outcome == .synced
   }

@@ -235,7 +235,6 @@ extension CommandFailure {
     switch error {
     case let failure as CommandFailure: self = failure
     case let reason as ConfigRejection: self.init(.no, printableLine(reason.description))
-    case let error as BootstrapError: self.init(error.kind == .refused ? .no : .unknown, "\(error)")
     case let error as OperationError: self.init(error)
     case let error as HistoryResolver.Failure: self.init(error)
     case is CancellationError: self.init(.unknown, "interrupted")

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Compiler
+import Daemon
 import Foundation
 import Operations
 import Records
@@ -27,7 +28,7 @@ struct CommandFailure: Error, CustomStringConvertible {
 
 extension CommandFailure {
   init(_ error: OperationError) {
-    self.init(error.kind == .refused ? .no : .unknown, printableLine(error.description))
+    self.init(error.kind == .refused ? .no : .unknown, printable(Array(error.description.utf8)))
   }
 
   init(_ error: HistoryResolver.Failure) {

@@ -61,11 +61,14 @@ struct KeyArgument: Sendable {
   }
 
   func warnOfNoMatch(in client: ConfigClient) async {
-    // A user who may not list all keys gets no suggestion.
-    let all: ClientRangeResult? = try? await client.range(
-      .prefix(Array(absolute.utf8.prefix(2))), limit: Self.suggestionKeys, .serializable,
-      secrets: .hidden)
-    warnOfNoMatch(among: all?.items.map { String(decoding: $0.key, as: UTF8.self) } ?? [])
+    var keys: [String] = []
+    // In a large store, the second read may end before the similar keys. A user who may not list keys gets no suggestion.
+    for start in [absolute.utf8.prefix(2), absolute.utf8.prefix(1)] {
+      let found: ClientRangeResult? = try? await client.range(
+        .prefix(Array(start)), limit: Self.suggestionKeys, .serializable, secrets: .hidden)
+      keys += found?.items.map { String(decoding: $0.key, as: UTF8.self) } ?? []
+    }
+    warnOfNoMatch(among: keys)
   }
 
   private var absolute: String { text.hasPrefix("/") ? text : "/" + text }
@@ -74,8 +77,15 @@ struct KeyArgument: Sendable {
     let parts: [Substring] = text.split(separator: "/")
     let known = Set(
       keys.map { "/" + $0.split(separator: "/").prefix(parts.count).joined(separator: "/") })
-    let near: String? = Spelling.nearest(
-      to: "/" + parts.joined(separator: "/"), among: known.sorted())
+    let inner: String = "/" + parts.joined(separator: "/") + "/"
+    let holders = Set(
+      keys.compactMap { key in
+        (key + "/").firstRange(of: inner).map { String((key + "/")[..<$0.upperBound].dropLast()) }
+      })
+    let near: String? =
+      holders.isEmpty
+      ? Spelling.nearest(to: String(inner.dropLast()), among: known.sorted())
+      : holders.sorted().prefix(3).joined(separator: "' or '")
     let shown: String = SecretPath.isKeyOrToken(text) ? "the argument" : "'\(text)'"
     printError(
       printableLine(

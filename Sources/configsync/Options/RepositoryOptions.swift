@@ -29,10 +29,7 @@ struct RepositoryOptions: ParsableArguments {
 
   /// Opens the source for a command that changes nothing: without `--path`, the one nearest to `repo`.
   func openNearest() throws -> GitRepository {
-    let opened: GitRepository = try open()
-    var nearest: RepositoryOptions = self
-    nearest.givenPath = givenPath ?? opened.nearestSource(to: repo)
-    return nearest.path == path ? opened : try nearest.open()
+    try GitRepository.nearest(to: repo, path: givenPath)
   }
 
   func open() throws -> GitRepository {
@@ -74,6 +71,20 @@ struct FolderOptions: ParsableArguments {
 }
 
 extension GitRepository {
+  /// Opens the source at `path`, or else the one nearest to a location.
+  ///
+  /// - Throws: `CommandFailure` with exit code 2.
+  static func nearest(to location: String, path: SourceDirectory?) throws -> GitRepository {
+    do {
+      let opened = try GitRepository(location, directory: path ?? .root)
+      let directory: SourceDirectory = path ?? opened.nearestSource(to: location)
+      return directory == opened.directory
+        ? opened : try GitRepository(location, directory: directory)
+    } catch {
+      throw CommandFailure(.unknown, "\(error)")
+    }
+  }
+
   /// Returns the tree of a revision or the working tree, in which the source's directory must exist.
   ///
   /// - Throws: `CommandFailure` with exit code 2.

@@ -67,6 +67,8 @@ struct ApplyCommand: AsyncParsableCommand {
       isSilent: form.output == .json)
     let report = try await cluster.withClient { client in
       try await cluster.confirmBranch(of: source, named: chosen.name, in: client)
+      try await cluster.confirmUnpushedCommit(
+        of: source, at: rev ?? "HEAD", named: chosen.name, in: client)
       ProgressLine.show("reading the repository")
       return try await source.withLatestCommits {
         let progress = ProgressLine("applying")

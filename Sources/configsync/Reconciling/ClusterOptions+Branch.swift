@@ -1,5 +1,8 @@
+import Compiler
 import ConfigSyncClient
 import Daemon
+import GitSource
+import Operations
 import Reconciler
 import RecordModel
 import Records
@@ -21,6 +24,35 @@ extension ClusterOptions {
     try Confirmation(
       warning: "source \(name) of \(label) follows \(current), and this \(effect)",
       question: "Publish these commits"
+    ).ask()
+  }
+
+  /// Asks a person before a commit goes live that the source's reconciler can't fetch, and would stop at.
+  func confirmUnpushedCommit(
+    of source: GitConfigSource, at revision: String, named name: String?, in client: ConfigClient
+  )
+    async throws
+  {
+    let repository: GitRepository = source.repository
+    // The run itself reports a commit or a record that can't be read.
+    guard Confirmation.canAsk,
+      let commit: CommitID = try? DirectoryHistory(of: repository).nearest(
+        to: repository.resolve(revision)),
+      let name: String = name
+        ?? (try? repository.tree(of: commit)).map({ (readSettings($0) ?? Settings()).name }),
+      let status: SourceStatus = try? await client.records().status(of: name),
+      status.head?.commit != commit,
+      source.otherBranch(than: status.headRecord?.branch) == nil,
+      let location: String = status.repository, !repository.isPolled(by: status),
+      repository.workingDirectory != nil,
+      repository.isPushed(commit, to: status.followedBranch(in: repository) ?? "HEAD", at: location)
+        != true
+    else { return }
+    try Confirmation(
+      warning:
+        "source \(name) of \(label) follows \(location), which is not known to have commit \(commit.short). "
+        + "Push it instead: applying it skips review, and stops the reconciler until the branch has it",
+      question: "Publish it anyway"
     ).ask()
   }
 }

@@ -57,7 +57,7 @@ final class CommitPrinter: Sendable {
     }
   }
 
-  private func show(_ errors: [Diagnostic], of commit: CommitID) {
+  func show(_ errors: [Diagnostic], of commit: CommitID) {
     // If the tree can't be read, the errors are printed without their source lines.
     let tree = try? repository.tree(of: commit)
     let renderer = HumanRenderer(style) { [repository] path in

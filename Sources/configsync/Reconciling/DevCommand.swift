@@ -17,6 +17,9 @@ struct DevCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "dev", abstract: "Run a local cluster, reconciler and console for development.",
     discussion: """
+      Serves the commit that is checked out, through switches and amends. Secrets that no key opens are \
+      omitted; pass --secret-key FILE to serve them. To try uncommitted files, use 'configsync exec --repo'.
+
       The console listens on the first port after the members' ports: http://127.0.0.1:2385/ by \
       default.
 
@@ -25,6 +28,9 @@ struct DevCommand: AsyncParsableCommand {
       """)
 
   @OptionGroup var repository: RepositoryOptions
+
+  @Option(help: "Follow this branch instead of the commit that is checked out.")
+  var branch: String?
 
   @Option(help: "The number of members: 1, 3 or 5.")
   var members = environment("MEMBERS", 3)
@@ -52,9 +58,9 @@ struct DevCommand: AsyncParsableCommand {
   var interval = environment("INTERVAL", TimeSpan(.seconds(1)))
 
   @OptionGroup var arguments: ReconcileArguments
-  @OptionGroup var trust: TrustOptions
-  @OptionGroup(title: "Secrets") var secrets: SecretOptions
-  @OptionGroup(title: "Console") var console: ConsoleOptions
+  @OptionGroup(visibility: .hidden) var trust: TrustOptions
+  @OptionGroup(visibility: .hidden) var secrets: SecretOptions
+  @OptionGroup(visibility: .hidden) var console: ConsoleOptions
   @OptionGroup var logging: LoggingOptions
 
   func validate() throws {
@@ -65,11 +71,12 @@ struct DevCommand: AsyncParsableCommand {
 
   func run() async throws {
     let logger = logging.makeLogger("configsync.dev")
-    let source = GitConfigSource(try repository.open(), trusting: trust.signers)
+    let followed = GitConfigSource(
+      try repository.open(), branch: branch ?? "HEAD", trusting: trust.signers)
+    let source: GitConfigSource = branch == nil ? followed.followingCheckout : followed
     let settings = (0..<members).map(options)
     let endpoints = settings.flatMap(\.advertiseClientURLs)
     let daemon: ReconcilerDaemon = try daemon(of: source, logger: logger)
-    let logging: LoggingOptions = logging
     let ignoreData: () -> Void = PrivateData.ignoring(
       directory: dataDir, entries: PrivateData.devEntries)
     do {
@@ -86,7 +93,7 @@ struct DevCommand: AsyncParsableCommand {
     try await runService(logger, console: consoleSettings(source.repository.path)) { console in
       try await withThrowingTaskGroup(of: Void.self) { group in
         for options in settings {
-          let logger = logging.makeLogger("configsync.\(options.name)")
+          let logger = quietLogger("configsync.\(options.name)")
           group.addTask {
             let health: HealthMetrics = HealthMetrics()
             do {
@@ -106,7 +113,9 @@ struct DevCommand: AsyncParsableCommand {
           for await _ in readiness { break }
           // The wait also ends if a member can't start.
           try Task.checkCancellation()
-          logger.notice("ready", metadata: ["endpoints": "\(endpoints.joined(separator: ","))"])
+          var urls: Logger.Metadata = ["endpoints": "\(endpoints.joined(separator: ","))"]
+          if !listenHttp.isEmpty { urls["http"] = "\(listenHttp)/config/v1/" }
+          logger.notice("ready", metadata: urls)
           ClusterOptions.warnAboutCurrentContext(besides: endpoints, to: logger)
           try await deliver(by: daemon, to: endpoints)
         }
@@ -130,7 +139,7 @@ struct DevCommand: AsyncParsableCommand {
         settings.name = "dev"
         settings.httpURLs = [listenHttp]
         let relay: RelayServer = RelayServer(
-          settings, logger: logging.makeLogger("configsync.relay"))
+          settings, logger: quietLogger("configsync.relay"))
         group.addTask { try await relay.run() }
       }
       while try await group.next() != nil {}
@@ -140,12 +149,35 @@ struct DevCommand: AsyncParsableCommand {
   private func daemon(of source: GitConfigSource, logger: Logger) throws -> ReconcilerDaemon {
     var file: DaemonFile = DaemonFile()
     file.sources = [DaemonFile.Source(name: "default", url: source.repository.path)]
+    // The guards that protect a shared cluster from a rewritten or switched branch are off.
+    var options: ReconcileOptions = arguments.options()
+    let repository: GitRepository = source.repository
+    // The repository may have no commit yet, or no working tree.
+    let declared: Settings? =
+      (try? repository.tree(of: repository.resolve(branch ?? "HEAD"))).flatMap(readSettings)
+      ?? (try? repository.workingTree()).flatMap(readSettings)
+    options.name = options.name ?? (declared ?? Settings()).name
+    options.acceptsRewrite = true
+    options.acceptsLostHead = true
+    options.followsCheckout = true
+    options.takesUnchecked = true
+    let log = DevLog(repository: repository, logger: logger, format: logging.logFormat)
+    var secrets: SecretSettings = try secrets.settings()
+    secrets.omit = log.note(omitted:)
     var followed: FollowedSource = FollowedSource(
-      name: "default", cache: CompileCache(), options: arguments.options(),
-      secrets: try secrets.settings(), interval: interval.duration, logger: logger
+      name: "default", cache: CompileCache(), options: options,
+      secrets: secrets, interval: interval.duration, logger: logger
     ) { source }
+    followed.observer = log.note(_:)
     followed.rollout = try arguments.rollout.options(of: arguments.name)
     return try ReconcilerDaemon(file, [followed], logger: logger)
+  }
+
+  /// The members' and the relay's lines are of use only in a failure, or with `--log-level debug`.
+  private func quietLogger(_ label: String) -> Logger {
+    var logger: Logger = logging.makeLogger(label)
+    if logger.logLevel > .debug { logger.logLevel = max(logger.logLevel, .error) }
+    return logger
   }
 
   private func consoleSettings(_ path: String) throws -> ConsoleSettings? {
@@ -157,7 +189,7 @@ struct DevCommand: AsyncParsableCommand {
       )
     }
     var file = DaemonFile(
-      repository: path, branch: "HEAD", directory: repository.path, name: arguments.name)
+      repository: path, branch: branch ?? "HEAD", directory: repository.path, name: arguments.name)
     file.sources[0].interval = interval.duration
     var settings = try flags.settings(in: dataDir) { file }
     settings?.takesAnyPort = console.listenConsole.isEmpty

@@ -255,7 +255,7 @@ struct PlanCommand: AsyncParsableCommand {
     for key in plan.leftDrifted { print("drifted (not corrected)  \(printableLine(key))") }
     if let waiting = plan.waiting { print("on hold: \(printableLine(waiting))") }
     for rollout in plan.rollouts ?? [] { PrintedRollout(rollout).printText() }
-    if let keys = plan.unstaged { print("not staged: \(printableLine(Rollback.list(keys)))") }
+    if let keys = plan.unstaged { print("not staged: \(printableLine(shortList(of: keys)))") }
     table(plan).printText(color.style())
   }
 
@@ -277,7 +277,7 @@ struct PlanCommand: AsyncParsableCommand {
     }
     for rollout in plan.rollouts ?? [] { PrintedRollout(rollout).printMarkdown() }
     if let keys = plan.unstaged {
-      print("Not staged: \(ChangeTable.code(printableLine(Rollback.list(keys))))\n")
+      print("Not staged: \(ChangeTable.code(printableLine(shortList(of: keys))))\n")
     }
     table(plan, places: places).printMarkdown()
   }

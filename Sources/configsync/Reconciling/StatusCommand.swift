@@ -2,6 +2,7 @@ import ArgumentParser
 import Compiler
 import ConfigSyncClient
 import Daemon
+import Operations
 import RecordModel
 import Records
 import StoreModel
@@ -14,9 +15,13 @@ struct StatusCommand: AsyncParsableCommand {
       Exits with 1 if a member, source or consumer has a problem, which is shown with its fix. \
       Exits with 2 if the cluster can't be read or has no leader.
 
-      Example:
+      Examples:
         configsync status
+        configsync status production/api
       """)
+
+  @Argument(help: "Only list the consumers that read keys under this prefix.")
+  var prefix: String?
 
   @OptionGroup var form: OutputOptions
   @Flag(help: "Also show a table of members.")
@@ -46,10 +51,14 @@ struct StatusCommand: AsyncParsableCommand {
         report, lastPolls: try await client.lastPolls(in: report),
         events: try await client.records(health.consistency).events(atMost: limit))
       if !report.relays.isEmpty { status.relays = report.relays }
+      status.consumers = status.consumers.map(selected)
       return status
     }
     try form.show(status) {
       StatusPrinter(style: color.style()).show(status, withMembers: members)
+      if let prefix, status.consumers?.isEmpty == true {
+        printError("configsync: no running consumer reads \(printableLine(prefix))")
+      }
     }
     switch status.verdict {
     case .ok: return
@@ -63,10 +72,18 @@ struct StatusCommand: AsyncParsableCommand {
     }
   }
 
+  private func selected(_ records: [ConsumerRecord]) -> [ConsumerRecord] {
+    guard let prefix else { return records }
+    let folders: [String] = KeySelection.prefixes(for: prefix).map { ConfigKeys.folder($0.prefix) }
+    return records.filter { record in
+      folders.contains { $0.hasPrefix(record.prefix) || record.prefix.hasPrefix($0) }
+    }
+  }
+
   private func listConsumersOfRelay() async throws {
     let records: [ConsumerRecord] = try await cluster.withClient { client in
       do {
-        return try await client.consumersOfRelay()
+        return selected(try await client.consumersOfRelay())
       } catch let error as ClientError where error.cause == .unsupported {
         throw CommandFailure(.unknown, "--consumers needs the endpoint of a relay")
       }

@@ -68,7 +68,13 @@ struct BuildCommand: AsyncParsableCommand {
       printKeys(items.map { ($0.key.text, $0.value.value, $0.value.typeName) })
     case .env:
       // A shell drops NUL bytes, too. Other bytes that are no text become U+FFFD.
-      let texts = items.map {
+      let plain = KeySpace(items.map { ($0.key, $0.value) }).omitting { _ in true }
+      if !plain.omitted.isEmpty {
+        warnOfOmittedSecrets(
+          plain.omitted,
+          advice: ". 'configsync render --repo . --format env --secret-key FILE' opens them")
+      }
+      let texts = plain.keys.items.map {
         (
           $0.key.text,
           Array(String(decoding: $0.value.value.filter { $0 != 0 }, as: UTF8.self).utf8)

@@ -146,7 +146,8 @@ struct DiffCommand: AsyncParsableCommand {
     guard prefix.isEmpty else {
       throw ValidationError("instead of --prefix, make the two prefixes longer")
     }
-    try show(diff.visible(given: ([], []), declassified: Declassification(in: diff)), [])
+    try show(
+      diff.visible(given: ([], []), declassified: Declassification(in: diff), as: .parallel), [])
     if !diff.changes.isEmpty { throw CommandFailure(.no, "") }
   }
 

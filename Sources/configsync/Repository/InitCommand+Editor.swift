@@ -1,4 +1,7 @@
 import Compiler
+import ConfigModel
+import Foundation
+import GitSource
 
 extension InitCommand {
   /// The schemas of the settings. They are local, so editors work offline, and hidden, so they are
@@ -8,16 +11,18 @@ extension InitCommand {
     (".schemas/access.schema.json", ConfigurationSchema.access),
   ]
 
-  static let editorSettings: (String, String) = (
-    ".vscode/settings.json",
-    """
-    {
-      "yaml.schemas": {
-        "./.schemas/configsync.schema.json": "/configsync.yaml",
-        "./.schemas/access.schema.json": "/access.yaml"
-      }
-    }
-
-    """
-  )
+  /// Adds the schema of each rule and the YAML tags to the editor's settings.
+  func writeEditorSettings() throws {
+    let name: String = path.prefix + EditorSettings.fileName
+    let url = URL(fileURLWithPath: directory).appendingPathComponent(name)
+    let old: Data? = FileManager.default.contents(atPath: url.path)
+    let tree: SourceTree = try GitRepository.nearest(to: directory + "/" + path.prefix, path: nil)
+      .workingTree()
+    let new = Data(try EditorSettings(for: tree).merged(into: Array(old ?? Data())))
+    guard new != old, editor || old == nil else { return print("kept     \(name)") }
+    try FileManager.default.createDirectory(
+      at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
+    try new.write(to: url.resolvingSymlinksInPath(), options: .atomic)
+    print("\(old == nil ? "created" : "updated")  \(name)")
+  }
 }

@@ -18,7 +18,9 @@ struct InitCommand: ParsableCommand {
   @Argument(help: "The repository directory. Created if it does not exist.")
   var directory = "."
 
-  @Flag(help: "Only add the editor settings and update their schemas, in an existing repository.")
+  @Flag(
+    help:
+      "Only update the editor settings, with the schema of each rule, in an existing repository.")
   var editor: Bool = false
 
   @Flag(
@@ -34,7 +36,7 @@ struct InitCommand: ParsableCommand {
   var path: SourceDirectory = .root
 
   private var files: [(String, String)] {
-    let editorFiles: [(String, String)] = InitCommand.editorSchemas + [InitCommand.editorSettings]
+    let editorFiles: [(String, String)] = InitCommand.editorSchemas
     guard let nested: NestedStarter = NestedStarter(in: path) else {
       return editor ? editorFiles : InitCommand.files + editorFiles + InitCommand.pipelines
     }
@@ -86,6 +88,7 @@ struct InitCommand: ParsableCommand {
         }
         print("\(exists ? "updated" : "created")  \(path)")
       }
+      try writeEditorSettings()
     } catch {
       throw CommandFailure(.unknown, "can't set up '\(directory)': \(error)")
     }

@@ -3,7 +3,6 @@ import Compiler
 import Daemon
 import Foundation
 import GitSource
-import HostSystem
 import Operations
 import RecordModel
 
@@ -14,7 +13,7 @@ struct ValidateCommand: AsyncParsableCommand {
     discussion: """
       Without --rev, validates the working tree, including uncommitted files. With --rev, \
       validates the commit as the reconciler would: after its merge into --base or, without --base, \
-      on top of the last earlier commit that compiles. Owners are checked only with --rev.
+      after the earlier commits of its branch. Owners are checked only with --rev.
 
       Exits with 1 if there are errors, and 2 if the repository can't be read.
 
@@ -153,50 +152,17 @@ struct ValidateCommand: AsyncParsableCommand {
   }
 
   private func watchForever() async throws -> Never {
-    var known: WorkingTreeState?
-    let repository: GitRepository = try folder.open()
-    guard let folder = repository.checkoutDirectory else {
-      throw CommandFailure(.unknown, "can't watch a bare repository")
-    }
+    var watch = try WorkingTreeWatch(of: folder.open())
     while true {
-      // A branch without commits has no head.
-      let state = WorkingTreeState(of: folder, head: try? repository.resolve())
-      repository.closeFiles()
-      if state != known {
-        known = state
-        if isatty(STDOUT_FILENO) == 1 { print("\u{1b}[2J\u{1b}[H", terminator: "") }
-        do {
-          _ = try await show()
-        } catch let error as CheckoutError {
-          // A file can disappear while it is read, as in a branch switch. The next change retries.
-          printError(ConfigSync.errorLine(printableLine("\(error)")))
-        }
-        fflush(nil)
+      if isatty(STDOUT_FILENO) == 1 { print("\u{1b}[2J\u{1b}[H", terminator: "") }
+      do {
+        _ = try await show()
+      } catch let error as OperationError {
+        // A file can disappear while it is read, as in a branch switch. The next change retries.
+        printError(ConfigSync.errorLine(printableLine("\(error)")))
       }
-      try await Task.sleep(for: .milliseconds(300))
-    }
-  }
-}
-
-/// The status of all files in a working tree, compared to notice changes. It includes the change time, which
-/// `cp -p` and `rsync` can't preserve.
-private struct WorkingTreeState: Equatable {
-  private var files: [String: FileStatus] = [:]
-  private let head: CommitID?
-
-  init(of folder: String, head: CommitID?) {
-    self.head = head
-    let walk = FileManager.default.enumerator(
-      at: URL(fileURLWithPath: folder), includingPropertiesForKeys: nil)
-    while let url = walk?.nextObject() as? URL {
-      if url.lastPathComponent == ".git" {
-        walk?.skipDescendants()
-        continue
-      }
-      // If the file has just been deleted, leave it out: the state differs from the last one
-      // anyway.
-      guard let status = FileStatus(path: url.path), status.kind != .directory else { continue }
-      files[url.path] = status
+      fflush(nil)
+      try await watch.waitForChange()
     }
   }
 }

@@ -12,8 +12,8 @@ extension RollbackCommand {
   func rollBackWithoutGit() async throws {
     let request: RollbackRequest = try request(in: nil)
     try await cluster.withClient { client in
-      var search = RollbackSource()
-      search.name = source ?? OperatorOptions.environmentSource
+      var search = SourceSearch()
+      search.name = flags.source ?? OperatorOptions.environmentSource
       if search.name == nil, case .undo(.revision(let number)) = request.goal {
         search.name = try await client.records().entries(at: [number])[number]?.source
       }
@@ -39,7 +39,7 @@ extension RollbackCommand {
     let store = EtcdConfigTarget(client)
     let rollback = try await EmergencyRollback(
       for: request, of: RollbackPlanner.Source(status: status, records: client.records()),
-      clone: try? GitRepository(repo, directory: status.directory),
+      clone: try? GitRepository(flags.repo, directory: status.directory),
       reading: { try await store.items(under: $0, at: $1) })
     var report = RollbackReport(source: status.name, preview: rollback.preview, form: form)
     if rollback.hold != nil {
@@ -73,7 +73,7 @@ extension RollbackCommand {
     }
     // A reconciler withdraws the rollout in its next run.
     guard !outcome.hasReleasedCanaries,
-      (try? await client.sync(status.name, by: cluster.operatorName, timeout: Self.syncTimeout))
+      (try? await client.sync(status.name, by: cluster.operatorName, timeout: Delivery.syncTimeout))
         == nil
     else { return }
     throw CommandFailure(

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Compiler
+import ConfigSyncClient
 import Daemon
 import Foundation
 import GitSource
@@ -35,37 +36,15 @@ struct RollbackCommand: AsyncParsableCommand {
         configsync rollback --emergency --reason 'incident 42'
       """)
 
-  @Option(help: "The Git repository: a path or a URL.")
-  var repo: String = environment("REPO", ".")
-
-  @Option(
-    help: ArgumentHelp(
-      "The source's directory, relative to the repository root. Default: found automatically.",
-      valueName: "directory"))
-  var path: SourceDirectory?
-
   @Argument(help: "The commit or revision to revert. Default: the latest change.")
   var commit: String?
 
   @Option(help: "Restore all keys as of this commit, revision or time instead. Newer rules stay.")
   var to: String?
 
-  @Option(
-    help:
-      """
-      The branch to push to. Default: the one that the source follows, or else the current or \
-      default branch.
-      """)
-  var branch: String?
-
   @Flag(
     help: "Also revert all commits that are not live yet.")
   var withWaiting: Bool = false
-
-  @Option(
-    help:
-      "The source's name in the store. Default: the source that follows this repository.")
-  var source: String?
 
   @Flag(help: "Allow the commit to delete more keys than the 'prune' limit.")
   var allowPrune = false
@@ -76,17 +55,7 @@ struct RollbackCommand: AsyncParsableCommand {
   @Flag(help: "Write the commit without checking its result. The reconciler still validates it.")
   var force = false
 
-  @Flag(help: "Add the commit, and nothing else, to the remote branch that the source follows.")
-  var push = false
-
-  @Option(
-    help: ArgumentHelp(
-      "Open a pull request instead, authenticating with CONFIGSYNC_FORGE_TOKEN.",
-      valueName: "provider"))
-  var pullRequest: ForgeKind?
-
-  @Option(help: "The Git provider's API URL, for --pull-request. Default: derived from the remote.")
-  var forgeApi: String?
+  @OptionGroup var flags: DeliveryOptions
 
   @Flag(help: "Restore the values without Git, and hold the source until its branch has them.")
   var emergency: Bool = false
@@ -102,25 +71,24 @@ struct RollbackCommand: AsyncParsableCommand {
   @Flag(name: .shortAndLong, help: "Push without asking.")
   var yes: Bool = false
 
-  @Flag(help: "Trigger a sync, and wait up to 5 minutes until the rollback is live.")
-  var wait: Bool = false
-
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Git credentials (override your Git configuration)")
   var git: GitCredentialOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   var name: String? { commit ?? to }
-  /// True if a flag says how the commit gets to the remote.
-  var namesDelivery: Bool { push || pullRequest != nil }
-  var isInteractive: Bool {
-    form.output == .text && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1
+  var namesDelivery: Bool { flags.namesRemote }
+  var isInteractive: Bool { form.isInteractive }
+  var delivery: Delivery {
+    Delivery(
+      noun: "rollback", flags: flags, git: git, cluster: cluster,
+      prefersRemote: namesDelivery || isInteractive || yes || dryRun,
+      offlineAdvice:
+        ". If the Git server is down, run 'configsync rollback --emergency --reason TEXT'")
   }
-  /// True if the rollback is for the remote's branch, where there is one.
-  var prefersRemote: Bool { namesDelivery || isInteractive || yes || dryRun }
 
   func validate() throws {
-    try OperatorOptions.validate(source: source, reason: reason, by: nil)
+    try OperatorOptions.validate(source: flags.source, reason: reason, by: nil)
     guard !emergency || (reason != nil || dryRun) && !namesDelivery else {
       throw ValidationError(
         "--emergency requires --reason, and can't be used with --push or --pull-request")
@@ -130,7 +98,7 @@ struct RollbackCommand: AsyncParsableCommand {
     else {
       throw ValidationError("specify a commit to revert, or a commit to restore with --to")
     }
-    guard branch == nil || prefersRemote else {
+    guard flags.branch == nil || delivery.prefersRemote else {
       throw ValidationError("--branch requires --push; otherwise, check out the branch instead")
     }
   }
@@ -138,17 +106,24 @@ struct RollbackCommand: AsyncParsableCommand {
   func run() async throws {
     do {
       if emergency { return try await rollBackWithoutGit() }
-      try await ForegroundGit.allowingPrompts { try await rollBack(in: locate()) }
+      try await ForegroundGit.allowingPrompts { try await rollBack(in: delivery.locate(by: clues)) }
     } catch {
-      throw Self.failure(of: error)
+      throw Delivery.failure(of: error)
     }
   }
 
-  static func failure(of error: any Error) -> any Error {
-    if let error = error as? OperationError { return CommandFailure(error) }
-    guard let error = error as? GitError else { return error }
-    let isConflict: Bool = if case .conflicts = error { true } else { false }
-    return CommandFailure(isConflict ? .no : .unknown, error.description)
+  private func clues(in clone: GitRepository?) throws -> Delivery.Clues {
+    var clues = Delivery.Clues(
+      needsCluster: true, isRelativeToHead: name?.hasPrefix("HEAD") == true)
+    switch try request(in: clone).point {
+    case .revision(let number): clues.revision = number
+    case .time, nil: break
+    case .commit(let name), .name(let name):
+      // A clone that is behind gets the commit only with the fetch.
+      clues.commit = try? clone?.resolve(name)
+      clues.needsCluster = withWaiting
+    }
+    return clues
   }
 
   /// Reads the flags. A branch, tag or commit of the clone takes precedence over a number or time.
@@ -165,6 +140,12 @@ struct RollbackCommand: AsyncParsableCommand {
           "a time names a state, not a change. To return to that state, use --to '\(printableLine(name))'"
         )
       }
+      if name.hasPrefix("/") {
+        throw CommandFailure(
+          .unknown,
+          "a rollback undoes a commit, not a prefix. To find its revision, run 'configsync log \(printableLine(name))'"
+        )
+      }
       request.goal = to == nil ? .undo(point) : .restore(point)
     }
     request.reason = reason
@@ -175,9 +156,10 @@ struct RollbackCommand: AsyncParsableCommand {
     return request
   }
 
-  private func rollBack(in site: Site) async throws {
+  private func rollBack(in site: Delivery.Site) async throws {
     let repository: GitRepository = site.repository
-    let remote: Destination? = site.publishes ? try await destination(at: site) : nil
+    let remote: Delivery.Destination? =
+      site.publishes ? try await delivery.destination(at: site) : nil
     if remote == nil, !dryRun { try repository.checkCleanWorkingTree() }
     let tip: CommitID = try remote?.tip ?? repository.resolve()
     if site.clone == nil, !force { try checkHead(of: repository, isNotBehind: tip) }
@@ -191,19 +173,25 @@ struct RollbackCommand: AsyncParsableCommand {
         ? (dryRun ? "" : facts.commit.short + "  ") + facts.subject
         : "nothing to roll back in Git: the branch already has this rollback")
     guard !dryRun else { return try report.finishDryRun() }
-    var location: RollbackProgress.Location = location(of: remote, at: site)
+    var location: DeliveryProgress.Location = delivery.location(of: remote, at: site)
     if decision.isNew {
       let action: String =
-        remote.map { pullRequest == nil ? "Push this to '\($0.branch)'" : "Open a pull request" }
+        remote.map {
+          flags.pullRequest == nil ? "Push this to '\($0.branch)'" : "Open a pull request"
+        }
         ?? "Commit this"
       try confirm(
         action + (site.status.map { " for source \($0.name)" } ?? ""), preview: decision.preview)
-      if let remote, let pullRequest {
-        let url: String = try await propose(facts, to: remote, at: pullRequest)
+      if let remote, let provider: ForgeKind = flags.pullRequest {
+        // The message names the undone commit, and the tree has the result.
+        let purpose: String = facts.subject + facts.tree
+        let url: String = try await delivery.propose(
+          facts, purpose: Array(purpose.utf8), to: remote, at: provider
+        ).url
         location = .pullRequest(url: url)
         report.pullRequest = url
       } else if let remote {
-        try await push(decision.commit, to: remote, from: repository)
+        try await delivery.push(decision.commit, to: remote, from: repository)
         report.pushed = true
         report.say("pushed")
       } else {
@@ -213,7 +201,7 @@ struct RollbackCommand: AsyncParsableCommand {
     try await follow(decision, at: location, of: site.status, in: &report)
   }
 
-  private func decide(at site: Site, onto tip: CommitID, branch: String?) async throws
+  private func decide(at site: Delivery.Site, onto tip: CommitID, branch: String?) async throws
     -> RollbackPlanner.Decision
   {
     let repository: GitRepository = site.repository
@@ -227,13 +215,15 @@ struct RollbackCommand: AsyncParsableCommand {
           try await repository.writeCommit(tree: $0, parent: tip, message: $1)
         }
       } catch {
-        throw Self.failure(of: error)
+        throw Delivery.failure(of: error)
       }
     }
     let decision: RollbackPlanner.Decision =
       if let status: SourceStatus = site.status {
         try await cluster.withClient {
-          try await plan($0.rollbackSource(status))
+          try await plan(
+            RollbackPlanner.Source(
+              status: status, records: $0.records(), store: EtcdConfigTarget($0)))
         }
       } else {
         try await plan(nil)
@@ -282,10 +272,10 @@ struct RollbackCommand: AsyncParsableCommand {
     let words: [String?] = [
       "configsync rollback", to == nil ? nil : "--to",
       name?.allSatisfy(\.isNumber) == true ? name : target.short,
-      repo == "." ? nil : "--repo \(repo)",
-      path?.path.map { "--path \($0)" }, source.map { "--source \($0)" },
-      branch.map { "--branch \($0)" }, push ? "--push" : nil,
-      pullRequest.map { "--pull-request \($0.rawValue)" },
+      flags.repo == "." ? nil : "--repo \(flags.repo)",
+      flags.path?.path.map { "--path \($0)" }, flags.source.map { "--source \($0)" },
+      flags.branch.map { "--branch \($0)" }, flags.push ? "--push" : nil,
+      flags.pullRequest.map { "--pull-request \($0.rawValue)" },
     ]
     return printableLine(words.compactMap { $0 }.joined(separator: " "))
   }

@@ -7,6 +7,10 @@ import Records
 struct RolloutCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rollout", abstract: "Inspect, promote, abort and retry staged rollouts.",
+    discussion: """
+      To enable rollouts, name the prefixes whose changes go to canaries first in configsync.yaml:
+        rollout: {folders: ["/production/*/"], steps: [{percent: 10, bake: 10m}]}
+      """,
     subcommands: [Status.self, Promote.self, Abort.self, Retry.self])
 
   struct Status: AsyncParsableCommand {

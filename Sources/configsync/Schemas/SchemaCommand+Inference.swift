@@ -5,9 +5,13 @@ import Foundation
 import GitSource
 
 extension SchemaCommand {
-  func infer(matching pattern: String) async throws {
+  func infer(matching argument: String) async throws {
     let repository: GitRepository = try repository.open()
     let tree: SourceTree = try await repository.sourceTree(at: nil)
+    let file: String? =
+      access(argument, F_OK) == 0
+      ? repository.pathInWorkingTree(of: argument).flatMap(repository.directory.relative) : nil
+    let pattern: String = SchemaInference.pattern(for: argument, file: file, in: tree)
     let inference: SchemaInference
     do {
       inference = try SchemaInference(matching: pattern, in: tree, isClosed: closed)

@@ -19,8 +19,8 @@ extension Habit {
     commands("restore", use: "snapshot restore FILE"),
     commands("health", "cluster-health", use: "endpoint health"),
     commands("ls", "list", use: "get --prefix --keys-only PREFIX"),
-    commands("set", use: "put KEY VALUE"),
-    commands("rm", use: "del KEY"),
+    commands(
+      "rm", use: "del KEY", "only for a key that is not in Git; otherwise, remove it from its file"),
     flags("-w", "--write-out", use: "--output FORMAT"),
     flags("--rev", of: "watch", use: "--from-revision REVISION"),
     flags("--rev", of: "endpoint hashkv", use: "--revision REVISION"),
@@ -60,9 +60,14 @@ extension Habit {
     commands("describe", use: "history KEY"),
     commands("explain", use: "build --explain KEY"),
     commands("logs", "events", "rollout history", use: "log"),
-    commands("create", "edit", "patch", use: "apply", "after you commit the change to Git"),
+    commands(
+      "create", "edit", "patch", use: "set KEY VALUE", "to edit the file, and then commit it"),
+    commands("search", "grep", use: "build", "and pipe its keys and values to grep"),
     commands("rollouts", "rollout get", "rollout list", use: "rollout status"),
-    commands("promote", "approve", use: "rollout promote COMMIT"),
+    commands(
+      "promote", use: "set KEY --from KEY",
+      "to copy a value to another environment. 'configsync rollout promote' approves a rollout"),
+    commands("approve", use: "rollout promote COMMIT"),
     commands("abort", "rollout cancel", use: "rollout abort COMMIT --reason TEXT"),
     commands("retry", "rollout restart", use: "rollout retry --reason TEXT"),
     flags("--full", of: "rollout promote", use: "--skip", "with a --reason"),

@@ -4,17 +4,17 @@ import ArgumentParser
 enum Help {
   private static let everyday: KeyValuePairs<String, [any ParsableCommand.Type]> = [
     "WRITE CONFIGURATION": [
-      InitCommand.self, ValidateCommand.self, BuildCommand.self, DiffCommand.self,
+      InitCommand.self, SetCommand.self, ValidateCommand.self, BuildCommand.self, DiffCommand.self,
       SecretCommand.self,
     ],
     "APPLY COMMITS": [
-      DevCommand.self, PlanCommand.self, ApplyCommand.self, RunCommand.self, WaitCommand.self,
+      DevCommand.self, PlanCommand.self, WaitCommand.self,
       RolloutCommand.self,
     ],
     "DELIVER TO SERVICES": [GetCommand.self, ExecCommand.self, RenderCommand.self],
     "INVESTIGATE AND UNDO": [
       StatusCommand.self, LogCommand.self, ShowCommand.self, BlameCommand.self,
-      RollbackCommand.self, SuspendCommand.self,
+      RollbackCommand.self, SuspendCommand.self, ResumeCommand.self,
     ],
   ]
 
@@ -39,6 +39,7 @@ enum Help {
       EXAMPLES:
         configsync init shop                Create a starter repository.
         configsync dev --repo shop          Serve its commits from a local cluster.
+        configsync set staging/api/pool 5   Change a value in the right file.
         configsync log production/api       See who changed a service's keys.
 
       'configsync help --all' lists every command, and 'configsync help COMMAND'

@@ -18,6 +18,7 @@ def check_page(page: Page, user: str, environments: list[str]) -> None:
     )
     for hidden in ("canary-secret", "search-1", "Index faster"):
         assert hidden not in page.content(), hidden
+    expect(page.locator(".recent tr", has_text="Scale up")).to_contain_text("replicas 2→6")
     inspect(page, "service-" + user)
     page.locator(".recent tr", has_text="Scale up").get_by_role("link", name="Roll back").click()
     shows(page, "Rolling back changes 1 key")

@@ -47,7 +47,7 @@ package final class Consumer: Sendable {
   ///
   /// - Throws: `ConfigUnavailable`; the errors of `withConfigClient` for wrong settings.
   package func start(_ shared: ConfigClient? = nil) async throws {
-    try await settings.withClient(shared) { client in
+    try await settings.withClientUnlessLocal(shared) { client in
       do {
         try await load(client)
       } catch let error as ConfigUnavailable where error.cause is ConfigRejection {
@@ -60,7 +60,7 @@ package final class Consumer: Sendable {
   /// Follows the prefix until the task is cancelled or shut down gracefully. It may be called once.
   package func run(_ shared: ConfigClient? = nil) async throws {
     precondition(!hasRun.exchange(true, ordering: .relaxed), "a configuration is run once")
-    try await settings.withClient(shared) { client in
+    try await settings.withClientUnlessLocal(shared) { client in
       await cancelWhenGracefulShutdown {
         await withDiscardingTaskGroup { group in
           group.addTask { await self.publishRecords(client) }
@@ -86,19 +86,18 @@ package final class Consumer: Sendable {
   // MARK: - The steps of `start` and `run`
 
   /// Does what `start` does, but sends no record.
-  package func load(_ client: ConfigClient) async throws {
+  package func load(_ client: ConfigClient?) async throws {
     let cause: any Error
     do {
       // A cache that can't be read is no copy.
       let cached: ConfigKeys? = try? await onFileThread {
         try self.cache?.read(prefix: self.settings.prefix, others: self.settings.otherPrefixes)
       }
-      let keys: ConfigKeys = try await PrefixFollower(client: client, settings: settings).load(
-        after: cached)
+      let keys: ConfigKeys = try await source(client).load(after: cached)
       if keys.isStale, let cached, cached.cluster == keys.cluster, cached.revision > keys.revision {
         throw ClientError(.unreachable, "the relay can't reach the cluster", cause: .noLeader)
       }
-      if !keys.isStale, await startOnCandidate(client) { return }
+      if let client, !keys.isStale, await startOnCandidate(client) { return }
       // A program that has failed on the candidate has been offered the live keys already.
       let earlier: ConfigRejection? = state.withLockedValue { $0.record.reason }.map {
         ConfigRejection($0)
@@ -113,7 +112,8 @@ package final class Consumer: Sendable {
   }
 
   /// Keeps the record in the store until the task is cancelled. It may be called once.
-  package func publishRecords(_ client: ConfigClient) async {
+  package func publishRecords(_ client: ConfigClient?) async {
+    guard let client else { return }
     await publisher?.run(client) { marker in
       self.trial.withLockedValue { $0.canary?.confirm(marker: marker) }
       self.wakes.continuation.yield()
@@ -133,15 +133,19 @@ package final class Consumer: Sendable {
   }
 
   /// Makes a program known that has ended before its first record was sent.
-  package func introduce(_ client: ConfigClient) async {
+  package func introduce(_ client: ConfigClient?) async {
     // After a start from the cache, the cluster would only delay the exit.
-    guard state.withLockedValue({ $0.record.accepted?.revision ?? 0 > 0 }) else { return }
+    guard let client, state.withLockedValue({ $0.record.accepted?.revision ?? 0 > 0 }) else {
+      return
+    }
     await publisher?.introduce(client)
   }
 
   /// Sends the last record of an instance that exits because of its rejection. It stays until its lease expires.
-  package func leaveRejection(_ client: ConfigClient) async {
-    guard state.withLockedValue({ $0.record.rejected != nil }) else { return await withdraw() }
+  package func leaveRejection(_ client: ConfigClient?) async {
+    guard let client, state.withLockedValue({ $0.record.rejected != nil }) else {
+      return await withdraw()
+    }
     publish { record in
       record.hasEnded = true
       record.accepted = nil
@@ -151,11 +155,11 @@ package final class Consumer: Sendable {
   }
 
   /// Offers each change until the task is cancelled. It may be called once.
-  package func follow(_ client: ConfigClient) async {
+  package func follow(_ client: ConfigClient?) async {
     let (wakes, wake) = self.wakes
     await withDiscardingTaskGroup { group in
       group.addTask {
-        await PrefixFollower(client: client, settings: self.settings).run(
+        await self.source(client).run(
           after: self.state.withLockedValue { $0.copy }
         ) { event in
           self.note(event)
@@ -176,6 +180,14 @@ package final class Consumer: Sendable {
         }
         scheduled = times
       }
+    }
+  }
+
+  private func source(_ client: ConfigClient?) -> any KeySource {
+    if let client {
+      PrefixFollower(client: client, settings: settings)
+    } else {
+      LocalFollower(settings: settings)
     }
   }
 

@@ -64,6 +64,8 @@ public struct ConsumerSettings: Sendable {
   /// Pause before a rejected configuration is tried again; nil to wait for the next change.
   public var retryPause: Duration?
   public var logger = Logger(label: "configsync")
+  /// If set, the keys come from here, and no cluster is contacted.
+  package var feed: LocalKeys.Feed?
 
   public init(endpoints: [String], prefix: String) {
     (self.endpoints, self.prefix) = (endpoints, prefix)
@@ -75,6 +77,11 @@ public struct ConsumerSettings: Sendable {
       let folder: String = ConfigKeys.folder(given)
       return (folder, includesOwnKeys && folder.utf8.count > given.utf8.count ? given : nil)
     }
+  }
+
+  /// Returns true if `secrets` covers a key.
+  func isSecret(name: String, below folder: String) -> Bool {
+    secrets.contains { ConfigKeys.name(name, below: folder, isIn: $0) }
   }
 
   var leaseSeconds: Int64 { max(1, recordLifetime.components.seconds) }
@@ -95,6 +102,13 @@ public struct ConsumerSettings: Sendable {
     gethostname(&name, name.count - 1)
     let host = name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }
     return String(decoding: host, as: UTF8.self)
+  }
+
+  /// Runs `body` as `withClient` does, but without a client if there is a `feed`.
+  package func withClientUnlessLocal<Value: Sendable>(
+    _ client: ConfigClient?, _ body: @Sendable (ConfigClient?) async throws -> Value
+  ) async throws -> Value {
+    try await feed == nil ? withClient(client, body) : body(nil)
   }
 
   /// Runs `body` with `client`, or with a client of these settings if it is nil.

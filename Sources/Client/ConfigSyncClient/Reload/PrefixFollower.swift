@@ -8,7 +8,7 @@ import Synchronization
 ///
 /// After any break it reads all keys again instead of resuming the watch. That one path covers compaction, a change of
 /// the leader, an expired login, and a restored etcd, which keeps its id while its revisions go back.
-struct PrefixFollower: Sendable {
+struct PrefixFollower: KeySource {
   enum Event: Sendable {
     /// The keys have changed, or were read anew.
     case keys(PrefixReader.Reading)
@@ -140,7 +140,7 @@ struct PrefixFollower: Sendable {
     for event in batch.events {
       guard let name: ExactText = keys.name(of: event.key) else { continue }
       if event.value.elementsEqual(Plaintext.redacted.utf8) { return nil }
-      let isSecret: Bool = reader.isSecret(name: "\(name)", below: keys.prefix)
+      let isSecret: Bool = settings.isSecret(name: "\(name)", below: keys.prefix)
       let entry: ConfigKeys.Entry = ConfigKeys.Entry(
         event.value, isSecret: isSecret, mark: keys.entries[name]?.mark)
       keys.entries[name] = event.kind == .put ? entry : nil

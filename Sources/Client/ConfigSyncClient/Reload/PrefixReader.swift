@@ -60,11 +60,6 @@ struct PrefixReader: Sendable {
     return found != nil
   }
 
-  /// Returns true if the settings call a key secret.
-  func isSecret(name: String, below folder: String) -> Bool {
-    settings.secrets.contains { ConfigKeys.name(name, below: folder, isIn: $0) }
-  }
-
   /// With a key, a permission for either the key or the folder is enough.
   private func load(folder: String, key: String?, at revision: Int64) async throws -> Reading {
     let range: ClientRange = .prefix(Array(folder.utf8))
@@ -142,7 +137,7 @@ struct PrefixReader: Sendable {
   {
     guard item.isReadable else { throw ClientError(.unreachable, "a secret can't be decrypted") }
     return ConfigKeys.Entry(
-      item.value, isSecret: item.secrecy != .plain || isSecret(name: name, below: folder))
+      item.value, isSecret: item.secrecy != .plain || settings.isSecret(name: name, below: folder))
   }
 
   func ifPermitted(_ range: ClientRange, at revision: Int64) async throws

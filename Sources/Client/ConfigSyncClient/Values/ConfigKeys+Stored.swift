@@ -16,6 +16,10 @@ extension ConfigKeys {
 
   /// - Parameter found: the keys of the marks; nil if they may not be read.
   mutating func set(marks found: [ClientItem]?) {
+    set(storedMarks: found?.map { ($0.key, $0.value) })
+  }
+
+  mutating func set(storedMarks found: [(key: [UInt8], value: [UInt8])]?) {
     lacksMarks = found == nil
     var marks: [ExactText: TypeMark] = [:]
     for item in found ?? [] {

@@ -43,6 +43,8 @@ public struct ConfigKeys: Hashable, Sendable {
   package var lacksMarks: Bool = false
   /// True if a rollout's candidate is laid over the live keys of `revision`.
   package var isCandidate: Bool = false
+  /// True if a local run has left out secrets, so that the prefix may be empty although it is spelled right.
+  package var hasOmittedKeys: Bool = false
 
   /// Creates keys without a store, as for a test of a service.
   ///

@@ -66,6 +66,8 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
   package var detail: String?
   /// The operator's next step.
   package var fix: String
+  /// The prefixes of the affected consumers, sorted; nil for a problem that concerns none.
+  package var prefixes: [String]?
 
   /// The message and the detail on one line.
   package var text: String { message + (detail.map { ": \($0)" } ?? "") }

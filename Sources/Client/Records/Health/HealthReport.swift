@@ -150,7 +150,7 @@ package struct HealthReport: Sendable {
       problems.append(
         HealthProblem(
           cause: .consumerRejected, message: "\(label(of: rejecting)) rejected the latest keys",
-          fix: ConsumerCommits.advice(for: rejecting)))
+          fix: ConsumerCommits.advice(for: rejecting), prefixes: rejecting.prefixes))
     }
     let behind: [ConsumerRecord] = consumers.filter { consumer in
       guard consumer.obstacle == nil else { return false }
@@ -165,7 +165,8 @@ package struct HealthReport: Sendable {
         HealthProblem(
           cause: .consumerBehind,
           message: "\(label(of: behind)) did not take a change from \(since)",
-          fix: "check the instance's log, and its connection to the cluster or relay"))
+          fix: "check the instance's log, and its connection to the cluster or relay",
+          prefixes: behind.prefixes))
     }
     let stuck: [ConsumerRecord] = consumers.filter { $0.obstacle != nil }
     if !stuck.isEmpty {
@@ -174,7 +175,8 @@ package struct HealthReport: Sendable {
           cause: .consumerBehind,
           message: "\(label(of: stuck)) can't finish delivering the latest keys",
           fix:
-            "resolve the cause that 'configsync status' shows below the consumers; delivery then continues"
+            "resolve the cause that 'configsync status' shows below the consumers; delivery then continues",
+          prefixes: stuck.prefixes
         ))
     }
     let expiring: [ConsumerRecord] = consumers.filter { consumer in
@@ -187,7 +189,8 @@ package struct HealthReport: Sendable {
           cause: .consumerCertificate,
           message:
             "\(subject) of \(label(of: expiring)) \(CertificateExpiry.text(first, now: now))",
-          fix: "replace the certificate files; consumers reload them without a restart"))
+          fix: "replace the certificate files; consumers reload them without a restart",
+          prefixes: expiring.prefixes))
     }
     return problems
   }
@@ -208,7 +211,8 @@ package struct HealthReport: Sendable {
       cause: .consumerBehind,
       message: "\(label(of: stranded)) kept values that this store does not have",
       fix:
-        "apply the sources that a restore has lost, or restart the instances without their caches")
+        "apply the sources that a restore has lost, or restart the instances without their caches",
+      prefixes: stranded.prefixes)
   }
 
   private static func label(of consumers: [ConsumerRecord]) -> String {
@@ -235,4 +239,8 @@ enum HealthLimits {
   static let namedConsumers: Int = 3
   /// The size at which the name of a process or an author is cut.
   static let nameBytes: Int = 200
+}
+
+extension [ConsumerRecord] {
+  fileprivate var prefixes: [String] { Set(map(\.prefix)).sorted() }
 }

@@ -20,6 +20,6 @@ extension Roster {
       message:
         "consumer \(oneLine(first.name, bytes: HealthLimits.nameBytes))\(others) of \(oneLine(prefix)) stopped reporting\(route), and may miss commits",
       fix: "check the instance and its network. If it is permanently gone, run: configsync del "
-        + Quoting.shell(oneLine(first.key)))
+        + Quoting.shell(oneLine(first.key)), prefixes: [prefix])
   }
 }

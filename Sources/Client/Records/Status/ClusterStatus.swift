@@ -71,7 +71,7 @@ package struct ClusterStatus: Sendable, Encodable {
   package let members: [Member]
   package let sources: [Source]
   /// The running consumers; nil if the user may not read their records.
-  package let consumers: [ConsumerRecord]?
+  package var consumers: [ConsumerRecord]?
   /// The running relays; nil if there are none, or if the user may not read their records.
   package var relays: [RelayRecord]?
   /// Latest first.

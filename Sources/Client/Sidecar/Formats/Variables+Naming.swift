@@ -37,7 +37,7 @@ extension Variables {
       }
     }
 
-    func name(of key: String, below prefix: String) -> String {
+    package func name(of key: String, below prefix: String) -> String {
       var rest: Substring = Substring(
         decoding: key.utf8.dropFirst(prefix.utf8.count), as: UTF8.self
       )

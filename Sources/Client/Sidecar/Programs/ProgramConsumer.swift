@@ -7,7 +7,7 @@ import RecordModel
 package actor ProgramConsumer {
   private let settings: ProgramSettings
   private let consumerSettings: ConsumerSettings
-  private let client: ConfigClient
+  private let client: ConfigClient?
   private let supervisor: Supervisor
   private let gate: RestartGate?
   private let file: RenderedFile?
@@ -19,13 +19,15 @@ package actor ProgramConsumer {
   private var offers: Int = 0
   private var namesWarnedOf: [String] = []
 
-  private init(_ settings: ProgramSettings, following keys: ConsumerSettings, client: ConfigClient)
+  private init(_ settings: ProgramSettings, following keys: ConsumerSettings, client: ConfigClient?)
   {
     self.settings = settings
     self.consumerSettings = keys
     self.client = client
     self.supervisor = Supervisor(settings)
-    self.gate = settings.stagger.map { RestartGate($0, client: client, logger: keys.logger) }
+    self.gate = client.flatMap { client in
+      settings.stagger.map { RestartGate($0, client: client, logger: keys.logger) }
+    }
     self.file = settings.envFile.map { RenderedFile(.init(path: $0)) }
     self.state = ReloadState(settings)
   }
@@ -42,7 +44,7 @@ package actor ProgramConsumer {
     validate: @escaping @Sendable (ConfigKeys) throws -> Void,
     exited: @escaping @Sendable (Int32) -> Void
   ) async throws -> Int32 {
-    try await keys.withClient(nil) { client in
+    try await keys.withClientUnlessLocal(nil) { client in
       let program: ProgramConsumer = ProgramConsumer(settings, following: keys, client: client)
       let kind: ConsumerKind = .program(
         withdrawn: { program.supervisor.abandonCandidate() },

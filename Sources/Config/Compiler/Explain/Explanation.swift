@@ -21,6 +21,8 @@ public struct Explanation: Sendable {
     /// The definition: a text as it is, the size of a raw file, and any other value as JSON.
     public var text: String
     public var verdict: Verdict
+    /// The definition as it is written; nil for a raw file, or if a value above the key excludes it.
+    var value: ConfigValue?
   }
 
   /// A reference in the winning definition.
@@ -65,7 +67,7 @@ struct Explainer {
   let settings: Settings
   let keySpace: KeySpace
   private let jsonnet: JsonnetStage
-  private let plan: CompositionPlan
+  let plan: CompositionPlan
 
   init(tree: SourceTree, settings: Settings, keySpace: KeySpace) {
     self.tree = tree
@@ -78,7 +80,7 @@ struct Explainer {
   func explain(_ key: ConfigPath) -> Explanation {
     var explanation = Explanation(
       key: key, value: keySpace[key]?.value, steps: [], links: [])
-    for file in candidates(for: key) {
+    for file in DefiningFile.all(for: key, in: tree, settings: settings) {
       let parsed = FileReader.read(file.published, settings, jsonnet)
       switch parsed.content {
       case .nothing: continue
@@ -117,7 +119,8 @@ struct Explainer {
           continue
         }
         explain(
-          key, by: value, of: Candidate(published: file, key: part.path), parsed, in: &explanation)
+          key, by: value, of: DefiningFile(published: file, key: part.path), parsed,
+          in: &explanation)
         // With Hiera's rules, a map without the key replaces the lower ones.
         guard file.reading.convention == .hiera, explanation.steps.isEmpty,
           var whole: Found = Explainer.find(
@@ -130,7 +133,7 @@ struct Explainer {
   }
 
   private func explain(
-    _ key: ConfigPath, by value: ConfigValue, of file: Candidate, _ parsed: ParsedFile,
+    _ key: ConfigPath, by value: ConfigValue, of file: DefiningFile, _ parsed: ParsedFile,
     in explanation: inout Explanation
   ) {
     let rest = key.segments(below: file.key)
@@ -165,7 +168,8 @@ struct Explainer {
     let verdict: Explanation.Step.Verdict =
       !explanation.steps.isEmpty
       ? .overridden : takesAway ? .removes : isFolder ? .folder : .wins
-    explanation.steps.append(.init(span: found.place, text: text, verdict: verdict))
+    explanation.steps.append(
+      .init(span: found.place, text: text, verdict: verdict, value: found.isWhole ? value : nil))
   }
 
   private func add(_ text: String, _ place: SourceSpan, to explanation: inout Explanation) {
@@ -234,47 +238,5 @@ struct Explainer {
     }
     let member = members.first { ConfigPath.escape($0.key).utf8.elementsEqual(first.utf8) }
     return member.flatMap { find(segments.dropFirst(), in: $0.value, lists, at: $0.keySpan) }
-  }
-
-  // MARK: - Files
-
-  private struct Candidate {
-    var published: PublishedFile
-    /// The key of the file as a whole.
-    var key: ConfigPath
-  }
-
-  /// Returns the files that may define a key, from the highest layer to the lowest.
-  private func candidates(for key: ConfigPath) -> [Candidate] {
-    let directories = LayerDirectories(settings.layers)
-    let rules = PublishingRules(settings: settings)
-    let first = key.segments(below: settings.prefix).first ?? ""
-    let layers = settings.layers.first {
-      ConfigPath.escape($0.namespace).utf8.elementsEqual(first.utf8)
-    }
-    // The directories to search, the highest layer first; nil stands for files outside of all
-    // layers.
-    let order: [String?] =
-      layers.map { [$0.namespace] + $0.layers.reversed().map(\.directory) } ?? [nil]
-    return order.flatMap { directory in
-      tree.files.compactMap { file -> Candidate? in
-        guard let name = rules.name(of: file), directories.directory(of: name) == directory,
-          file.kind == .file, settings.composition(of: name) == nil,
-          let encoding = rules.encoding(of: name)
-        else { return nil }
-        let published = PublishedFile(
-          file: file, name: name, encoding: encoding,
-          reading: rules.rule(for: name)?.reading ?? FileReading())
-        let placed =
-          directory.map { directory in
-            (layers?.namespace ?? directory) + "/" + published.path(in: directory)
-          } ?? name
-        let own = Flattener.path(
-          of: placed, encoding: encoding, fileExtension: published.reading.fileExtension,
-          under: settings.prefix)
-        guard own == key || key.isInside(own) else { return nil }
-        return Candidate(published: published, key: own)
-      }
-    }
   }
 }

@@ -18,7 +18,7 @@ extension KeySpaceDiff {
   ///   - latest: the keys of a later commit, which may have sealed a value.
   package func visible(
     given diagnostics: (old: [Diagnostic], new: [Diagnostic]), declassified: Declassification?,
-    latest: KeySpace? = nil
+    latest: KeySpace? = nil, as relation: Redactor.Relation = .successive
   ) -> [VisibleChange] {
     func values(_ side: (Change) -> KeySpace.Item?, exposed: Declassification?, found: [Diagnostic])
       -> [Redactor.Value?]
@@ -38,7 +38,7 @@ extension KeySpaceDiff {
     let old = values(\.old, exposed: Declassification(in: reversed), found: diagnostics.old)
     let new = values(\.new, exposed: declassified, found: diagnostics.new)
     let shown: [[VisibleValue?]] = Redactor().redact(
-      changes.indices.map { (Array(changes[$0].key.text.utf8), [old[$0], new[$0]]) })
+      changes.indices.map { (Array(changes[$0].key.text.utf8), [old[$0], new[$0]]) }, as: relation)
     return zip(changes, shown).map { change, values in
       VisibleChange(
         key: change.key, kind: change.kind,

@@ -59,6 +59,25 @@ package struct SchemaInference {
     _ = try Self.documents(matching: glob, in: tree, schema: text)
   }
 
+  /// Returns the pattern that an argument stands for: a file of the working tree, a name that files have in any
+  /// directory, or else the argument itself.
+  ///
+  /// - Parameter file: the argument's path from the source's directory, if it is a file there.
+  package static func pattern(for argument: String, file: String?, in tree: SourceTree) -> String {
+    let root: String = (readSettings(tree) ?? Settings()).path(ofName: "")
+    let names: [String] = tree.files.map(\.path).filter { $0.hasPrefix(root) }.map {
+      String($0.dropFirst(root.count))
+    }
+    guard !names.contains(argument) else { return argument }
+    if let file, tree.file(at: file) != nil, file.hasPrefix(root) {
+      return String(file.dropFirst(root.count))
+    }
+    let bases = Set(names.compactMap { $0.split(separator: "/").last.map(String.init) })
+    if bases.contains(argument) { return "**/" + argument }
+    let similar: Set<String> = bases.filter { ConfigPath.stem(of: $0) == argument }
+    return similar.first.map { "**/" + (similar.count == 1 ? $0 : argument + ".*") } ?? argument
+  }
+
   private static func documents(matching glob: Glob, in tree: SourceTree, schema: String)
     throws(Failure) -> [ConfigValue]
   {

@@ -51,12 +51,22 @@ package struct Redactor {
   /// - Parameter isSecret: returns true for a key that has, or has had, a secret that a plain value could reveal.
   package init(isSecret: @escaping ([UInt8]) -> Bool = { _ in false }) { self.isSecret = isSecret }
 
+  /// The relation between the values of a key.
+  package enum Relation: Sendable {
+    /// Each value has replaced the one before it.
+    case successive
+    /// The values exist side by side, as in two environments.
+    case parallel
+  }
+
   /// Hides secrets, plaintext that was encrypted later, and copies of both.
-  package func redact(_ keys: [Versions]) -> [[VisibleValue?]] {
+  package func redact(_ keys: [Versions], as relation: Relation = .successive) -> [[VisibleValue?]]
+  {
     var hidden: Set<[UInt8]> = []
     // A key that is removed while a secret appears in its folder, or under its name, has probably become that secret.
     let sealed: [[UInt8]] = keys.filter {
-      $0.values.first == .some(nil) && $0.values.last?.map { $0.plaintext == nil } == true
+      relation == .successive && $0.values.first == .some(nil)
+        && $0.values.last?.map { $0.plaintext == nil } == true
     }.map(\.key)
     let names = Set(sealed.map(Self.name))
     let folders = Set(sealed.map(Self.folder))

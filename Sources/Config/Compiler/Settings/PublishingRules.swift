@@ -80,7 +80,7 @@ struct PublishingRules {
 }
 
 extension Glob {
-  fileprivate static let everything: Glob? = try? Glob("**")
+  static let everything: Glob? = try? Glob("**")
 }
 
 extension Settings.FileRule {

@@ -55,9 +55,37 @@ public struct TreeReview: Sendable {
     }
     warnings += keySpace.map { AccessReview.warnings(settings, $0) } ?? []
     warnings += keySpace.map { TreeReview.unusedStagedPatterns(settings, $0) } ?? []
+    warnings += TreeReview.namespacesWithoutLayers(settings, in: tree)
     warnings += tree.files.compactMap { AccessReview.misplaced($0, in: tree, by: rules) }
     unpublished = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }
       .map { (kind: $0.key, count: $0.value) }
+  }
+
+  /// Returns a note for each directory that has the files of a layer, but inherits nothing while all its siblings do.
+  private static func namespacesWithoutLayers(_ settings: Settings, in tree: SourceTree)
+    -> [Diagnostic]
+  {
+    guard let layer: Settings.Layer = settings.layers.first?.layers.first else { return [] }
+    let rules = PublishingRules(settings: settings)
+    let directories = LayerDirectories(settings.layers)
+    let inherited: [String] = settings.layers.flatMap(\.layers).map(\.directory)
+    var seen: Set<String> = []
+    return tree.files.compactMap { file in
+      guard let name: String = rules.name(of: file), directories.directory(of: name) == nil,
+        rules.encoding(of: name) != nil,
+        case let parts = name.split(separator: "/", maxSplits: 1), parts.count == 2,
+        inherited.contains(where: {
+          tree.file(at: settings.path(ofName: $0 + "/" + parts[1])) != nil
+        }),
+        seen.insert(String(parts[0])).inserted
+      else { return nil }
+      return Diagnostic(
+        .configUnused, .note, at: layer.span,
+        "'\(parts[0])' is not listed under 'layers', so it inherits nothing",
+        hint:
+          "if it should, add '\(parts[0]): [\(settings.layers[0].layers.map(\.directory).joined(separator: ", "))]'"
+      )
+    }
   }
 
   private static func warning(of rule: Settings.FileRule, _ root: String) -> Diagnostic {

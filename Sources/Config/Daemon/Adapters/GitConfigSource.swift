@@ -9,7 +9,7 @@ public struct GitConfigSource: ConfigSource {
   /// Branch, tag or commit that `tip` resolves.
   private let given: String
   /// The branch that `HEAD` stood for at the start. The source doesn't follow a checkout to another one.
-  private let pinned: String?
+  private var pinned: String?
   private let mirror: GitMirror?
   private let verifier: SignatureVerifier
   private let history: DirectoryHistory
@@ -45,6 +45,13 @@ public struct GitConfigSource: ConfigSource {
     self.mirror = mirror
     history = DirectoryHistory(of: repository)
     verifier = SignatureVerifier(repository, trusting: signers)
+  }
+
+  /// The same source, which follows `HEAD` to whichever branch or commit is checked out.
+  package var followingCheckout: GitConfigSource {
+    var source: GitConfigSource = self
+    source.pinned = nil
+    return source
   }
 
   private var revision: String {

@@ -13,10 +13,10 @@ package struct JudgedTree {
   /// See `PredictedMerge.note`.
   package private(set) var baseNote: String?
 
-  /// - Throws: `CheckoutError` if the compiler reached no result.
+  /// - Throws: `OperationError` if the compiler reached no result.
   private init(_ tree: SourceTree, _ compilation: Compilation) throws {
     if let finding = compilation.unknown {
-      throw CheckoutError(.unknown, finding.message + (finding.hint.map { "; \($0)" } ?? ""))
+      throw OperationError(.unknown, finding.message + (finding.hint.map { "; \($0)" } ?? ""))
     }
     self.tree = tree
     self.compilation = compilation
@@ -24,13 +24,15 @@ package struct JudgedTree {
 
   /// Compiles the working tree, and compares it with the newest commit. Owners are not checked,
   /// since nobody has committed it yet.
-  package init(workingTreeOf repository: GitRepository, _ cache: CompileCache) async throws {
+  ///
+  /// - Parameter edited: the files that take the place of the working tree.
+  package init(
+    workingTreeOf repository: GitRepository, edited: SourceTree? = nil, _ cache: CompileCache
+  ) async throws {
     do {
       let head = try JudgedTree.head(of: repository)
-      // Git would commit the files that a sparse checkout leaves out.
-      try await repository.fill(head.map { [$0] } ?? [])
-      let tree = try repository.workingTree()
-      try repository.requireSettings(in: tree)
+      let tree: SourceTree =
+        if let edited { edited } else { try await JudgedTree.workingTree(of: repository) }
       let commits: DirectoryHistory = DirectoryHistory(of: repository)
       var earlier = [head]
       var history = CommitHistory(by: nil) { ago in
@@ -47,14 +49,22 @@ package struct JudgedTree {
         tree, after: history, in: FileHistory(of: GitConfigSource(repository), cache: cache))
       try self.init(tree, compilation)
     } catch let error as GitError {
-      throw CheckoutError(.unknown, "\(error)")
+      throw OperationError(.unknown, "\(error)")
     }
+  }
+
+  /// Returns the files that a commit would have. Git would also commit those that a sparse checkout leaves out.
+  package static func workingTree(of repository: GitRepository) async throws -> SourceTree {
+    try await repository.fill(head(of: repository).map { [$0] } ?? [])
+    let tree: SourceTree = try repository.workingTree()
+    try repository.requireSettings(in: tree)
+    return tree
   }
 
   /// Judges a commit.
   ///
   /// - Parameters:
-  ///   - base: see `PredictedMerge`; nil for the newest earlier one that compiles.
+  ///   - base: see `PredictedMerge`; nil to derive the live files from the earlier commits.
   ///   - signers: the keys that may sign commits.
   package init(
     of revision: String, in repository: GitRepository, since base: String? = nil,
@@ -81,7 +91,7 @@ package struct JudgedTree {
       }
       let cut = try repository.shallowCommits()
       if let live, !cut.isEmpty, try !repository.isAncestor(live, of: tip) {
-        throw CheckoutError(
+        throw OperationError(
           .unknown,
           "the clone is missing commits between \(live.short) and \(tip.short): fetch them "
             + "with 'git fetch --deepen 50'"
@@ -104,13 +114,13 @@ package struct JudgedTree {
       }
     } catch let error as GitError {
       guard case .unknownRevision = error, (try? repository.shallowCommits().isEmpty) == false
-      else { throw CheckoutError(.unknown, "\(error)") }
-      throw CheckoutError(
+      else { throw OperationError(.unknown, "\(error)") }
+      throw OperationError(
         .unknown, "\(error): the clone is missing commits; fetch them with 'git fetch --deepen 50'")
-    } catch let failure as CheckoutError {
+    } catch let failure as OperationError {
       throw failure
     } catch {
-      throw CheckoutError(.unknown, "\(error)")
+      throw OperationError(.unknown, "\(error)")
     }
   }
 
@@ -137,7 +147,7 @@ package struct JudgedTree {
 
   /// Compiles a commit whose earlier commits are missing.
   ///
-  /// - Throws: `CheckoutError` if the commits before it decide whether it is valid.
+  /// - Throws: `OperationError` if the commits before it decide whether it is valid.
   private static func compileAlone(
     _ tree: SourceTree, _ cache: CompileCache
   ) throws -> Compilation {
@@ -146,7 +156,7 @@ package struct JudgedTree {
     guard let keySpace = compilation.keySpace else { return compilation }
     // Whether an empty configuration deletes everything depends on the commit before, too.
     guard !compilation.settings.needsHistory, keySpace.count > 0 else {
-      throw CheckoutError(
+      throw OperationError(
         .unknown,
         "validating this commit requires earlier commits that are not in this clone: fetch "
           + "them with 'git fetch --unshallow'")

@@ -21,7 +21,7 @@ package struct PredictedMerge: Sendable {
 
   /// - Parameter base: a branch or another name, whose commits may have been refused. A commit ID
   ///   states that this commit is live.
-  /// - Throws: `CheckoutError` if the branches conflict; `GitError` or `ReconcileError`.
+  /// - Throws: `OperationError` if the branches conflict; `GitError` or `ReconcileError`.
   package init(
     of revision: String, into base: String, in repository: GitRepository,
     trusting signers: TrustedSigners, cache: CompileCache
@@ -43,8 +43,8 @@ package struct PredictedMerge: Sendable {
     if fork != head, !isMerged {
       try await repository.fill([fork, head, target])
       guard let merge: CommitID = try repository.trialMerge(of: head, into: target) else {
-        throw CheckoutError(
-          .invalid, "\(oneLine(revision)) conflicts with \(oneLine(base)): merge or rebase first")
+        throw OperationError(
+          .refused, "\(oneLine(revision)) conflicts with \(oneLine(base)): merge or rebase first")
       }
       result = merge
       source = GitConfigSource(repository, branch: merge.text, trusting: signers)

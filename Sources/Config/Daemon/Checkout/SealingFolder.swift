@@ -16,15 +16,15 @@ package struct SealingFolder {
   package init(_ repository: GitRepository) throws {
     self.repository = repository
     guard let folder = repository.checkoutDirectory else {
-      throw CheckoutError(
+      throw OperationError(
         .unknown, "the repository is bare: seal secrets in a clone with a working tree")
     }
     top = URL(fileURLWithPath: folder).resolvingSymlinksInPath()
     tree = try repository.workingTree()
     try repository.requireSettings(in: tree)
     guard let settings = readSettings(tree) else {
-      throw CheckoutError(
-        .invalid, "configsync.yaml is invalid: run 'configsync validate' for details")
+      throw OperationError(
+        .refused, "configsync.yaml is invalid: run 'configsync validate' for details")
     }
     self.settings = settings
   }
@@ -33,7 +33,7 @@ package struct SealingFolder {
 
   package func publicKeys() throws -> [PublicSealingKey] {
     guard FileManager.default.fileExists(atPath: publicKeyFile) else {
-      throw CheckoutError(
+      throw OperationError(
         .unknown,
         "the repository has no \(KeyFile.publicName): create it with 'configsync secret keygen'. "
           + "For a source in a subdirectory, pass --path instead")
@@ -59,7 +59,7 @@ package struct SealingFolder {
     guard
       let path = relative(URL(fileURLWithPath: name))
         ?? (name.hasPrefix("/") ? nil : relative(top.appendingPathComponent(name)))
-    else { throw CheckoutError(.unknown, "'\(name)' is not in the repository \(top.path)") }
+    else { throw OperationError(.unknown, "'\(name)' is not in the repository \(top.path)") }
     return path
   }
 
@@ -70,10 +70,10 @@ package struct SealingFolder {
     let url = top.appendingPathComponent(path)
     let exists = FileManager.default.fileExists(atPath: url.path)
     guard exists || absence == .isEmpty else {
-      throw CheckoutError(.unknown, "the file '\(name)' does not exist")
+      throw OperationError(.unknown, "the file '\(name)' does not exist")
     }
     guard let data = exists ? FileManager.default.contents(atPath: url.path) : Data() else {
-      throw CheckoutError(.unknown, "'\(name)' can't be read")
+      throw OperationError(.unknown, "'\(name)' can't be read")
     }
     return try EditableFile(path, bytes: [UInt8](data), settings: settings)
   }
@@ -86,7 +86,7 @@ package struct SealingFolder {
         at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
       try Data(bytes).write(to: url, options: .atomic)
     } catch {
-      throw CheckoutError(.unknown, "can't write '\(path)': \(error.localizedDescription)")
+      throw OperationError(.unknown, "can't write '\(path)': \(error.localizedDescription)")
     }
   }
 
@@ -107,13 +107,13 @@ extension SecretOpener {
   {
     let place = "'\(leaf.name)' in \(file.path)"
     guard let secret = leaf.secret else {
-      throw CheckoutError(.invalid, "\(place) is not a secret, or is corrupt")
+      throw OperationError(.refused, "\(place) is not a secret, or is corrupt")
     }
     do {
       return try await open(secret).value
     } catch let failure as SecretFailure {
-      throw CheckoutError(
-        failure.kind == .unavailable ? .unknown : .invalid,
+      throw OperationError(
+        failure.kind == .unavailable ? .unknown : .refused,
         TerminalText.line("\(place): \(failure)"))
     }
   }

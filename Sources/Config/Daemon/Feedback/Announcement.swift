@@ -118,6 +118,7 @@ extension SourceEvent {
     return try ReservedKeys.encode(
       WebhookBody(
         event: kind.rawValue, source: source, time: time, delivery: delivery, message: message,
+        text: chatText(source: source),
         commit: commit?.text, subject: (facts?.title ?? staged?.subject).map { oneLine($0) },
         author: author,
         revision: revision,
@@ -144,6 +145,7 @@ private struct WebhookBody: Encodable {
   /// The id of the announcement, which stays the same if it is sent again.
   var delivery: String
   var message: String
+  var text: String
   var commit: String?
   var subject: String?
   var author: CommitFacts.Person?

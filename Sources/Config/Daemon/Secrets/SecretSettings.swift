@@ -4,6 +4,7 @@ import Foundation
 import HostSystem
 package import KeyServices
 package import Reconciler
+package import RecordModel
 package import Sealing
 
 /// The keys and services with which the secrets of one source are opened. A repository can't change them.
@@ -20,6 +21,8 @@ public struct SecretSettings: Sendable {
   package var repository: String?
   package var refresh = SecretAccess.none.refresh
   package var allowsUnencrypted = false
+  /// See `SecretAccess.omit`.
+  package var omit: (@Sendable ([ConfigPath]) -> Void)?
   /// The environment variables with age keys and AWS credentials.
   var environment = ProcessInfo.processInfo.environment
 
@@ -57,6 +60,7 @@ public struct SecretSettings: Sendable {
     (access.repository, access.refresh, access.allowsUnencrypted) = (
       repository, refresh, allowsUnencrypted
     )
+    access.omit = omit
     return access
   }
 }

@@ -9,6 +9,9 @@ package struct OpenPullRequest: Hashable, Sendable {
   package var head: CommitID
   /// The reference of `head` in the target repository, which also exists for a fork.
   package var reference: String
+  /// The name of the branch that it merges, and the address of its page; nil if the provider doesn't say.
+  package var branch: String?
+  package var url: String?
 }
 
 extension ForgeClient {
@@ -21,6 +24,9 @@ extension ForgeClient {
     enum CodingKeys: String, CodingKey {
       case id, number, base, head, iid, sha
       case targetBranch = "target_branch"
+      case sourceBranch = "source_branch"
+      case page = "html_url"
+      case gitLabPage = "web_url"
     }
 
     var id: Int64
@@ -28,9 +34,12 @@ extension ForgeClient {
     var number: Int?
     var base: End?
     var head: End?
+    var page: String?
     // GitLab:
     var iid: Int?
     var targetBranch: String?
+    var sourceBranch: String?
+    var gitLabPage: String?
     var sha: String?
   }
 
@@ -52,7 +61,8 @@ extension ForgeClient {
       else { return nil }
       return OpenPullRequest(
         number: number, base: base, head: head,
-        reference: "refs/\(isGitLab ? "merge-requests" : "pull")/\(number)/head")
+        reference: "refs/\(isGitLab ? "merge-requests" : "pull")/\(number)/head",
+        branch: item.sourceBranch ?? item.head?.ref, url: item.gitLabPage ?? item.page)
     }.sorted { $0.number > $1.number }
   }
 

@@ -8,7 +8,6 @@ extension GitRepository {
     case tree(String)
     /// Without a tree, libgit2 merges the files.
     case merge(CommitID, giving: String? = nil)
-    case write([UInt8], to: String)
   }
 
   /// The address of all such commits. It is nobody's, so that none passes for an owner's.
@@ -30,10 +29,6 @@ extension GitRepository {
             in: repository)
         }
         switch step {
-        case .write(let bytes, let path):
-          return try write(
-            GitRepository.tree(of: first, with: bytes, at: directory.prefix + path, in: repository),
-            [first])
         case .merge(let other, let given):
           return try GitRepository.withCommit(other, in: repository) { second throws(GitError) in
             var tree = git_oid()
@@ -125,26 +120,6 @@ extension GitRepository {
       if let path = (ours ?? theirs ?? base)?.pointee.path { paths.append(String(cString: path)) }
     }
     return paths.sorted()
-  }
-
-  private static func tree(
-    of commit: OpaquePointer, with bytes: [UInt8], at path: String, in repository: OpaquePointer
-  ) throws(GitError) -> git_oid {
-    var (former, entry) = (OpaquePointer?.none, OpaquePointer?.none)
-    try check(git_commit_tree(&former, commit), "read a tree")
-    defer { git_tree_free(former) }
-    try check(git_tree_entry_bypath(&entry, former, path), "find '\(path)'")
-    defer { git_tree_entry_free(entry) }
-    var (update, tree) = (git_tree_update(), git_oid())
-    (update.action, update.filemode) = (GIT_TREE_UPDATE_UPSERT, git_tree_entry_filemode(entry))
-    try check(
-      git_blob_create_from_buffer(&update.id, repository, bytes, bytes.count), "write '\(path)'")
-    let code = path.withCString { path in
-      update.path = path
-      return git_tree_create_updated(&tree, repository, former, 1, &update)
-    }
-    try check(code, "write the tree")
-    return tree
   }
 
   private static func commit(

@@ -17,6 +17,11 @@ package final class TemporaryClone {
       of: url, with: credentials, in: scratch.path + "/clone", directory: directory)
     // The user's settings may depend on the remote (`includeIf "hasconfig:…"`).
     _ = try await clone.git(["config", "remote.origin.url", clone.url])
+    try await fetch()
+  }
+
+  /// Brings all branches and tags up to date.
+  package func fetch() async throws {
     _ = try await clone.git([
       "fetch", "--quiet", "--no-recurse-submodules", "--", clone.url,
       "+refs/heads/*:refs/heads/*", "+refs/tags/*:refs/tags/*",

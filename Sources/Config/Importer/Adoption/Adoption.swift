@@ -90,8 +90,7 @@ package struct Adoption: Sendable {
   mutating func note(_ text: String, listing items: [String]) {
     guard !items.isEmpty else { return }
     notes.append(
-      "\(text): " + items.prefix(3).joined(separator: ", ")
-        + (items.count > 3 ? " and \(items.count - 3) more" : ""))
+      "\(text): " + shortList(of: items, limit: 3))
   }
 }
 

@@ -1,4 +1,5 @@
 import Compiler
+import Daemon
 package import GitSource
 package import Reconciler
 package import RecordModel
@@ -162,7 +163,7 @@ package struct EmergencyRollback: Sendable {
       isForced ? [] : try await history.checkIndependence(of: changes, from: kept)
     preview.warnings.append(
       "later revisions stay live. Without Git, this combination is not validated, and their references to these values change only when a reconciler corrects drift"
-        + (copies.isEmpty ? "" : ". That may affect \(Rollback.list(copies)); if so, use --to"))
+        + (copies.isEmpty ? "" : ". That may affect \(shortList(of: copies)); if so, use --to"))
   }
 
   private func history(
@@ -202,8 +203,10 @@ package struct EmergencyRollback: Sendable {
     }
     preview.warnings.append(
       "this undoes all commits of revision \(revision): "
-        + Rollback.list(
-          record.contributions.map { "\($0.facts.commit.short) by \($0.facts.changeAuthor.name)" }))
+        + shortList(
+          of:
+            record.contributions.map { "\($0.facts.commit.short) by \($0.facts.changeAuthor.name)" }
+        ))
   }
 
   private func makeHold(for target: RollbackTarget, later: [SourceTimeline.State], lost: LostState?)

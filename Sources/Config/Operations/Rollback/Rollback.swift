@@ -13,9 +13,6 @@ package struct Rollback {
     case restore(LiveFiles)
   }
 
-  /// The number of names that a message lists.
-  private static let listedNames: Int = 5
-
   package let parent: CommitID
   /// The commit whose state the rollback returns to.
   package let earlier: CommitID
@@ -105,7 +102,7 @@ package struct Rollback {
     else { return }
     throw OperationError(
       .refused,
-      "the earlier values of \(Rollback.list(keys.map(\.text))) came from another source, so Git can't restore them here. Use --emergency --reason TEXT"
+      "the earlier values of \(shortList(of: keys.map(\.text))) came from another source, so Git can't restore them here. Use --emergency --reason TEXT"
     )
   }
 
@@ -118,7 +115,7 @@ package struct Rollback {
     guard encrypted.isSuperset(of: conflicts) else { return }
     throw OperationError(
       .refused,
-      "reverting \(commit.short) conflicts with later changes to \(Rollback.list(conflicts)), whose secrets can't be merged without a key. "
+      "reverting \(commit.short) conflicts with later changes to \(shortList(of: conflicts)), whose secrets can't be merged without a key. "
         + "Use rollback --to to restore an entire earlier state. Or restore only these values with --emergency --reason TEXT, "
         + "then set them again in Git with 'configsync secret seal' or 'sops set'")
   }
@@ -127,11 +124,11 @@ package struct Rollback {
   package var mismatch: String? {
     if isUndecided {
       return "the branch does not compile, so it is unknown whether keys depend on "
-        + Rollback.list(untouched)
+        + shortList(of: untouched)
     }
     guard !deviations.isEmpty else { return nil }
     return "undoing the files would give the wrong result for "
-      + "\(Rollback.list(deviations.map(\.text))): later commits override or change the "
+      + "\(shortList(of: deviations.map(\.text))): later commits override or change the "
       + "values that are rolled back"
   }
 
@@ -164,11 +161,6 @@ package struct Rollback {
     return files.files.filter { $0.path.hasSuffix(suffix) }.map {
       String($0.path.dropLast(suffix.count))
     }
-  }
-
-  package static func list(_ names: [String]) -> String {
-    names.prefix(listedNames).joined(separator: ", ")
-      + (names.count > listedNames ? " and \(names.count - listedNames) more" : "")
   }
 
   private static func tree(of files: LiveFiles, in repository: GitRepository, cache: CompileCache)

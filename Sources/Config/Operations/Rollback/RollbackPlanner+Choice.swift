@@ -1,4 +1,5 @@
 import Compiler
+import Daemon
 import GitSource
 import Reconciler
 import RecordModel

@@ -1,3 +1,4 @@
+import Daemon
 package import Reconciler
 import RecordModel
 package import Records

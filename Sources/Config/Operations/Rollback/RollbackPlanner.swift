@@ -78,7 +78,7 @@ package struct RollbackPlanner {
       goal, onto: tip, after: inGit, wasLive: choice.wasLive)
     if !rollback.untouched.isEmpty {
       decision.preview.notes.append(
-        "files that were not rolled back: " + Rollback.list(rollback.untouched))
+        "files that were not rolled back: " + shortList(of: rollback.untouched))
     }
     decision.preview.note(delegated: rollback.delegated.map(\.text))
     var approvals: [Approval] = []
@@ -191,7 +191,7 @@ package struct RollbackPlanner {
       ? []
       : [
         "this also reverts the configuration in commits that are not live yet: "
-          + Rollback.list(names)
+          + shortList(of: names)
       ]
   }
 
@@ -217,7 +217,7 @@ package struct RollbackPlanner {
       throw OperationError(
         .unknown,
         "nothing was written: the repository's root has no configsync.yaml. Name the source's "
-          + "directory with --path: \(Rollback.list(rollback.nestedSources))")
+          + "directory with --path: \(shortList(of: rollback.nestedSources))")
     }
     guard let mismatch: String = rollback.mismatch else { return }
     throw OperationError(

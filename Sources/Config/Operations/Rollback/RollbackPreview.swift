@@ -61,7 +61,7 @@ package struct RollbackPreview: Sendable {
     guard !keys.isEmpty else { return }
     manualStep = "Undo the manual writes with 'configsync put'"
     warnings.append(
-      "manual writes have changed \(Rollback.list(keys)). A rollback undoes only commits: these keys get Git's values when "
+      "manual writes have changed \(shortList(of: keys)). A rollback undoes only commits: these keys get Git's values when "
         + "the reconciler next corrects drift, which it doesn't during a freeze or suspension")
   }
 
@@ -76,7 +76,7 @@ package struct RollbackPreview: Sendable {
     guard !keys.isEmpty else { return }
     manualStep = "Change the delegated keys in the source that has them now"
     warnings.append(
-      "not rolled back, since they were delegated to another source: \(Rollback.list(Set(keys).sorted()))"
+      "not rolled back, since they were delegated to another source: \(shortList(of: Set(keys).sorted()))"
     )
   }
 
@@ -84,7 +84,7 @@ package struct RollbackPreview: Sendable {
     guard !keys.isEmpty else { return }
     manualStep = Self.rotationAdvice
     warnings.append(
-      "the secrets of \(Rollback.list(keys)) have since been rotated outside Git, and are not rolled back"
+      "the secrets of \(shortList(of: keys)) have since been rotated outside Git, and are not rolled back"
     )
   }
 

@@ -1,4 +1,5 @@
 import Compiler
+import Daemon
 import RecordModel
 import Records
 import StoreModel

@@ -1,5 +1,4 @@
 package import RecordModel
-import Records
 package import StoreModel
 
 /// The roles that the access.yaml of each source manages. Reconcilers revert manual changes to them.
@@ -10,20 +9,11 @@ package struct ManagedRoles: Sendable {
     package var roles: [String]
   }
 
-  private var policies: [(source: String, policy: AccessPolicy)] = []
+  private let policies: [(source: String, policy: AccessPolicy)]
 
   /// Reads the applied access.yaml of every source.
   package init(of target: some ConfigTarget) async throws {
-    let reader: StateReader = StateReader(target: target, source: "")
-    for source in try await reader.records.sources() {
-      do {
-        let policy: AccessPolicy? = try await reader.appliedAccess(of: source).policy
-        if let policy { policies.append((source, policy)) }
-      } catch ReconcileError.record {
-        // A corrupt record stops that source's reconciler, so it reverts nothing.
-        continue
-      }
-    }
+    policies = try await StateReader(target: target, source: "").policies()
   }
 
   package func contains(_ role: String) -> Bool {

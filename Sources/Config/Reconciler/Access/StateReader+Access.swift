@@ -78,15 +78,23 @@ extension StateReader {
   /// - Complexity: O(*n*) in sources, if there are roles to look for.
   func owner(ofOneOf roles: Set<String>) async throws -> (role: String, source: String)? {
     guard !roles.isEmpty else { return nil }
-    for other in try await records.sources() where other != source {
+    return try await policies().lazy.filter { $0.source != source }.compactMap { other in
+      roles.intersection(other.policy.roles.keys).min().map { ($0, other.source) }
+    }.first
+  }
+
+  /// Returns the applied access.yaml of every source that has one.
+  func policies() async throws -> [(source: String, policy: AccessPolicy)] {
+    var found: [(source: String, policy: AccessPolicy)] = []
+    for name in try await records.sources() {
       do {
-        let policy: AccessPolicy = try await appliedAccess(of: other).policy ?? AccessPolicy()
-        if let role = roles.intersection(policy.roles.keys).min() { return (role, other) }
+        if let policy: AccessPolicy = try await appliedAccess(of: name).policy {
+          found.append((name, policy))
+        }
       } catch ReconcileError.record {
-        // Another source's corrupt record must not block this one.
-        continue
+        // A corrupt record stops only that source's reconciler.
       }
     }
-    return nil
+    return found
   }
 }

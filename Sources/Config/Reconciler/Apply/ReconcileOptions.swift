@@ -32,6 +32,8 @@ public struct ReconcileOptions: Hashable, Sendable {
   /// Accepts a rewritten branch even if the source no longer has the commit that the store holds.
   /// Then the settings of that commit no longer limit the new ones.
   public var acceptsLostHead = false
+  /// True for a developer's checkout: a commit that doesn't follow the live one is compared with its own parent.
+  package var followsCheckout: Bool = false
   /// The operator who applies commits during a freeze, and the reason; recorded with each of these
   /// commits.
   public var freezeOverride: CommitRecord.Override?
@@ -62,8 +64,8 @@ public struct ReconcileOptions: Hashable, Sendable {
   /// The commit of the store that the branch lacks even after another fetch: the error is recorded
   /// then.
   var confirmedHead: CommitID?
-  /// See `CommitJudge.takesUnchecked`.
-  var takesUnchecked = false
+  /// Accepts a signature that can't be checked because no keys are trusted, as in a plan.
+  package var takesUnchecked = false
 
   public init(
     name: String? = nil, history: HistoryMode = .head, acceptsRewrite: Bool = false,

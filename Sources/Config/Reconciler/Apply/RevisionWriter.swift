@@ -8,6 +8,8 @@ struct Publication {
   var verdict: CommitJudge.Verdict
   /// The earlier valid commits that share the revision, oldest first.
   var included: [CommitFacts] = []
+  /// The keys in which those commits have changed a secret.
+  var carriedSecrets: [ConfigPath] = []
   /// Set if the verdict is on these files instead of the commit's own, or if the head stays.
   var files: LiveFiles?
   /// Set for a rollback that goes first.
@@ -101,9 +103,10 @@ struct RevisionWriter {
     plan.deletes.removeAll(where: publication.verdict.compilation.settings.delegated.contains)
     plan.add(writes.secrets, on: store.actual)
     plan.add(writes.marks, from: writes.keys)
-    plan.addPlaces(
-      in: writes.keys, secrets.stage.access, on: store.actual,
-      after: try await formerValues(before: plan))
+    let former: [ConfigPath] = plan.formerPlaintexts(
+      on: store.actual, after: try await formerValues(before: plan),
+      carried: publication.carriedSecrets)
+    plan.addPlaces(in: writes.keys, secrets.stage.access, hiding: former)
     plan.changes?.list(writes.marks.types)
     plan.access = writes.access?.differences ?? []
     return plan

@@ -13,11 +13,4 @@ struct RunInputs: Sendable {
 
   var now: String { timestamp(secondsSince1970: clock.now()) }
   var files: FileHistory { FileHistory(of: source, cache: cache) }
-
-  func makeJudge(after history: LiveHistory) -> CommitJudge {
-    CommitJudge(
-      source: source, cache: cache, requiresSignatures: options.requiresSignatures,
-      takesUnchecked: options.takesUnchecked, acceptsLostHead: options.acceptsLostHead,
-      live: history)
-  }
 }

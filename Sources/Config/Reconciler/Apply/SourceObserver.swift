@@ -59,8 +59,10 @@ final class SourceObserver {
       guard error.unknownHead == inputs.options.confirmedHead else { throw error }
       try await records.read()
       // An operator may have accepted the rewrite, and be rolling out the new branch.
-      if try await !isOnBranch(records.rollout?.commits.last?.commit) {
-        try await records.withdrawRollout(because: "the branch was rewritten")
+      if records.rollout != nil || records.request != nil,
+        try await !isOnBranch(records.rollout?.commits.last?.commit)
+      {
+        try await records.write(records.closing(because: "the branch was rewritten"))
       }
       throw error
     }

@@ -117,16 +117,16 @@ public struct SourceOperator: Sendable {
   ///
   /// - Returns: false if `absent` exists.
   @discardableResult
-  private func write(
+  func write(
     _ decision: DecisionRecord, of name: String, to key: String, unless absent: [UInt8]? = nil,
-    record: (_ stored: StoredItem?) throws -> some Encodable
+    record: (_ stored: StoredItem?) async throws -> some Encodable
   ) async throws -> Bool {
     let bytes = Array(key.utf8)
-    do {
+    return try await ReconcileError.wrapping {
       for _ in 0..<SourceOperator.attempts {
         let stored: StoredItem? = try await target.item(bytes)
         let revision: Int64 = stored?.modRevision ?? 0
-        let value: [UInt8] = try ReservedKeys.encode(record(stored))
+        let value: [UInt8] = try await ReservedKeys.encode(record(stored))
         var fences = [StoreTransaction.Fence(key: bytes, modRevision: revision)]
         if let absent { fences.append(.init(key: absent, modRevision: 0)) }
         var transaction = StoreTransaction(
@@ -143,9 +143,7 @@ public struct SourceOperator: Sendable {
         if case .applied = outcome { return true }
         if let absent, try await target.item(absent) != nil { return false }
       }
-    } catch let error as StoreFailure {
-      throw ReconcileError.target(error)
+      throw ReconcileError.fenced(source: key)
     }
-    throw ReconcileError.fenced(source: key)
   }
 }

@@ -31,16 +31,12 @@ struct StateReader {
   /// state.
   func read() async throws -> ActualState {
     var actual = ActualState(source: source)
-    // Corrupt records of these kinds are tolerated, since an error would block all later commits.
+    // A corrupt head is tolerated, since an error would block all later commits.
     if let item = try await target.item(ReservedKeys.head(of: source)),
       case .head(let commit)? = try? Self.content(of: StoredRecord(item))
     {
       actual.head = commit
       actual.headRevision = item.modRevision
-    }
-    if let item = try await target.item(ReservedKeys.state(of: source)) {
-      actual.state = try? ReservedKeys.decode(from: item.value)
-      actual.stateRevision = item.modRevision
     }
     actual.appliedAccess = try await appliedAccess(of: source)
     actual.appliedRevision = actual.headRevision

@@ -100,7 +100,7 @@ final class StepRunner {
     switch action {
     case .start(let revisions): try await start(revisions, in: backlog, finished)
     case .withdraw: try await records.write(records.removal(of: records.current))
-    case .close(let reason): try await records.withdrawRollout(because: reason)
+    case .close(let reason): try await records.write(records.closing(because: reason))
     case .forget(let record): try await records.write(records.forgetting { $0 == record })
     case .skip(let count, let revisions):
       try await records.write(records.skipping(count, of: revisions, in: backlog))
@@ -157,6 +157,7 @@ final class StepRunner {
         store.actual.rejectionFence(of: $0.commit)
       }
       let earlier: ArraySlice<WaitingCommit> = rest.prefix { $0.id != commit }
+      publication.carriedSecrets = earlier.flatMap(\.changedSecrets)
       try await reportRefusals(among: earlier, to: finished)
       rest = rest.dropFirst(earlier.count)
       if let refusal = try await publish(publication, finished) {
@@ -212,9 +213,10 @@ final class StepRunner {
     let named: CommitID = keepsHead ? files.rollbacks.last?.commit ?? files.commit : files.commit
     let publication = Publication(
       facts: try await observer.reader.facts(of: named, after: store.actual.head),
-      verdict: try await inputs.makeJudge(after: store.history).verdict(
+      verdict: try await CommitJudge(inputs: inputs, live: store.history).verdict(
         onRestoring: files, after: store.actual.head),
       included: catchUp.commits.filter { $0.revision != nil && $0.id != named }.map(\.facts),
+      carriedSecrets: catchUp.commits.flatMap(\.changedSecrets),
       files: files.isAhead || keepsHead ? files : nil, holdsConsumers: catchUp.mayLag,
       freezeOverride: observer.freezeOverride)
     try await reportRefusals(among: catchUp.commits.filter { $0.id != named }[...], to: finished)

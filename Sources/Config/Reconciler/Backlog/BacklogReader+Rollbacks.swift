@@ -7,7 +7,7 @@ extension BacklogReader {
     among waiting: ArraySlice<CommitID>, on files: LiveFiles, _ baseline: Baseline,
     _ history: LiveHistory
   ) async throws -> [WaitingCommit] {
-    let judge: CommitJudge = inputs.makeJudge(after: history)
+    let judge: CommitJudge = CommitJudge(inputs: inputs, live: history)
     let latest: CommitID? = waiting.last { baseline.rejections[$0] == nil }
     var commits: [WaitingCommit] = []
     for id in waiting {

@@ -65,11 +65,8 @@ extension BacklogReader {
     of holds: inout HoldList, in state: inout PublishedState, of commit: CommitID
   ) async throws {
     for (index, hold) in holds.all.enumerated() where hold.rejection.isByOperator {
-      var paths: Set<ConfigPath> = []
-      for case .key(let path) in hold.subjects
-      where hold.state.keys[path]?.secret != nil && !state.agrees(with: hold.state, on: .key(path))
-      {
-        paths.insert(path)
+      let paths = Set(hold.subjects.compactMap(\.key)).filter {
+        hold.state.keys[$0]?.secret != nil && !state.agrees(with: hold.state, on: .key($0))
       }
       guard !paths.isEmpty else { continue }
       if !paths.isSubset(of: hold.state.plaintexts.keys) {

@@ -43,8 +43,9 @@ final class BacklogReader {
     if let known = cache.rules, known.next == next { return known.settings }
     var settings: Settings?
     if let next {
-      settings = try await inputs.makeJudge(after: LiveHistory(assumingAncestorsOf: nil)).ruling(
-        on: inputs.source.facts(of: next), after: files?.commit)
+      settings = try await CommitJudge(inputs: inputs, live: LiveHistory(assumingAncestorsOf: nil))
+        .ruling(
+          on: inputs.source.facts(of: next), after: files?.commit)
     } else {
       guard let head: CommitID = files?.commit, (try? await inputs.source.hasFetched(head)) == true,
         let tree: SourceTree = try? await inputs.source.tree(of: head)
@@ -154,7 +155,7 @@ final class BacklogReader {
   private func start(from baseline: Baseline, history: LiveHistory) async throws -> Chain {
     var chain = Chain(
       base: baseline.files?.commit, state: PublishedState(.empty, Settings()),
-      judge: inputs.makeJudge(after: history))
+      judge: CommitJudge(inputs: inputs, live: history))
     chain.judge.isFirstSync = baseline.isFirstSync
     guard let files: LiveFiles = baseline.files else { return chain }
     let store: SourceStore? = validator?.store

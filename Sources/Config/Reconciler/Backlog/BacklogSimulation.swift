@@ -127,7 +127,7 @@ extension BacklogSimulation {
       live = nil
       for (index, commit) in commits.enumerated() {
         let tree: SourceTree = try await inputs.source.tree(of: commit)
-        guard compileValues(tree, cache: inputs.cache).keySpace != nil else { continue }
+        guard try inputs.files.compile(tree).keySpace != nil else { continue }
         live = LiveFiles(commit)
         // Before its first configsync.yaml, a repository may not have been a source at all.
         guard tree.file(at: Settings.fileName) != nil else { continue }

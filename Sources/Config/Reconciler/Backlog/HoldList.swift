@@ -73,7 +73,7 @@ struct HoldList {
     all.removeAll { isWayBack || !$0.covers(state) }
     guard let hold: Hold = all.first else { return nil }
     let subjects: [MarkSubject] = hold.remaining(in: state)
-    let key: String = String(decoding: subjects[0].liveKey, as: UTF8.self)
+    let key = String(decoding: subjects[0].liveKey, as: UTF8.self)
     let more: String = subjects.count > 1 ? " (and \(subjects.count - 1) more)" : ""
     return Diagnostic(
       .rolloutHeld, at: SourceSpan(file: Settings.fileName),

@@ -75,24 +75,17 @@ struct PublishedState: Sendable {
   }
 
   /// Returns true if both states have the same keys, values and types in a folder.
-  ///
-  /// - Complexity: O(*n*) in the keys of the folder, up to the first difference.
   func agrees(with other: PublishedState, in folder: ConfigPath) -> Bool {
-    guard agrees(with: other, on: .key(folder)) else { return false }
-    var own = keys.items.elements(from: folder.appending(escaped: ""))
-    var others = other.keys.items.elements(from: folder.appending(escaped: ""))
-    while true {
-      let left = own.next().flatMap { $0.key.isInside(folder) ? $0 : nil }
-      let right = others.next().flatMap { $0.key.isInside(folder) ? $0 : nil }
-      guard let left, let right else { return left == nil && right == nil }
-      guard left.key == right.key, Optional(left.value).hasValue(of: right.value),
-        left.value.listLevels == right.value.listLevels, publishesTypes == other.publishesTypes
-      else { return false }
+    !changes(since: other).contains {
+      $0.key == folder || $0.liveKey.starts(with: folder.inside.utf8)
     }
   }
 }
 
 extension MarkSubject {
+  /// Nil for a folder.
+  var key: ConfigPath? { if case .key(let path) = self { path } else { nil } }
+
   /// The bytes of the key, or of the folder with its final slash.
   var liveKey: [UInt8] {
     switch self {

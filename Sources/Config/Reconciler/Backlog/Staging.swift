@@ -14,8 +14,8 @@ struct Staging {
     let staged: [ConfigPath: [MarkSubject]] = staged(revision.changes, after: base)
     revision.staged = Set(staged.values.joined())
     revision.folders = staged.keys.sorted()
-    let puts: [ConfigPath] = revision.changes.compactMap { subject in
-      if case .key(let path) = subject, revision.state.keys[path] != nil { path } else { nil }
+    let puts: [ConfigPath] = revision.changes.compactMap(\.key).filter {
+      revision.state.keys[$0] != nil
     }
     revision.exposure =
       staged.isEmpty

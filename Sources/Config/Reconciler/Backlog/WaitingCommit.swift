@@ -39,6 +39,10 @@ struct WaitingCommit {
   var hasUnopenedSecret: Bool { errors?.contains { $0.code == .secretUnopened } == true }
   var wasNeverLive: Bool { errors != nil && !hasUnopenedSecret }
 
+  var changedSecrets: [ConfigPath] {
+    (revision?.changes ?? []).compactMap(\.key).filter { keys?[$0]?.secret != nil }
+  }
+
   /// Nil unless the commit is refused or rejected.
   var errors: [Diagnostic]? {
     switch standing {
@@ -101,9 +105,7 @@ struct PendingRevision {
 
   /// The changed keys that no canary gets first.
   var unstagedKeys: [ConfigPath] {
-    changes.filter { isWayBack || !staged.contains($0) }.compactMap { subject in
-      if case .key(let path) = subject { path } else { nil }
-    }
+    changes.filter { isWayBack || !staged.contains($0) }.compactMap(\.key)
   }
 
   /// Returns nil if the revision changes no staged key.

@@ -22,7 +22,7 @@ struct DriftCorrector {
       let tree: SourceTree = try await inputs.files.tree(of: files)
     else { return DriftReport() }
     let head: CommitID = files.commit
-    let compilation = compileValues(tree, cache: inputs.cache)
+    let compilation = await secrets.publishable(compileValues(tree, cache: inputs.cache))
     guard let desired = compilation.keySpace else {
       throw ReconcileError.uncompiled("the live commit \(head.short) no longer compiles")
     }

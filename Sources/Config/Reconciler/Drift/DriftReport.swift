@@ -43,9 +43,6 @@ public struct DriftReport: Hashable, Sendable {
 
   public init() {}
 
-  /// Keys that a message names.
-  private static let examples = 5
-
   /// A description of the keys that still differ; nil if there are none.
   var openMessage: String? {
     if !contested.isEmpty {
@@ -58,9 +55,8 @@ public struct DriftReport: Hashable, Sendable {
   }
 
   private static func list(_ keys: [DriftedKey]) -> String {
-    let shown = keys.prefix(examples).map { key in
-      key.revision.map { "\(key.path) (revision \($0))" } ?? "\(key.path) (\(key.change))"
-    }.joined(separator: ", ")
-    return keys.count > examples ? "\(shown) and \(keys.count - examples) more" : shown
+    shortList(
+      of: keys.map { key in "\(key.path) (\(key.revision.map { "revision \($0)" } ?? key.change))" }
+    )
   }
 }

@@ -20,20 +20,15 @@ struct CommitJudge {
     var trailers: @Sendable () async throws -> [CommitFacts.Trailer] = { [] }
   }
 
-  let source: any ConfigSource
-  let cache: CompileCache
-  /// Requires a signature on each commit, even if the repository does not.
-  let requiresSignatures: Bool
-  /// Accepts a signature that can't be checked because no keys are trusted: for plans made without
-  /// keys.
-  let takesUnchecked: Bool
-  /// Accepts a rewritten branch even if the source no longer has the commit that the store holds.
-  /// Then the settings of that commit no longer limit the new ones.
-  let acceptsLostHead: Bool
+  let inputs: RunInputs
   var live: LiveHistory
   /// True during a first sync that replays old commits. A secret that one of them has declassified is long
   /// since public, and refusing that commit would refuse all later ones.
   var isFirstSync: Bool = false
+
+  var source: any ConfigSource { inputs.source }
+  var cache: CompileCache { inputs.cache }
+  var files: FileHistory { inputs.files }
 
   /// Compiles a commit and checks its signatures.
   ///
@@ -144,14 +139,14 @@ struct CommitJudge {
     of pending: PendingCommits, after head: CommitID?
   ) async throws -> SignatureCheck.Answer? {
     let isRequired =
-      if requiresSignatures { true } else {
+      if inputs.options.requiresSignatures { true } else {
         try await ruling(on: pending.latest.facts, after: head)?.requiresSignatures ?? false
       }
     guard isRequired else { return nil }
     // A first sync does not check the signatures of earlier commits.
     let answer = try await SignatureCheck(of: source).check(pending)
     let isUnchecked = answer.findings.contains { $0.code == .signatureUnchecked }
-    guard !isUnchecked || takesUnchecked else {
+    guard !isUnchecked || inputs.options.takesUnchecked else {
       throw ReconcileError.noSigners
     }
     return answer
@@ -166,9 +161,10 @@ struct CommitJudge {
   private func base(of facts: CommitFacts, _ head: CommitID?) async throws -> CommitID? {
     guard let head, head != facts.parents.first else { return facts.parents.first }
     if try await source.isAncestor(head, of: facts.commit) { return head }
+    if inputs.options.followsCheckout { return facts.parents.first }
     // Git deletes a commit some time after a rewrite. A commit that can't be read just now may
     // still exist, so only an operator may let the first parent take its place.
-    guard acceptsLostHead else {
+    guard inputs.options.acceptsLostHead else {
       _ = try await source.facts(of: head)
       return head
     }

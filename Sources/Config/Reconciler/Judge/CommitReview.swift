@@ -37,16 +37,25 @@ public struct CommitReview: Sendable {
   /// Judges a commit.
   ///
   /// - Parameter base: the commit that the store holds. All commits after it are judged in order.
-  ///   If it is nil, the newest earlier commit that compiles takes its place. That commit may have
-  ///   been refused for another reason, such as its owners.
+  ///   If it is nil, the live files are derived from the earlier commits.
   /// - Returns: the result for `tip`. Its key space is nil if the reconciler would refuse the commit.
   /// - Throws: `Failure`; `ReconcileError.uncompiled` if it can't be found out whether the commit is
   ///   valid.
   public func judge(_ tip: CommitID, after base: CommitID?) async throws -> Compilation {
     if let base { return try await judge(tip, on: LiveFiles(base)) }
-    let head: CommitID? = try await lastValid(before: tip)
-    return try await inputs(to: tip).makeJudge(after: LiveHistory(assumingAncestorsOf: head))
-      .verdict(on: source.facts(of: tip), after: head).compilation
+    let facts: CommitFacts = try await source.facts(of: tip)
+    if let parent: CommitID = facts.parents.first {
+      if let live: LiveFiles = try await liveFiles(at: parent) {
+        return try await judge(tip, on: live)
+      }
+      guard cut.isEmpty else {
+        throw ReconcileError.uncompiled(
+          "this shallow clone has no valid commit before \(tip.short); run 'git fetch --deepen 50'")
+      }
+    }
+    return try await CommitJudge(
+      inputs: inputs(to: tip), live: LiveHistory(assumingAncestorsOf: nil)
+    ).verdict(on: facts, after: nil).compilation
   }
 
   /// Judges a commit after all others that follow some live files.
@@ -146,7 +155,9 @@ public struct CommitReview: Sendable {
     guard
       let claim = try await RevertClaim(source.facts(of: commit), after: files.commit, of: source)
     else { return nil }
-    return try await inputs(to: commit).makeJudge(after: history).isolate(claim, on: files).map {
+    return try await CommitJudge(inputs: inputs(to: commit), live: history).isolate(
+      claim, on: files
+    ).map {
       ($0.verdict.compilation, $0.undoing)
     }
   }
@@ -185,30 +196,6 @@ public struct CommitReview: Sendable {
       new.append(commit)
     }
     return new.reversed()
-  }
-
-  /// Returns the newest earlier commit that compiles; nil if there is none.
-  ///
-  /// - Throws: `ReconcileError.uncompiled` if a failure of this machine, or a commit that the source
-  ///   lacks, leaves that undecided: older rules must not take the place of newer ones.
-  private func lastValid(before tip: CommitID) async throws -> CommitID? {
-    let earlier = try await source.firstParents(
-      from: tip, until: nil, limit: CommitJudge.historySearch + 1)
-    for commit in earlier.dropFirst() {
-      let compilation = compileValues(try await source.tree(of: commit), cache: cache)
-      if compilation.keySpace != nil { return commit }
-      let limit = compilation.diagnostics.first { $0.code == .limitJsonnet }
-      if let finding = compilation.unknown ?? limit {
-        throw ReconcileError.uncompiled(
-          "can't compile the previous commit \(commit.short): \(finding.message)")
-      }
-    }
-    guard !earlier.contains(where: cut.contains) else {
-      throw ReconcileError.uncompiled(
-        "this shallow clone has no valid commit before \(tip.short); run 'git fetch --deepen 50'"
-      )
-    }
-    return nil
   }
 
   /// - Parameter clock: matters only for freezes and the revert window.

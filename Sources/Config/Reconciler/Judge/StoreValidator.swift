@@ -35,7 +35,8 @@ final class StoreValidator {
 
   /// Checks the prefix, roles and secrets of some files, and plans their changes.
   func validate(_ verdict: CommitJudge.Verdict, on files: LiveFiles) async throws -> Result {
-    guard let keys: KeySpace = verdict.compilation.keySpace else {
+    let compilation: Compilation = await secrets.publishable(verdict.compilation)
+    guard let keys: KeySpace = compilation.keySpace else {
       return .invalid(verdict.compilation.diagnostics, given: [])
     }
     if let last, last.files == files, last.headRevision == store.actual.headRevision {
@@ -58,7 +59,7 @@ final class StoreValidator {
     }
     if !store.hasApplied { try inputs.options.checkItems(store.actual) }
     let types: MarkPlan = try await marks.planMarks(of: keys, settings)
-    let opened: SecretWrites = try await secrets.secretWrites(of: verdict.compilation, types)
+    let opened: SecretWrites = try await secrets.secretWrites(of: compilation, types)
     guard opened.findings.isEmpty else {
       return .invalid(opened.findings, given: secrets.stage.premises)
     }

@@ -45,6 +45,7 @@ public final class EventJournal: Sendable {
       event = SourceEvent(
         .applied, "applied as revision \(revision): \(puts) put, \(deletes) deleted")
       (event.revision, event.puts, event.deletes) = (revision, puts, deletes)
+      event.keys = (plan.puts.map(\.path) + plan.deletes).sorted()
       // The refusals so far were relative to the previous head.
       state.withLock { $0.refused = ToldRefusals() }
     case .refused(let findings):

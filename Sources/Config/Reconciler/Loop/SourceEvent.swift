@@ -52,7 +52,7 @@ public struct SourceEvent: Sendable {
   public var deletes = 0
   /// Findings of a refused commit.
   public var findings: [Diagnostic] = []
-  /// Keys that another client had changed, in order.
+  /// The keys that the commit or another client has changed, in order.
   public var keys: [ConfigPath] = []
   /// The changes by which users and roles were restored, for people.
   public var restoredAccess: [String] = []

@@ -32,8 +32,6 @@ public struct ActualState: Sendable {
   /// The last suspension or resumption, and its revision; nil and 0 if there was none.
   public var suspension: SuspensionRecord?
   public var suspensionRevision: Int64 = 0
-  public var state: StateRecord?
-  public var stateRevision: Int64 = 0
   var appliedAccess: AppliedAccess = AppliedAccess()
   /// The access.yaml that was applied last; nil if there was none.
   var access: AccessPolicy? { appliedAccess.policy }

@@ -90,10 +90,9 @@ extension Plan {
 
   /// Notes for the record where the changes are.
   ///
-  /// - Parameter earlier: values that recent commits have removed or replaced.
+  /// - Parameter former: the keys whose old plaintext has become a secret.
   mutating func addPlaces(
-    in desired: KeySpace, _ access: SecretAccess, on actual: ActualState,
-    after earlier: [FormerValue] = []
+    in desired: KeySpace, _ access: SecretAccess, hiding former: [ConfigPath]
   ) {
     func folder(of paths: [ConfigPath]) -> String {
       guard let first = paths.min(), let last = paths.max() else { return "" }
@@ -109,7 +108,7 @@ extension Plan {
       guard bytes <= ChangesRecord.namedBytes else { break }
       record.places[origin.file, default: [:]][put.path.text] = origin.start.line
     }
-    var paths: [ConfigPath] = formerPlaintexts(on: actual, after: earlier)
+    var paths: [ConfigPath] = former
     if access.allowsUnencrypted, secrets != nil {
       paths = Set(paths + desired.items.filter { $0.value.secret != nil }.map(\.key)).sorted()
     }

@@ -23,7 +23,6 @@ struct AuthorSearch {
   /// Keys that have the value of `probe.applied` in a commit.
   private struct Position {
     var facts: CommitFacts
-    var snapshot: ValueProbe.Snapshot
     var keys: Set<ConfigPath>
     var probe: ValueProbe
     /// The merge through which the keys reached the followed branch.
@@ -45,7 +44,7 @@ struct AuthorSearch {
   {
     let deadline: Duration? = budget.duration.map { uptime() + $0 }
     var pending: [Position] = [
-      Position(facts: facts, snapshot: probe.applied, keys: keys, probe: probe)
+      Position(facts: facts, keys: keys, probe: probe)
     ]
     var steps: Int = 0
     while var position: Position = pending.popLast() {
@@ -71,8 +70,13 @@ struct AuthorSearch {
     for id in position.facts.parents {
       let facts: CommitFacts = try await source.facts(of: id)
       let snapshot: ValueProbe.Snapshot = try await snapshot(of: id)
-      parents.append((facts, snapshot, try probe.differing(position.keys, in: snapshot)))
+      parents.append((facts, snapshot, probe.differing(position.keys, in: snapshot)))
     }
+    let unknown: Set<ConfigPath> = position.keys.filter { key in
+      parents.contains { $0.snapshot.isUnknown(key) }
+    }
+    found.unknown += unknown
+    position.keys.subtract(unknown)
     for (index, parent) in parents.enumerated() {
       let staying: Set<ConfigPath> = parent.differing.intersection(position.keys)
       var next: Position = position
@@ -80,7 +84,6 @@ struct AuthorSearch {
       next.keys.subtract(staying)
       guard !next.keys.isEmpty else { continue }
       next.facts = parent.facts
-      next.snapshot = parent.snapshot
       if index > 0, next.merge == nil { next.merge = MergeRecord(of: position.facts) }
       if parents.contains(where: { !$0.differing.isDisjoint(with: next.keys) }) {
         next.chooser = position.facts
@@ -101,24 +104,15 @@ struct AuthorSearch {
         let parent = parents[index]
         pending.append(
           Position(
-            facts: parent.facts, snapshot: parent.snapshot, keys: position.keys,
+            facts: parent.facts, keys: position.keys,
             probe: ValueProbe(applied: parent.snapshot, previous: probe.previous),
             merge: position.merge ?? (index > 0 ? MergeRecord(of: position.facts) : nil),
             chooser: position.facts))
       }
       position.keys = []
     }
-    // Lines are evidence only if this commit changed them.
-    let hidden: Set<ConfigPath> = position.keys.filter(position.snapshot.hides)
-    var proven: Set<ConfigPath> = hidden
-    for parent in parents {
-      proven = try probe.differingLines(of: proven, in: parent.snapshot.tree)
-    }
-    let unproven: Set<ConfigPath> = hidden.subtracting(proven).filter {
-      probe.agrees(position.snapshot, on: $0) != true
-    }
-    found.credit(position.keys.subtracting(unproven), to: position.facts, through: position.merge)
-    position.keys = unproven
+    found.credit(position.keys, to: position.facts, through: position.merge)
+    position.keys = []
   }
 
   private func snapshot(of commit: CommitID) async throws -> ValueProbe.Snapshot {

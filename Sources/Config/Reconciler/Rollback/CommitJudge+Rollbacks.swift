@@ -15,8 +15,6 @@ struct IsolatedRevert {
 }
 
 extension CommitJudge {
-  var files: FileHistory { FileHistory(of: source, cache: cache) }
-
   /// Applies a revert's change to the live files, and validates the result under their rules.
   ///
   /// - Returns: nil if the values don't confirm the claim.

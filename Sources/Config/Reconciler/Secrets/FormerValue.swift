@@ -51,17 +51,22 @@ extension RevisionWriter {
 
 extension Plan {
   /// Returns the keys whose old plaintext this plan turns into a secret, sorted.
-  func formerPlaintexts(on actual: ActualState, after earlier: [FormerValue]) -> [ConfigPath] {
+  ///
+  /// - Parameter carried: the keys that are secrets in earlier commits of the same revision.
+  func formerPlaintexts(on actual: ActualState, after earlier: [FormerValue], carried: [ConfigPath])
+    -> [ConfigPath]
+  {
     let secrets: [Redactor.Versions] = puts.compactMap { put in
       put.secret.map { ([], [.exposed($0.exposed)]) }
     }
-    guard !secrets.isEmpty else { return [] }
+    guard !secrets.isEmpty || !carried.isEmpty else { return [] }
     func stored(at path: ConfigPath) -> FormerValue? {
       actual.items[path].flatMap {
         $0.secrecy == .plain ? FormerValue(path: path, bytes: $0.value) : nil
       }
     }
-    let sealed: [FormerValue] = puts.filter { $0.secret != nil }.map(\.path).compactMap(stored)
+    let sealed: [FormerValue] = (puts.filter { $0.secret != nil }.map(\.path) + carried).compactMap(
+      stored)
     let texts = Set(sealed.map(\.bytes))
     // A copy may be removed only by a later commit.
     let copies: [ConfigPath] =

@@ -25,6 +25,8 @@ public struct SecretAccess: Sendable {
   public var refresh = Duration.seconds(300)
   /// Lets a store that can't encrypt have secrets in clear text.
   public var allowsUnencrypted = false
+  /// If set, values whose secrets don't open here are left out instead of refusing the commit, and it gets their keys.
+  package var omit: (@Sendable ([ConfigPath]) -> Void)?
 
   public init(_ open: @escaping Opener) { self.open = open }
 

@@ -1,8 +1,8 @@
-import Compiler
+package import Compiler
 import RecordModel
 
 /// The keys of a commit that have secrets, as far as they open.
-struct OpenedKeys: Sendable {
+package struct OpenedKeys: Sendable {
   /// The reason why a key has no value.
   struct Failure: Error {
     var kind: SecretFailure.Kind
@@ -31,7 +31,7 @@ struct OpenedKeys: Sendable {
 
 /// The stage that opens the secrets of compiled commits. It keeps those of the last one, so that a commit costs
 /// cryptography only for its new secrets.
-struct SecretStage: Sendable {
+package struct SecretStage: Sendable {
   /// Limit of all values with their secrets filled in. A commit with more is refused.
   private static let openedBytes = 256 << 20
 
@@ -43,7 +43,7 @@ struct SecretStage: Sendable {
   /// The uptime from which the store's secrets are to be compared again; nil if nothing but a commit changes them.
   var nextLook: Duration?
 
-  init(_ access: SecretAccess) { self.access = access }
+  package init(_ access: SecretAccess) { self.access = access }
 
   /// Forgets the results that may be others in the next run: failures, and secrets of other stores.
   mutating func endRun() {
@@ -71,7 +71,7 @@ struct SecretStage: Sendable {
   /// Opens the secrets of a valid commit, and completes the checks of its schemas.
   ///
   /// - Complexity: O(*s* log *s*) in the keys with secrets, plus the changes since the last call.
-  mutating func open(_ compilation: Compilation, of source: String) async -> OpenedKeys {
+  package mutating func open(_ compilation: Compilation, of source: String) async -> OpenedKeys {
     let next = compilation.keySpace ?? .empty
     next.items.differences(from: keySpace.items) { path, before, after in
       if before?.secret != nil || after?.secret != nil { templates[path] = after?.secret }
@@ -102,6 +102,21 @@ struct SecretStage: Sendable {
       opened.keys.append(.init(path: path, template: template, value: value))
     }
     return opened
+  }
+
+  /// Returns a commit without the values that `SecretAccess.omit` leaves out.
+  package mutating func publishable(_ compilation: Compilation, of source: String) async
+    -> Compilation
+  {
+    guard let omit = access.omit, compilation.keySpace != nil else { return compilation }
+    _ = await open(compilation, of: source)
+    let rest = keySpace.omitting {
+      if case .failure(let failure)? = results[$0] { failure.kind != .invalid } else { false }
+    }
+    omit(rest.omitted)
+    var result: Compilation = compilation
+    result.keySpace = rest.keys
+    return result
   }
 
   /// Makes `results` those of exactly these secrets.

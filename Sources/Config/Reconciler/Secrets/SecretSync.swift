@@ -1,5 +1,5 @@
 import Compiler
-import RecordModel
+package import RecordModel
 
 /// The secrets that a transaction writes.
 struct SecretWrites {
@@ -31,6 +31,10 @@ final class SecretSync {
 
   func open(_ compilation: Compilation) async -> OpenedKeys {
     await stage.open(compilation, of: store.actual.source)
+  }
+
+  func publishable(_ compilation: Compilation) async -> Compilation {
+    await stage.publishable(compilation, of: store.actual.source)
   }
 
   func open(_ commit: CommitID) async throws -> OpenedKeys {
@@ -152,8 +156,10 @@ extension OpenedKeys {
     keys.lazy.compactMap { if case .failure(let failure) = $0.value { failure } else { nil } }.first
   }
 
+  package var errors: [Diagnostic] { firstFailure?.findings ?? [] }
+
   /// The keys that have opened.
-  var values: [ConfigPath: Plaintext] {
+  package var values: [ConfigPath: Plaintext] {
     keys.reduce(into: [:]) { $0[$1.path] = try? $1.value.get() }
   }
 }

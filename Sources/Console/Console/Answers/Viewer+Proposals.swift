@@ -56,7 +56,7 @@ extension Viewer {
   }
 
   /// Returns the difference that `to` would make now: `revert:ID`, `branch:SOURCE:NAME`, `candidate:SOURCE`,
-  /// or `edit:KEY` with `value`.
+  /// or `edit:KEY` with `value` or `copy`, and optionally `shared` and `reason`.
   func proposed(_ query: Query) async throws -> Difference {
     guard try revision(query["from"]) == now else {
       throw ConsoleError(.malformed, "A branch can be compared only with the live keys.")
@@ -69,11 +69,21 @@ extension Viewer {
       return try await difference(.merge(branch: String(match.2)), in: String(match.1))
     }
     if let match = text.wholeMatch(of: /edit:(.+)/) {
-      guard case .bytes = try await content(of: Array(match.1.utf8), at: now) else {
-        throw ConsoleError(.impossible, "Add new keys and edit secrets in a clone.")
+      let named: [String] = [String(match.1), query["copy"]].compactMap(\.self)
+      for key in named + named.map({ "/" + $0 })
+      where try await content(of: Array(key.utf8), at: now) == .sealed {
+        throw ConsoleError(.impossible, "Edit secrets in a clone.")
       }
+      let value: KeyRequest.Value =
+        query["copy"].map { .copy(from: $0) } ?? .text(query["value"] ?? "")
+      var request = KeyRequest(assignments: [
+        KeyRequest.Assignment(key: String(match.1), value: value)
+      ])
+      request.scope = query["shared"] == nil ? .document : .shared
+      // The page of a missing key says that it is not set, and the preview shows it as added.
+      request.allowsNewKeys = true
       return try await difference(
-        .edit(ConfigPath(key: String(match.1)), value: query["value"] ?? ""),
+        .edit(request, reason: query["reason"].flatMap { $0.isEmpty ? nil : $0 }),
         in: ledger.source(of: Array(match.1.utf8))?.name)
     }
     return try await rollback(of: commit(String(text.trimmingPrefix("revert:"))).commit)

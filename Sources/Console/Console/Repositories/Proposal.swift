@@ -11,7 +11,7 @@ struct Proposal: Sendable {
   enum Wish: Hashable, Sendable {
     case undo(revision: Int64)
     case merge(branch: String)
-    case edit(ConfigPath, value: String)
+    case edit(KeyRequest, reason: String?)
   }
 
   /// The facts on which a proposal depends.
@@ -123,48 +123,28 @@ struct Proposal: Sendable {
       }
       return try repository.isAncestor(order.tip, of: other)
         ? (other, nil) : (commit(.merge(other), "Merge \(branch)"), nil)
-    case .edit(let key, let value):
-      let step: GitRepository.Step = try edit(
-        key, to: value, in: repository.tree(of: order.tip), cache)
-      return (try commit(step, "Change \(oneLine(key.text))"), nil)
-    }
-  }
-
-  /// Returns the change of a file that gives a key a value. If none compiles, it returns one whose findings say why.
-  private static func edit(
-    _ key: ConfigPath, to value: String, in tree: SourceTree, _ cache: CompileCache
-  ) throws
-    -> GitRepository.Step
-  {
-    let before = compileValues(tree, cache: cache)
-    guard let item = before.keySpace?[key], item.secret == nil,
-      let file = tree.file(at: item.origin.file)
-    else {
-      throw ConsoleError(
-        .impossible,
-        "The latest commit is invalid, or the key is missing from it or is a secret. Edit it in a clone."
-      )
-    }
-    // A program or a raw file has no values to replace.
-    let editable = try? EditableFile(file.path, bytes: file.bytes(), settings: before.settings)
-    var invalid: [UInt8]?
-    for bytes in editable?.contents(setting: key, at: item.origin.start.line, to: value) ?? [] {
-      let changed = SourceTree.File(path: file.path, byteCount: bytes.count) { bytes }
-      guard let after = compileValues(tree.applying([(file.path, changed)]), cache: cache).keySpace
-      else {
-        invalid = invalid ?? bytes
-        continue
+    case .edit(let request, let reason):
+      let edit: KeyEdit
+      do {
+        edit = try KeyEdit(request, in: repository.tree(of: order.tip), cache: cache)
+      } catch let problem as EditableFile.Problem {
+        throw ConsoleError(.impossible, "This edit is not possible: \(problem).")
       }
-      if let new = after[key], new.value.elementsEqual(value.utf8), new.form == item.form {
-        return .write(bytes, to: file.path)
+      guard !edit.files.isEmpty else {
+        throw ConsoleError(
+          .impossible,
+          edit.after.keySpace == nil
+            ? "The latest commit is invalid. Fix it in a clone."
+            : "The branch has this value already.")
       }
+      // The preview of a reference would show a value that the store encrypts.
+      if case .text = request.assignments[0].value, edit.after.keySpace != nil,
+        explain(edit.keys[0], in: edit.tree, edit.after).contains(where: { !$0.links.isEmpty })
+      {
+        throw ConsoleError(.impossible, "Write references in a clone.")
+      }
+      let tree: String = try repository.writeTree(edit.tree, onto: order.tip)
+      return (try commit(.tree(tree), String(edit.message(reason: reason).dropLast())), nil)
     }
-    guard let invalid else {
-      throw ConsoleError(
-        .impossible,
-        "The console edits only strings, numbers and booleans, and keeps their type. Edit \(file.path):\(item.origin.start.line) in a clone."
-      )
-    }
-    return .write(invalid, to: file.path)
   }
 }

@@ -39,21 +39,32 @@ function verdict(one) {
   ];
 }
 
-/** @param {Consumer[]} list */
-export const consumerTable = (list) =>
-  table(
+/**
+ * Returns the table of instances. Those that have rejected the same keys for the same reason share a row.
+ * @param {Consumer[]} list
+ */
+export function consumerTable(list) {
+  /** @type {Map<string | number, Consumer[]>} */
+  const groups = new Map();
+  for (const [index, one] of list.entries()) {
+    const facts = [one.prefix, one.rejected, one.reason, one.accepted?.revision, one.canary];
+    const name = one.rejected === undefined ? index : JSON.stringify(facts);
+    groups.set(name, [...(groups.get(name) ?? []), one]);
+  }
+  return table(
     'consumers',
     ['Instance', 'Prefix', 'Loaded', 'State'],
-    list.map((one) =>
+    [...groups.values()].map((group) =>
       h(
         'tr',
-        h('th', { scope: 'row' }, one.instance),
-        h('td', h('a', { href: keyPage(one.prefix) }, h('code', one.prefix || '(all)'))),
-        h('td.nowrap', loaded(one)),
-        h('td', verdict(one)),
+        h('th', { scope: 'row' }, group.map(({ instance }) => instance).join(', ')),
+        h('td', h('a', { href: keyPage(group[0].prefix) }, h('code', group[0].prefix || '(all)'))),
+        h('td.nowrap', loaded(group[0])),
+        h('td', verdict(group[0])),
       ),
     ),
   );
+}
 
 /**
  * Returns the section about the consumers of a change; nothing if it has none.

@@ -147,13 +147,12 @@ export function copyButton(text, label) {
 }
 
 /**
- * The tag of a command to copy. Each value is one word for the shell.
- * @param {TemplateStringsArray} raw @param {string[]} values
+ * The tag of a command to copy. Each value, and each item of a list, is one word for the shell.
+ * @param {TemplateStringsArray} raw @param {(string | string[])[]} values
  */
 export function command(raw, ...values) {
-  const text = String.raw(
-    raw,
-    ...values.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)),
-  );
+  /** @param {string} word */
+  const quoted = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+  const text = String.raw(raw, ...values.map((value) => [value].flat().map(quoted).join(' ')));
   return h('.command', h('code', text), copyButton(text, 'Copy the command'));
 }

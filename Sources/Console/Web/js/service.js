@@ -1,24 +1,41 @@
 // The sections that make the page of a prefix the page of a service.
 
-import { queryText } from './api.js';
+import { get, queryText } from './api.js';
 import { consumerTable } from './consumers.js';
 import { h, icon } from './dom.js';
 import { byline, commitPage, issueText, keyPage, needsCard, staged, subjectLink, table } from './parts.js';
-import { plainValue } from './values.js';
+import { beforeAfter, plainValue } from './values.js';
 import { count } from './words.js';
 
 const RECENT_CHANGES = 5;
+const KEYS_OF_A_CHANGE = 3;
+
+/**
+ * Returns a cell that links to the edit of its key. One that is not set offers the value of another key.
+ * @type {(key: string, content: Child, copy?: string) => HTMLElement}
+ */
+export const editableCell = (key, content, copy) =>
+  h('td.value', h('a.edit', { href: `#/edit${queryText({ key, copy })}`, title: `Edit ${key}` }, content));
+
+/**
+ * Returns the first of a key's counterparts in other environments that is set.
+ * @param {Environment[]} others @param {string} name
+ */
+export const neighbor = (others, name) =>
+  others.find(({ rows }) => rows.some((row) => row.path === name))?.path.concat(name);
 
 /**
  * Returns a key's cell for each other environment. A value that differs is marked.
- * @param {Environment[]} others @param {string} name @param {Value} own
+ * @param {Environment[]} others @param {string} name @param {Value} own @param {string} ownKey
  */
-export const otherValues = (others, name, own) =>
+export const otherValues = (others, name, own, ownKey) =>
   others.map(({ path, rows, isComplete }) => {
     const row = rows.find((one) => one.path === name);
-    if (!row) return h('td.dim', isComplete ? 'not set' : h('a', { href: keyPage(path + name) }, 'View'));
+    if (!row && !isComplete) return h('td.dim', h('a', { href: keyPage(path + name) }, 'View'));
+    if (!row && own === undefined) return editableCell(path + name, h('span.dim', 'not set'), neighbor(others, name));
+    if (!row) return editableCell(path + name, h('mark', 'not set'), ownKey);
     const differs = JSON.stringify(row.value) !== JSON.stringify(own);
-    return h('td.value', h('code', differs ? h('mark', plainValue(row.value)) : plainValue(row.value)));
+    return editableCell(path + name, h('code', differs ? h('mark', plainValue(row.value)) : plainValue(row.value)));
   });
 
 /** @param {Service} service @param {string} path */
@@ -29,13 +46,17 @@ export const comparisons = ({ others }, path) =>
   ]);
 
 /**
- * Returns the commits that wait for the service, and the problems that hold up its source.
- * @param {Service} service @param {Status} status
+ * Returns the commits that wait for the service, and the problems of its source and its instances.
+ * @param {Service} service @param {string} path @param {Status} status
  */
-export function waiting({ source, waiting }, { sources, report }) {
+export function waiting({ source, waiting }, path, { sources, report }) {
   const rollout = sources.find(({ name }) => name === source)?.rollout;
-  const issues = report.issues.filter(
-    (issue) => source && issue.source === source && (!waiting.length || needsCard(issue, sources)),
+  // The table of instances shows their rejections.
+  const issues = report.issues.filter((issue) =>
+    issue.prefixes
+      ? issue.cause !== 'consumer_rejected' &&
+        issue.prefixes.some((one) => one.startsWith(path) || path.startsWith(one))
+      : source && issue.source === source && (!waiting.length || needsCard(issue, sources)),
   );
   return [
     waiting.length > 0 &&
@@ -54,11 +75,12 @@ export function waiting({ source, waiting }, { sources, report }) {
 
 /** @param {Service} service */
 export const instances = ({ instances: { totals, consumers, next } }) =>
-  totals.all > 0 &&
   h(
     'section.apart',
-    h('h2', count(totals.all, 'instance')),
-    consumerTable(consumers),
+    h('h2', totals.all ? count(totals.all, 'instance') : 'No instances'),
+    totals.all
+      ? consumerTable(consumers)
+      : h('p.dim', 'No running service that you can view reports that it reads these keys.'),
     next > 0 && h('p', h('a', { href: '#/consumers' }, 'All consumers')),
   );
 
@@ -69,9 +91,27 @@ export const rollbackButton = (commit) =>
     ? h('span.dim', 'Rolled back')
     : h('a.button', { href: `${commitPage(commit)}/rollback` }, icon('back'), 'Roll back'));
 
+/**
+ * Returns the first keys that a commit has changed under a path; nothing if its history was compacted.
+ * @param {Commit} commit @param {string} path
+ */
+async function effect({ revision }, path) {
+  /** @type {ChangeList} */
+  const found = await get('changes', { from: revision - 1, to: revision, under: path }).catch(() => null);
+  const rows = found?.rows?.slice(0, KEYS_OF_A_CHANGE) ?? [];
+  const rest = (found?.total ?? 0) - rows.length;
+  return [
+    rows.map((row) =>
+      h('p.small', h('code', row.key.slice(path.length)), ' ', beforeAfter(row.old, row.new, row.diff)),
+    ),
+    rest > 0 && h('p.small.dim', count(rest, rows.length ? 'more key' : 'key')),
+  ];
+}
+
 /** @param {Commit[]} commits @param {string} path */
-export function recentChanges(commits, path) {
-  const applied = commits.filter(({ result }) => result !== 'waiting' && result !== 'refused');
+export async function recentChanges(commits, path) {
+  const applied = commits.filter(({ result }) => result !== 'waiting' && result !== 'refused').slice(0, RECENT_CHANGES);
+  const effects = await Promise.all(applied.map((commit) => effect(commit, path)));
   return (
     applied.length > 0 &&
     h(
@@ -80,9 +120,9 @@ export function recentChanges(commits, path) {
       table(
         'recent',
         ['Commit', 'By', 'Undo'],
-        applied
-          .slice(0, RECENT_CHANGES)
-          .map((c) => h('tr', h('td', subjectLink(c)), h('td.dim', byline(c)), h('td.nowrap', rollbackButton(c)))),
+        applied.map((c, index) =>
+          h('tr', h('td', subjectLink(c), effects[index]), h('td.dim', byline(c)), h('td.nowrap', rollbackButton(c))),
+        ),
       ),
       h('p.by', h('a', { href: `#/commits${queryText({ path })}` }, 'All changes')),
     )

@@ -15,13 +15,13 @@ export const textOf = (value) => (typeof value === 'string' ? value : value?.tex
 export const hasLines = (diff) => ['line', 'json'].includes(diff?.unit);
 
 /**
- * Returns true for a value that the console can edit: one line that is neither a list nor a map.
+ * Returns true for a value that the console can edit: one line that is not a map.
  * @param {Value} value
  */
 export function isEditable(value) {
   if (typeof value !== 'string' || /\n|.{2000}/.test(value)) return false;
   try {
-    return !(JSON.parse(value) instanceof Object);
+    return JSON.parse(value)?.constructor !== Object;
   } catch {
     return true;
   }

@@ -20,7 +20,7 @@ extension EditableFile {
       throw Problem(
         "a map or a list can't be sealed: specify a single value in it, such as '\(inner.name)'")
     }
-    for (offset, addition) in additions(of: value, at: keys) {
+    for (offset, addition) in additions(of: written(value), at: keys, apart: .byEmptyLines) {
       let content = Self.applying(
         [(offset..<offset, addition.replacing("\n", with: lineBreak))], to: text.bytes)
       // The parser decides which of the places is right.
@@ -32,9 +32,16 @@ extension EditableFile {
     )
   }
 
+  /// The separation of a new key from its neighbors.
+  enum Separation { case never, byEmptyLines }
+
   /// Returns texts that may add a key, each with its offset, the most natural one first.
-  private func additions(of value: SealedValue, at keys: [String]) -> [(offset: Int, text: String)]
-  {
+  ///
+  /// - Parameter value: the value in the file's syntax.
+  func additions(of value: String, at keys: [String], apart: Separation) -> [(
+    offset: Int, text: String
+  )] {
+    let gap: String = apart == .never ? "" : "\n"
     var (parent, rest) = (root, keys[...])
     while let inner = rest.first.flatMap({ parent[$0] }) {
       (parent, rest) = (inner, rest.dropFirst())
@@ -48,23 +55,24 @@ extension EditableFile {
       ).map { $0 == "\t" ? $0 : " " })
     var additions: [(offset: Int, text: String)] = []
     if let lines = lines(for: Array(rest), of: keys, indent: indent) {
-      let entry = lines + written(value) + "\n"
-      let last = leaves.filter { $0.path.starts(with: keys.dropLast(rest.count)) }.map(
-        \.range.upperBound
-      ).max()
+      let entry = lines + value + "\n"
+      let last: Int? = members.map { range(of: $0.value).upperBound }.max()
       let after = last.flatMap { text.bytes[$0...].firstIndex(of: 0x0a) }.map { $0 + 1 }
       for offset in [
         after, text.bytes.count, first.map { text.offset(.init(line: $0.line, column: 1)) },
       ] {
         guard let offset else { continue }
-        let before = offset == 0 ? "" : text.bytes[offset - 1] == 0x0a ? "\n" : "\n\n"
+        let before = offset == 0 ? "" : text.bytes[offset - 1] == 0x0a ? gap : "\n" + gap
         let isApart = text.bytes[offset...].first.map { $0 == 0x0a || $0 == 0x0d } ?? true
-        additions.append((offset, before + entry + (isApart ? "" : "\n")))
+        additions.append((offset, before + entry + (isApart ? "" : gap)))
       }
     }
-    let inner = rest.dropFirst().reversed().reduce(written(value)) { "{\(Self.quoted($1)): \($0)}" }
+    let inner = rest.dropFirst().reversed().reduce(value) { "{\(Self.quoted($1)): \($0)}" }
     let member = "\(Self.quoted(name)): \(inner)"
-    if let first { return additions + [(text.offset(first), "\(member),\n\n\(indent)")] }
+    if let first {
+      let isOneLine: Bool = apart == .never && first.line == parent.span.start.line
+      return additions + [(text.offset(first), member + (isOneLine ? ", " : ",\n" + gap + indent))]
+    }
     guard !text.bytes.isEmpty else { return additions + [(0, "{\n  \(member)\n}\n")] }
     return additions + [(min(text.offset(parent.span.start) + 1, text.bytes.count), member)]
   }
@@ -72,9 +80,14 @@ extension EditableFile {
   /// Returns the lines that lead to a new value, up to the value itself; nil if the format has no such lines.
   ///
   /// - Parameter missing: the end of `keys` that the file lacks.
-  private func lines(for missing: [String], of keys: [String], indent: String) -> String? {
-    let names = missing.map {
-      $0.wholeMatch(of: /[A-Za-z0-9_][A-Za-z0-9_-]*/) == nil ? Self.quoted($0) : $0
+  func lines(for missing: [String], of keys: [String], indent: String) -> String? {
+    let names: [String] = missing.map { name in
+      let isPlain: Bool =
+        format == .yaml
+        ? ValueSpelling(format: format).spellings(of: ConfigValue(.string(name), at: root.span))
+          .first == name
+        : name.wholeMatch(of: /[A-Za-z0-9_][A-Za-z0-9_-]*/) != nil
+      return isPlain ? name : Self.quoted(name)
     }
     switch format {
     case .yaml:

@@ -32,7 +32,7 @@ package struct EditableFile {
   let text: SourceText
   private let start: [UInt8]
   private let names: LineReading.Names
-  private let convention: Composition.Convention?
+  let convention: Composition.Convention?
   /// The file's value; a map by name if it has several documents.
   let root: ConfigValue
   package private(set) var leaves: [Leaf] = []
@@ -156,7 +156,7 @@ package struct EditableFile {
   }
 
   /// Returns the keys that a property has in the file, or would have if it were added.
-  private func keys(ofProperty name: String) -> [String] {
+  func keys(ofProperty name: String) -> [String] {
     guard names == .nested else { return [name] }
     return PropertyNames.segments(
       of: name, among: Set(leaves.map { ExactText($0.path.joined(separator: ".")) }))

@@ -118,9 +118,8 @@ struct CandidateWriter {
     -> [String: String]?
   {
     guard let last: PendingRevision = batch.last else { return nil }
-    var keys: Set<ConfigPath> = []
-    for case .key(let path) in batch.flatMap(\.changes) where last.state.keys[path]?.secret != nil {
-      keys.insert(path)
+    let keys = Set(batch.flatMap(\.changes).compactMap(\.key)).filter {
+      last.state.keys[$0]?.secret != nil
     }
     guard !keys.isEmpty else { return nil }
     let opened: OpenedKeys = await secrets.open(last.verdict.compilation)
@@ -150,8 +149,8 @@ struct CandidateWriter {
   private func candidate(of revision: PendingRevision, at prefix: ConfigPath) async throws
     -> StoreTransaction
   {
-    let opened: [ConfigPath: Plaintext] = await secrets.open(revision.verdict.compilation)
-      .values
+    let compilation: Compilation = await secrets.publishable(revision.verdict.compilation)
+    let opened: [ConfigPath: Plaintext] = await secrets.open(compilation).values
     var edits = StoreTransaction()
     // If the commit moves the source, its new keys have no consumers within the live prefix.
     for subject in revision.changes where subject.belongs(to: prefix) {
@@ -162,7 +161,7 @@ struct CandidateWriter {
         continue
       }
       let key: [UInt8] = CandidateKeys.change(ofKey: subject.liveKey)
-      let item: KeySpace.Item? = revision.state.keys[path]
+      let item: KeySpace.Item? = compilation.keySpace?[path]
       if item?.secret == nil {
         let change: CandidateChange = item.map { .put($0.value, mark: mark) } ?? .delete
         edits.puts.append((key, change.stored))

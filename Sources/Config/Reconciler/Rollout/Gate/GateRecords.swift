@@ -128,18 +128,10 @@ final class GateRecords {
   func answering(_ answer: RolloutDecision.Answer, because refusal: String? = nil) throws
     -> StoreTransaction
   {
-    guard var request = request else { return StoreTransaction() }
-    request.answer = answer
-    request.refusal = refusal
-    var puts: [(key: [UInt8], value: [UInt8])] = [
-      (decision.key, try ReservedKeys.encode(request))
-    ]
-    if answer == .done {
-      puts.append(
-        try RolloutEvent(request).put(
-          for: request.commit, of: store.actual.source, revision: decision.modRevision))
-    }
-    return StoreTransaction(fences: [decision.fence], puts: puts, deletes: [])
+    guard let request else { return StoreTransaction() }
+    return try PendingDecision(decision: request, fence: decision.fence).answered(
+      answer, because: refusal
+    ).transaction(of: store.actual.source)
   }
 
   /// Returns the ranges of a rollout's candidate; for a corrupt record, those of the live commit's prefix.
@@ -149,20 +141,9 @@ final class GateRecords {
     } ?? []
   }
 
-  // MARK: - Withdrawing
-
-  /// Withdraws the rollout without rejecting a commit, and refuses the operator's request.
-  ///
-  /// - Parameter reason: the answer to the request.
-  func withdrawRollout(because reason: String) async throws {
-    for attempt in 1...SourceStore.attempts where rollout != nil || request != nil {
-      let withdrawal: StoreTransaction? = rollout == nil ? nil : removal(of: current)
-      do {
-        try await write(answering(.refused, because: reason).merging(withdrawal))
-      } catch ReconcileError.fenced where attempt < SourceStore.attempts {
-        try await reread()
-      }
-    }
+  /// Returns the edits that withdraw the rollout without rejecting a commit, and refuse the operator's request.
+  func closing(because reason: String) throws -> StoreTransaction {
+    try answering(.refused, because: reason).merging(rollout == nil ? nil : removal(of: current))
   }
 
   // MARK: - Reverts and decisions

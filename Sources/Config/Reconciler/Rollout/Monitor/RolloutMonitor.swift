@@ -61,9 +61,9 @@ package struct RolloutMonitor: Sendable {
   private mutating func complete(_ poll: inout Poll) async throws {
     let start: Duration = clock.uptime()
     // The decision comes first, so that it is never judged by a record older than the operator's.
-    let decision: PendingApproval? = try await unansweredDecision()
+    let decision: PendingDecision? = try await unansweredDecision()
     let rollout: StoredRollout? = try await StoredRollout.read(of: source, from: target)
-    let approval: PendingApproval? = decision?.decision.action.isForMonitor == true ? decision : nil
+    let approval: PendingDecision? = decision?.decision.action.isForMonitor == true ? decision : nil
     let hasShrunk: Bool = rollout?.record.commits.count ?? .max < record?.commits.count ?? 0
     let hasEnded: Bool = follow(rollout?.record) || hasShrunk
     poll.wakesLoop = hasEnded || record?.phase == .passed || decision != nil && approval == nil
@@ -75,13 +75,11 @@ package struct RolloutMonitor: Sendable {
       poll.checks = step.queries
       poll.pause = step.pause
     } else if let approval {
-      var refusal = StoreTransaction()
       let reason: String =
         approval.decision.action == .abort
         ? "the rollout has already ended; 'configsync reject' holds a commit that still waits"
         : "no rollout is awaiting approval"
-      try approval.refused(reason).add(to: &refusal, of: source)
-      transaction = refusal
+      transaction = try approval.answered(.refused, because: reason).transaction(of: source)
     } else if let rollout, rollout.record.phase == .failed {
       transaction = try await leftovers(of: rollout)
     }
@@ -124,7 +122,7 @@ package struct RolloutMonitor: Sendable {
     return nil
   }
 
-  private func unansweredDecision() async throws -> PendingApproval? {
+  private func unansweredDecision() async throws -> PendingDecision? {
     guard
       let item: StoredItem = try await target.item(ReservedKeys.decision(of: source)),
       // A decision that can't be read has no effect, and the next one replaces it.
@@ -132,11 +130,11 @@ package struct RolloutMonitor: Sendable {
       decision.answer == nil
     else { return nil }
     decision.sign(as: try await target.author(of: item.key, at: item.modRevision))
-    return PendingApproval(decision: decision, fence: StoreTransaction.Fence(item))
+    return PendingDecision(decision: decision, fence: StoreTransaction.Fence(item))
   }
 
   private mutating func observe(
-    _ rollout: StoredRollout, _ approval: PendingApproval?, since start: Duration
+    _ rollout: StoredRollout, _ approval: PendingDecision?, since start: Duration
   ) async throws -> RolloutState.Observation {
     let lease: Int64? = try await lease(for: rollout.record)
     let candidate: CandidateIndex = try await candidate(of: rollout.record)

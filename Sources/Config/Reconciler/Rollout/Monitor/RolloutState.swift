@@ -10,7 +10,7 @@ struct RolloutState: Sendable {
   struct Observation: Sendable {
     var rollout: StoredRollout
     /// An approval that has no answer yet.
-    var approval: PendingApproval?
+    var approval: PendingDecision?
     var candidate: CandidateIndex
     /// The consumer records and markers, all of one revision.
     var consumers: [StoredItem]
@@ -97,7 +97,7 @@ struct RolloutState: Sendable {
         return try fail(next, because: fault, seen)
       }
     }
-    let answer: PendingApproval? = seen.approval?.answered(in: &next)
+    let answer: PendingDecision? = seen.approval?.answered(in: &next)
     if let abort = try answer?.abort(of: seen.rollout) { return Step(transaction: abort) }
     if stored.lease == nil || stored.bakeSeconds == 0 && census.hasCanary {
       return try enter(step: stored.step, of: next, answer, seen)
@@ -279,7 +279,7 @@ struct RolloutState: Sendable {
 
   /// Starts a step, or the bake of a step that had no canary so far.
   private mutating func enter(
-    step: Int, of record: RolloutRecord, _ answer: PendingApproval?, _ seen: Observation
+    step: Int, of record: RolloutRecord, _ answer: PendingDecision?, _ seen: Observation
   ) throws -> Step {
     var next: RolloutRecord = record
     next.step = step
@@ -309,7 +309,7 @@ struct RolloutState: Sendable {
   /// Stays in the step, and saves the record if that is due.
   private mutating func proceed(
     with next: RolloutRecord, _ selections: [StoreTransaction.LeasedPut],
-    _ answer: PendingApproval?, _ doubt: RolloutDoubt?, _ seen: Observation
+    _ answer: PendingDecision?, _ doubt: RolloutDoubt?, _ seen: Observation
   ) throws -> Step {
     let stored: RolloutRecord = seen.rollout.record
     let due = checks.start(
@@ -367,13 +367,12 @@ struct RolloutState: Sendable {
   }
 
   private mutating func write(
-    _ record: RolloutRecord, _ selections: [StoreTransaction.LeasedPut], _ answer: PendingApproval?,
+    _ record: RolloutRecord, _ selections: [StoreTransaction.LeasedPut], _ answer: PendingDecision?,
     _ seen: Observation
   ) throws -> StoreTransaction {
     lastWrite = seen.end
     var transaction: StoreTransaction = try seen.rollout.replacing(with: record)
     transaction.leasedPuts = selections
-    try answer?.add(to: &transaction, of: seen.rollout.source)
-    return transaction
+    return transaction.merging(try answer?.transaction(of: seen.rollout.source))
   }
 }

@@ -4,7 +4,16 @@ import { get, queryText } from '../api.js';
 import { consumers } from '../consumers.js';
 import { all, copyButton, h, icon, more } from '../dom.js';
 import { byline, keyPage, placeLink, subjectLink, table } from '../parts.js';
-import { comparisons, instances, otherValues, recentChanges, rollbackButton, waiting } from '../service.js';
+import {
+  comparisons,
+  editableCell,
+  instances,
+  neighbor,
+  otherValues,
+  recentChanges,
+  rollbackButton,
+  waiting,
+} from '../service.js';
 import { pane } from '../tree.js';
 import { beforeAfter, hasLines, isEditable, lines, plainValue, pretty, textOf, typeNote } from '../values.js';
 import { count, number } from '../words.js';
@@ -62,6 +71,12 @@ function withMissing({ rows, total }, under, others) {
   return [...rows, ...[...paths].sort().map((path) => ({ path }))];
 }
 
+/** @type {(row: KeyRow, at: number, neighbor?: string) => Child} */
+function ownValue({ path, commit, value }, at, neighbor) {
+  if (!commit) return editableCell(path, h('mark', 'not set'), neighbor);
+  return at ? h('td.value', h('code', plainValue(value))) : editableCell(path, h('code', plainValue(value)));
+}
+
 /** @type {(found: KeyList, under: string, at: number, service?: Partial<Service>) => Child} */
 const listing = (found, under, at, { environment = 'Value', others = [] } = {}) => [
   table(
@@ -81,8 +96,8 @@ const listing = (found, under, at, { environment = 'Value', others = [] } = {}) 
         row.keys
           ? h('td.num.dim', { colspan: 3 + others.length }, count(row.keys, 'key'))
           : [
-              row.commit ? h('td.value', h('code', plainValue(row.value))) : h('td.dim', 'not set'),
-              otherValues(others, row.path.slice(under.length), row.value),
+              ownValue(row, at, neighbor(others, row.path.slice(under.length))),
+              otherValues(others, row.path.slice(under.length), row.value, row.path),
               h('td', row.commit && subjectLink(row.commit)),
               h('td.dim', row.commit && byline(row.commit)),
             ],
@@ -105,7 +120,7 @@ async function folderView(under, at, status) {
   return h(
     'div',
     heading(under, at, h('p.dim', count(found.total, 'key'), service && comparisons(service, under))),
-    service && waiting(service, status),
+    service && waiting(service, under, status),
     found.total
       ? h('.sideways', listing(found, under, at, service))
       : h('.empty', h('h2', 'No keys'), h('p.dim', 'This prefix has no keys that you can read.')),
@@ -196,7 +211,7 @@ async function keyView(key, at, status) {
         table(
           'others',
           service.others.map(({ name }) => name),
-          [h('tr', otherValues(service.others, '', found.value))],
+          [h('tr', otherValues(service.others, '', found.value, key))],
         ),
       ),
     h(

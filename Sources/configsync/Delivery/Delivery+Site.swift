@@ -8,8 +8,8 @@ import Reconciler
 import RecordModel
 import Records
 
-extension RollbackCommand {
-  /// The source that a rollback is for, and its repository.
+extension Delivery {
+  /// The source that a commit is for, and its repository.
   struct Site {
     /// Nil if the cluster does not respond, or has no source for the repository.
     let status: SourceStatus?
@@ -17,25 +17,39 @@ extension RollbackCommand {
     /// The path or URL of the repository.
     let location: String
     let clone: TemporaryClone?
-    /// True if the rollback goes to a remote, and not to the current branch.
+    /// True if the commit goes to a remote, and not to the current branch.
     let publishes: Bool
+  }
+
+  /// The facts about the commit that help to find its source.
+  struct Clues {
+    var revision: Int64?
+    var commit: CommitID?
+    var key: ConfigPath?
+    /// True if the command fails without an answer of the cluster. It always does outside a clone.
+    var needsCluster: Bool = false
+    /// True if the command's argument has a meaning only in the current clone.
+    var isRelativeToHead: Bool = false
   }
 
   private typealias Match = (sources: [SourceStatus], isCloneFollowed: Bool)
 
-  /// The time that the cluster gets to respond if the rollback can do without it.
+  /// The time that the cluster gets to respond if the command can do without it.
   private static let clusterTimeout: Duration = .seconds(5)
 
-  func locate() async throws -> Site {
+  /// - Parameter clues: gets the clone, if there is one.
+  func locate(by clues: (GitRepository?) throws -> Clues) async throws -> Site {
+    let (repo, path, branch) = (flags.repo, flags.path, flags.branch)
     var location: String = repo
     var clone: TemporaryClone? = try await temporaryClone(of: repo)
-    var search = RollbackSource()
+    var search = SourceSearch()
     // Without --repo, the current directory need not be a clone.
     search.clone =
       try clone?.repository
       ?? (repo == "." ? try? currentClone() : GitRepository(repo, directory: path ?? .root))
     search.branch = branch ?? (clone == nil ? search.clone?.upstreamBranch : "HEAD")
-    let match: Match = try await find(search)
+    let clues: Clues = try clues(search.clone)
+    let match: Match = try await find(search, by: clues)
     let status: SourceStatus? = match.sources.count == 1 ? match.sources[0] : nil
     // A commit for the current branch needs no source, only a directory.
     guard
@@ -45,7 +59,7 @@ extension RollbackCommand {
     else {
       throw CommandFailure(
         .unknown,
-        "the sources \(printableLine(Rollback.list(match.sources.map(\.name)))) all match; choose one with --source"
+        "the sources \(printableLine(shortList(of: match.sources.map(\.name)))) all match; choose one with --source"
       )
     }
     if let status, let path, path != status.directory {
@@ -57,7 +71,7 @@ extension RollbackCommand {
     }
     if repo == ".", !match.isCloneFollowed, let followed: String = status?.repository,
       search.clone?.remote(at: followed) == nil,
-      search.clone == nil || prefersRemote && name?.hasPrefix("HEAD") != true
+      search.clone == nil || prefersRemote && !clues.isRelativeToHead
     {
       location = followed
       clone = try await temporaryClone(of: followed)
@@ -67,12 +81,13 @@ extension RollbackCommand {
       directory: status?.directory ?? search.clone?.directory ?? path ?? .root)
     return Site(
       status: status, repository: repository, location: location, clone: clone,
-      publishes: namesDelivery && (location == repo || repository.isBare)
+      publishes: flags.namesRemote && (location == repo || repository.isBare)
         || prefersRemote && repository.hasRemote && !repository.isPolled(by: status))
   }
 
   /// Opens the clone around the working directory, at the nearest directory with a configsync.yaml.
   func currentClone() throws -> GitRepository {
+    let (repo, path) = (flags.repo, flags.path)
     let root = try GitRepository(repo, directory: path ?? .root)
     guard path == nil, repo == ".", let top: String = root.workingDirectory else { return root }
     var names: [Substring] = FileManager.default.currentDirectoryPath.dropFirst(top.count).split(
@@ -95,23 +110,17 @@ extension RollbackCommand {
     }
     return try await TemporaryClone(
       of: url, with: git.credentials == GitCredentials() ? nil : git.credentials,
-      directory: path ?? .root)
+      directory: flags.path ?? .root)
   }
 
-  /// Asks the cluster. A commit can be rolled back without it, since it may be the reason for the rollback.
-  private func find(_ start: RollbackSource) async throws -> Match {
-    var search: RollbackSource = start
-    search.name = source
-    search.directory = path
-    var needsCluster: Bool = true
-    switch try request(in: search.clone).point {
-    case .revision(let number): search.revision = number
-    case .time, nil: break
-    case .commit(let name), .name(let name):
-      // A clone that is behind gets the commit only with the fetch.
-      search.commit = try? search.clone?.resolve(name)
-      needsCluster = withWaiting || search.clone == nil
-    }
+  /// Asks the cluster. A commit can do without it, since it may be meant to repair the cluster.
+  private func find(_ start: SourceSearch, by clues: Clues) async throws -> Match {
+    var search: SourceSearch = start
+    search.name = flags.source
+    search.directory = flags.path
+    search.revision = clues.revision
+    search.commit = clues.commit
+    search.key = clues.key
     let ask: @Sendable () async throws -> Result<Match, OperationError> = { [search] in
       try await cluster.withReadingClient { client in
         do {
@@ -123,7 +132,7 @@ extension RollbackCommand {
         }
       }
     }
-    if needsCluster { return try await ask().get() }
+    if clues.needsCluster || search.clone == nil { return try await ask().get() }
     let answer: Result<Match, OperationError>? = await withTaskGroup(
       of: Result<Match, OperationError>?.self
     ) { group in
@@ -136,7 +145,7 @@ extension RollbackCommand {
       return await group.next().flatMap { $0 }
     }
     // Only the cluster knows which branch and directory a source's name stands for.
-    if answer == nil, let source, branch == nil, prefersRemote,
+    if answer == nil, let source: String = flags.source, flags.branch == nil, prefersRemote,
       (search.clone.flatMap { try? $0.tree(of: $0.resolve()) }.flatMap(readSettings)?.name
         ?? Settings().name) != source
     {
@@ -154,11 +163,5 @@ extension GitRepository {
   func isPolled(by source: SourceStatus?) -> Bool {
     guard let followed: String = source?.repository, let workingDirectory else { return false }
     return followed.split(separator: "/") == workingDirectory.split(separator: "/")
-  }
-}
-
-extension ConfigClient {
-  func rollbackSource(_ status: SourceStatus) -> RollbackPlanner.Source {
-    RollbackPlanner.Source(status: status, records: records(), store: EtcdConfigTarget(self))
   }
 }

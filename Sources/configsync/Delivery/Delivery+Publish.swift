@@ -5,8 +5,8 @@ import Operations
 import RecordModel
 import Records
 
-extension RollbackCommand {
-  /// The branch of a remote that gets the rollback.
+extension Delivery {
+  /// The branch of a remote that gets the commit.
   struct Destination {
     var branch: String
     var tip: CommitID
@@ -18,7 +18,7 @@ extension RollbackCommand {
   /// Fetches the branch that the source follows.
   func destination(at site: Site) async throws -> Destination {
     let repository: GitRepository = site.repository
-    let followed: String? = branch ?? site.status?.branch
+    let followed: String? = flags.branch ?? site.status?.branch
     if let clone: TemporaryClone = site.clone {
       try await clone.checkOut(followed ?? "HEAD")
       return Destination(
@@ -39,16 +39,21 @@ extension RollbackCommand {
     } catch {
       throw CommandFailure(
         .unknown,
-        "nothing was written: \(error). To use another branch, pass --branch. If the Git server is "
-          + "down, run 'configsync rollback --emergency --reason TEXT'"
+        "nothing was written: \(error). To use another branch, pass --branch" + offlineAdvice
       )
     }
   }
 
-  func location(of remote: Destination?, at site: Site) -> RollbackProgress.Location {
+  /// Fetches the branch again.
+  func refetched(at site: Site) async throws -> Destination {
+    try await site.clone?.fetch()
+    return try await destination(at: site)
+  }
+
+  func location(of remote: Destination?, at site: Site) -> DeliveryProgress.Location {
     let repository: GitRepository = site.repository
     let current: String = remote?.branch ?? repository.branchName(of: "HEAD") ?? "HEAD"
-    if remote == nil || branch != nil,
+    if remote == nil || flags.branch != nil,
       let followed: String = site.status?.followedBranch(in: repository), followed != current
     {
       return .otherBranch(followed: followed)
@@ -73,7 +78,7 @@ extension RollbackCommand {
     } catch {
       throw CommandFailure(
         .unknown,
-        "the rollback is not live: \(error). If '\(printableLine(destination.branch))' is "
+        "the \(noun) is not live: \(error). If '\(printableLine(destination.branch))' is "
           + "protected, replace --push with --pull-request github, gitlab or gitea; otherwise retry"
       )
     }
@@ -86,37 +91,48 @@ extension RollbackCommand {
     }
   }
 
-  /// Pushes the commit to a new branch, and returns the URL of its pull request.
-  func propose(_ facts: CommitFacts, to destination: Destination, at provider: ForgeKind)
-    async throws -> String
-  {
-    let branch: String = "configsync/\(facts.commit.short)"
-    try await destination.push(facts.commit, branch)
+  /// Pushes the commit to a new branch, and opens its pull request, unless one with the same purpose is open.
+  ///
+  /// - Parameter purpose: see `ProposalBranch`.
+  func propose(
+    _ facts: CommitFacts, purpose: [UInt8], to destination: Destination, at provider: ForgeKind
+  ) async throws -> (url: String, isNew: Bool) {
+    let branch = ProposalBranch(for: facts.commit, into: destination.branch, purpose: purpose)
+    let forge = Result { try client(of: provider, for: destination) }
+    // If the provider doesn't answer, the branch is still of use, and the second request reports the error.
+    if let url: String = try? await branch.duplicate(among: forge.get().openPullRequests())?.url {
+      return (url, false)
+    }
+    try await destination.push(facts.commit, branch.name)
     do {
-      guard let token: String = environment("FORGE_TOKEN"), !token.isEmpty else {
-        throw CommandFailure(.unknown, "CONFIGSYNC_FORGE_TOKEN is not set")
-      }
-      var address = try StatusAddress(
-        provider, api: forgeApi, repository: nil, ofRepositoryAt: destination.url)
-      address.settings = "--forge-api"
       // Providers limit the title, which must keep its consents.
       let end: String.Index =
         facts.subject.firstRange(of: " [allow-")?.lowerBound ?? facts.subject.endIndex
-      let sender = try RequestSender(
-        authorities: git.gitCacert.isEmpty
-          ? destination.repository.caFile(for: forgeApi ?? destination.url) : git.gitCacert)
-      return try await ForgeClient(
-        address, token: token.trimmingCharacters(in: .whitespacesAndNewlines), by: sender
-      ).openPullRequest(
-        from: branch, into: destination.branch,
+      let url: String = try await forge.get().openPullRequest(
+        from: branch.name, into: destination.branch,
         title: oneLine(String(facts.subject[..<end]), bytes: 200)
           + facts.subject[end...].prefix(40),
         text: facts.body ?? "")
+      return (url, true)
     } catch {
       throw CommandFailure(
         .unknown,
-        "can't open a pull request: \(error). The rollback is not live: it was pushed as the branch "
-          + "'\(branch)', which must be merged into '\(printableLine(destination.branch))'")
+        "can't open a pull request: \(error). The \(noun) is not live: it was pushed as the branch "
+          + "'\(branch.name)', which must be merged into '\(printableLine(destination.branch))'")
     }
+  }
+
+  private func client(of provider: ForgeKind, for destination: Destination) throws -> ForgeClient {
+    guard let token: String = environment("FORGE_TOKEN"), !token.isEmpty else {
+      throw CommandFailure(.unknown, "CONFIGSYNC_FORGE_TOKEN is not set")
+    }
+    var address = try StatusAddress(
+      provider, api: flags.forgeApi, repository: nil, ofRepositoryAt: destination.url)
+    address.settings = "--forge-api"
+    let sender = try RequestSender(
+      authorities: git.gitCacert.isEmpty
+        ? destination.repository.caFile(for: flags.forgeApi ?? destination.url) : git.gitCacert)
+    return ForgeClient(
+      address, token: token.trimmingCharacters(in: .whitespacesAndNewlines), by: sender)
   }
 }

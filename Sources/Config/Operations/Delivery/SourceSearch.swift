@@ -1,10 +1,11 @@
 import Compiler
+import Daemon
 package import GitSource
 package import RecordModel
 package import Records
 
-/// Selects the source that a rollback works on. Revisions and commits are then resolved within it.
-package struct RollbackSource: Sendable {
+/// Selects the source that a rollback or an edit is for. Revisions and commits are then resolved within it.
+package struct SourceSearch: Sendable {
   /// The number of a clone's latest commits that are looked for among the records of a source.
   private static let searchedCommits: Int = 20
 
@@ -13,6 +14,7 @@ package struct RollbackSource: Sendable {
   package var revision: Int64?
   package var commit: CommitID?
   package var directory: SourceDirectory?
+  package var key: ConfigPath?
   // Where the user is.
   package var clone: GitRepository?
   package var branch: String?
@@ -48,6 +50,12 @@ package struct RollbackSource: Sendable {
       {
         found.append(status)
       }
+    }
+    if let key,
+      let owner: SourceStatus = found.filter({ key.isInside($0.headRecord?.path ?? .root) }).max(
+        by: { $0.prefixLength < $1.prefixLength })
+    {
+      found.removeAll { $0.headRecord?.path != owner.headRecord?.path }
     }
     guard let clone else { return found }
     let preferences: [(SourceStatus) -> Bool] = [
@@ -87,6 +95,8 @@ extension SourceStatus {
   package var directory: SourceDirectory {
     headRecord?.directory.flatMap { SourceDirectory($0) } ?? .root
   }
+
+  fileprivate var prefixLength: Int { headRecord?.path.text.utf8.count ?? 0 }
 
   /// Returns the branch that the source follows; nil if the clone can't tell without a fetch.
   package func followedBranch(in repository: GitRepository) -> String? {

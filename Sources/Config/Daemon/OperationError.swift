@@ -1,4 +1,4 @@
-/// The reason why an operator's request was not carried out.
+/// The reason why a user's request was not carried out.
 package struct OperationError: Error, CustomStringConvertible {
   package enum Kind: Sendable {
     /// The answer is a definite no.
@@ -10,7 +10,7 @@ package struct OperationError: Error, CustomStringConvertible {
   package let kind: Kind
   package let description: String
 
-  init(_ kind: Kind, _ description: String) {
+  package init(_ kind: Kind, _ description: String) {
     self.kind = kind
     self.description = description
   }

@@ -1,8 +1,8 @@
 package import RecordModel
 package import Records
 
-/// Says whether a rollback is live, and if not, which command makes it so.
-package struct RollbackProgress {
+/// Says whether a new commit is live, and if not, which command makes it so.
+package struct DeliveryProgress {
   package enum Location: Equatable, Sendable {
     /// On the branch that the source follows, as far as that is known.
     case published(branch: String)
@@ -15,18 +15,21 @@ package struct RollbackProgress {
     case pullRequest(url: String)
   }
 
+  /// The name of the commit in messages, such as "rollback".
+  private let noun: String
   private let commit: CommitID
   private let location: Location
   private let source: SourceStatus?
 
   /// - Parameter source: nil if the cluster is unreachable or has no source for the repository.
-  package init(of commit: CommitID, at location: Location, source: SourceStatus?) {
+  package init(of noun: String, _ commit: CommitID, at location: Location, source: SourceStatus?) {
+    self.noun = noun
     self.commit = commit
     self.location = location
     self.source = source
   }
 
-  /// True if the rollback is on its way to a running reconciler.
+  /// True if the commit is on its way to a running reconciler.
   package var canGoLive: Bool {
     switch location {
     case .published, .pullRequest, .otherRepository: source?.reconciler != nil
@@ -34,7 +37,7 @@ package struct RollbackProgress {
     }
   }
 
-  /// Returns the summary for a source with staged rollouts.
+  /// Returns the summary of a rollback for a source with staged rollouts.
   package func summary(atGate fate: CommitFate) -> String {
     let name: String = if case .pullRequest = location { "COMMIT" } else { commit.short }
     let skip: String =
@@ -60,14 +63,14 @@ package struct RollbackProgress {
     var steps: [String] = []
     switch location {
     case .otherBranch(let followed):
-      return "not live: the source follows '\(followed)'; repeat the rollback with --push"
+      return "not live: the source follows '\(followed)'; repeat the command with --push"
     case .otherRepository(let followed):
-      return "not confirmed: the source follows \(followed), which is not where the rollback went; "
-        + "unless that is a mirror, repeat the rollback with --repo \(followed)"
+      return "not confirmed: the source follows \(followed), which is not where the \(noun) went; "
+        + "unless that is a mirror, repeat the command with --repo \(followed)"
     case .pullRequest(let url): steps = ["merge \(url)"]
     case .local: steps = ["run 'git push'"]
     case .published(let branch) where source == nil:
-      return "not confirmed: the rollback is on '\(branch)', but no source was found that follows "
+      return "not confirmed: the \(noun) is on '\(branch)', but no source was found that follows "
         + "it; check with 'configsync wait \(commit.short)'"
     case .published: break
     }

@@ -1,0 +1,107 @@
+import ConfigModel
+import Jsonnet
+
+/// A place in a file where a key could get its value. The file may not exist yet.
+struct KeySlot {
+  /// The path from the source's directory.
+  let file: String
+  /// The names that lead from the top of the file to the key.
+  let names: [String]
+}
+
+/// Finds the files to which the edit of a key may go.
+struct SlotSearch {
+  let explainer: Explainer
+
+  private var settings: Settings { explainer.settings }
+  private var tree: SourceTree { explainer.tree }
+
+  /// Returns the slots in the order in which to try them.
+  ///
+  /// - Parameter definition: the file that defines the key; nil if none does.
+  func slots(for key: ConfigPath, definedIn definition: String?, scope: KeyRequest.Scope)
+    -> [KeySlot]
+  {
+    let documents: [ComposedDocument] = explainer.plan.documents.filter {
+      key.isInside($0.path(under: settings.prefix))
+    }
+    if let document: ComposedDocument = documents.max(by: { $0.name.count < $1.name.count }) {
+      let names: [String] = key.names(below: document.path(under: settings.prefix))
+      let files: [String] =
+        scope == .shared && definition != nil
+        ? [definition ?? ""] : ownLayers(of: document, definition: definition)
+      return files.map { KeySlot(file: $0, names: names) }
+    }
+    let all: [DefiningFile] = DefiningFile.all(for: key, in: tree, settings: settings)
+    let namespace: String? = settings.layers(of: key)?.namespace
+    let defining: DefiningFile? = all.first { $0.published.file.path == definition }
+    if let defining, scope == .shared || defining.directory == namespace {
+      return [KeySlot(file: defining.published.file.path, names: key.names(below: defining.key))]
+    }
+    // Only files with the same key are merged, so an override has to be in the counterpart of the inherited file.
+    let models: [DefiningFile] =
+      defining.map { [$0] } ?? all.sorted { $0.key.text.count > $1.key.text.count }
+    let slots: [KeySlot] = models.flatMap { model in
+      let own: [String] = all.filter { $0.directory == namespace && $0.key == model.key }.map(
+        \.published.file.path)
+      return (own.isEmpty ? [counterpart(of: model, in: namespace ?? "")] : own).map {
+        KeySlot(file: $0, names: key.names(below: model.key))
+      }
+    }
+    return slots.isEmpty ? [newFile(for: key)] : slots
+  }
+
+  /// Returns the layers that no other document uses: the existing ones from the highest down, and then the missing
+  /// ones. The highest layer comes last if it is shared.
+  private func ownLayers(of document: ComposedDocument, definition: String?) -> [String] {
+    let composition: Composition = settings.compositions[document.entry]
+    let layers: [(name: String, isOwn: Bool)] = composition.layers.reversed().compactMap { layer in
+      layer.template.path(with: document.row.values).map { name in
+        (
+          name,
+          layer.template.placeholders.isSuperset(of: composition.key.placeholders)
+            && explainer.plan.users[ExactText(name), default: []].count <= 1
+        )
+      }
+    }
+    let own: [String] = layers.filter(\.isOwn).map { settings.path(ofName: $0.name) }
+    let existing: [String] = own.filter { tree.file(at: $0) != nil }
+    let missing: [String] = own.filter { tree.file(at: $0) == nil }
+    // A layer may be spelled with several extensions.
+    let defining: [String] = existing.filter {
+      $0 == definition && ConfigPath.stem(of: $0) == ConfigPath.stem(of: existing[0])
+    }
+    let suffix: Substring? = (definition ?? document.files.last)?.split(separator: ".").last
+    let alike: [String] = missing.filter { $0.split(separator: ".").last == suffix }
+    var seen: Set<String> = []
+    return
+      (defining + existing + alike + missing
+      + layers.prefix(1).map { settings.path(ofName: $0.name) }).filter {
+        seen.insert($0).inserted
+      }
+  }
+
+  private func counterpart(of file: DefiningFile, in namespace: String) -> String {
+    let inner: String = file.published.path(in: file.directory ?? "")
+    return settings.path(
+      ofName: namespace + "/"
+        + (file.published.isJsonnet ? ConfigPath.stem(of: inner) + ".yaml" : inner))
+  }
+
+  /// Follows the existing directories, and names a YAML file after the next segment.
+  private func newFile(for key: ConfigPath) -> KeySlot {
+    let names: [String] = key.names(below: settings.prefix)
+    let layers: Settings.NamespaceLayers? = settings.layers(of: key)
+    let depth: Int = names.indices.dropLast().prefix { index in
+      let rest: String = names[1..<index + 1].map { $0 + "/" }.joined()
+      return (layers?.directories ?? [names[0]]).contains {
+        tree.hasFiles(below: settings.path(ofName: $0 + "/" + rest))
+      }
+    }.count
+    let stem: [String] =
+      depth == names.count - 1 ? names.dropLast() + ["_"] : Array(names[...depth])
+    return KeySlot(
+      file: settings.path(ofName: stem.joined(separator: "/") + ".yaml"),
+      names: Array(names[min(depth + 1, names.count - 1)...]))
+  }
+}

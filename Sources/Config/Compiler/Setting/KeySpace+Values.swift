@@ -1,0 +1,88 @@
+package import ConfigModel
+
+extension KeySpace {
+  /// Returns the value of a key, of a field in a document, or of a folder; nil if there is none.
+  func value(at key: ConfigPath) -> ConfigValue? {
+    if let holder: ConfigPath = holder(of: key) {
+      return key.names(below: holder).reduce(self[holder]?.structured) { $0?[$1] }
+    }
+    var names: [String] = []
+    var rest = items.elements(from: key.appending(escaped: ""))
+    while let inner: ConfigPath = rest.next()?.key, inner.isInside(key) {
+      names.append(inner.names(below: key)[0])
+    }
+    guard !names.isEmpty else { return nil }
+    let members: [ConfigValue.Member] = Set(names).sorted { ($0.count, $0) < ($1.count, $1) }
+      .compactMap { name in
+        value(at: key.appending(name)).map {
+          ConfigValue.Member(key: name, keySpan: $0.span, value: $0)
+        }
+      }
+    let isList: Bool = hasOnlyIndexes(in: key) && mark(of: .folder(key)) != .map
+    return ConfigValue(
+      isList ? .sequence(members.map(\.value)) : .map(members), at: members[0].keySpan)
+  }
+
+  /// Returns the published key that is `key` or lies above it.
+  func holder(of key: ConfigPath) -> ConfigPath? {
+    sequence(first: key, next: \.parent).first { self[$0] != nil }
+  }
+
+  /// Returns the keys that differ from earlier ones. For a document, it returns the fields that differ.
+  package func changedFields(since old: KeySpace) -> [ConfigPath] {
+    KeySpaceDiff(from: old, to: self).changes.flatMap {
+      Self.fields(at: $0.key, from: $0.old?.structured, to: $0.new?.structured)
+    }
+  }
+
+  private static func fields(at key: ConfigPath, from old: ConfigValue?, to new: ConfigValue?)
+    -> [ConfigPath]
+  {
+    let both: [ConfigValue] = [old, new].compactMap(\.self)
+    guard both.allSatisfy(\.isMap) else {
+      return both.count == 2 && both[0].hasContent(of: both[1]) ? [] : [key]
+    }
+    let members: [[ExactText: ConfigValue]] = [old, new].map { value in
+      Dictionary((value?.members ?? []).map { (ExactText($0.key), $0.value) }) { $1 }
+    }
+    return Set(members[0].keys).union(members[1].keys).sorted().flatMap {
+      fields(at: key.appending($0.description), from: members[0][$0], to: members[1][$0])
+    }
+  }
+}
+
+extension KeySpace.Item {
+  fileprivate var structured: ConfigValue? {
+    if let secret { return secret.value }
+    switch form {
+    case .text: return ConfigValue(.string(String(decoding: value, as: UTF8.self)), at: origin)
+    case .null: return ConfigValue(.null, at: origin)
+    case .json: return ConfigValue(json: value)
+    }
+  }
+}
+
+extension ConfigValue {
+  /// Returns nil if the bytes are not JSON.
+  init?(json bytes: [UInt8]) {
+    var found: [Diagnostic] = []
+    guard let parsed = FileParser.parse(bytes, of: "", .json, &found), !found.hasErrors else {
+      return nil
+    }
+    self = parsed.value
+  }
+
+  /// Compares two values without their places and the order of their members.
+  func hasContent(of other: ConfigValue) -> Bool {
+    canonicalJSON(nulls: .kept) == other.canonicalJSON(nulls: .kept)
+      && secrets.map(\.secret.written).sorted() == other.secrets.map(\.secret.written).sorted()
+  }
+
+  /// Returns true if both have the same content, or are the same number. Helm reads `1.0` as `1`.
+  func isEquivalent(to other: ConfigValue) -> Bool {
+    guard case .number(let own) = content, case .number(let digits) = other.content,
+      max(own.count, digits.count) <= Double.significandBitCount * 3 / 10
+    else { return hasContent(of: other) }
+    return Double(own) == Double(digits)
+  }
+}

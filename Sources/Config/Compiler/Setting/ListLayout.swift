@@ -1,0 +1,73 @@
+import ConfigModel
+
+/// The layout of a list in a file. If each item has its own lines, the items that stay keep them, with their comments.
+struct ListLayout {
+  private let file: EditableFile
+  private let items: [ConfigValue]
+  private let range: Range<Int>
+
+  /// - Precondition: `items` is not empty.
+  init(in file: EditableFile, items: [ConfigValue], range: Range<Int>) {
+    self.file = file
+    self.items = items
+    self.range = range
+  }
+
+  private var bytes: [UInt8] { file.text.bytes }
+  private var isBlock: Bool { bytes[range].first == UInt8(ascii: "-") }
+
+  /// Returns the edits that may give the list other items, the most natural first.
+  func edits(giving wanted: [ConfigValue]) -> [EditableFile.Edit] {
+    let spelling = ValueSpelling(format: file.format)
+    let ranges: [Range<Int>] = items.map(file.range)
+    let style: ArraySlice<UInt8> = bytes[ranges[0]]
+    let texts: [String] = wanted.map { spelling.spellings(of: $0, replacing: style)[0] }
+    let ends: [Int] = ranges.map { endOfLine(at: $0.upperBound) }
+    // Each item's part begins with the line break before it.
+    let start: Int =
+      isBlock
+      ? startOfLine(at: range.lowerBound) - file.lineBreak.utf8.count
+      : endOfLine(at: range.lowerBound)
+    let bounds: [Int] = [start] + ends
+    guard start >= 0, zip(bounds, ends).allSatisfy({ $0 < $1 }),
+      isBlock || ends[ends.count - 1] < range.upperBound
+    else {
+      return [(range, "[" + texts.joined(separator: ", ") + "]")]
+    }
+    let whole: Range<Int> = start..<ends[ends.count - 1]
+    let first: Int = isBlock ? range.lowerBound : ranges[0].lowerBound
+    let indent: String = text(startOfLine(at: first)..<first)
+    guard !wanted.isEmpty else {
+      return isBlock ? [(whole, " []"), (whole, "\n" + indent + "  []")] : []
+    }
+    let hasFinalComma: Bool = text(ranges[ranges.count - 1].upperBound..<whole.upperBound)
+      .hasPrefix(",")
+    var unused = Array(items.indices)
+    let parts: [String] = wanted.enumerated().map { position, item in
+      let comma: String = isBlock || position == wanted.count - 1 && !hasFinalComma ? "" : ","
+      guard
+        let index: Int = unused.firstIndex(where: { items[$0].hasContent(of: item) }).map({
+          unused.remove(at: $0)
+        })
+      else {
+        return "\n" + indent + (isBlock ? "- " : "") + texts[position] + comma
+      }
+      let end: Int = ranges[index].upperBound
+      return text(bounds[index]..<end) + comma + text(end..<ends[index]).trimmingPrefix(",")
+    }
+    return [(whole, parts.joined())]
+  }
+
+  /// Returns some bytes with line feeds, which the caller turns into the file's line endings.
+  private func text(_ range: Range<Int>) -> String {
+    String(decoding: bytes[range].filter { $0 != 0x0d }, as: UTF8.self)
+  }
+
+  private func startOfLine(at offset: Int) -> Int {
+    bytes[..<offset].lastIndex(of: 0x0a).map { $0 + 1 } ?? 0
+  }
+
+  private func endOfLine(at offset: Int) -> Int {
+    bytes[offset...].firstIndex { $0 == 0x0a || $0 == 0x0d } ?? bytes.count
+  }
+}

@@ -1,0 +1,69 @@
+import ConfigSyncClient
+import Daemon
+import Foundation
+import GitSource
+import RecordModel
+import Records
+
+/// Brings a new commit to the branch that a source follows, and waits until it is live.
+struct Delivery: Sendable {
+  static let waitTimeout: Duration = .seconds(300)
+  static let syncTimeout = TimeSpan(.seconds(20))
+  private static let pollInterval: Duration = .milliseconds(250)
+
+  /// The name of the commit in messages, such as "rollback".
+  let noun: String
+  let flags: DeliveryOptions
+  let git: GitCredentialOptions
+  let cluster: ClusterOptions
+  /// True if the commit is for the remote's branch, where there is one.
+  let prefersRemote: Bool
+  /// A sentence for the error that the remote can't be reached.
+  var offlineAdvice: String = ""
+
+  /// Returns the error with the exit code that it deserves.
+  static func failure(of error: any Error) -> any Error {
+    if let error = error as? OperationError { return CommandFailure(error) }
+    guard let error = error as? GitError else { return error }
+    let isConflict: Bool = if case .conflicts = error { true } else { false }
+    return CommandFailure(isConflict ? .no : .unknown, error.description)
+  }
+
+  /// Triggers a sync, and returns the commit's fate once it is decided or the time is up.
+  ///
+  /// - Parameters:
+  ///   - halts: the states of the source that end the wait.
+  ///   - look: reads the commit's current fate.
+  func fate(
+    in status: SourceStatus, until deadline: ContinuousClock.Instant,
+    endingAt halts: [StateRecord.Kind],
+    look: @Sendable (RecordReader) async throws -> CommitFate
+  ) async throws -> CommitFate {
+    try await cluster.withClient { client in
+      // A user who may not ask for a sync waits for the next poll.
+      let hasSynced: Bool =
+        (try? await client.sync(status.name, by: cluster.operatorName, timeout: Self.syncTimeout))
+        != nil
+      while true {
+        let fate: CommitFate = try await look(client.records())
+        if fate == .pending, hasSynced,
+          let state: StateRecord = try await client.records().status(of: status.name)?.state,
+          halts.contains(state.kind)
+        {
+          return .stopped(reason: state.message)
+        }
+        // The person at a terminal must learn of a bake at once.
+        let isBaking: Bool = if case .staged = fate { true } else { fate == .queued }
+        guard fate == .pending || isBaking && flags.wait, .now < deadline else { return fate }
+        try await Task.sleep(for: Self.pollInterval)
+      }
+    }
+  }
+}
+
+extension OutputOptions {
+  /// True if a person reads the output, and can answer.
+  var isInteractive: Bool {
+    output == .text && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1
+  }
+}

@@ -1,0 +1,180 @@
+import Compiler
+import Daemon
+import GitSource
+import Operations
+import RecordModel
+import Records
+
+extension SetCommand {
+  /// The most pushes of one change. Each one that loses a race is planned again, on top of the winner.
+  private static let pushAttempts: Int = 20
+  private static let mergePollInterval: Duration = .seconds(2)
+  private static let committerCodes: [DiagnosticCode] = [
+    .ownerDenied, .signatureMissing, .signatureUntrusted,
+  ]
+
+  /// Makes the edit on top of the remote's branch, and pushes or proposes it.
+  func publish() async throws {
+    let name: String = request.assignments[0].key
+    let site: Delivery.Site = try await delivery.locate { _ in
+      Delivery.Clues(key: ConfigPath(key: name.hasPrefix("/") ? name : "/" + name))
+    }
+    let cache = CompileCache()
+    var remote: Delivery.Destination = try await delivery.destination(at: site)
+    for _ in 0..<Self.pushAttempts {
+      let edit: KeyEdit = try await edit(
+        site.repository.sourceTree(at: remote.tip.text), of: site.repository, cache: cache)
+      var report = SetReport(edit, in: site.repository.directory, form: form, style: color.style())
+      report.source = site.status?.name
+      guard !edit.files.isEmpty else {
+        guard flags.wait, !dryRun else {
+          return try report.finish("nothing to change: '\(remote.branch)' has these values")
+        }
+        return try await follow(
+          remote.tip, at: delivery.location(of: remote, at: site), of: site, cache: cache,
+          in: &report)
+      }
+      let commit: CommitID = try await commit(
+        edit, onto: remote.tip, in: site.repository, cache: cache)
+      var location: DeliveryProgress.Location = delivery.location(of: remote, at: site)
+      if dryRun {
+        report.printChanges()
+        return try report.finish("dry run: nothing was changed")
+      } else if let provider: ForgeKind = flags.pullRequest {
+        let (url, isNew) = try await delivery.propose(
+          site.repository.facts(of: commit),
+          purpose: Array(site.repository.directory.prefix.utf8) + edit.purpose, to: remote,
+          at: provider)
+        location = .pullRequest(url: url)
+        report.pullRequest = url
+        report.commit = isNew ? commit : nil
+      } else if let moved: Delivery.Destination = try await push(commit, to: remote, at: site) {
+        remote = moved
+        continue
+      } else {
+        report.commit = commit
+        report.pushed = true
+      }
+      report.printChanges()
+      return try await follow(commit, at: location, of: site, cache: cache, in: &report)
+    }
+    throw CommandFailure(
+      .unknown,
+      "nothing was written: '\(printableLine(remote.branch))' got other commits during all \(Self.pushAttempts) attempts; retry"
+    )
+  }
+
+  /// Writes a commit that no branch has, and validates it as the reconciler or the pull request's check would.
+  private func commit(
+    _ edit: KeyEdit, onto tip: CommitID, in repository: GitRepository, cache: CompileCache
+  ) async throws -> CommitID {
+    let commit: CommitID = try await repository.writeCommit(
+      tree: repository.writeTree(edit.tree, onto: tip), parent: tip,
+      message: edit.message(reason: reason))
+    var compilation: Compilation = try await JudgedTree(of: commit.text, in: repository, cache)
+      .compilation
+    // Whoever merges a pull request may own the keys, and signs the merge.
+    if flags.pullRequest != nil,
+      compilation.diagnostics.allSatisfy({
+        $0.severity != .error || Self.committerCodes.contains($0.code)
+      })
+    {
+      compilation.keySpace = edit.after.keySpace
+    }
+    try check(compilation, of: edit, in: repository)
+    return commit
+  }
+
+  /// Returns nil once the branch has the commit, or else the branch on which another push came first.
+  private func push(_ commit: CommitID, to remote: Delivery.Destination, at site: Delivery.Site)
+    async throws -> Delivery.Destination?
+  {
+    do {
+      try await delivery.push(commit, to: remote, from: site.repository)
+      return nil
+    } catch {
+      // The pause keeps the losers from meeting again.
+      try await Task.sleep(for: .milliseconds(.random(in: 50...250)))
+      guard let current: Delivery.Destination = try? await delivery.refetched(at: site),
+        current.tip != remote.tip
+      else { throw error }
+      // A push can fail after the server has accepted it.
+      return try site.repository.isAncestor(commit, of: current.tip) ? nil : current
+    }
+  }
+
+  /// Ends the report with whether the change is live, after waiting for that if the user wants to.
+  private func follow(
+    _ commit: CommitID, at location: DeliveryProgress.Location, of site: Delivery.Site,
+    cache: CompileCache, in report: inout SetReport
+  ) async throws {
+    let progress = DeliveryProgress(of: delivery.noun, commit, at: location, source: site.status)
+    guard let status: SourceStatus = site.status, progress.canGoLive,
+      flags.wait || form.isInteractive && report.pushed
+    else {
+      let isOnItsWay: Bool = progress.canGoLive && report.pushed && site.status?.state == nil
+      try report.finish(
+        isOnItsWay
+          ? "not live yet: follow it with 'configsync wait \(commit.short)'" : progress.summary)
+      if flags.wait { throw CommandFailure(site.status == nil ? .unknown : .no, "") }
+      return
+    }
+    let deadline: ContinuousClock.Instant = .now + Delivery.waitTimeout
+    var carrier: CommitID = commit
+    if let url: String = report.pullRequest {
+      printError("configsync: waiting for the merge of \(url)")
+      guard let merge: CommitID = try await merge(at: site, until: deadline, cache: cache) else {
+        try report.finish(progress.summary)
+        throw CommandFailure(.unknown, "")
+      }
+      carrier = merge
+    }
+    let own: CommitID = try DirectoryHistory(of: site.repository).nearest(to: carrier)
+    var fate: CommitFate = .pending
+    do {
+      fate = try await delivery.fate(
+        in: status, until: deadline, endingAt: [.stopped, .suspended, .frozen]
+      ) {
+        try await $0.fate(ofCommit: own.text, in: status.name, searching: CommitFate.recentEntries)
+      }
+    } catch {
+      printError("configsync: can't follow the change: \(error)")
+    }
+    report.revision = fate.revision
+    try report.finish(fate.summary(ofChange: own))
+    if flags.wait, fate.revision == nil {
+      throw CommandFailure(fate == .pending || .now >= deadline ? .unknown : .no, "")
+    }
+  }
+
+  /// Returns the first tip of the branch that has the values, since a squash or rebase gives the commit another ID.
+  private func merge(
+    at site: Delivery.Site, until deadline: ContinuousClock.Instant, cache: CompileCache
+  ) async throws -> CommitID? {
+    while .now < deadline {
+      try await Task.sleep(for: Self.mergePollInterval)
+      // A failed fetch is repeated, and a tip that refuses the edit lacks the values.
+      guard let tip: CommitID = try? await delivery.refetched(at: site).tip,
+        let edit: KeyEdit = try? KeyEdit(request, in: site.repository.tree(of: tip), cache: cache)
+      else { continue }
+      if edit.files.isEmpty, edit.after.keySpace != nil { return tip }
+    }
+    return nil
+  }
+}
+
+extension CommitFate {
+  /// Unlike that of a rollback, it offers no way around a rollout.
+  fileprivate func summary(ofChange commit: CommitID) -> String {
+    let advice: String = "follow it with 'configsync wait \(commit.short)'"
+    return switch self {
+    case .live(let revision), .superseded(let revision): "live: applied as revision \(revision)"
+    case .staged: "not live yet: the change is being rolled out to canaries; " + advice
+    case .queued: "not live yet: the change waits behind another commit's rollout; " + advice
+    case .pending, .undecided: "not live yet: " + advice
+    case .stopped(let reason): "not live yet: \(reason). See 'configsync status'"
+    case .refused, .rolloutFailed, .removed, .withdrawn:
+      "not live: 'configsync show \(commit.short)' says why"
+    }
+  }
+}

@@ -1,0 +1,104 @@
+import Compiler
+import GitSource
+import RecordModel
+
+/// The output of `set`: text as the command proceeds, or one JSON object at its end.
+struct SetReport {
+  private struct Change: Encodable {
+    let key: String
+    let old: PrintedValue?
+    let new: PrintedValue?
+    /// The definition of a named key; nil for a key that changes with it.
+    let place: String?
+    let overrides: String?
+  }
+
+  private struct Answer: Encodable {
+    let source: String?
+    let commit: CommitID?
+    let changes: [Change]
+    let files: [String]
+    let warnings: [String]
+    let pushed: Bool
+    let pullRequest: String?
+    let live: Bool
+    let revision: Int64?
+    let message: String
+  }
+
+  private let edit: KeyEdit
+  private let directory: SourceDirectory
+  private let form: OutputOptions
+  private let style: HumanRenderer.Style
+  var source: String?
+  var commit: CommitID?
+  var pushed: Bool = false
+  var pullRequest: String?
+  /// The revision at which the change went live; nil if it has not.
+  var revision: Int64?
+
+  init(
+    _ edit: KeyEdit, in directory: SourceDirectory, form: OutputOptions, style: HumanRenderer.Style
+  ) {
+    self.edit = edit
+    self.directory = directory
+    self.form = form
+    self.style = style
+  }
+
+  private var changes: [VisibleChange] {
+    let diff: KeySpaceDiff = edit.diff
+    return diff.visible(
+      given: (edit.before.diagnostics, edit.after.diagnostics),
+      declassified: Declassification(in: diff))
+  }
+
+  /// The warnings that the edit adds.
+  private var warnings: [String] {
+    let known = Set(edit.before.diagnostics.map { $0.span.file + $0.message })
+    return edit.after.diagnostics.filter {
+      $0.severity == .warning && !known.contains($0.span.file + $0.message)
+    }
+    .map { "\(text(of: $0.span)): \($0.message) [\($0.code.rawValue)]" }
+  }
+
+  func printChanges() {
+    guard form.output == .text else { return }
+    for change in changes {
+      let suffix: String? = place(of: change.key).map {
+        "  (\(text(of: $0.span))\($0.overridden.map { ", overrides " + text(of: $0) } ?? ""))"
+      }
+      let lines: [String] = ValueChange(
+        old: change.old?.value, new: change.new?.value, types: change.types
+      )
+      .lines(key: printableLine(change.key.text), suffix: printableLine(suffix ?? ""), style)
+      for line in lines { print(line) }
+    }
+    for warning in warnings { print("warning: " + printableLine(warning)) }
+    if pushed, let commit { print("pushed \(commit.short)") }
+    if pullRequest != nil, commit == nil { print("a pull request for this change is open already") }
+  }
+
+  /// - Parameter message: the last line, which says what is left to do.
+  func finish(_ message: String) throws {
+    let changes: [Change] = changes.map { change in
+      Change(
+        key: change.key.text, old: change.old.map { PrintedValue($0.value) },
+        new: change.new.map { PrintedValue($0.value) },
+        place: place(of: change.key).map { text(of: $0.span) },
+        overrides: place(of: change.key)?.overridden.map(text))
+    }
+    let answer = Answer(
+      source: source, commit: commit, changes: changes,
+      files: edit.files.map { directory.prefix + $0 }, warnings: warnings,
+      pushed: pushed, pullRequest: pullRequest, live: revision != nil, revision: revision,
+      message: message)
+    try form.show(answer) { print(printableLine(message)) }
+  }
+
+  private func place(of key: ConfigPath) -> KeyEdit.Place? {
+    edit.keys.first(where: key.overlaps).flatMap { edit.places[$0] }
+  }
+
+  private func text(of span: SourceSpan) -> String { directory.prefix + span.fileAndLine }
+}

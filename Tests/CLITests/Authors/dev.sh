@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# `dev` serves the commit that is checked out, and needs no key for that.
+[ -n "${IS_ISOLATED:-}" ] || IS_ISOLATED=1 exec unshare -rn bash "$0" "$@"
+ip link set lo up
+# shellcheck source=Tests/CLITests/scenario.sh
+source "${0%/*}/../scenario.sh"
+mkdir base staging production
+echo 'layers: {staging: [base], production: [base]}' >>configsync.yaml
+echo 'pool: 1' | tee base/api.yaml >staging/web.yaml
+seal production/api.yaml password canary-production
+commit
+# `dev` takes consecutive ports, which are free in a network of its own.
+export CONFIGSYNC_ENDPOINTS=http://127.0.0.1:2379
+start() { background dev "$program" dev --members 1 --data-dir "$work/data" --interval 100ms "$@"; }
+start
+eventually has /production/api/pool 1
+says 1 'no key' configsync get /production/api/password
+logs dev http://127.0.0.1:2381
+
+git switch -qc try
+configsync set staging/api/pool 2 >/dev/null && commit
+eventually has /staging/api/pool 2
+configsync set staging/api/pool 3 >/dev/null && git commit -q --amend -am Amended
+eventually has /staging/api/pool 3
+logs dev subject=Amended
+echo 'pool: [' >staging/api.yaml && commit
+logs dev 'pool: ['
+git switch -q main
+eventually has /staging/api/pool 1
+git switch -q --detach try~
+eventually has /staging/api/pool 3
+same "$(grep -cE "omitted|configsync.member" "$work/dev.log")" 1
+
+ends dev 0 TERM
+start --branch main --secret-key "$key"
+eventually has /staging/api/pool 1
+eventually has /production/api/password canary-production

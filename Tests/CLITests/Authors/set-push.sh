@@ -1,0 +1,61 @@
+#!/usr/bin/env bash
+# `set --push` survives races, credits each author, waits until the change is live, and obeys owners and freezes.
+# shellcheck source=Tests/CLITests/scenario.sh
+source "${0%/*}/../scenario.sh"
+mkdir base staging production
+echo 'layers: {staging: [base], production: [base]}' >>configsync.yaml
+printf 'a: 0\nb: 0\nc: 0\nd: 0\n' >base/api.yaml
+for name in staging production; do echo 'replicas: 1' >$name/api.yaml; done
+echo 'owners: {/production/: [ada@example.com]}' >>configsync.yaml
+commit
+git init -q --bare -b main "$work/origin.git"
+git remote add origin "$work/origin.git" && git push -qu origin main
+serve_plain
+background run "$program" run --repo "$work/origin.git" --interval 1h
+eventually has /staging/api/a 0
+
+# The hook holds the first pushes until all have planned their commit on the same tip.
+cat >"$work/origin.git/hooks/pre-receive" <<END
+#!/bin/sh
+touch "$work/arrived-\$\$"
+until [ "\$(ls "$work" | grep -c arrived)" -ge 3 ]; do sleep 0.1; done
+END
+chmod +x "$work/origin.git/hooks/pre-receive"
+for name in a b c; do
+  background $name env -C "$work/tmp" GIT_AUTHOR_NAME=Author-$name "$program" set staging/api/$name 7 --push --wait -m "Why $name"
+done
+for name in a b c; do
+  ends $name 0
+  logs $name 'live: applied as revision'
+  has /staging/api/$name 7
+  says 0 Author-$name configsync blame /staging/api/$name
+done
+says 0 'Reason: Why b' git -C "$work/origin.git" log
+same "$(git -C "$work/origin.git" rev-list --count main)" 4
+says 0 'live: applied' configsync set staging/api/a 7 --push --wait
+same "$(git -C "$work/origin.git" rev-list --count main)" 4
+says 2 'configsync log /staging/api' configsync rollback /staging/api --dry-run
+latest=$(git -C "$work/origin.git" log -1 --format=%s)
+says 0 'live: applied' configsync rollback "$(revision_of "${latest#Set }")" --push --wait
+has "${latest#Set }" 0
+same "$(configsync get --prefix /staging/api/ | grep -c '= 7')" 2
+
+# Uncommitted files are no part of the commit.
+echo 'replicas: 9' >production/api.yaml
+same "$(configsync set staging/api/d 1 --push --wait -o json | jq -c '[.source, .pushed, .live]')" '["acme",true,true]'
+has /production/api/replicas 1
+git checkout -q . && git pull -q
+GIT_AUTHOR_EMAIL=bob@example.com GIT_COMMITTER_EMAIL=bob@example.com says 1 owner.denied configsync set production/api/d 1 --push
+
+configsync suspend --reason incident >/dev/null
+says 1 'not live yet' configsync set staging/api/d 2 --push --wait
+configsync resume --reason over >/dev/null
+says 0 'live: applied' configsync set staging/api/d 2 --push --wait
+
+# In a terminal, `apply` asks before it publishes what the reconciler can't fetch.
+git pull -q
+says 0 Edited configsync set production/api/replicas 2 && commit
+says 1 'Push it instead' env -u CI script -qec "'$program' apply" /dev/null <<<n
+has /production/api/replicas 1
+git push -q
+says 0 '1 applied' env -u CI script -qec "'$program' apply" /dev/null <<<n

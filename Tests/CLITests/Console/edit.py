@@ -1,0 +1,26 @@
+"""Edits cells of a service's page, against the cluster of Authors/pull-requests.sh."""
+
+from browser import inspect, opened, shows, use, visit
+from playwright.sync_api import expect
+
+with opened() as page:
+    visit(page, "/keys/staging/api/", "No instances")
+    page.get_by_title("Edit /staging/api/timeout").click()
+    page.get_by_label("New value").fill("9")
+    page.get_by_label("Reason").fill("Slow tests")
+    page.keyboard.press("Enter")
+    shows(page, "This changes 1 key", "configsync set /staging/api/timeout 9")
+    inspect(page, "edit-inherited")
+    use(page, "Everywhere (2 keys)")
+    shows(page, "This changes 2 keys", "--shared")
+    use(page, "Only staging")
+    shows(page, "This changes 1 key")
+    use(page, "Open pull request")
+    shows(page, "The pull request is open")
+
+    visit(page, "/keys/staging/api/", "not set")
+    page.get_by_title("Edit /production/api/retries").click()
+    expect(page.get_by_label("New value")).to_have_value("[1,2]")
+    shows(page, "This key is not set", "This changes 1 key", "--from /staging/api/retries")
+    use(page, "Open pull request")
+    shows(page, "The pull request is open")
