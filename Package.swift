@@ -347,9 +347,10 @@ targets += [
       "Identity", "JSONSchema", "Records", "ServerSettings", "Sidecar", "TestSupport",
     ],
     exclude: [
-      "Access", "Audit", "Commands", "Console", "Consumers", "Daemon", "Failover", "Forges",
+      "Access", "Audit", "Authors", "Commands", "Console", "Consumers", "Daemon", "Failover", "Forges",
       "Health", "Import",
       "Install",
+      "Libraries",
       "Members",
       "Recovery",
       "Relays",

@@ -217,6 +217,13 @@ enum UsageAdvice {
     if message.contains("\nUsage: "), let advice: String = Habit.usageError(for: arguments) {
       return advice
     }
+    if arguments.first == SetCommand.configuration.commandName,
+      message.contains(/Unknown option '-[^-]|Missing value for '-/)
+    {
+      // The word may be a secret.
+      return
+        "a flag is unknown or lacks its value. If a key's value begins with '-', put '--' before the keys"
+    }
     let isPlanFile: Bool =
       arguments.first == PlanCommand.configuration.commandName
       && message.contains("is invalid for '-o")

@@ -104,7 +104,7 @@ struct KeyEditTests {
     guard edit.after.keySpace != nil else {
       return edit.after.diagnostics.map { "\($0.span.fileAndLine) \($0.code.rawValue)" }
     }
-    return try ["changes:" + edit.diff.changes.map { " \($0.key)" }.joined()]
+    return try ["changes:" + edit.diff.changes.map { " \($0.key)" }.joined()] + edit.warnings
       + edit.files.flatMap { path in
         try [path + ":"]
           + (edit.tree.file(at: path)?.bytes() ?? []).split(

@@ -121,7 +121,9 @@ public final class GitRepository: Sendable {
   }
 
   /// The directory with `HEAD` and the index, with a trailing slash.
-  var gitDirectory: String { objects.withPointer { String(cString: git_repository_path($0)) } }
+  package var gitDirectory: String {
+    objects.withPointer { String(cString: git_repository_path($0)) }
+  }
 
   /// Returns a Boolean setting of Git; nil if it is not set.
   func setting(_ name: String) -> Bool? {

@@ -99,9 +99,15 @@ extension Delivery {
   ) async throws -> (url: String, isNew: Bool) {
     let branch = ProposalBranch(for: facts.commit, into: destination.branch, purpose: purpose)
     let forge = Result { try client(of: provider, for: destination) }
-    // If the provider doesn't answer, the branch is still of use, and the second request reports the error.
-    if let url: String = try? await branch.duplicate(among: forge.get().openPullRequests())?.url {
-      return (url, false)
+    do {
+      if let url: String = try await branch.duplicate(among: forge.get().openPullRequests())?.url {
+        return (url, false)
+      }
+    } catch {
+      // Otherwise the second request reports the error.
+      if requiresProvider {
+        throw CommandFailure(.unknown, "nothing was written: can't open a pull request: \(error)")
+      }
     }
     try await destination.push(facts.commit, branch.name)
     do {

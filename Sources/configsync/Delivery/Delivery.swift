@@ -18,6 +18,8 @@ struct Delivery: Sendable {
   let cluster: ClusterOptions
   /// True if the commit is for the remote's branch, where there is one.
   let prefersRemote: Bool
+  /// False if a pull request's branch is pushed even though the provider's API fails, as an incident calls for.
+  var requiresProvider: Bool = false
   /// A sentence for the error that the remote can't be reached.
   var offlineAdvice: String = ""
 
@@ -50,7 +52,9 @@ struct Delivery: Sendable {
           let state: StateRecord = try await client.records().status(of: status.name)?.state,
           halts.contains(state.kind)
         {
-          return .stopped(reason: state.message)
+          return .stopped(
+            reason: state.kind == .stopped
+              ? state.message : "the source is \(state.kind.rawValue) (\(state.message))")
         }
         // The person at a terminal must learn of a bake at once.
         let isBaking: Bool = if case .staged = fate { true } else { fate == .queued }

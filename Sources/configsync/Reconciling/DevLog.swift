@@ -20,10 +20,16 @@ final class DevLog: Sendable {
   }
 
   @Sendable func note(_ event: SourceEvent) {
-    guard event.kind == .refused, !event.isStatusOnly, let commit: CommitID = event.commit else {
-      return
+    guard [.refused, .frozen, .staged].contains(event.kind), !event.isStatusOnly else { return }
+    if event.kind == .refused, let commit: CommitID = event.commit {
+      printer?.show(event.findings.filter { $0.severity == .error }, of: commit)
     }
-    printer?.show(event.findings.filter { $0.severity == .error }, of: commit)
+    logger.warning(
+      "still serving the previous keys, which may be from another branch",
+      metadata: [
+        "hint":
+          "'configsync exec --repo' runs a program without freezes, rollouts and commit checks"
+      ])
   }
 
   /// Names each key once.

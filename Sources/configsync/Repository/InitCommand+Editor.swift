@@ -16,10 +16,18 @@ extension InitCommand {
     let name: String = path.prefix + EditorSettings.fileName
     let url = URL(fileURLWithPath: directory).appendingPathComponent(name)
     let old: Data? = FileManager.default.contents(atPath: url.path)
-    let tree: SourceTree = try GitRepository.nearest(to: directory + "/" + path.prefix, path: nil)
-      .workingTree()
+    guard editor || old == nil else { return print("kept     \(name)") }
+    let source: String = directory + "/" + path.prefix
+    let settings: [UInt8] = Array(
+      FileManager.default.contents(atPath: source + Settings.fileName) ?? Data())
+    // Outside a repository, the rules are known, but not the files of composed documents.
+    let tree: SourceTree =
+      (try? GitRepository.nearest(to: source, path: nil).workingTree())
+      ?? SourceTree([
+        SourceTree.File(path: Settings.fileName, byteCount: settings.count) { settings }
+      ])
     let new = Data(try EditorSettings(for: tree).merged(into: Array(old ?? Data())))
-    guard new != old, editor || old == nil else { return print("kept     \(name)") }
+    guard new != old else { return print("kept     \(name)") }
     try FileManager.default.createDirectory(
       at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
     try new.write(to: url.resolvingSymlinksInPath(), options: .atomic)

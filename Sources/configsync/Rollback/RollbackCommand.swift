@@ -72,7 +72,7 @@ struct RollbackCommand: AsyncParsableCommand {
   var yes: Bool = false
 
   @OptionGroup var form: OutputOptions
-  @OptionGroup(title: "Git credentials (override your Git configuration)")
+  @OptionGroup(title: "Git credentials (a clone uses its own Git configuration)")
   var git: GitCredentialOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -183,11 +183,12 @@ struct RollbackCommand: AsyncParsableCommand {
       try confirm(
         action + (site.status.map { " for source \($0.name)" } ?? ""), preview: decision.preview)
       if let remote, let provider: ForgeKind = flags.pullRequest {
-        // The message names the undone commit, and the tree has the result.
-        let purpose: String = facts.subject + facts.tree
-        let url: String = try await delivery.propose(
-          facts, purpose: Array(purpose.utf8), to: remote, at: provider
-        ).url
+        let (url, isNew) = try await delivery.propose(
+          facts, purpose: decision.purpose(in: repository), to: remote, at: provider)
+        if !isNew {
+          report.commit = nil
+          report.say("a pull request for this rollback is open already")
+        }
         location = .pullRequest(url: url)
         report.pullRequest = url
       } else if let remote {

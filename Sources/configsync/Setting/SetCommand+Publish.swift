@@ -19,6 +19,7 @@ extension SetCommand {
     let site: Delivery.Site = try await delivery.locate { _ in
       Delivery.Clues(key: ConfigPath(key: name.hasPrefix("/") ? name : "/" + name))
     }
+    try await requireKnownBranch(at: site)
     let cache = CompileCache()
     var remote: Delivery.Destination = try await delivery.destination(at: site)
     for _ in 0..<Self.pushAttempts {
@@ -43,7 +44,7 @@ extension SetCommand {
       } else if let provider: ForgeKind = flags.pullRequest {
         let (url, isNew) = try await delivery.propose(
           site.repository.facts(of: commit),
-          purpose: Array(site.repository.directory.prefix.utf8) + edit.purpose, to: remote,
+          purpose: edit.purpose, to: remote,
           at: provider)
         location = .pullRequest(url: url)
         report.pullRequest = url
@@ -53,7 +54,7 @@ extension SetCommand {
         continue
       } else {
         report.commit = commit
-        report.pushed = true
+        report.pushedTo = remote.branch
       }
       report.printChanges()
       return try await follow(commit, at: location, of: site, cache: cache, in: &report)
@@ -64,13 +65,27 @@ extension SetCommand {
     )
   }
 
+  /// Without a source, a checked-out branch other than the default one may be a feature branch, or the followed one.
+  private func requireKnownBranch(at site: Delivery.Site) async throws {
+    guard flags.branch == nil, site.status?.branch == nil, site.clone == nil,
+      let current: String = site.repository.upstreamBranch,
+      // If the remote can't be reached, the next fetch reports that.
+      let usual: String = try? await site.repository.fetch(branch: "HEAD").name, usual != current
+    else { return }
+    throw CommandFailure(
+      .unknown,
+      printableLine(
+        "nothing was written: no cluster has named the branch that the source follows. Pass --branch \(usual) or --branch \(current)"
+      ))
+  }
+
   /// Writes a commit that no branch has, and validates it as the reconciler or the pull request's check would.
   private func commit(
     _ edit: KeyEdit, onto tip: CommitID, in repository: GitRepository, cache: CompileCache
   ) async throws -> CommitID {
     let commit: CommitID = try await repository.writeCommit(
       tree: repository.writeTree(edit.tree, onto: tip), parent: tip,
-      message: edit.message(reason: reason))
+      message: edit.message(reason: message))
     var compilation: Compilation = try await JudgedTree(of: commit.text, in: repository, cache)
       .compilation
     // Whoever merges a pull request may own the keys, and signs the merge.
@@ -95,6 +110,7 @@ extension SetCommand {
     } catch {
       // The pause keeps the losers from meeting again.
       try await Task.sleep(for: .milliseconds(.random(in: 50...250)))
+      // If the fetch fails too, the push's error says more.
       guard let current: Delivery.Destination = try? await delivery.refetched(at: site),
         current.tip != remote.tip
       else { throw error }

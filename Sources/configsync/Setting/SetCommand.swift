@@ -52,13 +52,14 @@ struct SetCommand: AsyncParsableCommand {
 
   @OptionGroup var form: OutputOptions
   @OptionGroup var color: ColorOptions
-  @OptionGroup(title: "Git credentials (override your Git configuration)")
+  @OptionGroup(title: "Git credentials (a clone uses its own Git configuration)")
   var git: GitCredentialOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   var delivery: Delivery {
     Delivery(
-      noun: "change", flags: flags, git: git, cluster: cluster, prefersRemote: flags.namesRemote)
+      noun: "change", flags: flags, git: git, cluster: cluster, prefersRemote: flags.namesRemote,
+      requiresProvider: true)
   }
 
   var request: KeyRequest {
@@ -74,6 +75,8 @@ struct SetCommand: AsyncParsableCommand {
     return request
   }
 
+  var message: String? { reason.map { String($0.trimmingPrefix(Self.shield)) } }
+
   /// Returns a command line of `set` in which the parser reads negative numbers as values.
   static func shieldingNumbers(in arguments: [String]) -> [String] {
     guard arguments.first == configuration.commandName else { return arguments }
@@ -82,7 +85,7 @@ struct SetCommand: AsyncParsableCommand {
 
   /// The errors quote no word, since one may be a secret.
   func validate() throws {
-    try OperatorOptions.validate(source: flags.source, reason: reason, by: nil)
+    try OperatorOptions.validate(source: flags.source, reason: message, by: nil)
     guard from.isEmpty || from.count == words.count else {
       throw ValidationError("with --from, name no values, and give one --from for each key")
     }
@@ -112,6 +115,7 @@ struct SetCommand: AsyncParsableCommand {
   /// Returns the edit of some files, whose history is not checked yet.
   func edit(_ tree: SourceTree, of repository: GitRepository, cache: CompileCache) throws -> KeyEdit
   {
+    try repository.requireSingleSource(in: tree)
     let edit: KeyEdit
     do {
       edit = try KeyEdit(request, in: tree, cache: cache)
@@ -141,6 +145,10 @@ struct SetCommand: AsyncParsableCommand {
         .unknown, "a remote repository has no working tree: add --push or --pull-request")
     }
     let repository = try GitRepository.nearest(to: flags.repo, path: flags.path)
+    // Commands that run at once would each write the file without the other's edit.
+    let lock: Int32 = open(repository.gitDirectory, O_RDONLY | O_CLOEXEC)
+    defer { close(lock) }
+    flock(lock, LOCK_EX)
     let cache = CompileCache()
     let tree: SourceTree = try await JudgedTree.workingTree(of: repository)
     let edit: KeyEdit = try edit(tree, of: repository, cache: cache)

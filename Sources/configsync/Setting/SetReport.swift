@@ -32,7 +32,8 @@ struct SetReport {
   private let style: HumanRenderer.Style
   var source: String?
   var commit: CommitID?
-  var pushed: Bool = false
+  /// The branch that has got the commit; nil if it was not pushed.
+  var pushedTo: String?
   var pullRequest: String?
   /// The revision at which the change went live; nil if it has not.
   var revision: Int64?
@@ -45,6 +46,8 @@ struct SetReport {
     self.form = form
     self.style = style
   }
+
+  var pushed: Bool { pushedTo != nil }
 
   private var changes: [VisibleChange] {
     let diff: KeySpaceDiff = edit.diff
@@ -59,7 +62,7 @@ struct SetReport {
     return edit.after.diagnostics.filter {
       $0.severity == .warning && !known.contains($0.span.file + $0.message)
     }
-    .map { "\(text(of: $0.span)): \($0.message) [\($0.code.rawValue)]" }
+    .map { "\(text(of: $0.span)): \($0.message) [\($0.code.rawValue)]" } + edit.warnings
   }
 
   func printChanges() {
@@ -75,7 +78,7 @@ struct SetReport {
       for line in lines { print(line) }
     }
     for warning in warnings { print("warning: " + printableLine(warning)) }
-    if pushed, let commit { print("pushed \(commit.short)") }
+    if let pushedTo, let commit { print("pushed \(commit.short) to '\(printableLine(pushedTo))'") }
     if pullRequest != nil, commit == nil { print("a pull request for this change is open already") }
   }
 

@@ -42,3 +42,11 @@ eventually grep -q '"pool": *3' "$work/api.json"
 same "$(grep -c omitted "$work/service.log")" 1
 ends service 143 TERM
 ends file 0 TERM
+
+# A test that fails at once is not blamed on the keys.
+says 7 'code 7' locally -- sh -c 'exit 7'
+same "$(locally -- sh -c 'exit 7' 2>&1 | grep -c rejected)" 0
+
+mkdir -p teams/a && git mv configsync.yaml teams/a/
+says 2 'pass --path with one of teams/a' configsync set staging/api/pool 4
+says 1 'pass --path with one of teams/a' locally -- true

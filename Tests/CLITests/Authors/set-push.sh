@@ -47,6 +47,13 @@ has /production/api/replicas 1
 git checkout -q . && git pull -q
 GIT_AUTHOR_EMAIL=bob@example.com GIT_COMMITTER_EMAIL=bob@example.com says 1 owner.denied configsync set production/api/d 1 --push
 
+# Without a cluster, a feature branch is not taken for the followed one. A pull request needs its token first.
+git switch -qc feature && git push -qu origin feature
+says 2 '--branch main or --branch feature' configsync set staging/api/d 3 --push -e http://127.0.0.1:1
+says 2 'nothing was written' env -u CONFIGSYNC_FORGE_TOKEN "$program" set staging/api/d 3 --pull-request gitea
+same "$(git -C "$work/origin.git" branch --format '%(refname:short)' | xargs)" 'feature main'
+git switch -q main
+
 configsync suspend --reason incident >/dev/null
 says 1 'not live yet' configsync set staging/api/d 2 --push --wait
 configsync resume --reason over >/dev/null

@@ -19,6 +19,7 @@ says 1 'too many' configsync set staging/api/replicas 10
 says 1 "Did you mean '/staging/api/timeout'" configsync set staging/api/timout 1
 says 1 'secret seal production/api.yaml password' configsync set staging/api/timeout 1 production/api/password canary-new
 says 2 'two arguments' configsync set production/api/password=canary-new
+says 2 "put '--'" configsync set production/api/password -canary-new
 says 2 --push configsync set staging/api/timeout 1 --wait
 says 2 'github, gitlab and gitea' configsync set staging/api/timeout 1 --pull-request bitbucket
 says 0 '5 → 1' configsync set staging/api/timeout 1 --dry-run
@@ -38,6 +39,12 @@ assert tomllib.load(open("staging/db.toml", "rb")) == {"pool": {"size": 3, "name
 END
 same "$(configsync set production/api/timeout --from staging/api/timeout -o json | jq -c '[.files, .changes[].new, .live]')" \
   '[["production/api.yaml"],"2",false]'
+
+# Commands that run at once keep each other's edits.
+git checkout -q .
+for name in a b c d; do background $name "$program" set --new staging/api/$name 1; done
+for name in a b c d; do ends $name 0; done
+same "$(grep -c '^[a-d]: 1' staging/api.yaml)" 4
 
 # A file that Git checks out with CRLF keeps them.
 git checkout -q . && echo 'production/* text eol=crlf' >.gitattributes && commit

@@ -26,7 +26,7 @@ eventually curl -f "http://127.0.0.1:${ports[6]}"
 for file in j t y; do answers "changes?to=edit:/$file/name&value=x%22%3A+%23y" '[.rows[].new]' '["x\": #y"]'; done
 says 22 'keeps its type' ask 'changes?to=edit:/y/n&value=many'
 for name in s/token private/pin; do says 22 secret ask "changes?to=edit:/$name&value=x"; done
-says 22 secret ask 'changes?to=edit:/y/name&copy=/private/pin'
+for name in private/pin private/pin/field private; do says 22 secret ask "changes?to=edit:/y/name&copy=/$name"; done
 says 22 references ask 'changes?to=edit:/y/name&value=%24%7B/private/pin%7D'
 answers 'origins?key=/private' .origins '[]'
 git worktree add -q ../more && echo 'new: canary' >>../more/private.yaml && git -C ../more commit -qam More

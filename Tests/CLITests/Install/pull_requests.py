@@ -44,7 +44,18 @@ def answer(call: str, query: dict[str, list[str]], body: dict[str, Any]) -> obje
         return {
             "html_url" if HUB in call else "web_url": f"https://forge.example/pull/{len(pulls)}"
         }
-    return None
+    if call in (f"GET {HUB}pulls", f"GET {LAB}merge_requests") and query["page"] == ["1"]:
+        return [listed(number, pull) for number, pull in enumerate(pulls, 1)]
+    return [] if call in (f"GET {HUB}pulls", f"GET {LAB}merge_requests") else None
+
+
+def listed(number: int, pull: dict[str, Any]) -> dict[str, Any]:
+    """Returns an open pull request as its provider lists it."""
+    url, commit = f"https://forge.example/pull/{number}", "1" * 40
+    if "source_branch" in pull:
+        return {**pull, "id": number, "iid": number, "sha": commit, "web_url": url}
+    head, base = {"ref": pull["head"], "sha": commit}, {"ref": pull["base"]}
+    return {"id": number, "number": number, "head": head, "base": base, "html_url": url}
 
 
 class Handler(http.server.SimpleHTTPRequestHandler):

@@ -47,9 +47,11 @@ public struct ConsumerSettings: Sendable {
   public var instance: String? = ConsumerSettings.hostAndProcess
   /// Labels by which the steps of a staged rollout select this instance, such as `["zone": "a"]`.
   public var labels: [String: String] = [:]
-  /// False if the instance reads its keys only once, or must get only live commits.
+  /// False if the instance must get only live commits.
   package var mayBeCanary: Bool = true
   package var program: ProgramTag?
+  /// See `ConsumerRecord.isJob`.
+  package var isJob: Bool = false
   /// False if the consumer may already have newer keys than a relay that can't reach the cluster.
   package var startsFromStaleKeys: Bool = true
   /// True if others depend on the instance, so that it is missed until an operator retires it.

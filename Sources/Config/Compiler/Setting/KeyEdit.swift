@@ -20,6 +20,8 @@ package struct KeyEdit: Sendable {
   package private(set) var places: [ConfigPath: Place] = [:]
   /// The edited and created files, sorted.
   package private(set) var files: [String] = []
+  /// The consequences that the changed values don't show.
+  package private(set) var warnings: [String] = []
   private let request: KeyRequest
   private let cache: CompileCache
 
@@ -47,7 +49,12 @@ package struct KeyEdit: Sendable {
         }
         keys.append(target.key)
         targets.append(target)
-        if !target.isSatisfied { try apply(target, explainer: explainer) }
+        guard !target.isSatisfied else { continue }
+        try apply(target, explainer: explainer)
+        if target.definition?.value?.hasReference == true, !target.value.hasReference {
+          warnings.append(
+            "'\(target.key)' gets a fixed value, and no longer follows the keys that it refers to")
+        }
       } catch {
         // An error in the files may be what hides the key.
         if after.keySpace == nil { return }
@@ -85,8 +92,10 @@ package struct KeyEdit: Sendable {
       ? nil
       : (["Changed keys:"] + changed.prefix(Self.listedKeys).map { "- " + $0 }
         + (changed.count > Self.listedKeys ? ["- …"] : [])).joined(separator: "\n")
-    return [subject, reason.map { "Reason: " + oneLine($0, bytes: CommitFacts.bodyBytes) }, list]
-      .compactMap(\.self).joined(separator: "\n\n") + "\n"
+    let paragraphs: [String?] =
+      [subject, reason.map { "Reason: " + oneLine($0, bytes: CommitFacts.bodyBytes) }, list]
+      + warnings.map { "Warning: " + oneLine($0) }
+    return paragraphs.compactMap(\.self).joined(separator: "\n\n") + "\n"
   }
 
   /// Bytes that are equal for two edits exactly if they give the same keys the same values.

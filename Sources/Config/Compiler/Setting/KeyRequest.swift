@@ -31,6 +31,8 @@ package struct KeyRequest: Hashable, Sendable {
   package var assignments: [Assignment]
   package var scope: Scope = .document
   package var allowsNewKeys: Bool = false
+  /// False if a typed value must not refer to other keys, whose values its errors and its preview would show.
+  package var allowsReferences: Bool = true
 
   package init(assignments: [Assignment]) { self.assignments = assignments }
 }

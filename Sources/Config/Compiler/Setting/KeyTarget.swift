@@ -30,6 +30,9 @@ struct KeyTarget {
         throw Self.absence(of: key, advice: "To add it, pass --new", explainer: explainer)
       }
       value = try Self.value(of: text, like: current, at: key)
+      guard request.allowsReferences || !value.hasReference else {
+        throw Problem("references can only be written in a clone")
+      }
     case .copy(let name):
       let source: ConfigPath = try Self.path(of: name, under: explainer.settings)
       guard let published: ConfigValue = explainer.keySpace.value(at: source) else {
@@ -42,11 +45,37 @@ struct KeyTarget {
       guard !value.hasSecret else {
         throw Problem("'\(source)' is a secret, which can't be copied")
       }
+      try checkCopy(of: published, at: source, in: request, explainer: explainer)
     }
     if current == nil, let holder: ConfigPath = explainer.keySpace.holder(of: key),
       let outer: ConfigValue = explainer.keySpace.value(at: holder), !outer.isMap, !outer.isNull
     {
       throw Problem("'\(holder)' is a single value, so no key can be below it. Set it as a whole")
+    }
+  }
+
+  /// A copy keeps the key's type. It adds only folders that the source has too, so that a typo adds none.
+  private func checkCopy(
+    of value: ConfigValue, at source: ConfigPath, in request: KeyRequest, explainer: Explainer
+  ) throws(Problem) {
+    switch (current?.content, value.content) {
+    case (.string, .string), (.number, .number), (.boolean, .boolean), (.sequence, .sequence),
+      (.map, .map), (.null, _), (.secret, _), (_, .secret):
+      return
+    case (nil, _):
+      guard !request.allowsNewKeys else { return }
+      var folder: ConfigPath = explainer.settings.prefix
+      let known: [String] = source.names(below: folder)
+      for name in key.names(below: folder).dropLast() {
+        folder = folder.appending(name)
+        guard known.contains(name) || explainer.keySpace.value(at: folder) != nil else {
+          throw Problem("there are no keys under '\(folder)'. To add them, pass --new")
+        }
+      }
+    default:
+      throw Problem(
+        "'\(key)' keeps its type, and the copied value has another. To change the type, edit the file"
+      )
     }
   }
 
@@ -102,6 +131,9 @@ struct KeyTarget {
   static func secrecy(of key: ConfigPath, definedBy step: Explanation.Step?, explainer: Explainer)
     -> Problem
   {
+    if let step, step.value?.hasSecret == false, step.value?.hasReference == true {
+      return Problem("'\(key)' refers to a secret (\(step.span.fileAndLine)). Edit that file")
+    }
     let start: String = "'\(key)' is a secret" + (step.map { " (\($0.span.fileAndLine))" } ?? "")
     if case .sops? = step?.value?.secrets.first?.secret {
       return Problem(start + ". Change it with 'sops edit \(step?.span.file ?? "")'")
@@ -119,8 +151,15 @@ struct KeyTarget {
     let dotted = ConfigPath(key: key.text.replacing(".", with: "/"))
     let near: String? =
       explainer.keySpace[dotted] != nil ? dotted.text : Spelling.nearest(to: key.text, among: keys)
-    return Problem(
-      "there is no key '\(key)'. " + (near.map { "Did you mean '\($0)'? " } ?? "") + advice)
+    if let near { return Problem("there is no key '\(key)'. Did you mean '\(near)'? " + advice) }
+    let prefix: ConfigPath = explainer.settings.prefix
+    let rest: ArraySlice<String> = key.names(below: prefix).dropFirst()
+    let others: [String] = explainer.keySpace.items.map(\.key).filter {
+      !rest.isEmpty && $0.names(below: prefix).dropFirst() == rest
+    }.map(\.text)
+    let hint: String =
+      "Other namespaces have it: \(shortList(of: others)). With --shared, one of these changes the layer that defines it. "
+    return Problem("there is no key '\(key)'. " + (others.isEmpty ? "" : hint) + advice)
   }
 
   private static func value(of text: String, like current: ConfigValue?, at key: ConfigPath)

@@ -46,7 +46,7 @@ package struct EditorSettings {
       return ConfigValue(.sequence(items), at: span)
     }
     var settings = Settings()
-    settings.files = [Glob.everything].compactMap {
+    settings.files = [try? Glob(Self.fileName)].compactMap {
       $0.map { Settings.FileRule(match: $0, reading: FileReading(syntax: .jsonc), place: span) }
     }
     let empty: String =

@@ -68,6 +68,7 @@ package actor WorkingTreeFeed {
   {
     defer { repository.closeFiles() }
     let judged = try await JudgedTree(workingTreeOf: repository, cache)
+    try repository.requireSingleSource(in: judged.tree)
     var compilation: Compilation = judged.compilation
     func isWanted(_ key: ConfigPath) -> Bool {
       scopes.contains { key.text.utf8.starts(with: $0.folder.utf8) || key.text == $0.key }

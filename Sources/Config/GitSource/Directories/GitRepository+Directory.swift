@@ -12,6 +12,13 @@ extension GitRepository {
     throw .noSource(directory: path)
   }
 
+  /// Refuses files that have no `configsync.yaml` of their own, but sources in their subdirectories.
+  package func requireSingleSource(in tree: SourceTree) throws(GitError) {
+    guard case let names = tree.nestedSources, !names.isEmpty else { return }
+    throw .failed(
+      operation: "choose a source", reason: "pass --path with one of \(shortList(of: names))")
+  }
+
   /// Returns the ID of the tree object of the source's directory; nil if the commit has no such
   /// directory. A symbolic link or a submodule is not followed.
   func directoryTree(of commit: CommitID, in repository: OpaquePointer) throws(GitError) -> String?
@@ -63,5 +70,14 @@ extension GitRepository {
     try withCommit(commit, in: repository) { handle in
       (0..<git_commit_parentcount(handle)).map { id(git_commit_parent_id(handle, $0)) }
     }
+  }
+}
+
+extension SourceTree {
+  /// The directories with a configsync.yaml; none if the root has one.
+  package var nestedSources: [String] {
+    let suffix: String = "/configsync.yaml"
+    guard file(at: "configsync.yaml") == nil else { return [] }
+    return files.filter { $0.path.hasSuffix(suffix) }.map { String($0.path.dropLast(suffix.count)) }
   }
 }

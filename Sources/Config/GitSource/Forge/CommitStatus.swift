@@ -94,7 +94,9 @@ public struct StatusAddress: Hashable, Sendable {
       try self.init(kind, api: api, repository: repository)
       return
     }
-    guard let remote = try? GitRemote(url), let host = StatusAddress.host(of: remote) else {
+    guard let remote = try? GitRemote(url),
+      let host = StatusAddress.host(of: remote) ?? (api == nil ? nil : remote.host)
+    else {
       throw OutgoingError(
         "the API can't be derived from the source's URL; set \(StatusAddress.reconcilerSettings)")
     }

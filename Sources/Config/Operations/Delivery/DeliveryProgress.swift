@@ -1,3 +1,4 @@
+package import GitSource
 package import RecordModel
 package import Records
 
@@ -98,6 +99,12 @@ package struct DeliveryProgress {
 }
 
 extension RollbackPlanner.Decision {
+  /// See `ProposalBranch`. The subject has the kind of the rollback and its consents.
+  package func purpose(in repository: GitRepository) throws -> [UInt8] {
+    Array(
+      try (repository.directory.prefix + target.text + repository.facts(of: commit).subject).utf8)
+  }
+
   /// Returns the fate of the rollback, even if a squash or rebase has given it another commit ID.
   ///
   /// - Parameter status: the source as it was before the rollback.

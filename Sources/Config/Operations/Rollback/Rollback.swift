@@ -154,15 +154,6 @@ package struct Rollback {
     }
   }
 
-  /// The directories with a configsync.yaml, if the rollback treats their parent as a source without one.
-  package var nestedSources: [String] {
-    guard files.file(at: Settings.fileName) == nil else { return [] }
-    let suffix: String = "/" + Settings.fileName
-    return files.files.filter { $0.path.hasSuffix(suffix) }.map {
-      String($0.path.dropLast(suffix.count))
-    }
-  }
-
   private static func tree(of files: LiveFiles, in repository: GitRepository, cache: CompileCache)
     async throws -> SourceTree
   {

@@ -213,11 +213,11 @@ package struct RollbackPlanner {
   }
 
   private func checkOutcome(of rollback: Rollback) throws {
-    guard source != nil || rollback.nestedSources.isEmpty else {
+    guard source != nil || rollback.files.nestedSources.isEmpty else {
       throw OperationError(
         .unknown,
         "nothing was written: the repository's root has no configsync.yaml. Name the source's "
-          + "directory with --path: \(shortList(of: rollback.nestedSources))")
+          + "directory with --path: \(shortList(of: rollback.files.nestedSources))")
     }
     guard let mismatch: String = rollback.mismatch else { return }
     throw OperationError(

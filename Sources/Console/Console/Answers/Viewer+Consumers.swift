@@ -60,15 +60,16 @@ extension Viewer {
     let backup: [StoredItem] =
       readable.contains(key.start) ? try await reader.items(in: key, at: now, limit: 1) : []
     let consumers: [ConsumerRecord] = consumerRecords(in: items)
+    let rosters: [Roster] = Roster.all(
+      in: items.lazy.map { ($0.key, $0.content.bytes, $0.createRevision, $0.modRevision) },
+      consumers: consumers
+    ).filter { readable.contains(Array($0.prefix.utf8)) }
     return .read(
       sources: sources.map(\.status),
       consumers: try await addingCommits(to: consumers),
       relays: relayRecords(in: items),
       backup: backup.first.map { BackupRecord(stored: $0.content.bytes) },
-      rosters: Roster.all(
-        in: items.lazy.map { ($0.key, $0.content.bytes, $0.createRevision, $0.modRevision) },
-        consumers: consumers
-      ).filter { readable.contains(Array($0.prefix.utf8)) })
+      rosters: try await records.addingCommits(to: rosters, of: sources.map(\.name)))
   }
 
   private func relayRecords(in items: [StoredItem]) -> [RelayRecord] {

@@ -70,8 +70,7 @@ extension Viewer {
     }
     if let match = text.wholeMatch(of: /edit:(.+)/) {
       let named: [String] = [String(match.1), query["copy"]].compactMap(\.self)
-      for key in named + named.map({ "/" + $0 })
-      where try await content(of: Array(key.utf8), at: now) == .sealed {
+      for key in named + named.map({ "/" + $0 }) where try await overlapsSecret(key) {
         throw ConsoleError(.impossible, "Edit secrets in a clone.")
       }
       let value: KeyRequest.Value =
@@ -82,11 +81,23 @@ extension Viewer {
       request.scope = query["shared"] == nil ? .document : .shared
       // The page of a missing key says that it is not set, and the preview shows it as added.
       request.allowsNewKeys = true
+      request.allowsReferences = false
       return try await difference(
         .edit(request, reason: query["reason"].flatMap { $0.isEmpty ? nil : $0 }),
         in: ledger.source(of: Array(match.1.utf8))?.name)
     }
     return try await rollback(of: commit(String(text.trimmingPrefix("revert:"))).commit)
+  }
+
+  /// Returns true if the store encrypts a key, the document that it is a field of, or an item of it.
+  private func overlapsSecret(_ key: String) async throws -> Bool {
+    for path in sequence(first: ConfigPath(key: key), next: \.parent)
+    where try await content(of: Array(path.text.utf8), at: now) == .sealed {
+      return true
+    }
+    return try await items(
+      in: KeySpan(prefix: (key + "/").utf8), at: now, limit: ConsoleLimits.folders
+    ).contains { $0.content == .sealed }
   }
 
   private func rollback(of row: CommitRow) async throws -> Difference {

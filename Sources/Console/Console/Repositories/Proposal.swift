@@ -36,9 +36,11 @@ struct Proposal: Sendable {
   /// The first commits that would come with it.
   let commits: [CommitFacts]
   let advice: MergeAdvice
+  /// See `ProposalBranch`.
+  let purpose: [UInt8]
   /// True if the followed branch has commits of this source that are not live.
   private let hasPendingCommits: Bool
-  /// For a rollback: why it would wait or deserves a second thought.
+  /// The reasons why the commit would wait or deserves a second thought.
   private(set) var warnings: [String] = []
 
   var isRollback: Bool { if case .undo = order.wish { true } else { false } }
@@ -50,9 +52,10 @@ struct Proposal: Sendable {
     _ cache: CompileCache
   ) async throws {
     self.order = order
-    let (commit, rollback) = try await Proposal.write(
+    let (commit, rollback, edit) = try await Proposal.write(
       order, requiringSignatures: requiresSignatures, of: stored, in: repository, cache)
-    warnings = rollback?.preview.allWarnings ?? []
+    purpose = try rollback?.purpose(in: repository) ?? edit?.purpose ?? []
+    warnings = rollback?.preview.allWarnings ?? edit?.warnings ?? []
     let tree = try repository.tree(of: commit)
     let history: GitConfigSource = GitConfigSource(repository)
     let judged: CommitID = try await history.resolve(commit.text)
@@ -99,7 +102,7 @@ struct Proposal: Sendable {
   private static func write(
     _ order: Order, requiringSignatures requiresSignatures: Bool, of stored: RollbackPlanner.Source,
     in repository: GitRepository, _ cache: CompileCache
-  ) async throws -> (commit: CommitID, rollback: RollbackPlanner.Decision?) {
+  ) async throws -> (commit: CommitID, rollback: RollbackPlanner.Decision?, edit: KeyEdit?) {
     func commit(_ step: GitRepository.Step, _ message: String) throws -> CommitID {
       try repository.commit(step, onto: order.tip, by: order.author, message: message + "\n")
     }
@@ -116,13 +119,13 @@ struct Proposal: Sendable {
       guard decision.isNew else {
         throw ConsoleError(.impossible, "The branch has this rollback already.")
       }
-      return (decision.commit, decision)
+      return (decision.commit, decision, nil)
     case .merge(let branch):
       guard let other = order.merged, try !repository.isAncestor(other, of: order.tip) else {
-        return (order.tip, nil)
+        return (order.tip, nil, nil)
       }
       return try repository.isAncestor(order.tip, of: other)
-        ? (other, nil) : (commit(.merge(other), "Merge \(branch)"), nil)
+        ? (other, nil, nil) : (commit(.merge(other), "Merge \(branch)"), nil, nil)
     case .edit(let request, let reason):
       let edit: KeyEdit
       do {
@@ -137,14 +140,10 @@ struct Proposal: Sendable {
             ? "The latest commit is invalid. Fix it in a clone."
             : "The branch has this value already.")
       }
-      // The preview of a reference would show a value that the store encrypts.
-      if case .text = request.assignments[0].value, edit.after.keySpace != nil,
-        explain(edit.keys[0], in: edit.tree, edit.after).contains(where: { !$0.links.isEmpty })
-      {
-        throw ConsoleError(.impossible, "Write references in a clone.")
-      }
       let tree: String = try repository.writeTree(edit.tree, onto: order.tip)
-      return (try commit(.tree(tree), String(edit.message(reason: reason).dropLast())), nil)
+      return (
+        try commit(.tree(tree), String(edit.message(reason: reason).dropLast())), nil, edit
+      )
     }
   }
 }

@@ -27,8 +27,8 @@ actor SourceRepository {
   private let cache = CompileCache()
   private var clone: BranchClone?
   private var proposals: [Proposal] = []
-  /// The attempts of the last hour to open a pull request, each with its page if it has succeeded.
-  private var attempts: [(order: Proposal.Order, at: ContinuousClock.Instant, url: String?)] = []
+  /// The times of the last hour's attempts to open a pull request.
+  private var attempts: [ContinuousClock.Instant] = []
   /// The work that waits for its turn; nil while none is under way.
   private var queue: [CheckedContinuation<Void, Never>]?
 
@@ -125,27 +125,29 @@ actor SourceRepository {
             && $0.order.merged == nil && $0.keys != nil
         })
       else { throw ConsoleError(.impossible, "This preview is out of date. Reload the page.") }
-      let order = proposals[index].order
-      attempts.removeAll { $0.at < .now - .seconds(3600) }
-      if let url = attempts.last(where: { $0.order == order })?.url { return url }
+      let facts = proposals[index].verdict.facts
+      let proposed = ProposalBranch(
+        for: facts.commit, into: known.followed, purpose: proposals[index].purpose)
+      let branch: String = proposed.name
+      let sender = try RequestSender(authorities: forge.authoritiesFile)
+      let client = ForgeClient(api, token: try SecretFile.read(forge.secretFile), by: sender)
+      // If the provider doesn't answer, the second request reports that.
+      if let url: String = try? await proposed.duplicate(among: client.openPullRequests())?.url {
+        return url
+      }
+      attempts.removeAll { $0 < .now - .seconds(3600) }
       guard attempts.count < ConsoleLimits.pullRequestsAnHour else {
         throw ConsoleError(
           .tooMany,
           "Rate limit exceeded: the console opens at most \(ConsoleLimits.pullRequestsAnHour) pull requests an hour. Use a clone."
         )
       }
-      attempts.append((order, .now, nil))
-      let facts = proposals[index].verdict.facts
-      let branch = "configsync/\(facts.commit.short)"
-      let sender = try RequestSender(authorities: forge.authoritiesFile)
-      let client = ForgeClient(api, token: try SecretFile.read(forge.secretFile), by: sender)
+      attempts.append(.now)
       try await clone.push(facts.commit, as: branch)
       do {
-        let url = try await client.openPullRequest(
+        return try await client.openPullRequest(
           from: branch, into: known.followed, title: oneLine(facts.subject, bytes: 240),
           text: proposals[index].description(for: api.kind, branch: branch))
-        attempts[attempts.count - 1].url = url
-        return url
       } catch {
         throw ConsoleError(
           .unavailable, "Pushed the branch \(branch), but can't open a pull request: \(error)")

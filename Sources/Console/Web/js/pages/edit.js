@@ -56,6 +56,7 @@ async function preview(edit, source, isNew) {
     choice,
     plan.proposal && h('h2.lead', `This changes ${count(plan.total, 'key')}`),
     verdict(plan),
+    plan.note && h('p.amber', plan.note),
     plan.total > 0 && [
       difference(plan, changesQuery(edit), 'Now', 'After the edit'),
       ways(plan, source, byHand(edit, isNew)),
@@ -69,13 +70,7 @@ async function preview(edit, source, isNew) {
  */
 function form({ key, value, copy, shared, reason }, start) {
   const plain = { autocomplete: 'off', spellcheck: 'false' };
-  const input = h('input', {
-    name: 'value',
-    value: value ?? start,
-    maxlength: 2000,
-    autofocus: value === null && !copy,
-    ...plain,
-  });
+  const input = h('input', { name: 'value', value: value ?? start, maxlength: 2000, ...plain });
   const why = h('input', { name: 'reason', value: reason, maxlength: 500, ...plain });
   const element = h(
     'form.pickers',
