@@ -16,7 +16,7 @@ package struct BootstrapFinish: Sendable {
   /// Problems that have nothing to do with the setup, and so don't fail it.
   private static let unrelated: Set<HealthProblem.Cause> = [
     .backupFailed, .backupOverdue, .consumerRejected, .consumerCertificate, .consumerMissing,
-    .consumerBehind,
+    .consumerBehind, .consumerFailing,
   ]
 
   private let directory: BootstrapDirectory

@@ -115,7 +115,7 @@ struct MainJobScenarioTests {
 }
 
 @Suite(.serialized) struct HealthScenarioTests {
-  @Test(arguments: ["members", "records", "certificates", "backups", "team"])
+  @Test(arguments: ["members", "records", "certificates", "backups", "team", "instances"])
   func alone(_ name: String) async throws { try await run("Health/" + name) }
 
   @Test(
@@ -214,6 +214,7 @@ struct RequiredCheckScenarioTests {
 
 struct RolloutCommandScenarioTests {
   @Test func inEachPhase() async throws { try await run("Rollouts/commands") }
+  @Test func jobsAndPrograms() async throws { try await run("Rollouts/jobs") }
   @Test func besideADaemon() async throws { try await run("Rollouts/apply-beside-daemon") }
 }
 

@@ -80,7 +80,7 @@ struct ConsumerStateTests {
       prefix: "/p/", logger: Logger(label: "") { _ in SwiftLogNoOpLogHandler() }
     ) { _ in }
     withMetricsFactory(metrics) {
-      monitor.applied(keys("good", 7), from: .cluster)
+      monitor.applied(keys("good", 7), from: "cluster")
       monitor.raise(.rejected(revision: 8, reason: reason, cause: reason))
     }
     for name in ["reloads", "rejections"] {

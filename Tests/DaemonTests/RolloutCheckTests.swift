@@ -37,6 +37,19 @@ struct RolloutCheckTests {
     return success("vector", "[\(series.joined(separator: ","))]", more: more)
   }
 
+  @Test(arguments: ["vector cannot contain metrics with the same labelset", "too many samples"])
+  func onlyAnInvalidQueryForTheSamplesAgeIsIgnored(error: String) async throws {
+    let check = PrometheusCheck(query: try QueryTemplate(Self.comparison), max: 1)
+    var request = CheckRequest(name: "errors", folder: "/a/", canaries: ["a"], baseline: ["b"])
+    request.stepSeconds = 10
+    let refusal = OutboundResponse(
+      status: 422, body: Data(#"{"status":"error","error":"\#(error)"}"#.utf8))
+    let reading: CheckReading = await check.reading(for: request) {
+      try PrometheusServer.values(in: $0.contains("timestamp(") ? refusal : vector(["0"]), hiding: [])
+    }
+    #expect(reading.result == (error.contains("labelset") ? .ok : .unknown))
+  }
+
   @Test func readsTheSettingsOfASource() async throws {
     let result = read(
       "selectionTTL: 1m, rollout: {folders: [/a/], steps: [{percent: 1, bake: 1m}], checks: [x]}, "

@@ -226,6 +226,14 @@ tests:
       - {expr: *firing, eval_time: 45s, exp_samples: []}
       - {expr: *firing, eval_time: 1m30s, exp_samples: [{labels: '{alertname="ConsumerRejected"}', value: 1}]}
       - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a program keeps failing for a minute, and later for five
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",cause="consumer_failing"}', values: '1x3 0x3 1x19 0x3'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 3m, exp_samples: []}
+      - {expr: *firing, eval_time: 5m, exp_samples: [{labels: '{alertname="ConsumerFailing"}', value: 1}]}
   - name: a rollout bakes, stalls for two minutes, and awaits approval for hours
     interval: 15s
     input_series:

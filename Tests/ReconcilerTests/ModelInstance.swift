@@ -10,7 +10,7 @@ struct ModelInstance {
   private var published: ConsumerRecord?
   private var canary: CanaryState
 
-  init(name: String, prefix: String, draw: Draw, lease: Int64, at now: Int64) {
+  init(name: String, prefix: String, draw: Draw, lease: Int64, isJob: Bool, program: UInt8 = 1, at now: Int64) {
     let profile = CanaryProfile(
       name: name, draw: draw, labels: [:], leaseSeconds: MonitoredFleet.leaseSeconds)
     self.lease = lease
@@ -19,6 +19,8 @@ struct ModelInstance {
     canary.noteLive(.pending)
     record = ConsumerRecord(instance: name, prefix: prefix)
     record.canary = profile
+    record.program = ProgramTag(rawValue: program)
+    record.isJob = isJob ? true : nil
     record.accepted = .init(revision: 1, keys: 1, since: "")
   }
 
@@ -31,11 +33,12 @@ struct ModelInstance {
 
   /// Follows the selection, and reports the program's readiness.
   mutating func advance(isReady: Bool, in fleet: MonitoredFleet, at now: Int64) throws {
+    // A job keeps the keys that it has started with.
+    guard record.isJob != true || now == start else { return }
     let selection: Selection? = try fleet.read(CandidateKeys.prefix + record.prefix)
     canary.observe([.init(name: record.prefix, selection: selection, changes: .readable)])
     if let trial: CanaryState.Trial = canary.marker { canary.confirm(marker: trial) }
-    let mayBeJob: Bool = since == nil && now > start && now < start + (selection?.jobSeconds ?? 0)
-    if canary.overlay.isEmpty || mayBeJob {
+    if canary.overlay.isEmpty {
       since = nil
       canary.noteLive(isReady ? .accepted : .rejected)
       record.rejected = isReady ? nil : record.accepted
@@ -50,23 +53,31 @@ struct ModelInstance {
       canary.reject(because: "not ready", blame: .ifRepeated)
     }
     record.candidate = canary.report
-    guard record != published else { return }
+    guard record != published, record.isJob != true || since != nil else { return }
     published = record
     try fleet.put(record, at: ReservedKeys.consumer(of: record.prefix, lease: lease), lease: lease)
     if let marker { try fleet.put(marker, at: markerKey) } else { fleet.target.remove(markerKey) }
-    let entry = RecentInstance(of: record, since: start, now: now)
-    try fleet.put(entry, at: entry.key)
+    try enter(record, after: nil, in: fleet, at: now)
+  }
+
+  private func enter(
+    _ record: ConsumerRecord, after farewell: ReportTable.Farewell?, in fleet: MonitoredFleet,
+    at now: Int64
+  ) throws {
+    for entry in RecentInstance.entries(
+      of: record, after: farewell, since: .init(time: start, revision: nil), now: now)
+    {
+      if farewell != nil { fleet.target.remove(entry.slotKey) }
+      try fleet.put(entry, at: entry.key)
+    }
   }
 
   func end(with farewell: ReportTable.Farewell, in fleet: MonitoredFleet, at now: Int64) throws {
     fleet.target.remove(ReservedKeys.consumer(of: record.prefix, lease: lease))
     var last: ConsumerRecord = record
-    if since == nil { last.candidate = nil }
-    guard
-      let entry = RecentInstance(of: last, since: start, now: now).ending(with: farewell, at: now)
-    else { return }
-    if entry.hasLeft { fleet.target.remove(entry.slotKey) }
-    try fleet.put(entry, at: entry.key)
+    if since == nil, last.candidate?.verdict != .rejected { last.candidate = nil }
+    guard farewell != .silence else { return }
+    try enter(last, after: farewell, in: fleet, at: now)
     guard farewell == .crash, var marker else { return fleet.target.remove(markerKey) }
     marker.crashed = [lease]
     try fleet.put(marker, at: markerKey)

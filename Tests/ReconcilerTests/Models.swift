@@ -108,6 +108,7 @@ final class ModelTarget: ConfigTarget {
     var access = StoredAccess()
     /// True if the reconciler's user may not see users and roles.
     var hidesAccess = false
+    var restrictsAccess: Bool = false
     /// A head that another reconciler writes right after the next look at users and roles.
     var rivalHead: CommitID?
     /// Changes that another client makes right after the next look at users and roles.
@@ -124,6 +125,8 @@ final class ModelTarget: ConfigTarget {
     var watchers: [(prefix: [UInt8], told: @Sendable (Int64, [[UInt8]]) -> Void)] = []
   }
   let state = Mutex(State())
+
+  func restrictsAccess() -> Bool { state.withLock(\.restrictsAccess) }
 
   func items(under prefix: [UInt8]) throws -> [StoredItem] {
     if prefix.starts(with: TypeMark.prefix.utf8), state.withLock(\.markRight) == nil {

@@ -46,7 +46,7 @@ struct SmallServices {
     ) { $0.timeoutSeconds = 300 }
     // The other services have no say in this rollout, so their processes are not simulated.
     for service in 0..<changed { add(service: service) }
-    // A job is harmed early in its run, since a late clean exit looks like its normal end.
+    // A worker is harmed early in its run, before it ends normally.
     delay = number(
       in:
         0...min(
@@ -72,8 +72,8 @@ struct SmallServices {
   private static func prefix(of service: Int) -> String { "/production/s\(service)/" }
 
   private mutating func add(service: Int) {
-    // Only a running service can be harmed, so the first is then a server or a worker.
-    let kind: Int64 = number(in: 0...(service == 0 && harm != nil ? 6 : 9))
+    // Only a running service can be harmed, so the first is then a server or a worker. A worker's clean exit is normal.
+    let kind: Int64 = number(in: 0...(service > 0 || harm == nil ? 9 : harm == .cleanExit ? 4 : 6))
     let runSeconds: Int64? = kind < 5 ? nil : number(in: kind < 7 ? 30...200 : 5...30)
     let pause: Int64 = kind < 7 ? 0 : kind < 9 ? number(in: 30...240) : Self.deadline * 2
     for index in 0..<(kind < 7 ? number(in: 1...3) : 1) {
@@ -104,7 +104,7 @@ struct SmallServices {
       lastLease += 1
       slots[index].instance = ModelInstance(
         name: slot.name, prefix: Self.prefix(of: slot.service), draw: slot.draw, lease: lastLease,
-        at: now)
+        isJob: slot.pause > 0, at: now)
     }
     let isReady: Bool = effect != .lostReadiness && (now >= outageEnd || slot.runSeconds != nil)
     try slots[index].instance?.advance(isReady: isReady, in: fleet, at: now)

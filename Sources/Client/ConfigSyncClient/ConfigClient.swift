@@ -265,18 +265,26 @@ public final class ConfigClient: Sendable {
     }
   }
 
-  /// Watches on one stream, with secrets hidden and without previous values, until `body` returns false.
+  /// Watches on one stream, with secrets hidden and without previous values, until `body` or that of the other
+  /// ranges returns false.
   ///
   /// - Throws: `ClientError` if the stream ends before.
   func watchOnce(
-    _ range: ClientRange, at cursor: WatchCursor, created: @escaping @Sendable () -> Void,
+    _ range: ClientRange,
+    and others: (ranges: [ClientRange], body: @Sendable (ClientBatch) -> Bool),
+    at cursor: WatchCursor, created: @escaping @Sendable () -> Void,
     _ body: @escaping @Sendable (ClientBatch) async throws -> Bool
   ) async throws {
     try await send(policy: RequestPolicy(repetition: .never)) { connection in
       let call = WatchCall(
         range: range, connection: connection, cursor: cursor, last: .max, secrets: .hidden,
-        wantsPrevious: false)
-      if try await call.run(created: created, body) {
+        wantsPrevious: false, others: others)
+      let attempt: RequestProgress? = RequestProgress.current
+      let established: @Sendable () -> Void = {
+        attempt?.noteEstablished()
+        created()
+      }
+      if try await call.run(created: established, body) {
         throw ClientError(.unreachable, "\(connection.endpoint) closed the watch")
       }
     }

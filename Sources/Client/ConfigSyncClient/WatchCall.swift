@@ -45,6 +45,8 @@ struct WatchCall: Sendable {
   let last: Int64
   let secrets: ClientSecrets
   var wantsPrevious = true
+  /// Further ranges on the same stream, and a function that returns false if one of their batches ends the watch.
+  var others: (ranges: [ClientRange], body: @Sendable (ClientBatch) -> Bool)?
 
   /// Runs the watch until its stream ends.
   ///
@@ -54,7 +56,7 @@ struct WatchCall: Sendable {
     created: @escaping @Sendable () -> Void,
     _ body: @escaping @Sendable (ClientBatch) async throws -> Bool
   ) async throws -> Bool {
-    let request = request()
+    let requests: [Etcdserverpb_WatchRequest] = ([range] + (others?.ranges ?? [])).map(request)
     let (isOpen, finish) = AsyncStream.makeStream(of: Void.self)
     defer { finish.finish() }
     var options = CallOptions.defaults
@@ -69,7 +71,7 @@ struct WatchCall: Sendable {
     metadata.addString("true", forKey: "configsync-detail")
     if last == .max { metadata.addString("true", forKey: "hasleader") }
     return try await client.watch(metadata: metadata, options: options) { writer in
-      try await writer.write(request)
+      try await writer.write(contentsOf: requests)
       if last < .max {
         var progress = Etcdserverpb_WatchRequest()
         progress.progressRequest = Etcdserverpb_WatchProgressRequest()
@@ -79,6 +81,8 @@ struct WatchCall: Sendable {
       for await _ in isOpen {}
     } onResponse: { response in
       defer { finish.finish() }
+      // A server confirms the ranges in the order of their requests.
+      var watchIDs: [Int64] = []
       for try await message in response.messages {
         guard cursor.heard(from: message.header.clusterID) else {
           throw WatchCall.elsewhere(endpoint)
@@ -86,7 +90,12 @@ struct WatchCall: Sendable {
         if message.canceled { throw WatchCall.refusal(message) }
         if message.created {
           cursor.began(at: message.header.revision)
-          created()
+          watchIDs.append(message.watchID)
+          if watchIDs.count == requests.count { created() }
+        }
+        if let others, message.watchID != watchIDs.first {
+          guard WatchCall.batches(message.events).allSatisfy(others.body) else { return false }
+          continue
         }
         if last < .max, confirmsRevision(message) {
           if message.header.revision >= last { return false }
@@ -115,7 +124,7 @@ struct WatchCall: Sendable {
     message.watchID == -1 || (message.created && message.header.revision < cursor.next)
   }
 
-  private func request() -> Etcdserverpb_WatchRequest {
+  private func request(for range: ClientRange) -> Etcdserverpb_WatchRequest {
     let (key, end) = range.wire
     var request = Etcdserverpb_WatchRequest()
     request.createRequest.key = Data(key)

@@ -37,6 +37,12 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   public var certificateExpiry: String?
   /// Nil unless the instance runs under `exec`.
   package var program: ProgramTag?
+  /// True for `exec --once`, which has a record only while it tries a candidate, and at its exit.
+  package var isJob: Bool?
+  /// True once the instance has got a stop signal.
+  package var isStopping: Bool?
+  /// True if the instance has ended without ever having accepted keys.
+  package var hasNeverRun: Bool?
   /// Nil if the instance can't be a canary: it is too old, or may not read candidates.
   package var canary: CanaryProfile?
   /// The instance's verdict on the candidate for which it is selected; nil if it is not selected.
@@ -71,15 +77,29 @@ extension ReservedKeys {
 }
 
 extension ConsumerRecord {
-  /// Returns the records among the keys of the consumers' folder, by prefix and instance.
+  /// Returns the records among the keys of the consumers' folder, by prefix and instance. Jobs are left out, and so
+  /// are the rejections of commands that have never run, beside instances that do.
   ///
   /// - Parameter items: the keys, the one that was created last first.
   package static func all(in items: [(key: [UInt8], value: [UInt8], lease: Int64)])
     -> [ConsumerRecord]
   {
     var newer: Set<[String]> = []
-    return items.flatMap { identified(key: $0.key, value: $0.value, lease: $0.lease) }
-      .map(\.record)
+    let records: [ConsumerRecord] = items.flatMap {
+      identified(key: $0.key, value: $0.value, lease: $0.lease)
+    }
+    .map(\.record).filter { $0.isJob != true }
+    func isNewcomer(_ record: ConsumerRecord) -> Bool {
+      guard record.hasNeverRun == true, record.program != nil else { return false }
+      let runs: [String] = [.ran, .completed].map {
+        RecentInstance.key(of: $0, program: record.program, under: record.prefix)
+      }
+      return records.contains {
+        $0.prefix == record.prefix && $0.isHealthy && $0.program != record.program
+      }
+        && !items.contains { item in runs.contains { item.key.elementsEqual($0.utf8) } }
+    }
+    return records.filter { !isNewcomer($0) }
       // The rejection of an instance that has ended counts until the instance is there again.
       .filter { newer.insert([$0.prefix, $0.instance]).inserted || $0.hasEnded != true }
       .sorted { ($0.prefix, $0.instance) < ($1.prefix, $1.instance) }

@@ -27,7 +27,7 @@ struct ExecCommand: AsyncParsableCommand {
 
   @OptionGroup var names: VariableOptions
 
-  @Flag(help: "Read the keys once instead of watching them.")
+  @Flag(help: "Declare the command a job: read the keys once, and never restart it.")
   var once = false
 
   @Option(
@@ -84,7 +84,6 @@ struct ExecCommand: AsyncParsableCommand {
       cluster, logging.makeLogger("exec"), feed: local.feed(advice: standIns))
     settings.cache = last.preparedCache()
     settings.quietPeriod = quietPeriod?.duration ?? (local.repo == nil ? .seconds(1) : .zero)
-    settings.mayBeCanary = !once
     if envFile != nil { settings.retryPause = SidecarLimits.retryPause }
     // A program that can't be run has exit codes of its own.
     let result: Result<Int32, ProgramError> = try await settings.explaining {

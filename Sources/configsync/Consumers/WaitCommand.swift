@@ -19,7 +19,7 @@ struct WaitCommand: AsyncParsableCommand {
       The default is HEAD. \
       A staged commit counts only once it is promoted, so allow for its bake time in --timeout.
 
-      Exits with 1 if the commit was refused, its rollout failed, or a consumer rejected its keys. \
+      Exits with 1 if the commit was refused, its rollout failed, or a consumer rejected or keeps failing on its keys. \
       Exits with 2 on timeout.
 
       Example:
@@ -34,7 +34,10 @@ struct WaitCommand: AsyncParsableCommand {
   @Option(help: "Also wait for all running consumers of this prefix and of prefixes under it.")
   var consumers: String?
 
-  @Option(help: "The minimum number of running consumers. Default: 1.")
+  @Option(
+    help:
+      "The minimum number of running consumers. If you give it, silent instances are only named. Default: 1."
+  )
   var atLeast: Int?
 
   @Option(help: "The maximum time to wait.")
@@ -180,42 +183,52 @@ struct WaitCommand: AsyncParsableCommand {
     }
   }
 
-  /// Returns false if instances of a prefix have vanished, or if a relay may hide some.
+  /// Returns false if instances of a prefix are unaccounted for, or if a relay may hide some.
   private func isEveryoneCounted(under prefix: String, _ client: ConfigClient, _ progress: Progress)
     async throws -> Bool
   {
     let reports: ReadableReports = try await client.readableReports(
       user: cluster.operatorName, consistency: .linearizable)
     let folder: String = ConfigKeys.folder(prefix)
-    // A roster can't show who is missing among instances that a summary only counts.
-    let isSampled: Bool =
-      reports.consumers?.contains { $0.instances != nil && $0.prefix.hasPrefix(folder) } == true
+    let rosters: [Roster] = reports.rosters.filter { $0.prefix.hasPrefix(folder) }
     var obstacles: [HealthProblem] = []
     var notes: [String] = []
     for relay in reports.relays where relay.mayServe(folder) {
       guard let problem: HealthProblem = relay.problem(now: ReconcilerClock.system.now()) else {
         continue
       }
-      if problem.cause == .relayCertificate || relay.keepsRosters == true && !isSampled {
+      if problem.cause == .relayCertificate || relay.isAccounted(forBy: rosters) {
         notes.append(problem.message)
       } else {
         obstacles.append(problem)
       }
     }
-    obstacles += reports.rosters.filter { $0.prefix.hasPrefix(folder) }.compactMap(\.problem)
     if let obstacle: HealthProblem = obstacles.first {
-      note((notes + ["\(obstacle.message): \(obstacle.fix)"]).joined(separator: "; "), progress)
+      note(
+        (notes + [obstacle.message + ". See 'configsync status'"]).joined(separator: "; "), progress
+      )
       return false
     }
-    let awaited: Int64 = progress.rollout.withLock { $0?.revision ?? 0 }
-    for roster in reports.rosters where roster.prefix.hasPrefix(folder) {
-      guard let breakdown: String = roster.breakdown else { continue }
-      guard roster.brokenAt ?? 0 < awaited else {
-        note("still waiting for " + breakdown, progress)
-        return false
-      }
-      notes.append("not checked: " + breakdown)
+    let doubts = InstanceDoubts(
+      in: try await client.addingCommits(to: rosters),
+      awaiting: progress.rollout.withLock { $0?.revision ?? 0 }, now: ReconcilerClock.system.now())
+    if let failure: String = doubts.failures.first {
+      throw CommandFailure(.no, printableLine(failure))
     }
+    if let obstacle: String = doubts.obstacles.first {
+      note(obstacle, progress)
+      return false
+    }
+    if let unknown: String = doubts.unknown.first, atLeast == nil {
+      note(
+        (notes + [
+          unknown + ". To succeed without it, state the number of instances with --at-least"
+        ]).joined(separator: "; "), progress)
+      return false
+    }
+    notes +=
+      doubts.unknown.map { "not counted toward --at-least: " + $0 }
+      + doubts.notes.map { "not checked: " + $0 }
     if isSampled, !reports.includesSharedRelays {
       notes.append(
         "shared relays were not checked, so consumers behind a failed one may not be counted. Let this user read \(ReservedKeys.consumers())RELAY_PREFIX/\(RelayRecord.directory)"

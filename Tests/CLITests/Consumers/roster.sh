@@ -8,11 +8,11 @@ serve && publish
 size() { echo "$(configsync get --prefix /.configsync/consumers/ --keys-only | wc -l) $(etcdctl lease list | tail -n +2 | wc -l)"; }
 job() { configsync exec --prefix /api/ --instance "$1" --record-ttl 5s -- true 2>>"$work/job.log"; }
 job cron
-says 0 completed configsync get /.configsync/consumers/api/@recent/completed
+says 0 completed configsync get --prefix /.configsync/consumers/api/@recent/completed
 for _ in {1..10}; do job cron; done
 # A job that exits while its record's lease is being granted leaves that lease to expire.
-has_one_key_and_lease() { same "$(size)" '1 1'; }
-eventually has_one_key_and_lease
+has_two_keys_and_a_lease() { same "$(size)" '2 1'; }
+eventually has_two_keys_and_a_lease
 
 background web "$program" render --prefix /api/ --instance web --out "$work/web.json" --record-ttl 10s
 rollout /api/ >/dev/null

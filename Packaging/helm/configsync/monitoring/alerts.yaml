@@ -186,6 +186,13 @@ groups:
         annotations:
           summary: A consumer has rejected the latest configuration and is still using the previous one.
           description: Run 'configsync status' to see the reason, and push a fix or run 'configsync rollback'.
+      - alert: ConsumerFailing
+        expr: max by (cluster, namespace) (configsync_health_problems{cause="consumer_failing"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: A program keeps failing on the latest configuration.
+          description: Run 'configsync status' to see which one, and push a fix or run 'configsync rollback'.
       - alert: ConsumerOutOfSync
         expr: max by (cluster, namespace, cause) (configsync_health_problems{cause=~"consumer_missing|consumer_behind"}) > 0
         for: 5m

@@ -150,13 +150,15 @@ extension ConfigClient {
     let connection: Connection = attempt.connection
     var checkedAt: ContinuousClock.Instant = .now
     while true {
-      try await Task.sleep(until: checkedAt + FailoverLimits.probeInterval)
+      try await Task.sleep(until: checkedAt + attempt.progress.probeInterval)
       // The calls on one connection share their probes.
       if let confirmedAt: ContinuousClock.Instant = connection.confirmedAt, confirmedAt > checkedAt
       {
         checkedAt = confirmedAt
         continue
       }
+      // The stream may have been established during the pause.
+      guard .now >= checkedAt + attempt.progress.probeInterval else { continue }
       defer { checkedAt = .now }
       guard !attempt.progress.isPinned else { continue }
       let receivedBefore: Int = connection.socket.receivedBytes

@@ -5,6 +5,8 @@ import HostSystem
 enum FailoverLimits {
   /// Time that a read or a watch waits before it probes its member, and between further probes.
   static let probeInterval: Duration = .milliseconds(400)
+  /// The same for a consumer's established streams. Each probe is a quorum read, and a fleet has thousands of them.
+  static let streamProbeInterval: Duration = .seconds(5)
   /// Time that the preferred endpoint has to answer a probe before all others are probed, too.
   static let headStart: Duration = .milliseconds(400)
   /// Largest factor by which the head start grows for a request that keeps leaving slow members.

@@ -14,6 +14,9 @@ final class RequestProgress: Sendable {
   let requiresLeader: Bool
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(.movable)
 
+  private let interval: NIOLockedValueBox<Duration> = NIOLockedValueBox(
+    FailoverLimits.probeInterval)
+
   init(isWrite: Bool, requiresLeader: Bool) {
     self.isWrite = isWrite
     self.requiresLeader = requiresLeader
@@ -21,6 +24,12 @@ final class RequestProgress: Sendable {
 
   /// True if a member may have received a write, or if the caller is receiving a stream's data.
   var isPinned: Bool { state.withLockedValue { $0 == .pinned } }
+
+  /// The time between two probes of the attempt's member.
+  var probeInterval: Duration { interval.withLockedValue { $0 } }
+
+  /// Notes that the attempt is a consumer's stream that the server has accepted. A killed server ends it at once.
+  func noteEstablished() { interval.withLockedValue { $0 = FailoverLimits.streamProbeInterval } }
 
   /// Keeps the attempt from being abandoned.
   ///

@@ -53,6 +53,7 @@ package final class ReportStream: Sendable {
       defer { wake.finish() }
       self.state.withLockedValue { $0.wake = wake }
       wake.yield()
+      let attempt: RequestProgress? = RequestProgress.current
       let service = Configsync_V1_Consumers.Client(wrapping: connection.client)
       try await service.report(options: options) { writer in
         async let _: Void = every(self.lifetime / 3) { wake.yield() }
@@ -70,6 +71,7 @@ package final class ReportStream: Sendable {
         defer { wake.finish() }
         for try await message in response.messages {
           self.adopt(connection)
+          attempt?.noteEstablished()
           let tag: Tag? = sent.withLockedValue { sent in
             sent.removeAll { $0.sequence < message.sequence }
             return sent.last { $0.sequence == message.sequence }?.tag

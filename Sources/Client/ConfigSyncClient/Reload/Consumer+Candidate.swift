@@ -13,9 +13,7 @@ extension Consumer {
     guard let live: ConfigKeys = trial.withLockedValue({ $0.reading?.keys }) else { return }
     if let keys: ConfigKeys = trial.withLockedValue({ $0.candidate }) {
       let isRefresh: Bool = state.withLockedValue { $0.takeRefresh() }
-      if isProgram, trial.withLockedValue({ $0.waitsForJob(at: .now) }) {
-        if isRefresh { state.withLockedValue { $0.requestRefresh() } }
-      } else if isRefresh || trial.withLockedValue({ $0.isDue(keys, at: .now) }) {
+      if isRefresh || trial.withLockedValue({ $0.isDue(keys, at: .now) }) {
         await offer(candidate: keys)
       }
       if isInUse(keys), trial.withLockedValue({ $0.canary?.report?.verdict == .accepted }) {

@@ -2,7 +2,7 @@ import Foundation
 import HostSystem
 import Logging
 import NIOConcurrencyHelpers
-package import RecordModel
+import RecordModel
 import ServiceLifecycle
 import StoreModel
 import Synchronization
@@ -18,7 +18,7 @@ package final class Consumer: Sendable {
   let kind: ConsumerKind
   let use: Use
   let monitor: ConsumerMonitor
-  private let publisher: RecordPublisher?
+  let publisher: RecordPublisher?
   private let cache: CacheFile?
   let state: NIOLockedValueBox<ConsumerState>
   let trial: NIOLockedValueBox<TrialState>
@@ -26,7 +26,7 @@ package final class Consumer: Sendable {
   private let hasHadSecrets = Atomic(false)
   private let hasContact: Synchronization.Atomic<Bool> = .init(false)
   private let hasRun = Atomic(false)
-  private let wakes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  let wakes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
   package init(
     _ settings: ConsumerSettings, kind: ConsumerKind = .value,
@@ -109,49 +109,6 @@ package final class Consumer: Sendable {
     }
     try Task.checkCancellation()
     try await startFromCache(because: cause)
-  }
-
-  /// Keeps the record in the store until the task is cancelled. It may be called once.
-  package func publishRecords(_ client: ConfigClient?) async {
-    guard let client else { return }
-    await publisher?.run(client) { marker in
-      self.trial.withLockedValue { $0.canary?.confirm(marker: marker) }
-      self.wakes.continuation.yield()
-    }
-  }
-
-  /// Removes the record, even if the task is cancelled.
-  package func withdraw(as farewell: ReportTable.Farewell = .exit) async {
-    // A program that fails on the live keys just as it is selected must not blame the candidate.
-    var last: RecordPublisher.Publication = publication
-    if !hasCandidate {
-      last.marker = nil
-      last.record.candidate = nil
-    }
-    publisher?.publish(last)
-    await publisher?.withdraw(nil, as: farewell)
-  }
-
-  /// Makes a program known that has ended before its first record was sent.
-  package func introduce(_ client: ConfigClient?) async {
-    // After a start from the cache, the cluster would only delay the exit.
-    guard let client, state.withLockedValue({ $0.record.accepted?.revision ?? 0 > 0 }) else {
-      return
-    }
-    await publisher?.introduce(client)
-  }
-
-  /// Sends the last record of an instance that exits because of its rejection. It stays until its lease expires.
-  package func leaveRejection(_ client: ConfigClient?) async {
-    guard let client, state.withLockedValue({ $0.record.rejected != nil }) else {
-      return await withdraw()
-    }
-    publish { record in
-      record.hasEnded = true
-      record.accepted = nil
-      record.candidate = nil
-    }
-    await publisher?.sendOnce(client)
   }
 
   /// Offers each change until the task is cancelled. It may be called once.
@@ -286,7 +243,7 @@ package final class Consumer: Sendable {
     }
     state.withLockedValue { $0.accept(keys, at: now) }
     trial.withLockedValue { $0.accept(keys) }
-    if !isUnchanged { monitor.applied(keys, from: .cluster) }
+    if !isUnchanged { monitor.applied(keys, from: settings.feed == nil ? "cluster" : "files") }
     guard let cache else { return nil }
     do {
       try await onFileThread { try cache.write(keys, secrets: self.settings.secrets) }
@@ -321,7 +278,7 @@ package final class Consumer: Sendable {
       state.withLockedValue { $0.fallBack(to: keys, at: now) }
       trial.withLockedValue { $0.start(fromCache: keys) }
       if !(cause is ConfigRejection) { monitor.raise(.disconnected(reason: "\(cause)")) }
-      monitor.applied(keys, from: .cache)
+      monitor.applied(keys, from: "cache")
       publish()
     } catch {
       throw ConfigUnavailable(cause: cause, cacheProblem: "\(error)")
@@ -334,17 +291,6 @@ package final class Consumer: Sendable {
       hasHadSecrets.logicalOr(keys.hasSecrets || !settings.secrets.isEmpty, ordering: .relaxed)
       .newValue
     return keys
-  }
-
-  var publication: RecordPublisher.Publication {
-    let record: ConsumerRecord = state.withLockedValue { $0.record }
-    return trial.withLockedValue { $0.publication(of: record) }
-  }
-
-  func publish(_ amend: (inout ConsumerRecord) -> Void = { _ in }) {
-    var publication: RecordPublisher.Publication = publication
-    amend(&publication.record)
-    publisher?.publish(publication)
   }
 
   var isProgram: Bool { if case .program = kind { true } else { false } }

@@ -20,7 +20,7 @@ struct ConsumerMonitor: Sendable {
       ["hint": "grant this user read access to the prefix \(TypeMark.key(for: unmarked.prefix))"])
   }
 
-  func applied(_ keys: ConfigKeys, from origin: ConfigOrigin) {
+  func applied(_ keys: ConfigKeys, from origin: String) {
     applied(keys, facts: ["from": "\(origin)"])
   }
 

@@ -27,6 +27,8 @@ struct ConsumerState {
     record.rejected?.revision = 0
   }
 
+  mutating func noteStop() { record.isStopping = true }
+
   /// Makes the next call of `keysToRetry` return the latest keys, if there are any.
   mutating func requestRefresh() { needsRefresh = newest != nil }
 

@@ -83,9 +83,9 @@ struct PrefixFollower: KeySource {
     }
   }
 
-  /// Watches all ranges, and returns when the keys must be read again.
+  /// Watches all ranges on one stream, and returns when the keys must be read again.
   ///
-  /// Separate watches have no common order. So events are applied only if all values are in one folder; any other
+  /// The ranges have no common order. So events are applied only if all values are in one folder; any other
   /// change, including one of a mark and any change at a canary, is left to `load`.
   private func follow(
     _ loaded: PrefixReader.Reading, changed: @escaping @Sendable (ConfigKeys) -> Void,
@@ -97,28 +97,22 @@ struct PrefixFollower: KeySource {
       loaded.valueRanges == [.prefix(Array(loaded.keys.prefix.utf8))]
       && loaded.staged?.isSelected != true
     let current: NIOLockedValueBox<ConfigKeys> = NIOLockedValueBox(loaded.keys)
-    let pending: NIOLockedValueBox<Int> = NIOLockedValueBox(ranges.count)
-    let createdOne: @Sendable () -> Void = {
-      let left: Int = pending.withLockedValue { count in
-        count -= 1
-        return count
-      }
-      if left == 0 { created() }
+    // The records are below the prefix `/`.
+    let isIrrelevant: @Sendable (ClientBatch) -> Bool = { batch in
+      batch.events.allSatisfy { $0.key.starts(with: ReservedKeys.prefix.utf8) }
     }
+    let cursor = WatchCursor(loaded.keys.revision + 1, of: loaded.keys.cluster)
     try await withThrowingTaskGroup(of: Void.self) { group in
-      for (index, range) in ranges.enumerated() {
-        let cursor: WatchCursor = WatchCursor(loaded.keys.revision + 1, of: loaded.keys.cluster)
-        group.addTask {
-          try await client.watchOnce(range, at: cursor, created: createdOne) { batch in
-            guard isOneFolder, index == 0 else {
-              return batch.events.allSatisfy { $0.key.starts(with: ReservedKeys.prefix.utf8) }
-            }
-            let before: ConfigKeys = current.withLockedValue { $0 }
-            guard let keys: ConfigKeys = try await applying(batch, to: before) else { return false }
-            current.withLockedValue { $0 = keys }
-            if batch.events.contains(where: { keys.name(of: $0.key) != nil }) { changed(keys) }
-            return true
-          }
+      group.addTask {
+        try await client.watchOnce(
+          ranges[0], and: (Array(ranges.dropFirst()), isIrrelevant), at: cursor, created: created
+        ) { batch in
+          guard isOneFolder else { return isIrrelevant(batch) }
+          let before: ConfigKeys = current.withLockedValue { $0 }
+          guard let keys: ConfigKeys = try await applying(batch, to: before) else { return false }
+          current.withLockedValue { $0 = keys }
+          if batch.events.contains(where: { keys.name(of: $0.key) != nil }) { changed(keys) }
+          return true
         }
       }
       if loaded.staged == nil, settings.canaryProfile != nil {

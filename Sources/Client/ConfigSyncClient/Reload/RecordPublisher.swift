@@ -115,15 +115,20 @@ final class RecordPublisher: Sendable {
         try await previous == nil ? reportToRelay(client) { _ in false } : false
       if !isReported { _ = try await send(client) }
     } catch {
-      warn(error)
+      // A job needs no permission to write records.
+      if !settings.isJob { warn(error) }
     }
     // If this fails, the previous record expires.
     if let previous { try? await client.revokeLease(previous) }
   }
 
-  /// Sends the record unless one has been sent, so that even the shortest job has a farewell.
+  /// Sends the record unless the instance has a lease, so that even the shortest job has a farewell. A relay needs the
+  /// latest record for that.
   func introduce(_ client: ConfigClient) async {
-    if state.withLockedValue({ $0.lease == nil }), !relay.hasRelay { await sendOnce(client) }
+    guard state.withLockedValue({ $0.lease == nil }) else { return }
+    guard relay.hasRelay else { return await sendOnce(client) }
+    // If this fails, the relay has an earlier record.
+    _ = try? await reportToRelay(client) { _ in false }
   }
 
   /// Removes the record, even if the task is cancelled.
@@ -138,9 +143,11 @@ final class RecordPublisher: Sendable {
     // A task of its own does not inherit the cancellation. If it fails, the record ends with its lease.
     _ = await Task { [settings] in
       try await settings.withClient(client) { client in
-        let goodbye: ClientTransaction = try self.goodbye(
+        var goodbye: ClientTransaction = try self.goodbye(
           farewell, after: publication, markerKeys: last.markerKeys, lease: lease)
         // The records must go even if a full store refuses the rest.
+        try? await self.roster.add(
+          self.recordsByPrefix(publication), after: farewell, to: &goodbye, with: client)
         _ = try? await client.commit(goodbye)
         try await client.revokeLease(lease)
         // A write that was in flight may have put a marker or an entry again. Without the lease, no later one can.
@@ -164,13 +171,13 @@ final class RecordPublisher: Sendable {
       ? publication.marker?.markers(of: publication.record.instance) ?? [] : []
     {
       marker.crashed = [lease]
+      marker.program = settings.program
       transaction.puts.append(
         (
           Array(ReservedKeys.trial(of: marker.prefix, lease: lease).utf8),
           try ReservedKeys.encode(marker)
         ))
     }
-    try roster.add(records, after: farewell, to: &transaction)
     return transaction
   }
 
@@ -225,11 +232,6 @@ final class RecordPublisher: Sendable {
         }
       state.withLockedValue { $0.lease = lease }
       if due.lease == nil { roster.invalidate() }
-      if due.lease != nil,
-        await roster.survey(for: publication.record, leaseSeconds: leaseSeconds, with: client)
-      {
-        due.isUnsent = true
-      }
       try await roster.renew(for: recordsByPrefix(publication), with: client)
       guard due.isUnsent || due.lease == nil else { return nil }
       return try await write(publication, lease: lease, client: client)
@@ -254,9 +256,10 @@ final class RecordPublisher: Sendable {
     }
     var plain = ClientTransaction(fences: [], puts: [], deletes: [])
     plain.leasedPuts = records
-    try roster.add(recordsByPrefix(publication), to: &plain)
+    try await roster.add(recordsByPrefix(publication), to: &plain, with: client)
     if var transaction: ClientTransaction = try markerChanges(for: publication, lease: lease) {
       transaction.leasedPuts = plain.leasedPuts
+      transaction.deletes += plain.deletes
       if try await client.commit(transaction) != nil {
         state.withLockedValue { $0.markerKeys = transaction.puts.map(\.key) }
         return publication.marker
@@ -301,6 +304,7 @@ final class RecordPublisher: Sendable {
       record.prefix = scope.folder
       record.key = scope.key
       record.program = settings.program
+      record.isJob = settings.isJob ? true : nil
       if !publication.reported.contains(scope.folder) { record.candidate = nil }
       guard index > 0 else { return record }
       record.firstPrefix = first.prefix

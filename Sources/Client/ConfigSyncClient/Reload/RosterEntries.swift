@@ -1,4 +1,3 @@
-import ConfigModel
 import Foundation
 import NIOConcurrencyHelpers
 import RecordModel
@@ -6,102 +5,118 @@ import StoreModel
 
 /// A consumer's entries in the rosters of its prefixes. They are written only together with its records.
 final class RosterEntries: Sendable {
-  private static let renewalPause: Duration = .seconds(RecentInstance.lifetimeSeconds / 12)
+  private struct State {
+    /// The lease of the `running` entries.
+    var lease: (id: Int64, renewedAt: ContinuousClock.Instant)?
+    /// The revision of the first keys.
+    var startRevision: Int64?
+    /// True once the store has the entry that says that the program has run.
+    var hasNotedRun: Bool = false
+    /// The revision of the accepted keys in the last write.
+    var acceptedRevision: Int64?
+  }
 
-  /// The most keys of a prefix's consumers that an instance reads. A larger fleet is only sampled anyway.
-  private static let surveyedKeys: Int64 = 64
+  private static let renewalPause: Duration = .seconds(RecentInstance.lifetimeSeconds / 12)
 
   private let start = Int64(Date().timeIntervalSince1970)
   /// True for entries without a lease, which stay until an operator retires them.
   private let isPermanent: Bool
-  private let lease = NIOLockedValueBox<(id: Int64, renewedAt: ContinuousClock.Instant)?>(nil)
-
-  private let findings = NIOLockedValueBox<(sharesHost: Bool, isAdditional: Bool)?>(nil)
+  private let state = NIOLockedValueBox(State())
 
   init(isPermanent: Bool) { self.isPermanent = isPermanent }
 
-  /// Renews the entries' lease if that is due. Its ID comes from their slot, so restarts add no leases.
+  /// Renews the lease of the `running` entries if that is due.
   func renew(for records: [ConsumerRecord], with client: ConfigClient) async throws {
     guard !isPermanent,
-      lease.withLockedValue({ $0.map { .now - $0.renewedAt > Self.renewalPause } ?? true })
+      records.contains(where: { $0.hasHadKeys && $0.isJob != true && $0.farewell == nil }),
+      state.withLockedValue({ $0.lease.map { .now - $0.renewedAt > Self.renewalPause } ?? true })
     else { return }
-    let id: Int64 = ConfigClient.leaseID(named: entries(of: records).map(\.slotKey))
-    do {
-      if try await client.renewLease(id) == nil {
-        _ = try await client.grantLease(id: id, seconds: RecentInstance.lifetimeSeconds)
-      }
-      lease.withLockedValue { $0 = (id, .now) }
-    } catch let error as ClientError where error.kind == .refused {
-      // A user at its limit of leases must still get its records.
-      invalidate()
-    }
+    let id: Int64? = try await client.rosterLease(for: records.map { entry(of: $0).slotKey })
+    state.withLockedValue { $0.lease = id.map { ($0, .now) } }
   }
 
-  /// Finds out once, when a predecessor's record would have expired, how the instance relates to the others.
-  ///
-  /// - Returns: true if its entries must be written again.
-  func survey(for record: ConsumerRecord, leaseSeconds: Int64, with client: ConfigClient) async
-    -> Bool
-  {
-    guard !isPermanent, findings.withLockedValue({ $0 == nil }),
-      Int64(Date().timeIntervalSince1970) > start + leaseSeconds + 2
-    else { return false }
-    let range: ClientRange = .prefix(Array((ReservedKeys.consumers(of: record.prefix) + "@").utf8))
-    // A user may be allowed only to write there.
-    let found: ClientRangeResult? = try? await client.range(range, limit: Self.surveyedKeys)
-    let items: [ClientItem] = found.flatMap { $0.count <= Self.surveyedKeys ? $0.items : nil } ?? []
-    let consumers: [ConsumerRecord] = items.sorted { $0.createRevision < $1.createRevision }.flatMap
-    { ConsumerRecord.identified(key: $0.key, value: $0.value, lease: $0.lease).map(\.record) }
-    let roster: Roster? = Roster.all(
-      in: items.map { ($0.key, $0.value, $0.createRevision, $0.modRevision) }, consumers: consumers
-    ).first
-    // The host's name stands for the first of its processes that has no entry of its own.
-    let first: ConsumerRecord? = consumers.first {
-      $0.stableName == record.stableName && $0.program == record.program && $0.hasEnded != true
-        && roster?.hasEntry(named: $0.instance) != true
+  /// Notes that the store may have lost the lease or a write.
+  func invalidate() {
+    state.withLockedValue { state in
+      state.lease = nil
+      state.hasNotedRun = false
     }
-    let sharesHost: Bool = first != nil && first?.instance != record.instance
-    let isAdditional: Bool =
-      sharesHost
-      ? roster?.vanished.isEmpty == true && roster?.failed.isEmpty == true
-      : roster?.additional.contains(record.stableName) == true
-    findings.withLockedValue { $0 = (sharesHost, isAdditional) }
-    if sharesHost { invalidate() }
-    return sharesHost || isAdditional
   }
-
-  /// Notes that the lease may be gone.
-  func invalidate() { lease.withLockedValue { $0 = nil } }
 
   /// Adds the entries to a transaction.
   ///
   /// - Parameter farewell: nil while the instance runs.
   func add(
     _ records: [ConsumerRecord], after farewell: ReportTable.Farewell? = nil,
-    to transaction: inout ClientTransaction
-  ) throws {
-    for running in entries(of: records) {
-      let entry: RecentInstance =
-        farewell.flatMap { running.ending(with: $0, at: running.seen) } ?? running
-      guard let id: Int64 = isPermanent || entry.hasLeft ? 0 : lease.withLockedValue({ $0?.id })
-      else { continue }
-      if entry.hasLeft { transaction.deletes.append(Array(entry.slotKey.utf8)) }
+    to transaction: inout ClientTransaction, with client: ConfigClient
+  ) async throws {
+    let entries: [RecentInstance] = entries(of: records, after: farewell)
+    let failures: [String] = entries.filter { $0.state == .failed }.map(\.key)
+    let failureLease: Int64? = failures.isEmpty ? nil : try await client.rosterLease(for: failures)
+    let accepted: Int64? = records.first?.accepted?.revision
+    let known: State = state.withLockedValue { state in
+      let before: State = state
+      state.hasNotedRun = state.hasNotedRun || entries.contains { $0.state == .ran }
+      state.acceptedRevision = accepted
+      return before
+    }
+    let hasNewKeys: Bool = accepted ?? 0 > known.acceptedRevision ?? .max
+    for entry in entries where entry.state != .ran || !known.hasNotedRun {
+      if entry.state == .completed || entry.state == .running && hasNewKeys {
+        transaction.deletes.append(Array(entry.failureKey.utf8))
+      }
+      if ![.running, .ran].contains(entry.state), entry.isJob != true {
+        transaction.deletes.append(Array(entry.slotKey.utf8))
+      }
+      let lease: Int64? =
+        switch entry.state {
+        case .running where !isPermanent: known.lease?.id
+        case .failed: failureLease
+        default: 0
+        }
+      guard let lease else { continue }
       transaction.leasedPuts.append(
-        .init(
-          key: Array(entry.key.utf8), value: try ReservedKeys.encode(entry),
-          lease: id))
+        .init(key: Array(entry.key.utf8), value: try ReservedKeys.encode(entry), lease: lease))
     }
   }
 
-  private func entries(of records: [ConsumerRecord]) -> [RecentInstance] {
-    records.map { record in
-      var entry = RecentInstance(of: record, since: start, now: Int64(Date().timeIntervalSince1970))
-      entry.isPermanent = isPermanent ? true : nil
-      if let found = findings.withLockedValue({ $0 }) {
-        entry.isAdditional = found.isAdditional ? true : nil
-        if found.sharesHost { entry.name = record.instance }
+  private func entries(of records: [ConsumerRecord], after farewell: ReportTable.Farewell?)
+    -> [RecentInstance]
+  {
+    // A sink is missed until it is retired, however it ends.
+    guard !isPermanent else { return records.map(entry) }
+    let revision: Int64? = state.withLockedValue { state in
+      state.startRevision =
+        state.startRevision ?? (records.first?.rejected ?? records.first?.accepted)?.revision
+      return state.startRevision
+    }
+    return records.flatMap {
+      RecentInstance.entries(
+        of: $0, after: farewell, since: .init(time: start, revision: revision),
+        now: Int64(Date().timeIntervalSince1970))
+    }
+  }
+
+  private func entry(of record: ConsumerRecord) -> RecentInstance {
+    var entry = RecentInstance(of: record, since: start, now: Int64(Date().timeIntervalSince1970))
+    entry.isPermanent = isPermanent ? true : nil
+    return entry
+  }
+}
+
+extension ConfigClient {
+  /// Grants or renews the lease of some roster entries. Its ID comes from their keys, so restarts add no leases.
+  ///
+  /// - Returns: nil if the user is at their limit of leases, which must not keep the records from being written.
+  package func rosterLease(for keys: [String]) async throws -> Int64? {
+    let id: Int64 = Self.leaseID(named: keys)
+    do {
+      if try await renewLease(id) == nil {
+        _ = try await grantLease(id: id, seconds: RecentInstance.lifetimeSeconds)
       }
-      return entry
+      return id
+    } catch let error as ClientError where error.kind == .refused {
+      return nil
     }
   }
 }

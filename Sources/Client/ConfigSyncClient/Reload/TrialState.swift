@@ -52,15 +52,6 @@ struct TrialState: Sendable {
     offered?.hasValues(of: keys) != true || retryTime.map { now >= $0 } == true
   }
 
-  /// Returns true while a program that runs on the live keys may be a job, which a restart would run twice.
-  mutating func waitsForJob(at now: ContinuousClock.Instant) -> Bool {
-    guard offered == nil, acceptedLive != nil,
-      let seconds: Int64 = canary?.trial?.selection.jobSeconds, now < start + .seconds(seconds)
-    else { return false }
-    retryTime = start + .seconds(seconds)
-    return true
-  }
-
   /// Notes that the service is about to get a candidate.
   mutating func begin(_ keys: ConfigKeys) {
     canary?.begin()
@@ -110,7 +101,8 @@ struct TrialState: Sendable {
     record.candidate = canary?.report
     if isPostponed, record.candidate?.verdict == .accepted { record.candidate?.verdict = .pending }
     return RecordPublisher.Publication(
-      record: record, reported: canary?.trial?.prefixes ?? [], marker: canary?.marker,
+      record: record, reported: canary?.trial?.prefixes ?? [],
+      marker: live.isStopping == true ? nil : canary?.marker,
       fence: markerFence)
   }
 

@@ -85,6 +85,26 @@ extension RecordReader {
     }
   }
 
+  /// Returns the rosters with the `commits` of their failures.
+  package func addingCommits(to rosters: [Roster], of sources: [String]? = nil) async throws
+    -> [Roster]
+  {
+    let all: [ConsumerRecord] = rosters.flatMap(\.failures).map(\.record)
+    guard !all.isEmpty else { return rosters }
+    var records: ArraySlice<ConsumerRecord> = try await addingCommits(to: all, of: sources)[...]
+    // A process has failed on all its prefixes together, so a change to one of them makes other keys.
+    let outdated = Set(
+      records.filter { $0.commits?.behindSince != nil }.map { [$0.instance, $0.accepted?.since] })
+    return rosters.map { roster in
+      var known: Roster = roster
+      for index in known.failures.indices { known.failures[index].record = records.removeFirst() }
+      known.failures.removeAll {
+        outdated.contains([$0.record.instance, $0.record.accepted?.since])
+      }
+      return known
+    }
+  }
+
   private static func standings(of consumers: [ConsumerRecord]) -> [Standing] {
     // An instance that has just started has accepted nothing, but its rejecting peers know what last worked.
     let peers: [String: Int64] = Dictionary(

@@ -16,6 +16,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     case hashUnavailable = "hash_unavailable"
     case recordsUnreadable = "records_unreadable"
     case consumerRejected = "consumer_rejected"
+    case consumerFailing = "consumer_failing"
     case consumerMissing = "consumer_missing"
     case consumerBehind = "consumer_behind"
     case consumerCertificate = "consumer_certificate_expiring"
@@ -46,7 +47,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
       .notStarted, .unreachable, .noLeader, .alarm, .quotaFull, .dataDiffer, .memberCertificate,
       .noFaultTolerance, .recordsUnreadable, .consumerRejected, .consumerCertificate, .relayMissing,
       .relayStale, .relayCertificate, .backupFailed, .backupOverdue, .consumerMissing,
-      .consumerBehind,
+      .consumerBehind, .consumerFailing,
     ]
 
     /// The causes whose problems name a source.
@@ -68,6 +69,14 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
   package var fix: String
   /// The prefixes of the affected consumers, sorted; nil for a problem that concerns none.
   package var prefixes: [String]?
+  /// The key whose deletion ends the problem, if its subject is permanently gone.
+  package var removableKey: String?
+
+  private enum CodingKeys: CodingKey { case cause, source, message, detail, fix, prefixes }
+
+  /// The end of a fix for a reader who may not delete `removableKey`.
+  static let removalByOthers: String =
+    "ask an administrator, whose 'configsync status' prints the command that removes it"
 
   /// The message and the detail on one line.
   package var text: String { message + (detail.map { ": \($0)" } ?? "") }

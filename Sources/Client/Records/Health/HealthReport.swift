@@ -1,3 +1,4 @@
+import ConfigModel
 package import RecordModel
 
 /// The health of members, sources and consumers. `status`, `check`, the console and the metrics only
@@ -24,7 +25,10 @@ package struct HealthReport: Sendable {
   /// The problems of the cluster, then of each source, then of consumers.
   package private(set) var problems: [HealthProblem]
   /// The parts about which this report says nothing, each with the reason.
-  package private(set) var unchecked: [String] = []
+  package var unchecked: [String] { uncheckedParts + notices.map { "\($0.message) (\($0.fix))" } }
+  private var uncheckedParts: [String] = []
+  /// The missing relays without silent instances.
+  private var notices: [HealthProblem] = []
   private var problemsBySource: [String?: [HealthProblem]] = [:]
 
   /// - Parameter now: seconds since 1970.
@@ -32,13 +36,14 @@ package struct HealthReport: Sendable {
     self.cluster = cluster
     problems = cluster.problems + [cluster.toleranceProblem].compactMap(\.self)
     if cluster.members.contains(where: { $0.condition == .unchecked }) {
-      unchecked.append("members (this user may not read their status)")
+      uncheckedParts.append("members (this user may not read their status)")
     }
     if cluster.mayNotCompareData {
-      unchecked.append("data hashes (they need the role root; the members compare them hourly)")
+      uncheckedParts.append(
+        "data hashes (they need the role root; the members compare them hourly)")
     }
     switch records {
-    case .skipped: unchecked.append("sources and consumers")
+    case .skipped: uncheckedParts.append("sources and consumers")
     case .failed(let reason):
       problems.append(
         HealthProblem(
@@ -55,12 +60,19 @@ package struct HealthReport: Sendable {
       problems += HealthReport.problems(of: consumers ?? [], now: now)
       problems += [HealthReport.strandedProblem(of: consumers ?? [], beside: sources, now: now)]
         .compactMap(\.self)
-      problems += rosters.compactMap(\.problem)
-      unchecked += rosters.compactMap(\.breakdown)
-      problems += relays.compactMap { $0.problem(now: now) }
+      for roster in rosters {
+        let failures: [Roster.Failure] = roster.openFailures(now: now)
+        problems += failures.compactMap(\.problem) + [roster.silenceProblem].compactMap(\.self)
+        uncheckedParts += failures.filter { !$0.isRepeated }.map(\.text)
+        if roster.silenceProblem == nil, let silence: String = roster.silence {
+          uncheckedParts.append(silence)
+        }
+      }
+      problems += relays.filter { !$0.isVacated(by: rosters) }.compactMap { $0.problem(now: now) }
+      notices = relays.filter { $0.isVacated(by: rosters) }.compactMap { $0.problem(now: now) }
       problems += [backup?.problem(now: now)].compactMap(\.self)
       if consumers == nil {
-        unchecked.append("consumers (this user may not read \(ReservedKeys.consumers()))")
+        uncheckedParts.append("consumers (this user may not read \(ReservedKeys.consumers()))")
       }
     }
     problemsBySource = Dictionary(grouping: problems, by: \.source)
@@ -82,7 +94,20 @@ package struct HealthReport: Sendable {
   }
 
   /// Notes a part that the caller could not inspect.
-  package mutating func noteUnchecked(_ part: String) { unchecked.append(part) }
+  package mutating func noteUnchecked(_ part: String) { uncheckedParts.append(part) }
+
+  /// Puts the command into each fix that ends with a deletion, if the user has the permission for it.
+  package mutating func offerRemovals(where mayDelete: (_ key: String) async -> Bool) async {
+    var all: [HealthProblem] = problems + notices
+    for index in all.indices.filter({ all[$0].removableKey != nil }).prefix(HealthLimits.removals) {
+      guard let key: String = all[index].removableKey, await mayDelete(key) else { continue }
+      all[index].fix.replace(
+        HealthProblem.removalByOthers, with: "run: configsync del " + Quoting.shell(oneLine(key)))
+    }
+    notices = all.suffix(notices.count)
+    problems = all.dropLast(notices.count)
+    problemsBySource = Dictionary(grouping: problems, by: \.source)
+  }
 
   /// Removes the details of the problems of sources whose keys the user may not read. An operator's
   /// reason for a suspension quotes no key, and stays.
@@ -237,6 +262,8 @@ enum HealthLimits {
   static let pendingSeconds: Int64 = 3_600
   /// The number of consumers that a problem names. Further ones are counted.
   static let namedConsumers: Int = 3
+  /// The number of fixes that get a command for a deletion. Each costs a request.
+  static let removals: Int = 20
   /// The size at which the name of a process or an author is cut.
   static let nameBytes: Int = 200
 }

@@ -1,19 +1,31 @@
 package import RecordModel
 
 extension RelayRecord {
+  /// Returns true if the relay is missing, but the rosters show that all of its instances have moved or left.
+  func isVacated(by rosters: [Roster]) -> Bool {
+    presence == .missing && isAccounted(forBy: rosters)
+      && !rosters.filter { mayServe($0.prefix) }.flatMap(\.silent).contains {
+        $0.relay != nil && $0.relay == topRelay ?? $0.relay
+      }
+  }
+
+  /// Returns true if the rosters would name every instance that has gone silent with the relay.
+  package func isAccounted(forBy rosters: [Roster]) -> Bool {
+    keepsRosters == true && !rosters.contains { $0.isSampled && mayServe($0.prefix) }
+  }
+
   /// Returns the reason why commits may not reach the relay's consumers, now or soon; nil if there is none.
   ///
   /// - Parameter now: seconds since 1970.
   package func problem(now: Int64) -> HealthProblem? {
     let label: String = "relay " + oneLine(name, bytes: HealthLimits.nameBytes)
     if presence == .missing {
-      let key: String = oneLine(registrationKey).replacing("'", with: #"'\''"#)
       return HealthProblem(
         cause: .relayMissing,
         message: "\(label) has stopped reporting, so its consumers may miss commits",
-        fix:
-          "check the relay and its network. If it is permanently gone, run: configsync del '\(key)'"
-      )
+        fix: "check the relay and its network. If it is permanently gone, "
+          + HealthProblem.removalByOthers,
+        removableKey: registrationKey)
     }
     if isStale {
       return HealthProblem(

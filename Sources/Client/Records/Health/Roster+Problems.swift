@@ -2,24 +2,50 @@ import ConfigModel
 package import RecordModel
 
 extension Roster {
-  /// Describes an instance that is down. That is no problem of the delivery, but nothing shows that its keys work.
-  package var breakdown: String? {
-    guard let first: RecentInstance = failed.first else { return nil }
+  /// Names the silent instances; nil if there are none.
+  package var silence: String? {
+    guard !silent.isEmpty else { return nil }
+    let route: String =
+      silent[0].relay.map { " via relay " + oneLine($0, bytes: HealthLimits.nameBytes) } ?? ""
+    let names: [String] = silent.map { oneLine($0.name, bytes: HealthLimits.nameBytes) }
     return
-      "\(oneLine(prefix)) (\(oneLine(first.name, bytes: HealthLimits.nameBytes)) has failed, and has not been replaced)"
+      "consumer \(shortList(of: names, limit: 10)) of \(oneLine(prefix)) stopped reporting\(route), and may miss commits"
   }
 
-  /// The problem that instances may still be running with old keys; nil if none has vanished.
-  package var problem: HealthProblem? {
-    guard let first: RecentInstance = vanished.first else { return nil }
-    let others: String = vanished.count > 1 ? " and \(vanished.count - 1) more" : ""
-    let route: String =
-      first.relay.map { " via relay " + oneLine($0, bytes: HealthLimits.nameBytes) } ?? ""
+  /// Returns nil unless a sink is silent, or all instances are.
+  package var silenceProblem: HealthProblem? {
+    guard let silence,
+      let first: RecentInstance = silent.first(where: {
+        $0.isPermanent == true || !hasRunningInstance
+      })
+    else { return nil }
     return HealthProblem(
-      cause: .consumerMissing,
-      message:
-        "consumer \(oneLine(first.name, bytes: HealthLimits.nameBytes))\(others) of \(oneLine(prefix)) stopped reporting\(route), and may miss commits",
-      fix: "check the instance and its network. If it is permanently gone, run: configsync del "
-        + Quoting.shell(oneLine(first.key)), prefixes: [prefix])
+      cause: .consumerMissing, message: silence,
+      fix: "check the instance and its network. If it is permanently gone, "
+        + HealthProblem.removalByOthers,
+      prefixes: [prefix], removableKey: key(of: first))
+  }
+}
+
+extension Roster.Failure {
+  package var text: String {
+    let name: String = oneLine(instance.name, bytes: HealthLimits.nameBytes)
+    let keys: String =
+      record.commits?.running.map { "the keys of commit \($0.commit.short)" } ?? "the latest keys"
+    return isRepeated
+      ? "a program of \(oneLine(instance.prefix)) keeps failing on \(keys), last as \(name)"
+      : "consumer \(name) of \(oneLine(instance.prefix)) has failed on \(keys), and has not returned"
+  }
+
+  /// Nil for a single failure.
+  package var problem: HealthProblem? {
+    guard isRepeated else { return nil }
+    let undo: String =
+      record.commits?.running.map { "run 'configsync rollback \($0.revision)'" }
+      ?? "undo the change"
+    return HealthProblem(
+      cause: .consumerFailing, message: text,
+      fix: "read the program's log. If the keys are the cause, " + undo, prefixes: [instance.prefix]
+    )
   }
 }

@@ -51,8 +51,11 @@ package actor ProgramConsumer {
         // If the live keys could not be applied, a program that has failed on the candidate is still down.
         returned: { program.supervisor.end() })
       var keys: ConsumerSettings = keys
-      keys.mayBeCanary = keys.mayBeCanary && settings.followsChanges
-      keys.program = ProgramTag(command: settings.words, instance: keys.instance)
+      keys.isJob = !settings.followsChanges
+      // A job is not run a second time, so it could not fall back from a candidate.
+      keys.mayBeCanary = !keys.isJob || !settings.fallsBack
+      let tag = ProgramTag(command: settings.words, instance: keys.instance)
+      keys.program = keys.isJob ? tag.asJob : tag
       let consumer: Consumer = Consumer(keys, kind: kind) { found, origin in
         try validate(found)
         try await program.use(found, from: origin)
@@ -79,10 +82,12 @@ package actor ProgramConsumer {
     async let closed: Void? = gate?.close()
     let farewell: ReportTable.Farewell =
       await supervisor.hasHadStopSignal ? .exit : ReloadState.farewell(afterExit: status)
-    if farewell == .completion, settings.followsChanges { await consumer.introduce(client) }
-    await
-      (hasFailed && !state.hasCandidate
-      ? consumer.leaveRejection(client) : consumer.withdraw(as: farewell))
+    if hasFailed, !state.hasCandidate {
+      await consumer.leaveRejection(client)
+    } else {
+      if farewell != .exit { await consumer.introduce(client) }
+      await consumer.withdraw(as: farewell)
+    }
     await closed
     return status
   }
@@ -94,8 +99,15 @@ package actor ProgramConsumer {
       defer { group.cancelAll() }
       group.addTask { try await self.supervisor.run() }
       group.addTask {
-        async let _ = self.settings.followsChanges ? consumer.publishRecords(self.client) : ()
+        await consumer.publishRecords(self.client)
+        return nil
+      }
+      group.addTask {
         try await self.follow(consumer)
+        return nil
+      }
+      group.addTask {
+        for await _ in self.supervisor.stops.stream.prefix(1) { consumer.noteStop() }
         return nil
       }
       group.addTask {
@@ -132,7 +144,7 @@ package actor ProgramConsumer {
 
   /// Repeats the readiness check while the program has a candidate, until the task is cancelled.
   private func watchReadiness(_ consumer: Consumer) async {
-    while settings.readiness.check != nil,
+    while settings.readiness.check != nil, settings.followsChanges,
       (try? await Task.sleep(for: ReadinessWatch.interval)) != nil
     {
       guard let started: ReadinessWatch = watch else { continue }
@@ -215,6 +227,8 @@ package actor ProgramConsumer {
     await gate?.leave()
     switch outcome {
     case .accept: return
+    // A job runs once, and its exit code is its verdict.
+    case .fail where !settings.followsChanges: supervisor.end()
     case .fail(let reason) where hasCrashed: throw ConfigRejection(reason)
     case .fail(let reason): throw ConsumerDecision.doubt(ConfigRejection(reason))
     case .complete: supervisor.end()
@@ -250,6 +264,11 @@ package actor ProgramConsumer {
     case .refuse:
       try await Task.sleep(for: settings.stopTimeout)
       throw ConfigRejection("the program was asked to stop, so it is not restarted")
+    case .fail(let reason) where consumerSettings.feed != nil && state.recovery == .exit:
+      // Without a cluster, nobody needs a verdict on the keys, and the program may be a failing test.
+      logger.info("\(reason)")
+      supervisor.end()
+      throw ConsumerDecision.postpone(retryAfter: nil)
     case .fail(let reason):
       // Only a restart that took a slot pauses the others, or a host in a crash loop would do so forever.
       if plan == .reload { await gate?.pause() }

@@ -13,6 +13,9 @@ actor Supervisor {
   private let settings: ProgramSettings
   // The loop in `run` never suspends while it handles an event, so only a few can wait.
   private let events = AsyncStream.makeStream(of: Event.self, bufferingPolicy: .unbounded)
+  /// Yields when a signal tells the program to exit.
+  nonisolated let stops = AsyncStream.makeStream(
+    of: Void.self, bufferingPolicy: .bufferingNewest(1))
   private let orphans: Orphans = Orphans()
   /// The terminal's settings before the first start; nil without a terminal.
   private let terminal: termios?
@@ -78,6 +81,7 @@ actor Supervisor {
           if case .finish(let status) = action { return status }
           if let work = try perform(action) { group.addTask { await work() } }
         }
+        if state.wasToldToStop { stops.continuation.yield() }
       }
       throw CancellationError()
     }

@@ -30,10 +30,32 @@ extension ConfigClient {
       records: .read(
         sources: sources.map { $0.afterRestore(in: origin, now: now) },
         consumers: consumers, relays: reports.relays, backup: backup ?? nil,
-        rosters: reports.rosters),
+        rosters: try await addingCommits(to: reports.rosters, consistency: consistency)),
       now: now)
     for part in unchecked { report.noteUnchecked(part) }
+    if cluster.hasLeader { await report.offerRemovals(where: mayDelete) }
     return report
+  }
+
+  /// A store checks the permissions for a transaction even if its condition fails, as this one always does.
+  private func mayDelete(_ key: String) async -> Bool {
+    let probe = ClientTransaction(
+      fences: [(Array(key.utf8), .max)], puts: [], deletes: [Array(key.utf8)])
+    do {
+      _ = try await commit(probe)
+      return true
+    } catch {
+      return false
+    }
+  }
+
+  /// Returns the rosters with the commits of their failures, if this user may read the records of sources.
+  package func addingCommits(to rosters: [Roster], consistency: ClientConsistency = .linearizable)
+    async throws -> [Roster]
+  {
+    try await unlessDenied {
+      try await RecordReader(EtcdRecordStore(self, reading: consistency)).addingCommits(to: rosters)
+    } ?? rosters
   }
 
   /// Returns the consumers with their commits, if this user may read the records of sources.

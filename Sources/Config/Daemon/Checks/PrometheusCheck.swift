@@ -97,8 +97,15 @@ struct PrometheusCheck: Sendable {
     guard let seconds: Double = request.stepSeconds,
       let text: String = query.ageQuery(folder: request.folder, canaries: names)
     else { return nil }
-    // A query that has a result without any series, as for a counter of errors, has said what that means.
-    return try await fetch("(\(text)) or vector(0)").first { $0 > min(seconds, Self.sampleSeconds) }
+    do {
+      // A query that has a result without any series, as for a counter of errors, has said what that means.
+      return try await fetch("(\(text)) or vector(0)").first {
+        $0 > min(seconds, Self.sampleSeconds)
+      }
+    } catch let failure as PrometheusServer.Failure where failure.isInvalidQuery {
+      // The user's own query is valid. A selector for several metrics, for example, has no age.
+      return nil
+    }
   }
 
   /// The worst series decides, so that a healthy canary can't hide a failing one.

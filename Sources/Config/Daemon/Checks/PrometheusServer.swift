@@ -7,6 +7,8 @@ struct PrometheusServer: Sendable {
   /// The reason why a query has no usable result. It holds no credentials.
   struct Failure: Error {
     var reason: String
+    /// True if the server can't parse or evaluate this query.
+    var isInvalidQuery: Bool = false
   }
 
   /// The most bytes of the server's own text in a reason.
@@ -63,7 +65,10 @@ struct PrometheusServer: Sendable {
       throw Failure(
         reason: "Prometheus responded with HTTP \(response.status)"
           + quoted((body?.error ?? body?.message)?.text)
-          + hint)
+          + hint, 
+        // Other failures to execute a query, such as too many samples, have the same status.
+        isInvalidQuery: response.status == 400
+          || response.status == 422 && body?.error?.text.contains("same labelset") == true)
     }
     guard let body, body.status == "success", let result: Body.Result = body.data else {
       throw Failure(reason: "the response is not from Prometheus' query API; check the URL")

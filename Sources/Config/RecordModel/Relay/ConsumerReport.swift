@@ -11,6 +11,8 @@ package struct ConsumerReport: Hashable, Sendable, Codable {
   package struct Departure: Hashable, Sendable, Codable {
     package let id: Int64
     package let farewell: ReportTable.Farewell
+    /// The last records of a program that has ended by itself. It may have been in no summary.
+    package var records: [ConsumerRecord]?
   }
 
   package init(
@@ -23,7 +25,8 @@ package struct ConsumerReport: Hashable, Sendable, Codable {
 
   /// The prefixes under which the report stands for records in the store.
   package var prefixes: [String] {
-    records.map(\.prefix) + markers.map(\.prefix) + relays.flatMap(\.prefixes)
+    (records + (departures ?? []).flatMap { $0.records ?? [] }).map(\.prefix)
+      + markers.map(\.prefix) + relays.flatMap(\.prefixes)
   }
 
   /// Returns true if a change from `other` to this report must reach the store at once. A change of counts and

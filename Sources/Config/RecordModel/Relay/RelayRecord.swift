@@ -32,6 +32,8 @@ package struct RelayRecord: Hashable, Sendable, Codable {
   package var listedUnder: String?
   /// In a stored registration: true if the top relay enters instances in their rosters.
   package var keepsRosters: Bool?
+  /// In a stored registration: the name under which it does.
+  package var topRelay: String?
 
   package init(name: String, prefixes: [String], labels: [String: String]) {
     self.name = name
@@ -49,6 +51,7 @@ package struct RelayRecord: Hashable, Sendable, Codable {
     var record = RelayRecord(name: name, prefixes: prefixes, labels: labels)
     record.presence = .missing
     record.keepsRosters = keepsRosters
+    record.topRelay = topRelay
     return record
   }
 

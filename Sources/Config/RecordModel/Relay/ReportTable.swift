@@ -35,7 +35,7 @@ package struct ReportTable: Sendable {
     var heardAt: Duration
     /// True if the stream broke without a farewell.
     var isInterrupted: Bool = false
-    var farewell: Farewell?
+    var departure: ConsumerReport.Departure?
   }
 
   /// A number that grows with each change of the summary.
@@ -89,7 +89,10 @@ package struct ReportTable: Sendable {
     }
     entries[reporter]?.report = ConsumerReport()
     entries[reporter]?.report.departures = entry.report.departures
-    entries[reporter]?.farewell = farewell
+    let hasEnded: Bool = [.crash, .completion].contains(farewell) && entry.report.relays.isEmpty
+    entries[reporter]?.departure =
+      entry.departure
+      ?? .init(id: reporter.id, farewell: farewell, records: hasEnded ? entry.report.records : nil)
     if farewell == .exit, var relay: RelayRecord = entry.report.relays.first, relay.presence != nil
     {
       relay.presence = .stopped
@@ -132,10 +135,7 @@ package struct ReportTable: Sendable {
     var relays: [RelayRecord] = [relay]
     var departures: [ConsumerReport.Departure] = []
     for (reporter, entry) in entries.sorted(by: { $0.key < $1.key }) {
-      departures += entry.report.departures ?? []
-      if let farewell: Farewell = entry.farewell {
-        departures.append(.init(id: reporter.id, farewell: farewell))
-      }
+      departures += (entry.report.departures ?? []) + [entry.departure].compactMap(\.self)
       for record in ReportTable.records(of: entry) {
         groups[ExactText(record.prefix), default: []] += record.asGroups(id: reporter.id)
       }

@@ -76,6 +76,8 @@ package struct TrialMarker: Hashable, Sendable, Codable {
   package var canaries: [ConsumerGroup.Member]?
   /// The canaries that have reported a crash; nil if the writer can't tell a crash from silence.
   package var crashed: [Int64]? = []
+  /// The program that has crashed, in the marker of a single instance.
+  package var program: ProgramTag?
 
   package init(instance: String, prefix: String, of selection: Selection) {
     self.instance = instance

@@ -66,6 +66,8 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     package var lost: Int = 0
     /// The canaries that this step added and that run the candidate, longest first. Only a few are listed.
     package var canaries: [Canary]?
+    /// The programs that have had a canary in this step, and so need proof. Nil stands for consumers other than `exec`.
+    package var programs: [ProgramTag?]?
     /// The canary that has run the candidate for this step's whole bake; nil until one has.
     package var provenBy: String?
     /// The recent exits of canaries and of other instances; nil if there were none.

@@ -76,8 +76,6 @@ package struct Selection: Hashable, Sendable, Codable {
   /// A number that canaries repeat in their reports, which proves that they were alive after it was written;
   /// nil before the first call. A record alone does not prove that: a new leader extends every lease.
   package var rollCall: Int?
-  /// See `Roster.jobSeconds`. A younger program is not restarted for the candidate.
-  package var jobSeconds: Int64?
 
   package init(
     source: String, attempt: Int64, commit: CommitID, step: Int, entries: [Entry], ttlSeconds: Int

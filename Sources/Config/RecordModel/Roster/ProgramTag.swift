@@ -14,6 +14,9 @@ package struct ProgramTag: RawRepresentable, Hashable, Sendable, Codable {
     ).filter { !$0.isNumber }
     rawValue = text.byteHash
   }
+
+  /// The tag of the same words under `--once`, so that a migration is never taken for its server.
+  package var asJob: ProgramTag { ProgramTag(rawValue: ~rawValue) }
 }
 
 extension String {

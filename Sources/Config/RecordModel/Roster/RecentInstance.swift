@@ -1,85 +1,130 @@
 import ConfigModel
 
-/// An entry in the roster of a prefix. It outlasts the instance's record, and so shows what became of the instance.
+/// An entry in the roster of a prefix. It outlasts the instance's record, and so shows how the instance has ended.
 ///
-/// A running or failed instance has one of 256 keys, chosen by its name, under a lease of `lifetimeSeconds`.
-/// Each other state has a single key, with the last instance that ended that way.
+/// A running instance has one of 256 keys, chosen by its name. The other states have a key for each program, with
+/// the last instance that reached that state.
 package struct RecentInstance: Hashable, Sendable, Codable {
   package enum State: String, Hashable, Sendable, Codable {
     case running
-    /// The service has crashed, or could not start.
+    /// The program has accepted live keys.
+    case ran
+    /// The program has exited with an error on the live keys.
     case failed
-    /// The instance was stopped in an orderly way.
+    /// The instance has exited after it failed on the candidate of `attempt`.
+    case rejected
+    /// The instance got a stop signal. All programs share this key.
     case left
-    /// Its program has exited with 0 on the live keys, as a job or a recycled worker does.
+    /// The program has exited with 0 on the live keys.
     case completed
     /// The same with the candidate of `attempt`.
     case tried
   }
 
+  /// The start of a process, as the writer of its entries knows it.
+  package struct Start: Hashable, Sendable {
+    /// Seconds since 1970.
+    package let time: Int64
+    package let revision: Int64?
+
+    package init(time: Int64, revision: Int64?) {
+      self.time = time
+      self.revision = revision
+    }
+  }
+
+  /// The lease of `running` and `failed` entries. The others have none.
   package static let lifetimeSeconds: Int64 = 3_600
   private static let directory: String = "@recent/"
 
-  /// The name without a process ID, which survives a restart. Further processes of one host keep their ID.
-  package var name: String
+  package let name: String
   package let prefix: String
   package let program: ProgramTag?
-  /// True if the name is that of a host, which other programs may share.
-  private let isHostName: Bool?
-  /// The number of a host's processes that the entry stands for behind a relay; nil for one.
-  package var processes: Int?
-  package var state: State = .running
+  /// True if a consumer of 0.12.0 has removed the process ID from `name`.
+  let isHostName: Bool?
+  package let isJob: Bool?
+  package private(set) var state: State = .running
   /// The times of the start and of this write, in seconds since 1970 on the writer's clock.
-  package let since: Int64
-  package var seen: Int64
-  package let leaseSeconds: Int?
+  let since: Int64
+  package let seen: Int64
   /// The top relay that has written the entry; nil if the instance has.
   package let relay: String?
-  package var attempt: Int64?
-  /// True for a sink. Its entry has its own key and no lease, and no other instance replaces it.
+  package let attempt: Int64?
+  /// True for a sink. Its entry has its own key and no lease.
   package var isPermanent: Bool?
-  /// True once the instance is known to run beside the earlier ones, so that it can't hide their later loss.
-  package var isAdditional: Bool?
+  /// For `failed`: the keys that the program had, and the revision of the store at its start.
+  private(set) var position: ConsumerRecord.Position?
+  private(set) var startRevision: Int64?
+  /// For `rejected`: the candidate's commit, and true if the instance ran well on the live keys afterwards.
+  package private(set) var commit: CommitID?
+  package private(set) var hasRecovered: Bool?
 
   package init(of record: ConsumerRecord, since: Int64, now: Int64) {
-    name = record.stableName
+    name = record.instance
     prefix = record.prefix
     program = record.program
-    isHostName = record.stableName == record.instance ? nil : true
-    state = record.hasEnded == true ? .failed : .running
+    isHostName = nil
+    isJob = record.isJob
     self.since = since
     seen = now
-    leaseSeconds = record.canary?.leaseSeconds
     relay = record.relay
-    attempt = record.candidate?.verdict == .rejected ? nil : record.candidate?.attempt
+    attempt = record.candidate?.attempt
   }
 
-  /// Instances with the same slot replace each other, so a large fleet is only sampled.
-  package var slot: String {
-    String(name.byteHash &+ (isHostName == true ? program?.rawValue ?? 0 : 0))
+  /// Returns the entries that a record stands for; none if its process has never had keys.
+  ///
+  /// - Parameter farewell: nil while the process runs.
+  package static func entries(
+    of record: ConsumerRecord, after farewell: ReportTable.Farewell?, since start: Start, now: Int64
+  ) -> [RecentInstance] {
+    guard record.hasHadKeys else { return [] }
+    var entry = RecentInstance(of: record, since: start.time, now: now)
+    let isRejected: Bool = record.candidate?.verdict == .rejected
+    switch record.farewell ?? farewell {
+    case nil:
+      var ran: RecentInstance = entry
+      ran.state = .ran
+      return (record.isJob == true ? [] : [entry])
+        + (record.program != nil && record.accepted != nil && record.candidate == nil ? [ran] : [])
+    case .silence, .handover: return []
+    case .crash where record.candidate != nil, .exit where isRejected, .completion where isRejected:
+      entry.state = .rejected
+      entry.commit = record.candidate?.commit
+      entry.hasRecovered = isRejected && record.accepted != nil && record.rejected == nil
+    case .crash:
+      entry.state = .failed
+      entry.position = record.rejected ?? record.accepted
+      entry.startRevision = start.revision
+    case .completion: entry.state = record.candidate == nil ? .completed : .tried
+    case .exit: entry.state = .left
+    }
+    return [entry]
   }
+
+  /// Instances with the same slot overwrite each other's entries, so a large fleet is only sampled.
   package var slotKey: String {
     ReservedKeys.consumers(of: prefix) + Self.directory
-      + (isPermanent == true ? "sink-" + name : slot)
+      + (isPermanent == true ? "sink-" + name : String(name.byteHash))
   }
-  package var hasLeft: Bool { state != .running && state != .failed }
-  package var key: String {
-    hasLeft ? ReservedKeys.consumers(of: prefix) + Self.directory + state.rawValue : slotKey
-  }
-  package var runSeconds: Int64 { seen &- since }
 
-  /// Returns the entry after a farewell; nil if that leaves the instance's fate open.
-  package func ending(with farewell: ReportTable.Farewell, at now: Int64) -> RecentInstance? {
-    var last: RecentInstance = self
-    last.seen = now
-    last.processes = nil
-    switch farewell {
-    case .exit: last.state = .left
-    case .completion: last.state = attempt == nil ? .completed : .tried
-    case .crash: last.state = .failed
-    case .silence, .handover: return nil
-    }
-    return last
+  package var key: String {
+    state == .running
+      ? slotKey : Self.key(of: state, program: state == .left ? nil : program, under: prefix)
+  }
+
+  /// The key of the program's last failure. It is deleted when the program finishes a run or takes new keys, since only
+  /// failures in a row make keys suspect.
+  package var failureKey: String { Self.key(of: .failed, program: program, under: prefix) }
+
+  static func key(of state: State, program: ProgramTag?, under prefix: String) -> String {
+    ReservedKeys.consumers(of: prefix) + directory + state.rawValue
+      + (program.map { "-\($0.rawValue)" } ?? "")
+  }
+
+  /// A service may write into its own folder, so an entry for another prefix does not count.
+  func isStored(at key: [UInt8]) -> Bool {
+    let start: String.UTF8View = (ReservedKeys.consumers(of: prefix) + Self.directory).utf8
+    return key.starts(with: start) && !key.dropFirst(start.count).contains(UInt8(ascii: "/"))
   }
 
   package static func isKey(_ key: [UInt8]) -> Bool {
@@ -97,4 +142,15 @@ extension ConsumerRecord {
     else { return instance }
     return String(instance[..<colon])
   }
+
+  /// False for a process that is still starting, or whose prefix is misspelled.
+  package var hasHadKeys: Bool { accepted != nil || candidate != nil || rejected?.keys ?? 0 > 0 }
+
+  /// The end that the record itself announces.
+  package var farewell: ReportTable.Farewell? {
+    isStopping == true ? .exit : hasEnded == true ? .crash : nil
+  }
+
+  /// True if the instance runs, and has accepted the latest keys that it knows.
+  package var isHealthy: Bool { accepted != nil && rejected == nil }
 }

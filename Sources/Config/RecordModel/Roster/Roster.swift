@@ -1,58 +1,35 @@
 import ConfigModel
 
-/// The recent instances of a prefix. It tells an idle service from a broken one and from an unreachable one,
-/// for `status`, `wait` and rollouts alike.
+/// The facts about a prefix's instances that outlast their records, for `status`, `wait` and rollouts alike.
 package struct Roster: Sendable {
   package typealias Item = (key: [UInt8], value: [UInt8], createRevision: Int64, modRevision: Int64)
+  private typealias Entry = (
+    instance: RecentInstance, key: [UInt8], createRevision: Int64, modRevision: Int64
+  )
 
-  private struct Entry {
-    let instance: RecentInstance
-    let start: Int64
-    let lastWrite: Int64
-
-    /// - Parameter job: the program that is known to end by itself.
-    func mayReplace(_ other: Entry, job: ProgramTag?) -> Bool {
-      guard instance.isAdditional != true, other.instance.isPermanent != true,
-        start > other.lastWrite,
-        instance.name == other.instance.name
-          || instance.since >= other.instance.seen &+ Roster.peerSeconds
-      else { return false }
-      let isSameProgram: Bool = instance.program == other.instance.program
-      if [.completed, .tried].contains(instance.state) {
-        return isSameProgram && family == other.family
-      }
-      // A deployment may change the command or the name, but rarely both.
-      return isSameProgram || family == other.family && (job == nil || instance.program != job)
-    }
-
-    /// The name without a scheduler's suffix.
-    private var family: Substring { instance.name.prefix(while: \.isLetter) }
+  /// The latest failure of a program on the live keys.
+  package struct Failure: Sendable {
+    package let instance: RecentInstance
+    /// The revision at which it was written.
+    package let revision: Int64
+    /// True if the process had started after an earlier failure of its program.
+    package let isRepeated: Bool
+    /// The record of a consumer with the same keys. Readers add its `commits`.
+    package var record: ConsumerRecord
   }
 
-  private struct Identity: Hashable {
-    let prefix: String
-    let name: String
-    let program: ProgramTag?
-  }
-
-  /// Instances that start within this time of each other are peers, and don't replace each other.
-  private static let peerSeconds: Int64 = 3
-  /// An instance that starts within this time of an orderly stop is part of a deployment.
-  private static let deploymentSeconds: Int64 = 120
-  /// The longest run that counts as a job's.
-  private static let longestJobSeconds: Int64 = 600
+  /// A program has lasted once it has run since its failure for twice as long as before it, and at least for this time.
+  private static let lastingSeconds: Int64 = 60
 
   package let prefix: String
-  /// The instances that stopped reporting without a farewell, and that no later one has replaced; sorted by name.
-  package private(set) var vanished: [RecentInstance] = []
-  /// The same for instances whose service has failed.
-  package private(set) var failed: [RecentInstance] = []
-  /// The revision at which the last of those failed; nil if there is none.
-  package private(set) var brokenAt: Int64?
-  /// The running instances that have replaced none, but would seem to if an earlier one were lost.
-  package private(set) var additional: Set<String> = []
-  private let instances: [RecentInstance]
-  private let present: [RecentInstance]
+  /// The instances that have stopped reporting without a farewell, sorted by name. They may be dead or cut off.
+  package let silent: [RecentInstance]
+  /// The failures after which the program has not finished a run, sorted by instance. Readers remove those on earlier keys.
+  package var failures: [Failure] = []
+  /// True if a relay counts instances without naming them, so that `silent` has none of any relay.
+  package let isSampled: Bool
+  private let entries: [Entry]
+  private let running: [ConsumerRecord]
 
   /// Returns the rosters among the keys of the consumers' folder, sorted by prefix.
   ///
@@ -61,119 +38,96 @@ package struct Roster: Sendable {
     -> [Roster]
   {
     let entries: [Entry] = items.compactMap { item in
-      // A service may write into its own folder, so an entry for another prefix does not count.
       guard RecentInstance.isKey(item.key),
         let found: RecentInstance = try? ReservedKeys.decode(from: item.value),
-        item.key.elementsEqual(found.key.utf8)
+        found.isStored(at: item.key)
       else { return nil }
-      return Entry(
-        instance: found, start: found.hasLeft ? item.modRevision : item.createRevision,
-        lastWrite: item.modRevision)
+      return (found, item.key, item.createRevision, item.modRevision)
     }
     guard !entries.isEmpty else { return [] }
-    var processes: [Identity: Set<String>] = [:]
-    var terse: Set<String> = []
-    let entered = Set(entries.lazy.filter { !$0.instance.hasLeft }.map(\.instance.name))
-    for record in consumers where record.hasEnded != true {
-      if record.instances == nil {
-        let name: String = entered.contains(record.instance) ? record.instance : record.stableName
-        processes[Identity(prefix: record.prefix, name: name, program: record.program), default: []]
-          .insert(record.instance)
-      } else {
-        terse.insert(record.prefix)
-      }
-    }
+    let running: [String: [ConsumerRecord]] = Dictionary(
+      grouping: consumers.lazy.filter { $0.hasEnded != true && $0.isJob != true }, by: \.prefix)
     return Dictionary(grouping: entries, by: \.instance.prefix).sorted { $0.key < $1.key }.map {
-      prefix, entries in
-      Roster(of: prefix, entries: entries) {
-        processes[Identity(prefix: prefix, name: $0.name, program: $0.program), default: []].count
-          >= $0.processes ?? 1 || $0.relay != nil && terse.contains(prefix)
-      }
+      Roster(
+        of: $0, entries: $1.sorted { $0.instance.name < $1.instance.name },
+        running: running[$0] ?? [])
     }
   }
 
-  private init(of prefix: String, entries: [Entry], isRunning: (RecentInstance) -> Bool) {
+  private init(of prefix: String, entries: [Entry], running: [ConsumerRecord]) {
     self.prefix = prefix
-    instances = entries.map(\.instance)
-    present = instances.filter { $0.state == .running && isRunning($0) }
-    var successors: [Entry] = entries.sorted {
-      ($0.start, $0.instance.name) < ($1.start, $1.instance.name)
+    self.entries = entries
+    self.running = running
+    let names = Set(running.lazy.map(\.instance))
+    let hasUnnamed: Bool = running.contains { $0.instances != nil }
+    isSampled = hasUnnamed
+    silent = entries.map(\.instance).filter { entry in
+      entry.state == .running && !names.contains(entry.name) && !(hasUnnamed && entry.relay != nil)
+        && !(entry.isHostName == true
+          && running.contains { $0.stableName == entry.name && $0.program == entry.program })
     }
-    let missing: [Entry] = entries.filter { !$0.instance.hasLeft && !isRunning($0.instance) }
-    var running: [Entry] = successors.filter { !$0.instance.hasLeft && isRunning($0.instance) }
-    let earlier: [Entry] = running
-    let job: ProgramTag? = last(.completed)?.program
-    if let stopped: RecentInstance = last(.left),
-      let index: Int = successors.lastIndex(where: {
-        !$0.instance.hasLeft && $0.instance.since > stopped.since
-          && ($0.instance.since &- stopped.seen).magnitude <= Self.deploymentSeconds
-      })
+    for entry in entries
+    where entry.instance.state == .failed
+      && last(.completed, of: entry.instance.program)?.modRevision ?? 0 < entry.modRevision
     {
-      successors.remove(at: index)
+      var record = ConsumerRecord(instance: entry.instance.name, prefix: prefix)
+      // An entry of 0.12.0 doesn't name its keys.
+      record.accepted =
+        entry.instance.position ?? .init(revision: entry.modRevision, keys: 0, since: "")
+      failures.append(
+        Failure(
+          instance: entry.instance, revision: entry.modRevision,
+          isRepeated: entry.instance.startRevision ?? 0 >= entry.createRevision, record: record))
     }
-    for entry in missing.sorted(by: { $0.instance.name < $1.instance.name }) {
-      if let index: Int = successors.firstIndex(where: { $0.mayReplace(entry, job: job) }) {
-        let successor: Entry = successors.remove(at: index)
-        running.removeAll { $0.instance == successor.instance }
-      } else if entry.instance.state == .failed {
-        failed.append(entry.instance)
-        brokenAt = max(brokenAt ?? 0, entry.lastWrite)
-      } else {
-        vanished.append(entry.instance)
+  }
+
+  /// Returns the key of an entry. Those of 0.12.0 are in other slots than their names have now.
+  package func key(of instance: RecentInstance) -> String? {
+    entries.first { $0.instance == instance }.map { String(decoding: $0.key, as: UTF8.self) }
+  }
+
+  package var hasRunningInstance: Bool { !running.isEmpty }
+
+  /// Returns the failures that cast doubt on the current keys.
+  ///
+  /// - Parameter now: seconds since 1970.
+  package func openFailures(now: Int64) -> [Failure] {
+    failures.filter { failure in
+      let entry: RecentInstance = failure.instance
+      guard now &- entry.seen < RecentInstance.lifetimeSeconds else { return false }
+      let run: Int64 =
+        entry.seen
+        &- (entry.position.flatMap { secondsSince1970(ofTimestamp: $0.since) } ?? entry.since)
+      let healthy: [ConsumerRecord] = running.filter(\.isHealthy)
+      let peers: [ConsumerRecord] = healthy.filter { $0.program == entry.program }
+      let hasLasted: Bool = peers.contains { peer in
+        let start: Int64 = peer.accepted.flatMap { secondsSince1970(ofTimestamp: $0.since) } ?? now
+        return now &- max(start, entry.seen) > max(Self.lastingSeconds, 2 &* run)
       }
-    }
-    additional = Set(
-      running.filter { entry in (earlier + missing).contains { entry.mayReplace($0, job: job) } }
-        .map(\.instance.name))
-  }
-
-  /// The time from which a prefix without instances is idle, and not just between two starts; nil if an instance is
-  /// unaccounted for, or if none has ever left.
-  package var idleSince: Int64? {
-    guard vanished.isEmpty, failed.isEmpty else { return nil }
-    return instances.filter(\.hasLeft).map { $0.seen &+ Int64($0.leaseSeconds ?? 0) }.max()
-  }
-
-  /// The time within which the prefix's programs end by themselves; nil unless one has.
-  package var jobSeconds: Int64? {
-    last(.completed).flatMap {
-      (0...Self.longestJobSeconds).contains($0.runSeconds)
-        ? 2 * $0.runSeconds + Self.peerSeconds : nil
+      let changedAt: Int64 = failure.record.commits?.running?.revision ?? .max
+      let isNewcomer: Bool =
+        firstRun(of: entry.program) ?? .max >= changedAt && peers.count < healthy.count
+      let isRestarted: Bool = peers.contains { $0.stableName == failure.record.stableName }
+      return !hasLasted && !isNewcomer
+        && (failure.isRepeated || !isRestarted && entry.isJob != true)
     }
   }
 
-  package func hasEntry(named name: String) -> Bool {
-    instances.contains { !$0.hasLeft && $0.name == name }
+  /// Returns the revision at which a program first accepted live keys; nil if it is not known to have.
+  package func firstRun(of program: ProgramTag?) -> Int64? {
+    [last(.ran, of: program), last(.completed, of: program)].compactMap { $0?.createRevision }.min()
   }
 
-  /// Returns true if a program has ended by itself with a candidate.
-  package func hasCompletion(of attempt: Int64) -> Bool { last(.tried)?.attempt == attempt }
+  package func hasCompleted(_ program: ProgramTag?) -> Bool { last(.completed, of: program) != nil }
 
-  /// Returns true if the last instance that was stopped had this candidate, or recently one that it may have replaced.
-  package func hasDeparture(during attempt: Int64, now: Int64) -> Bool {
-    guard let stopped: RecentInstance = last(.left), stopped.attempt != nil else { return false }
-    return stopped.attempt == attempt
-      || now &- stopped.seen < RecentInstance.lifetimeSeconds
-        && instances.allSatisfy { $0.seen <= stopped.seen }
+  /// Returns the last instance of each program that has reached a state.
+  package func instances(_ state: RecentInstance.State) -> [RecentInstance] {
+    entries.map(\.instance).filter { $0.state == state }
   }
 
-  /// Returns true if an instance may be a job that has yet to reach its end.
-  package func isMidRun(_ name: String, now: Int64) -> Bool {
-    present.contains { $0.name == name && now &- $0.since <= jobSeconds ?? .min }
-  }
-
-  /// Returns a job that has run with a candidate for about as long as the last one without it. Nil if an
-  /// instance has outlived such a run, since that one can prove a whole bake.
-  package func witness(of attempt: Int64, now: Int64) -> String? {
-    guard let usual: RecentInstance = last(.completed), let limit: Int64 = jobSeconds,
-      let tried: RecentInstance = last(.tried),
-      tried.attempt == attempt, tried.runSeconds >= usual.runSeconds / 2,
-      present.allSatisfy({ now &- $0.since <= limit })
-    else { return nil }
-    return tried.name
-  }
-
-  private func last(_ state: RecentInstance.State) -> RecentInstance? {
-    instances.first { $0.state == state }
+  private func last(_ state: RecentInstance.State, of program: ProgramTag?) -> Entry? {
+    entries.filter { $0.instance.state == state && $0.instance.program == program }.max {
+      $0.modRevision < $1.modRevision
+    }
   }
 }

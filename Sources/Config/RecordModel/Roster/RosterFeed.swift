@@ -3,121 +3,114 @@ import ConfigModel
 /// Turns a top relay's summaries into writes to the rosters.
 package struct RosterFeed: Sendable {
   private struct Tracked: Sendable {
-    var id: Int64
-    var entry: RecentInstance
-    /// The revision that the instance had when its entry was written.
-    var revision: Int64?
+    let id: Int64
+    var record: ConsumerRecord
+    let start: RecentInstance.Start
     var missingSince: Int64?
-    /// The time at which each process that shares the entry was first seen, by its id.
-    var processes: [Int64: Int64] = [:]
-
-    /// Returns the number of processes that the entry counts, and that have not left in an orderly way.
-    func expected(after farewells: [Int64: ReportTable.Farewell]) -> Int {
-      (entry.processes ?? 0)
-        - processes.keys.count { [.exit, .completion].contains(farewells[$0]) }
-    }
   }
 
-  /// The written entries of running and vanished instances, by key.
+  private typealias Process = (id: Int64, record: ConsumerRecord)
+
+  /// The running and silent instances that have an entry, by its key.
   private var tracked: [String: Tracked] = [:]
+  /// The processes in the last summary whose end is in the roster.
+  private var ended: Set<Int64> = []
+  /// The keys of the `ran` entries that were written.
+  private var programs: Set<String> = []
 
   package init() {}
 
   /// Returns the entry for each key that must change, or nil to delete it. Only a few instances of a prefix are entered.
   ///
-  /// - Parameter now: seconds since 1970.
-  package mutating func changes(for report: ConsumerReport, now: Int64) -> [String: RecentInstance?]
+  /// - Parameter now: the start of the processes that are new in this summary.
+  package mutating func changes(for report: ConsumerReport, now: RecentInstance.Start) -> [String:
+    RecentInstance?]
   {
-    var changes: [String: RecentInstance?] = [:]
-    var present: [String: Tracked] = instances(in: report, now: now)
-    let farewells: [Int64: ReportTable.Farewell] = Dictionary(
-      (report.departures ?? []).map { ($0.id, $0.farewell) }
-    ) { $1 }
-    // While one of a host's processes is lost, the stored entry keeps its count, which shows the loss.
-    let incomplete: [String: Tracked] = present.filter {
-      $1.processes.count < tracked[$0]?.expected(after: farewells) ?? 0
+    let summaries: [[Process]] = report.records.map {
+      $0.expanded(lease: 0).filter { $0.record.instances == nil }
     }
-    for key in incomplete.keys { present[key] = nil }
-    for (key, old) in tracked.sorted(by: { $0.key < $1.key }) where present[key]?.id != old.id {
-      if incomplete[key] == nil,
-        let last: RecentInstance = farewells[old.id].flatMap({
-          old.entry.ending(with: $0, at: now)
-        })
-      {
-        changes[key] = .some(nil)
-        changes[last.key] = last
-        tracked[key] = last.hasLeft ? nil : Tracked(id: 0, entry: last, missingSince: now)
-      } else if now - (old.missingSince ?? now) > RecentInstance.lifetimeSeconds {
-        changes[key] = .some(nil)
-        tracked[key] = nil
-      } else {
-        tracked[key]?.missingSince = old.missingSince ?? now
+    // Among instances that are only counted, one without an entry may have run for long.
+    let isSampled: Bool = report.records.contains {
+      $0.groups != nil && $0.expanded(lease: 0).contains { $0.record.instances != nil }
+    }
+    var changes: [String: RecentInstance?] = endings(
+      in: summaries, departures: report.departures ?? [],
+      now: isSampled ? .init(time: now.time, revision: nil) : now)
+    let known = Set(tracked.values.map(\.id))
+    var present: Set<String> = []
+    for summary in summaries {
+      let running: [Process] = summary.filter { $0.record.farewell == nil }
+      let sample: [Process] =
+        running.filter { known.contains($0.id) }
+        + running.lazy.filter { !known.contains($0.id) }.prefix(SummaryLimits.namedInstances)
+      for (id, record) in sample.prefix(SummaryLimits.namedInstances) {
+        for entry in RecentInstance.entries(of: record, after: nil, since: now, now: now.time) {
+          guard entry.state == .running else {
+            if programs.insert(entry.key).inserted { changes[entry.key] = entry }
+            continue
+          }
+          guard present.insert(entry.key).inserted else { continue }
+          let old: Tracked? = tracked[entry.key].flatMap { $0.id == id ? $0 : nil }
+          tracked[entry.key] = Tracked(id: id, record: record, start: old?.start ?? now)
+          if let before: Int64 = old?.record.accepted?.revision, before > 0,
+            record.accepted?.revision ?? 0 > before, changes[entry.failureKey] == nil,
+            entry.program != nil
+          {
+            changes[entry.failureKey] = .some(nil)
+          }
+          if old == nil || old?.missingSince != nil
+            || old?.record.accepted?.revision != record.accepted?.revision
+          {
+            changes[entry.key] = RecentInstance(
+              of: record, since: (old?.start ?? now).time, now: now.time)
+          }
+        }
       }
     }
-    for (key, new) in present {
-      let old: Tracked? = tracked.updateValue(new, forKey: key)
-      if old?.id != new.id || old?.revision != new.revision || old?.entry.state != new.entry.state
-        || old?.missingSince != nil || old?.entry.isAdditional != new.entry.isAdditional
-        || old?.entry.processes != new.entry.processes
-      {
-        changes[key] = new.entry
+    for (key, old) in tracked where !present.contains(key) {
+      tracked[key]?.missingSince = old.missingSince ?? now.time
+      guard now.time - (old.missingSince ?? now.time) > RecentInstance.lifetimeSeconds else {
+        continue
       }
+      changes[key] = .some(nil)
+      tracked[key] = nil
     }
     return changes
   }
 
   /// Makes the next changes include all running instances, as after the loss of their lease.
   package mutating func invalidate() {
-    for index in tracked.indices { tracked.values[index].revision = -1 }
+    for index in tracked.indices { tracked.values[index].record.accepted?.revision = -1 }
+    programs = []
   }
 
-  private func instances(in report: ConsumerReport, now: Int64) -> [String: Tracked] {
-    let starts: [Int64: RecentInstance] = Dictionary(
-      tracked.values.flatMap { known in
-        ([known.id] + known.processes.keys).map { ($0, known.entry) }
-      }
-    ) {
-      $0.key < $1.key ? $0 : $1
+  private mutating func endings(
+    in summaries: [[Process]], departures: [ConsumerReport.Departure], now: RecentInstance.Start
+  )
+    -> [String: RecentInstance?]
+  {
+    let byID: [Int64: [Tracked]] = Dictionary(grouping: tracked.values, by: \.id)
+    var ends: [(process: Process, farewell: ReportTable.Farewell?)] = summaries.joined().filter {
+      $0.record.farewell != nil
+    }.map { ($0, nil) }
+    for departure in departures {
+      let records: [ConsumerRecord] = departure.records ?? byID[departure.id]?.map(\.record) ?? []
+      ends += records.map { ((departure.id, $0), departure.farewell) }
     }
-    let byPrefix: [String: [Tracked]] = Dictionary(grouping: tracked.values, by: \.entry.prefix)
-    var found: [String: Tracked] = [:]
-    for summary in report.records {
-      let named: [(id: Int64, record: ConsumerRecord)] = summary.expanded(lease: 0).filter {
-        $0.record.instances == nil
-      }
-      let ordered =
-        named.filter { starts[$0.id] != nil }
-        + named.lazy.filter { starts[$0.id] == nil }.prefix(SummaryLimits.namedInstances)
-      for (id, record) in ordered.prefix(SummaryLimits.namedInstances) {
-        var entry = RecentInstance(of: record, since: starts[id]?.since ?? now, now: now)
-        entry.isAdditional = starts[id]?.isAdditional
-        // By now, the record of a predecessor has expired.
-        if now - entry.since > Int64(entry.leaseSeconds ?? 0) * 2, record.hasEnded != true {
-          let others: [Tracked] = byPrefix[entry.prefix, default: []].filter {
-            $0.entry.since < entry.since
-          }
-          if !others.isEmpty, others.allSatisfy({ other in named.contains { $0.id == other.id } }) {
-            entry.isAdditional = true
-          }
-        }
-        // The processes of one host share an entry, since each relay must give an instance the same key.
-        found[entry.key] =
-          found[entry.key] ?? Tracked(id: id, entry: entry, revision: record.accepted?.revision)
-        if record.hasEnded != true, record.instance != entry.name,
-          found[entry.key]?.entry.name == entry.name
-        {
-          found[entry.key]?.processes[id] = tracked[entry.key]?.processes[id] ?? now
-        }
+    var changes: [String: RecentInstance?] = [:]
+    for (process, farewell) in ends where !ended.contains(process.id) {
+      let start: RecentInstance.Start = byID[process.id]?.first?.start ?? now
+      for entry in RecentInstance.entries(
+        of: process.record, after: farewell, since: start, now: now.time)
+      {
+        changes[entry.key] = entry
+        if entry.state == .completed { changes[entry.failureKey] = .some(nil) }
+        guard tracked[entry.slotKey]?.id == process.id else { continue }
+        changes[entry.slotKey] = .some(nil)
+        tracked[entry.slotKey] = nil
       }
     }
-    return found.mapValues { instance in
-      // A young process may be the successor of one whose record has yet to expire.
-      let count: Int = instance.processes.values.count {
-        now - $0 > Int64(instance.entry.leaseSeconds ?? 0) * 2
-      }
-      var counted: Tracked = instance
-      counted.entry.processes = count > 1 ? count : nil
-      return counted
-    }
+    ended = Set(ends.map(\.process.id))
+    return changes
   }
 }

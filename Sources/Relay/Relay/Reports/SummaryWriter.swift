@@ -42,6 +42,8 @@ actor SummaryWriter {
   private var feed = RosterFeed()
   /// The lease of the rosters' entries. It lasts for a day, so that an outage of the relay does not hide its instances.
   private var rosterLease: (id: Int64, renewedAt: ContinuousClock.Instant?)?
+  /// The revision of the last write to a roster.
+  private var rosterRevision: Int64?
   private static let rosterSeconds: Int64 = 86_400
 
   init(upstream: Upstream, keeper: ReplicaKeeper) {
@@ -60,7 +62,8 @@ actor SummaryWriter {
       try await renewRosterLease()
       var next: RosterFeed = feed
       let changes: [String: RecentInstance?] = next.changes(
-        for: summary.report, now: Int64(Date().timeIntervalSince1970))
+        for: summary.report,
+        now: .init(time: Int64(Date().timeIntervalSince1970), revision: rosterRevision))
       try await enter(changes.filter { $0.value?.state != .running })
       try await replace(with: try encoding(of: summary, lease: id).entries)
       try await enter(changes.filter { $0.value?.state == .running })
@@ -91,6 +94,7 @@ actor SummaryWriter {
     for relay in relays where relay.presence == .running {
       var registration: RelayRecord = relay.registration
       registration.keepsRosters = true
+      registration.topRelay = relays.first?.name
       registration.listedUnder = upstream.scope.folders[0]
       wanted[relay.registrationKey] = registration
     }
@@ -132,13 +136,17 @@ actor SummaryWriter {
     while case let part = due.prefix(RelayLimits.operations), !part.isEmpty {
       var request = Etcdserverpb_TxnRequest()
       for (key, instance) in part {
+        var lease: Int64? = instance?.state == .running ? rosterLease?.id : 0
+        if instance?.state == .failed { lease = try await upstream.client.rosterLease(for: [key]) }
+        guard let lease else { continue }
         let entry: Entry? = try instance.map {
-          Entry(value: try ReservedKeys.encode($0), lease: $0.hasLeft ? 0 : rosterLease?.id ?? 0)
+          Entry(value: try ReservedKeys.encode($0), lease: lease)
         }
         request.success += operations(from: [:], to: [ExactText(key): entry])
       }
-      let _: Etcdserverpb_TxnResponse = try await upstream.call(
+      let response: Etcdserverpb_TxnResponse = try await upstream.call(
         "/etcdserverpb.KV/Txn", request, kind: .write)
+      rosterRevision = response.header.revision
       due.removeFirst(part.count)
     }
   }

@@ -1,6 +1,6 @@
 import RecordModel
 
-/// The proof, for each prefix, that one process has run the candidate for a step's whole bake.
+/// The proof, for each prefix, that a process of each program has run the candidate for a step's whole bake.
 ///
 /// That process must be one that the step added, if it added any, must then answer a roll call, and must have been
 /// measured by every check. Durations are the step's healthy time.
@@ -11,8 +11,9 @@ struct BakeEvidence: Sendable {
   private var ends: [Int64: (time: Duration, rollCall: Int)] = [:]
   /// The canary that has proven each prefix.
   private var witnesses: [String: String] = [:]
-  /// The prefixes in which the step has had a canary. Their need for proof outlasts that canary.
-  private var expected: Set<String> = []
+  /// The programs of each prefix that have had a canary in this step, and when each was last seen running. Their need
+  /// for proof outlasts them by one bake.
+  private var expected: [String: [ProgramTag?: Duration]] = [:]
 
   /// The time of the last observation, and of the last one before a setback.
   private var latest: Duration = .zero
@@ -26,7 +27,9 @@ struct BakeEvidence: Sendable {
       // 1a9946b kept no evidence, but a step that awaits approval has baked.
       let isTrusted: Bool = record.elapsedSeconds == nil && record.phase == .approval
       witnesses[prefix.prefix] = prefix.provenBy ?? (isTrusted ? "an earlier release" : nil)
-      if prefix.canaries != nil { expected.insert(prefix.prefix) }
+      for program in prefix.programs ?? [] {
+        expected[prefix.prefix, default: [:]][program] = .seconds(record.elapsedSeconds ?? 0)
+      }
       for canary in prefix.canaries ?? [] {
         if let lease = Int64(canary.process) { starts[lease] = .seconds(canary.since) }
       }
@@ -43,13 +46,15 @@ struct BakeEvidence: Sendable {
     var running: [Int64: Duration] = [:]
     var finished: [Int64: (time: Duration, rollCall: Int)] = [:]
     for group in census.groups {
-      if census.isIdle(group) {
-        expected.remove(group.prefix)
-      } else if group.isStaged,
-        group.instances.contains(where: { census.isInStep(group) ? $0.isSelected : $0.isAdded })
+      var programs: [ProgramTag?: Duration] = expected[group.prefix] ?? [:]
+      for instance in group.instances
+      where programs[instance.service.program] != nil
+        || group.isStaged && (census.isInStep(group) ? instance.isSelected : instance.isAdded)
       {
-        expected.insert(group.prefix)
+        programs[instance.service.program] = healthy
       }
+      programs = programs.filter { healthy - $0.value <= bake }
+      expected[group.prefix] = programs.isEmpty ? nil : programs
       for canary in group.instances where canary.hasAccepted {
         let start: Duration = starts[canary.lease] ?? healthy
         running[canary.lease] = start
@@ -67,22 +72,24 @@ struct BakeEvidence: Sendable {
   /// - Parameter isMeasured: returns whether every check has a reading from a monotonic time or later.
   mutating func conclude(_ census: CanaryCensus, exits: ExitTally, isMeasured: (Duration) -> Bool) {
     for group in census.groups where needsProof(group) {
-      if let job: String = group.roster?.witness(of: census.rollout.attempt, now: census.now) {
-        witnesses[group.prefix] = oneLine(job, bytes: 100)
-        continue
-      }
       func hasProof(_ canary: CanaryCensus.Instance) -> Bool {
-        ends[canary.lease].map { canary.repeats($0.rollCall) && isMeasured($0.time) } == true
-          && group.roster?.isMidRun(canary.name, now: census.now) != true
+        group.finishers[canary.service.program] != nil
+          || ends[canary.lease].map { canary.repeats($0.rollCall) && isMeasured($0.time) } == true
       }
+      let proven = Set(group.instances.filter(hasProof).map(\.service.program)).union(
+        group.finishers.keys)
       // A canary that was restarted while no other instance was must prove itself, too.
       guard
         exits.restarted(in: group).count(where: { !hasProof($0) }) <= census.allowance(of: group),
+        expected[group.prefix, default: [:]].keys.allSatisfy(proven.contains),
         group.instances.services.allSatisfy({
           !$0.contains(where: \.isSelected) || $0.contains(where: hasProof)
         })
       else { continue }
-      witnesses[group.prefix] = group.witnesses.first(where: hasProof).map { Self.name(of: $0) }
+      let witness: String? =
+        group.witnesses.isEmpty
+        ? group.finishers.values.min() : group.witnesses.first(where: hasProof)?.record.instance
+      witnesses[group.prefix] = witness.map { oneLine($0, bytes: 100) }
     }
   }
 
@@ -90,14 +97,13 @@ struct BakeEvidence: Sendable {
   mutating func restart(_ group: CanaryCensus.Group) {
     witnesses[group.prefix] = nil
     restartedAt = latest
-    if group.isStaged { expected.insert(group.prefix) }
     for instance in group.instances { starts[instance.lease] = nil }
   }
 
   func hasProof(of group: CanaryCensus.Group) -> Bool { witnesses[group.prefix] != nil }
 
   func needsProof(_ group: CanaryCensus.Group) -> Bool {
-    group.isStaged && expected.contains(group.prefix) && witnesses[group.prefix] == nil
+    group.isStaged && expected[group.prefix] != nil && witnesses[group.prefix] == nil
   }
 
   /// Returns the shortest bake among the longest-running canaries of the unproven prefixes.
@@ -109,19 +115,18 @@ struct BakeEvidence: Sendable {
   }
 
   func write(to counts: inout RolloutRecord.Prefix, of group: CanaryCensus.Group, limit: Int) {
-    guard expected.contains(group.prefix) else { return }
+    guard expected[group.prefix] != nil || hasProof(of: group) else { return }
+    counts.programs = expected[group.prefix]?.keys.sorted {
+      $0.map { Int($0.rawValue) } ?? -1 < $1.map { Int($0.rawValue) } ?? -1
+    }
     counts.provenBy = witnesses[group.prefix]
     counts.canaries = group.witnesses.prefix(limit).compactMap { canary in
       starts[canary.lease].map {
         RolloutRecord.Canary(
-          instance: Self.name(of: canary), process: String(canary.lease),
+          instance: oneLine(canary.record.instance, bytes: 100), process: String(canary.lease),
           since: Int(($0 / .seconds(1)).rounded(.up)))
       }
     }
-  }
-
-  private static func name(of canary: CanaryCensus.Instance) -> String {
-    oneLine(canary.record.instance, bytes: 100)
   }
 }
 

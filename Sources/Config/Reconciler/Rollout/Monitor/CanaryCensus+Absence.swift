@@ -1,59 +1,61 @@
-import ConfigModel
 import RecordModel
 
-/// The meaning of a prefix without running instances: idle, broken or unreachable.
+/// The treatment of a prefix without running instances: it waits for one bake, and then passes as untried.
 extension CanaryCensus {
-  /// Returns true if all instances have left in an orderly way, and the candidate can't be the reason.
-  func mayBeIdle(_ group: Group) -> Bool {
-    guard group.instances.isEmpty, !group.isBroken,
-      let roster: Roster = group.roster, roster.idleSince != nil,
-      rollout.settings.holdsIdle != true
-    else { return false }
-    if roster.hasCompletion(of: rollout.attempt) {
-      return roster.witness(of: rollout.attempt, now: now) != nil
-    }
-    return group.silent.isEmpty && !roster.hasDeparture(during: rollout.attempt, now: now)
+  /// True if the step has to bake: it has a canary, or it is the first in which an instance may start.
+  var needsBake: Bool {
+    hasCanary
+      || rollout.settings.withoutConsumers == .hold
+        && groups.contains { isInStep($0) && $0.isVacant && $0.entries.count == 1 }
   }
 
-  /// Returns true if the instances have also stayed away for longer than a restart takes.
-  func isIdle(_ group: Group) -> Bool { mayBeIdle(group) && group.roster?.idleSince ?? .max <= now }
+  func mayPassWithoutCanary(_ group: Group) -> Bool {
+    group.isVacant && (rollout.settings.holdsIdle != true || group.isProvenByJobs)
+  }
 
   /// Returns the reason to wait for instances that follow a staged folder, but are not running.
-  func absence(in folder: String) -> RolloutDoubt? {
+  func absence(in folder: String) -> String? {
     for group in groups
     where group.folders.contains(folder)
       && rollout.settings.steps.contains(where: { $0.applies(to: group.prefix) })
     {
+      guard let roster: Roster = group.roster else { continue }
       let start: String = "no canary for \(group.prefix): "
-      if let first: RecentInstance = group.roster?.vanished.first(where: {
-        group.instances.isEmpty || unreachable.contains($0.name)
+      let running = Set(group.instances.map(\.service.program))
+      if let first: RecentInstance = roster.silent.first(where: {
+        running.isEmpty || unreachable.contains($0.name)
+          || $0.attempt == rollout.attempt && !running.contains($0.program)
       }) {
-        return RolloutDoubt(
-          reason: start
-            + "\(quoted(first.name)) has stopped reporting, and may still be running. If it is gone, run: configsync del "
-            + Quoting.shell(first.key))
+        return start
+          + "\(quoted(first.name)) has stopped reporting, and may still be running; see 'configsync status'"
       }
-      guard group.instances.isEmpty, instances(of: folder).isEmpty else { continue }
-      if group.isBroken, rollout.settings.withoutConsumers == .hold {
-        return RolloutDoubt(
-          reason: start
-            + "its instances fail on the live keys. 'exec' tries the candidate at its next start; otherwise, use 'configsync rollout promote COMMIT --skip --reason TEXT'",
-          grace: MonitorLimits.pendingGrace)
+      guard running.isEmpty else { continue }
+      // A job that has only ever failed may succeed with its fix.
+      let quitter: RecentInstance? = roster.instances(.tried).first { entry in
+        entry.attempt == rollout.attempt && entry.isJob != true
+          && group.finishers[entry.program] == nil && roster.firstRun(of: entry.program) != nil
+          && !roster.failures.contains { $0.instance.program == entry.program }
       }
-      if mayBeIdle(group), !isIdle(group) {
-        return RolloutDoubt(
-          reason: start + "its last instance has just left, and may return",
-          grace: MonitorLimits.pendingGrace)
+      let rejecter: RecentInstance? = roster.instances(.rejected).first {
+        $0.commit == group.commit && group.finishers[$0.program] == nil
+      }
+      if let last: RecentInstance = quitter ?? rejecter {
+        return start
+          + "\(quoted(last.name)) has exited on this candidate, and no instance has started since"
       }
     }
     return nil
   }
 
-  /// The staged folders in which no instance has accepted the candidate so far.
-  var untried: [String]? {
+  /// Returns the staged folders in which no canary has lasted for a bake so far.
+  func untried(by evidence: BakeEvidence) -> [String]? {
     let before: [String] =
       rollout.lease == nil ? rollout.commits.flatMap(\.folders).sorted() : rollout.untried ?? []
-    let folders: [String] = before.filter { !instances(of: $0).contains(where: \.hasAccepted) }
+    let folders: [String] = before.filter { folder in
+      !groups.contains {
+        $0.folders.contains(folder) && (evidence.hasProof(of: $0) || $0.isProvenByJobs)
+      }
+    }
     return folders.isEmpty ? nil : folders
   }
 
@@ -68,5 +70,13 @@ extension CanaryCensus {
         ($0, Array(Set(instances(of: $0).map(\.name)).sorted().prefix(MonitorLimits.namedCanaries)))
       }
     ) { $1 }
+  }
+}
+
+extension CanaryCensus.Group {
+  /// True if a program has finished on the candidate, and the prefix has had no server, for which it can't vouch.
+  fileprivate var isProvenByJobs: Bool {
+    guard let roster, !finishers.isEmpty else { return false }
+    return roster.instances(.ran).allSatisfy { $0.isJob == true || roster.hasCompleted($0.program) }
   }
 }

@@ -46,7 +46,7 @@ extension CanaryCensus {
   /// A fault for each prefix with more failed canaries than `maxFailed` allows.
   ///
   /// Each prefix has its own allowance, so that the canaries of a large service can't outvote those of a small one.
-  var faults: [RolloutFault] {
+  func faults(readBy readers: RolloutState.Readers) -> [RolloutFault] {
     groups.compactMap { group in
       guard let commit: CommitID = group.commit, allowance(of: group) < 0 else { return nil }
       let rejecting: [Instance] = group.instances.filter(\.hasRejected)
@@ -58,7 +58,10 @@ extension CanaryCensus {
           .crashed, of: commit,
           "canary \(name) of \(group.prefix) crashed\(more)")
       }
-      let cause: String = first.report?.reason.map { ": " + quoted($0) } ?? ""
+      // The reason may quote a value.
+      let cause: String =
+        readers == .allTeams
+        ? "; see its log" : first.report?.reason.map { ": " + quoted($0) } ?? ""
       return RolloutFault(
         .rejected, of: commit,
         "canary \(quoted(first.record.instance)) of \(group.prefix) rejected the candidate\(more)"
@@ -77,17 +80,10 @@ extension CanaryCensus {
     }
     var doubts: [RolloutDoubt] = rollout.commits.flatMap { commit in
       commit.folders.compactMap { folder in
-        var doubt: RolloutDoubt? =
-          absence(in: folder)
-          ?? (gap(in: folder) ?? missingLabels(in: folder)).map { RolloutDoubt(reason: $0) }
-        doubt?.commit = commit.commit
-        return doubt
+        (absence(in: folder) ?? gap(in: folder) ?? missingLabels(in: folder)).map {
+          RolloutDoubt(reason: $0, commit: commit.commit)
+        }
       }
-    }
-    if rollout.bakeSeconds > 0, !hasCanary, rollout.deferred == nil,
-      !groups.filter(isInStep).allSatisfy(mayBeIdle)
-    {
-      doubts.append(RolloutDoubt(reason: "all canaries of step \(rollout.step) have exited"))
     }
     for group in groups {
       guard let name: String = group.sharedName else { continue }
@@ -181,7 +177,7 @@ extension CanaryCensus {
     }
     let followed: [Group] = groups.filter { $0.folders.contains(folder) }
     guard rollout.settings.withoutConsumers == .hold,
-      followed.isEmpty || !followed.allSatisfy(isIdle)
+      followed.isEmpty || !followed.allSatisfy(mayPassWithoutCanary)
     else { return nil }
     if instances.isEmpty { return start + "no running consumer follows its changed keys" }
     if instances.allSatisfy({ $0.profile == nil }) {

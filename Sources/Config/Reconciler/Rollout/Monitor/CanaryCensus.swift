@@ -19,8 +19,14 @@ struct CanaryCensus {
       instance = record.instance
       canaryName = record.canary?.name
       rejectsLive = record.rejected != nil
-      isHealthy = record.accepted != nil && record.rejected == nil
+      isHealthy = record.isHealthy
     }
+  }
+
+  /// The identity of the instances that can vouch for each other.
+  struct Service: Hashable {
+    var program: ProgramTag?
+    var prefixes: Set<ExactText> = []
   }
 
   /// A running consumer of a changed prefix.
@@ -38,8 +44,7 @@ struct CanaryCensus {
     var isAdded: Bool = false
     /// True if the monitor has seen this process accept the live keys.
     var wasHealthy: Bool = false
-    /// The prefixes that identify the instance's service.
-    var service: Set<ExactText> = []
+    var service = Service()
 
     var hasAccepted: Bool { isSelected && report?.verdict == .accepted }
 
@@ -58,8 +63,8 @@ struct CanaryCensus {
     var lost: [String] = []
     var silent: [String] = []
     var roster: Roster?
-    /// True if instances exit on the live keys, and none runs on them.
-    var isBroken: Bool = false
+    /// The programs that have exited with 0 both on the candidate and on the live keys, each with an instance's name.
+    var finishers: [ProgramTag?: String] = [:]
     /// The staged folders whose changes the prefix shows.
     var folders: Set<String> = []
     /// A relay that has counted instances without naming them. It names them once it sees a selection.
@@ -69,9 +74,10 @@ struct CanaryCensus {
     /// The entry of each step so far that applies to the prefix.
     var entries: [(step: Int, entry: Selection.Entry)] = []
 
-    /// True if no instance is there to be chosen: it exits at its start, or is a job between two runs.
-    var selectsEveryStart: Bool {
-      isBroken || instances.isEmpty && terseRelay == nil && roster?.jobSeconds != nil
+    /// True if the prefix has had consumers, and none is running or silent now.
+    var isVacant: Bool {
+      roster?.silent.isEmpty == true && silent.isEmpty && terseRelay == nil
+        && !instances.contains { $0.record.isHealthy || $0.record.rejectsLive }
     }
   }
 
@@ -85,13 +91,11 @@ struct CanaryCensus {
   private(set) var reachable: Set<Int64> = []
   /// True if a consumer of the source has the current step's labels.
   private(set) var knowsLabels: Bool = false
-  /// The vanished instances of services that have no running one. Other services can't vouch for them.
+  /// The silent instances of services that have no running one. Other services can't vouch for them.
   let unreachable: Set<String>
-  /// True if an instance of the source has vanished without having the candidate.
+  /// True if an instance of the source has fallen silent without having the candidate.
   let hasLostBystanders: Bool
   let rollout: RolloutRecord
-  /// Seconds since 1970.
-  let now: Int64
   private let source: String
   private let onceHealthy: Set<Int64>
 
@@ -101,23 +105,22 @@ struct CanaryCensus {
   ///   - onceHealthy: the `healthySoFar` of the previous census.
   init(
     of rollout: RolloutRecord, source: String, candidate: CandidateIndex, items: [StoredItem],
-    seniority: [Int64: Duration] = [:], onceHealthy: Set<Int64> = [], now: Int64 = 0
+    seniority: [Int64: Duration] = [:], onceHealthy: Set<Int64> = []
   ) {
-    self.now = now
     self.onceHealthy = onceHealthy
     self.rollout = rollout
     self.source = source
     let fleet = FleetReading(of: items, during: rollout, source: source)
     hasLostBystanders = fleet.rosters.values.contains {
-      $0.vanished.contains { $0.attempt != rollout.attempt }
+      $0.silent.contains { $0.attempt != rollout.attempt }
     }
     unreachable = Set(
       fleet.rosters.filter {
         fleet.consumers[$0.key, default: []].isEmpty
           && rollout.settings.stagedFolder(of: $0.key) != nil
-      }.flatMap { $0.value.vanished.map(\.name) })
+      }.flatMap { $0.value.silent.map(\.name) })
     let consumers: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = fleet.consumers
-    let services: [Int64: Set<ExactText>] = fleet.services(under: rollout.settings)
+    let services: [Int64: Service] = fleet.services(under: rollout.settings)
     var commits: [Int64: CommitID] = [:]
     for prefix in fleet.prefixes.union(candidate.selections.keys).sorted(by: {
       $0.lexicographicallyPrecedes($1)
@@ -126,13 +129,15 @@ struct CanaryCensus {
         continue
       }
       for index in group.instances.indices {
-        group.instances[index].service = services[group.instances[index].lease] ?? []
+        group.instances[index].service = services[group.instances[index].lease] ?? Service()
       }
       group.lost = fleet.crashed[prefix, default: []].sorted()
       group.silent = fleet.silent[prefix, default: []].sorted()
       group.roster = fleet.rosters[prefix]
-      group.isBroken =
-        fleet.failing.contains(prefix) && !group.instances.contains(where: \.record.isHealthy)
+      for entry in group.roster?.instances(.tried) ?? []
+      where entry.attempt == rollout.attempt && group.roster?.hasCompleted(entry.program) == true {
+        group.finishers[entry.program] = entry.name
+      }
       // A canary in a crash loop has a record for each start. It counts once, as failed.
       group.instances.removeAll { fleet.crashed[prefix]?.contains($0.record.instance) == true }
       let starts: [Duration] = group.instances.map { seniority[$0.lease] ?? .seconds(Int32.max) }
@@ -174,7 +179,6 @@ struct CanaryCensus {
         step: rollout.step, entries: group.entries.map(\.entry),
         ttlSeconds: ttlSeconds)
       selection.rollCall = rollCall == 0 ? nil : rollCall
-      selection.jobSeconds = group.roster?.jobSeconds
       return (group.prefix, selection)
     }
   }
@@ -255,7 +259,7 @@ struct CanaryCensus {
           for: step, among: group.terseRelay == nil ? matching : [], after: previous)
         var entry: Selection.Entry =
           group.terseRelay == nil ? choice.entry : previous ?? choice.entry
-        if group.selectsEveryStart {
+        if group.isVacant {
           entry = Selection.Entry(labels: step.labels, threshold: .max)
         }
         // A crashed canary is not replaced, or a bad commit would go from one instance to the next.

@@ -86,7 +86,7 @@ struct CanaryChoice {
 }
 
 extension [CanaryCensus.Instance] {
-  /// The instances of each service, in no order; none if all follow the same prefixes.
+  /// The instances of each service, in no order; none if all are of one service.
   var services: [[CanaryCensus.Instance]] {
     guard contains(where: { $0.service != first?.service }) else { return [] }
     return [[CanaryCensus.Instance]](Dictionary(grouping: self, by: \.service).values)

@@ -3,13 +3,14 @@ import RecordModel
 /// Compares the clean exits of canaries with those of other instances.
 ///
 /// A clean exit is how a deployment and an autoscaler stop an instance, but also how a liveness probe
-/// ends one that hangs. Only a clear excess among the canaries fails a rollout.
+/// ends one that hangs. Only a clear excess among the canaries fails a rollout. Programs that also finish on the live keys don't count.
 struct ExitTally: Sendable {
   private struct Process: Sendable {
     var name: String
     var isCanary: Bool
     /// True if the process started during the rollout.
     var isNew: Bool
+    var program: ProgramTag?
   }
 
   private struct Tally: Sendable {
@@ -62,20 +63,19 @@ struct ExitTally: Sendable {
         let known: Process? = last?.running[instance.lease]
         if last != nil, known == nil { tally.starts += 1 }
         tally.running[instance.lease] = Process(
-          name: instance.name, isCanary: instance.isSelected, isNew: known?.isNew ?? (last != nil))
+          name: instance.name, isCanary: instance.isSelected, isNew: known?.isNew ?? (last != nil),
+          program: instance.service.program)
       }
       let gone = (last?.running ?? [:]).filter { tally.running[$0.key] == nil }.sorted {
         $0.key < $1.key
       }
       tally.exits = (tally.exits.filter { now - $0.time < window } + gone.map { ($0.value, now) })
-        .suffix(Self.exitLimit)
+        .filter { group.finishers[$0.0.program] == nil }.suffix(Self.exitLimit)
       let selected: Int = group.instances.count(where: \.isSelected)
       tally.canaries = max(tally.canaries, selected)
       tally.share = max(tally.share, Double(selected) / Double(max(1, group.instances.count)))
       tallies[group.prefix] = tally
-      guard let commit: CommitID = group.commit, !gone.isEmpty, Self.hasExcess(tally),
-        !Self.areJobs(in: tally, of: group, census: census)
-      else {
+      guard let commit: CommitID = group.commit, !gone.isEmpty, Self.hasExcess(tally) else {
         return nil
       }
       return RolloutFault(
@@ -99,18 +99,6 @@ struct ExitTally: Sendable {
     counts.exits = tally.exited(canaries: true).count
     counts.otherExits = tally.exited(canaries: false).count
     counts.excusedExits = min(tally.starts, tally.exited(canaries: true).count { !$0.isNew })
-  }
-
-  /// Returns true if the canaries that exit are jobs: they run for as long as usual, or come and go beside a canary that lasts.
-  private static func areJobs(in tally: Tally, of group: CanaryCensus.Group, census: CanaryCensus)
-    -> Bool
-  {
-    guard let roster: Roster = group.roster, roster.hasCompletion(of: census.rollout.attempt) else {
-      return false
-    }
-    return roster.witness(of: census.rollout.attempt, now: census.now) != nil
-      || tally.running.values.contains { $0.isCanary && !$0.isNew }
-        && (roster.jobSeconds != nil || tally.exited(canaries: true).allSatisfy(\.isNew))
   }
 
   private static func hasExcess(_ tally: Tally) -> Bool {

@@ -9,10 +9,9 @@ struct FleetReading {
   private(set) var crashed: [[UInt8]: Set<String>] = [:]
   private(set) var silent: [[UInt8]: [String]] = [:]
   private(set) var rosters: [[UInt8]: Roster] = [:]
-  /// The prefixes of instances that have exited after a failure.
-  private(set) var failing: Set<[UInt8]> = []
 
   init(of items: [StoredItem], during rollout: RolloutRecord, source: String) {
+    var processes: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = [:]
     for item in items {
       let found: [(id: Int64, record: ConsumerRecord)] = ConsumerRecord.identified(
         key: item.key, value: item.value, lease: item.lease)
@@ -20,15 +19,22 @@ struct FleetReading {
       guard let prefix: [UInt8] = found.first.map({ Array($0.record.prefix.utf8) }) else {
         continue
       }
-      consumers[prefix, default: []] += found.lazy.filter { $0.record.hasEnded != true }
-      if found.contains(where: { $0.record.hasEnded == true }) { failing.insert(prefix) }
+      processes[prefix, default: []] += found.lazy.filter { $0.record.hasEnded != true }
+    }
+    consumers = processes.mapValues {
+      $0.filter { $0.record.isJob != true && $0.record.isStopping != true }
     }
     for roster in Roster.all(
       in: items.lazy.map { ($0.key, $0.value, $0.createRevision, $0.modRevision) },
-      consumers: consumers.values.joined().lazy.map(\.record))
+      consumers: processes.values.joined().lazy.map(\.record))
     {
-      rosters[Array(roster.prefix.utf8)] = roster
-      if !roster.failed.isEmpty { failing.insert(Array(roster.prefix.utf8)) }
+      let prefix = Array(roster.prefix.utf8)
+      rosters[prefix] = roster
+      // An instance that also fails on the live keys says nothing about a candidate that others can try.
+      for entry in roster.instances(.rejected)
+      where entry.attempt == rollout.attempt && (entry.hasRecovered == true || !isServed(prefix)) {
+        crashed[prefix, default: []].insert(entry.name)
+      }
     }
     let keys = Set(items.map(\.key))
     for item in items {
@@ -36,9 +42,16 @@ struct FleetReading {
         marker.attempt == rollout.attempt
       else { continue }
       let prefix = Array(marker.prefix.utf8)
+      // A command that has never run on the live keys blames nothing, beside instances that do.
+      if marker.program != nil, rosters[prefix]?.firstRun(of: marker.program) == nil,
+        isServed(prefix),
+        consumers[prefix]?.contains(where: { $0.record.program == marker.program }) == false
+      {
+        continue
+      }
       for (name, hasCrashed) in marker.losses(
         hasRecord: keys.contains(item.key.dropLast(TrialMarker.suffix.utf8.count)),
-        running: marker.canaries == nil ? nil : consumers[prefix, default: []].ids)
+        running: marker.canaries == nil ? nil : processes[prefix, default: []].ids)
       {
         if hasCrashed {
           crashed[prefix, default: []].insert(name)
@@ -49,21 +62,27 @@ struct FleetReading {
     }
   }
 
+  private func isServed(_ prefix: [UInt8]) -> Bool {
+    consumers[prefix]?.contains(where: \.record.isHealthy) == true
+  }
+
   var prefixes: Set<[UInt8]> {
     Set(consumers.keys).union(crashed.keys).union(silent.keys).union(rosters.keys)
   }
 
-  /// Returns the prefixes that identify each instance's service. An unstaged prefix that only one host follows is its
+  /// Returns the program and the prefixes that identify each instance's service. An unstaged prefix that only one host follows is its
   /// private one, and doesn't count.
-  func services(under settings: RolloutSettings) -> [Int64: Set<ExactText>] {
-    var services: [Int64: Set<ExactText>] = [:]
+  func services(under settings: RolloutSettings) -> [Int64: CanaryCensus.Service] {
+    var services: [Int64: CanaryCensus.Service] = [:]
     for (prefix, found) in consumers {
       let isShared: Bool =
         settings.stagedFolder(of: prefix) != nil
         || found.contains { $0.record.stableName != found[0].record.stableName }
       // All overrides of single instances count as one, since they may hide a change that the others see.
-      let own: Set<ExactText> = [ExactText(isShared ? String(decoding: prefix, as: UTF8.self) : "")]
-      services.merge(found.lazy.map { ($0.id, own) }) { $0.union($1) }
+      let own = ExactText(isShared ? String(decoding: prefix, as: UTF8.self) : "")
+      for (id, record) in found {
+        services[id, default: CanaryCensus.Service(program: record.program)].prefixes.insert(own)
+      }
     }
     return services
   }

@@ -29,6 +29,7 @@ package struct RolloutMonitor: Sendable {
   private var lease: (id: Int64, renewedAt: Duration?)?
   /// The candidate, and the listing of keys that it was read for.
   private var cached: (listing: [[UInt8]: Int64], attempt: Int64, index: CandidateIndex)?
+  private var readers: (attempt: Int64, value: RolloutState.Readers)?
 
   package init(_ reconciler: SourceReconciler, source: String) {
     target = reconciler.target
@@ -138,6 +139,9 @@ package struct RolloutMonitor: Sendable {
   ) async throws -> RolloutState.Observation {
     let lease: Int64? = try await lease(for: rollout.record)
     let candidate: CandidateIndex = try await candidate(of: rollout.record)
+    if readers?.attempt != rollout.record.attempt {
+      readers = (rollout.record.attempt, await target.restrictsAccess() ? .allTeams : .unrestricted)
+    }
     var consumers: [StoredItem] = []
     var denial: String?
     do {
@@ -148,7 +152,7 @@ package struct RolloutMonitor: Sendable {
     return RolloutState.Observation(
       rollout: rollout, approval: approval, candidate: candidate, consumers: consumers,
       denial: denial, lease: lease, start: start, end: clock.uptime(),
-      time: timestamp(secondsSince1970: clock.now()))
+      time: timestamp(secondsSince1970: clock.now()), readers: readers?.value ?? .allTeams)
   }
 
   /// Reads the candidate's keys, and the values of its selections if a key has changed. It reads no other value.

@@ -1,4 +1,3 @@
-import ConfigModel
 import RecordModel
 
 extension RolloutState.Observation {
@@ -7,8 +6,7 @@ extension RolloutState.Observation {
   ) -> CanaryCensus {
     CanaryCensus(
       of: record, source: rollout.source, candidate: candidate, items: consumers,
-      seniority: evidence.starts, onceHealthy: onceHealthy,
-      now: secondsSince1970(ofTimestamp: time) ?? 0)
+      seniority: evidence.starts, onceHealthy: onceHealthy)
   }
 
   /// The reasons why the observation is incomplete. `withoutConsumers: pass` does not excuse them.

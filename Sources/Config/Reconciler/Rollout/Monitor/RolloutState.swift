@@ -6,6 +6,9 @@ import StoreModel
 ///
 /// It never assumes that a transaction was applied. The next observation shows that.
 struct RolloutState: Sendable {
+  /// The readers of a source's records. With permissions on, they include users who may not read its keys.
+  enum Readers: Sendable { case unrestricted, allTeams }
+
   /// The store's content at one poll.
   struct Observation: Sendable {
     var rollout: StoredRollout
@@ -23,6 +26,7 @@ struct RolloutState: Sendable {
     var end: Duration
     /// The time in the format of RFC 3339.
     var time: String
+    var readers: Readers
   }
 
   struct Step: Sendable {
@@ -86,10 +90,11 @@ struct RolloutState: Sendable {
     rollCall.observe(stored: seen.candidate.rollCall)
     var next: RolloutRecord = stored
     next.checks = checks.readings
-    next.untried = census.untried
+    next.untried = census.untried(by: evidence)
     next.baselines = census.baselines
     let faults: [RolloutFault] =
-      census.faults + exits.observe(census, at: seen.end) + checks.faults(of: stored)
+      census.faults(readBy: seen.readers) + exits.observe(census, at: seen.end)
+      + checks.faults(of: stored)
       + setbacks.observe(census, evidence: &evidence, at: seen.end)
     next.prefixes = counts(of: census)
     for commit in stored.commits {
@@ -99,7 +104,7 @@ struct RolloutState: Sendable {
     }
     let answer: PendingDecision? = seen.approval?.answered(in: &next)
     if let abort = try answer?.abort(of: seen.rollout) { return Step(transaction: abort) }
-    if stored.lease == nil || stored.bakeSeconds == 0 && census.hasCanary {
+    if stored.lease == nil || stored.bakeSeconds == 0 && census.needsBake {
       return try enter(step: stored.step, of: next, answer, seen)
     }
     if stored.bakeSeconds > 0 { next.bakeSeconds = max(stored.bakeSeconds, census.leaseSeconds) }
@@ -177,6 +182,7 @@ struct RolloutState: Sendable {
       rollCall: seen.candidate.rollCall, at: seen.end)
     if bakedAt != nil, doubts.isEmpty { doubts = doubtsAfterBake(of: record, census) }
     record.prefixes = counts(of: census)
+    record.untried = census.untried(by: evidence)
     let doubt: RolloutDoubt? = doubts.min { $0.grace < $1.grace }
     if doubt == nil { stalled = Stopwatch() } else { stalled.run(from: seen.start, to: seen.end) }
     if let doubt, record.phase == .stalled || stalled.total >= doubt.grace {
@@ -294,11 +300,12 @@ struct RolloutState: Sendable {
     next.prefixes = counts(of: census).map { prefix in
       var unproven: RolloutRecord.Prefix = prefix
       unproven.canaries = nil
+      unproven.programs = nil
       unproven.provenBy = nil
       return unproven
     }
-    if census.hasCanary {
-      next.bakeSeconds = max(next.settings.steps[step - 1].bakeSeconds, census.leaseSeconds)
+    if census.needsBake {
+      next.bakeSeconds = max(1, next.settings.steps[step - 1].bakeSeconds, census.leaseSeconds)
       next.checks = census.checkRequests.map {
         CheckReading(name: $0.name, folder: $0.folder, result: .waiting)
       }

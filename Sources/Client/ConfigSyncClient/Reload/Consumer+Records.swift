@@ -1,0 +1,71 @@
+import NIOConcurrencyHelpers
+package import RecordModel
+
+/// The reports of a consumer to the store, from its start to its farewell.
+extension Consumer {
+  var publication: RecordPublisher.Publication {
+    let record: ConsumerRecord = state.withLockedValue { $0.record }
+    return trial.withLockedValue { $0.publication(of: record) }
+  }
+
+  /// The publication of an instance that exits. One that fails on the live keys just as it is selected must not blame
+  /// the candidate.
+  private var lastPublication: RecordPublisher.Publication {
+    var last: RecordPublisher.Publication = publication
+    guard !hasCandidate else { return last }
+    last.marker = nil
+    if last.record.candidate?.verdict != .rejected { last.record.candidate = nil }
+    return last
+  }
+
+  func publish(_ amend: (inout ConsumerRecord) -> Void = { _ in }) {
+    var publication: RecordPublisher.Publication = publication
+    amend(&publication.record)
+    if !settings.isJob || publication.record.candidate != nil { publisher?.publish(publication) }
+  }
+
+  /// Keeps the record in the store until the task is cancelled. It may be called once.
+  package func publishRecords(_ client: ConfigClient?) async {
+    guard let client else { return }
+    await publisher?.run(client) { marker in
+      self.trial.withLockedValue { $0.canary?.confirm(marker: marker) }
+      self.wakes.continuation.yield()
+    }
+  }
+
+  /// Reports that the instance has left, so that it is not missed if it is killed before its exit.
+  package func noteStop() {
+    state.withLockedValue { $0.noteStop() }
+    publish()
+  }
+
+  /// Removes the record, even if the task is cancelled.
+  package func withdraw(as farewell: ReportTable.Farewell = .exit) async {
+    publisher?.publish(lastPublication)
+    await publisher?.withdraw(nil, as: farewell)
+  }
+
+  /// Makes sure that the last record of a program that has ended by itself is known.
+  package func introduce(_ client: ConfigClient?) async {
+    let last: RecordPublisher.Publication = lastPublication
+    // After a start from the cache, the cluster would only delay the exit.
+    guard let client, last.record.hasHadKeys,
+      (last.record.rejected ?? last.record.accepted)?.revision ?? 0 > 0
+    else { return }
+    publisher?.publish(last)
+    await publisher?.introduce(client)
+  }
+
+  /// Sends the last record of an instance that exits because of its rejection. It stays until its lease expires.
+  package func leaveRejection(_ client: ConfigClient?) async {
+    var last: RecordPublisher.Publication = lastPublication
+    guard let client, last.record.rejected != nil, last.record.hasHadKeys, !settings.isJob else {
+      return await withdraw()
+    }
+    last.record.hasEnded = true
+    last.record.hasNeverRun = last.record.accepted == nil ? true : nil
+    last.record.accepted = nil
+    publisher?.publish(last)
+    await publisher?.sendOnce(client)
+  }
+}

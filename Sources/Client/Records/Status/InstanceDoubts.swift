@@ -1,0 +1,34 @@
+package import RecordModel
+
+/// The reasons in some rosters why `wait` can't vouch for a revision, although all running consumers have it.
+package struct InstanceDoubts: Equatable, Sendable {
+  /// Programs keep failing on the keys that the revision has brought.
+  package private(set) var failures: [String] = []
+  /// A sink is silent, or a program keeps failing on older keys. Either may recover.
+  package private(set) var obstacles: [String] = []
+  /// Instances may be gone, or may be missing. Only the user knows how many there should be.
+  package private(set) var unknown: [String] = []
+  /// Instances had failed before the revision.
+  package private(set) var notes: [String] = []
+
+  /// - Parameter now: seconds since 1970.
+  package init(in rosters: [Roster], awaiting revision: Int64, now: Int64) {
+    for roster in rosters {
+      let hasSilentSink: Bool = roster.silent.contains { $0.isPermanent == true }
+      if let silence: String = roster.silence {
+        if hasSilentSink { obstacles.append(silence) } else { unknown.append(silence) }
+      }
+      for failure in roster.openFailures(now: now) {
+        if failure.revision < revision {
+          notes.append(failure.text)
+        } else if !failure.isRepeated {
+          unknown.append(failure.text)
+        } else if failure.record.commits?.running?.revision ?? 0 >= revision {
+          failures.append(failure.text)
+        } else {
+          obstacles.append(failure.text)
+        }
+      }
+    }
+  }
+}
