@@ -347,7 +347,8 @@ targets += [
       "Identity", "JSONSchema", "Records", "ServerSettings", "Sidecar", "TestSupport",
     ],
     exclude: [
-      "Access", "Audit", "Authors", "Commands", "Console", "Consumers", "Daemon", "Failover", "Forges",
+      "Access", "Audit", "Authors", "Commands", "Console", "Consumers", "Daemon", "Failover",
+      "Forges",
       "Health", "Import",
       "Install",
       "Libraries",

@@ -76,7 +76,9 @@ def main() -> None:
             for value in range(options.rounds)
         ]
         validate, edit = (statistics.median(times) for times in zip(*pairs, strict=True))
-        print(f"validate: {validate:.2f} s; set: {edit:.2f} s, {edit / validate:.2f} times (target: 2)")
+        print(
+            f"validate {validate:.2f} s; set {edit:.2f} s: {edit / validate:.2f} times (target: 2)"
+        )
         latencies = save_latencies(options.program, root, options.rounds)
         print(
             f"from a save to the program: median {statistics.median(latencies):.2f} s, "

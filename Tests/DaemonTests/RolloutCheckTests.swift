@@ -45,7 +45,8 @@ struct RolloutCheckTests {
     let refusal = OutboundResponse(
       status: 422, body: Data(#"{"status":"error","error":"\#(error)"}"#.utf8))
     let reading: CheckReading = await check.reading(for: request) {
-      try PrometheusServer.values(in: $0.contains("timestamp(") ? refusal : vector(["0"]), hiding: [])
+      try PrometheusServer.values(
+        in: $0.contains("timestamp(") ? refusal : vector(["0"]), hiding: [])
     }
     #expect(reading.result == (error.contains("labelset") ? .ok : .unknown))
   }

@@ -10,7 +10,10 @@ struct ModelInstance {
   private var published: ConsumerRecord?
   private var canary: CanaryState
 
-  init(name: String, prefix: String, draw: Draw, lease: Int64, isJob: Bool, program: UInt8 = 1, at now: Int64) {
+  init(
+    name: String, prefix: String, draw: Draw, lease: Int64, isJob: Bool, program: UInt8 = 1,
+    at now: Int64
+  ) {
     let profile = CanaryProfile(
       name: name, draw: draw, labels: [:], leaseSeconds: MonitoredFleet.leaseSeconds)
     self.lease = lease

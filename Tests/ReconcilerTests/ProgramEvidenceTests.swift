@@ -1,4 +1,5 @@
 import RecordModel
+import Synchronization
 import Testing
 
 /// A program vouches only for itself, and only by lasting for a bake or finishing.

@@ -45,6 +45,15 @@ struct RosterTests {
       ).first)
   }
 
+  @Test func subcommandsTellProgramsApartAndOptionsDoNot() {
+    func tag(_ command: String) -> ProgramTag {
+      ProgramTag(command: command.split(separator: " ").map(String.init), instance: nil)
+    }
+    #expect(tag("python -m app web") != tag("python -m app worker"))
+    #expect(tag("python -m app web --name a") == tag("python -m app web --name b"))
+    #expect(tag("python -m app") != tag("python -m app").asJob)
+  }
+
   @Test mutating func aRelayMissesEachOfAHostsProcesses() throws {
     for id: Int64 in 1...3 { report(Self.record("host:\(id)"), as: id) }
     #expect(try roster().silent.isEmpty)

@@ -72,13 +72,21 @@ struct FleetHealthTests {
     }
   }
 
+  @Test mutating func aServiceThatACommitHasEndedIsAProblem() throws {
+    let lease: Int64 = try service.start("web")
+    try service.commit()
+    try service.end(lease, with: .crash)
+    #expect(service.causes == [.consumerFailing] && service.reading().doubts.obstacles.count == 1)
+  }
+
   @Test mutating func failuresThatAreNotInARowBlameNothing() throws {
     try service.end(service.start("worker"), with: .crash)
     let lease: Int64 = try service.start("worker")
     try service.commit()
     try service.end(lease, with: .crash)
+    let restarted: Int64 = try service.start("worker")
     #expect(service.causes.isEmpty)
-    try service.end(service.start("worker"), with: .completion)
+    try service.end(restarted, with: .completion)
     try service.end(service.start("worker"), with: .crash)
     #expect(service.causes.isEmpty)
   }

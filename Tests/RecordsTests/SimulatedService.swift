@@ -123,7 +123,8 @@ struct SimulatedService {
   private mutating func put(
     _ value: some Encodable, at key: String, lease: Int64, for seconds: Int64?
   ) throws {
-    try #require(key.hasPrefix(ReservedKeys.consumers(of: Self.prefix)), "the role permits the write")
+    try #require(
+      key.hasPrefix(ReservedKeys.consumers(of: Self.prefix)), "the role permits the write")
     let created: Int64 = store[key].flatMap { $0.expiry > now ? $0.created : nil } ?? revision
     store[key] = (
       try ReservedKeys.encode(value), lease, created, revision, seconds.map { now + $0 } ?? .max

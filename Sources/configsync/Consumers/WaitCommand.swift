@@ -229,7 +229,7 @@ struct WaitCommand: AsyncParsableCommand {
     notes +=
       doubts.unknown.map { "not counted toward --at-least: " + $0 }
       + doubts.notes.map { "not checked: " + $0 }
-    if isSampled, !reports.includesSharedRelays {
+    if rosters.contains(where: \.isSampled), !reports.includesSharedRelays {
       notes.append(
         "shared relays were not checked, so consumers behind a failed one may not be counted. Let this user read \(ReservedKeys.consumers())RELAY_PREFIX/\(RelayRecord.directory)"
       )

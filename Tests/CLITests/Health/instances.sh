@@ -11,8 +11,8 @@ configsync auth init --source acme --admin root --consumer api=/api/ --operator 
 configsync auth enable >/dev/null
 export CONFIGSYNC_USER=root:pw
 service=("$program" exec --user api:pw --prefix /api/ --record-ttl 3s --settle-time 0s --quiet-period 0s)
-server='echo $$ >"$0.pid"; trap "" TERM; exec sleep infinity'
-for name in a b c; do background $name "${service[@]}" --instance $name -- sh -c "$server" "$work/$name"; done
+server='echo $$ >"$PID_FILE"; trap "" TERM; exec sleep infinity'
+for name in a b c; do PID_FILE=$work/$name.pid background $name "${service[@]}" --instance $name -- sh -c "$server"; done
 rollout /api/ --at-least 3 >/dev/null
 
 says 1 '' "${service[@]}" --settle-time 1m -- false

@@ -63,7 +63,7 @@ package struct HealthReport: Sendable {
       for roster in rosters {
         let failures: [Roster.Failure] = roster.openFailures(now: now)
         problems += failures.compactMap(\.problem) + [roster.silenceProblem].compactMap(\.self)
-        uncheckedParts += failures.filter { !$0.isRepeated }.map(\.text)
+        uncheckedParts += failures.filter { $0.problem == nil }.map(\.text)
         if roster.silenceProblem == nil, let silence: String = roster.silence {
           uncheckedParts.append(silence)
         }

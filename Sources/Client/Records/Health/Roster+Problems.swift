@@ -37,9 +37,9 @@ extension Roster.Failure {
       : "consumer \(name) of \(oneLine(instance.prefix)) has failed on \(keys), and has not returned"
   }
 
-  /// Nil for a single failure.
+  /// Nil for a single failure, unless it has left the service without an instance.
   package var problem: HealthProblem? {
-    guard isRepeated else { return nil }
+    guard isRepeated || isOutage else { return nil }
     let undo: String =
       record.commits?.running.map { "run 'configsync rollback \($0.revision)'" }
       ?? "undo the change"

@@ -4,7 +4,7 @@ package import RecordModel
 package struct InstanceDoubts: Equatable, Sendable {
   /// Programs keep failing on the keys that the revision has brought.
   package private(set) var failures: [String] = []
-  /// A sink is silent, or a program keeps failing on older keys. Either may recover.
+  /// A sink is silent, a service is down, or a program keeps failing on older keys. Each may recover.
   package private(set) var obstacles: [String] = []
   /// Instances may be gone, or may be missing. Only the user knows how many there should be.
   package private(set) var unknown: [String] = []
@@ -21,9 +21,9 @@ package struct InstanceDoubts: Equatable, Sendable {
       for failure in roster.openFailures(now: now) {
         if failure.revision < revision {
           notes.append(failure.text)
-        } else if !failure.isRepeated {
+        } else if failure.problem == nil {
           unknown.append(failure.text)
-        } else if failure.record.commits?.running?.revision ?? 0 >= revision {
+        } else if failure.isRepeated, failure.record.commits?.running?.revision ?? 0 >= revision {
           failures.append(failure.text)
         } else {
           obstacles.append(failure.text)

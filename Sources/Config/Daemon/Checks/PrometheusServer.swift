@@ -65,7 +65,7 @@ struct PrometheusServer: Sendable {
       throw Failure(
         reason: "Prometheus responded with HTTP \(response.status)"
           + quoted((body?.error ?? body?.message)?.text)
-          + hint, 
+          + hint,
         // Other failures to execute a query, such as too many samples, have the same status.
         isInvalidQuery: response.status == 400
           || response.status == 422 && body?.error?.text.contains("same labelset") == true)

@@ -1,6 +1,7 @@
 /// A hash that tells the programs of a prefix apart, such as a server and a cron job. It is too short to reveal an argument.
 package struct ProgramTag: RawRepresentable, Hashable, Sendable, Codable {
-  /// The words that name a program, as in `python manage.py migrate`. Later ones tend to differ between instances.
+  /// The words that always count, as in `python -m app`. From then on, the first option ends the name, since its value
+  /// may differ between instances.
   private static let wordCount: Int = 3
 
   package let rawValue: UInt8
@@ -9,9 +10,12 @@ package struct ProgramTag: RawRepresentable, Hashable, Sendable, Codable {
 
   /// Ignores numbers, such as ports and dates, and a word that is the instance's name.
   package init(command: [String], instance: String?) {
-    let text: String = command.prefix(Self.wordCount).filter { $0 != instance }.joined(
-      separator: " "
-    ).filter { !$0.isNumber }
+    let words: ArraySlice<String> =
+      command.prefix(Self.wordCount)
+      + command.dropFirst(Self.wordCount).prefix { !$0.hasPrefix("-") }
+    let text: String = words.filter { $0 != instance }.joined(separator: " ").filter {
+      !$0.isNumber
+    }
     rawValue = text.byteHash
   }
 

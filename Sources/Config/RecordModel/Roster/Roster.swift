@@ -14,6 +14,8 @@ package struct Roster: Sendable {
     package let revision: Int64
     /// True if the process had started after an earlier failure of its program.
     package let isRepeated: Bool
+    /// True if the program is a server that has run with earlier keys, and the prefix has no instance left.
+    package fileprivate(set) var isOutage: Bool = false
     /// The record of a consumer with the same keys. Readers add its `commits`.
     package var record: ConsumerRecord
   }
@@ -92,9 +94,9 @@ package struct Roster: Sendable {
   ///
   /// - Parameter now: seconds since 1970.
   package func openFailures(now: Int64) -> [Failure] {
-    failures.filter { failure in
+    failures.compactMap { failure in
       let entry: RecentInstance = failure.instance
-      guard now &- entry.seen < RecentInstance.lifetimeSeconds else { return false }
+      guard now &- entry.seen < RecentInstance.lifetimeSeconds else { return nil }
       let run: Int64 =
         entry.seen
         &- (entry.position.flatMap { secondsSince1970(ofTimestamp: $0.since) } ?? entry.since)
@@ -105,17 +107,25 @@ package struct Roster: Sendable {
         return now &- max(start, entry.seen) > max(Self.lastingSeconds, 2 &* run)
       }
       let changedAt: Int64 = failure.record.commits?.running?.revision ?? .max
-      let isNewcomer: Bool =
-        firstRun(of: entry.program) ?? .max >= changedAt && peers.count < healthy.count
+      let hasRunBefore: Bool = firstRun(of: entry.program) ?? .max < changedAt
+      let isNewcomer: Bool = !hasRunBefore && peers.count < healthy.count
       let isRestarted: Bool = peers.contains { $0.stableName == failure.record.stableName }
-      return !hasLasted && !isNewcomer
-        && (failure.isRepeated || !isRestarted && entry.isJob != true)
+      guard !hasLasted, !isNewcomer, failure.isRepeated || !isRestarted && entry.isJob != true
+      else { return nil }
+      var open: Failure = failure
+      open.isOutage = running.isEmpty && hasRunBefore && !hasCompleted(entry.program)
+      return open
     }
   }
 
   /// Returns the revision at which a program first accepted live keys; nil if it is not known to have.
   package func firstRun(of program: ProgramTag?) -> Int64? {
     [last(.ran, of: program), last(.completed, of: program)].compactMap { $0?.createRevision }.min()
+  }
+
+  /// Returns true if a program has run on live keys, and has no failure on them that is still on record.
+  package func works(_ program: ProgramTag?) -> Bool {
+    firstRun(of: program) != nil && !failures.contains { $0.instance.program == program }
   }
 
   package func hasCompleted(_ program: ProgramTag?) -> Bool { last(.completed, of: program) != nil }

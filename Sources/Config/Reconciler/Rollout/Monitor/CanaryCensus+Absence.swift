@@ -33,8 +33,7 @@ extension CanaryCensus {
       // A job that has only ever failed may succeed with its fix.
       let quitter: RecentInstance? = roster.instances(.tried).first { entry in
         entry.attempt == rollout.attempt && entry.isJob != true
-          && group.finishers[entry.program] == nil && roster.firstRun(of: entry.program) != nil
-          && !roster.failures.contains { $0.instance.program == entry.program }
+          && group.finishers[entry.program] == nil && roster.works(entry.program)
       }
       let rejecter: RecentInstance? = roster.instances(.rejected).first {
         $0.commit == group.commit && group.finishers[$0.program] == nil

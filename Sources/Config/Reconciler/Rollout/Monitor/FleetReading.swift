@@ -42,9 +42,8 @@ struct FleetReading {
         marker.attempt == rollout.attempt
       else { continue }
       let prefix = Array(marker.prefix.utf8)
-      // A command that has never run on the live keys blames nothing, beside instances that do.
-      if marker.program != nil, rosters[prefix]?.firstRun(of: marker.program) == nil,
-        isServed(prefix),
+      // A command that doesn't work on the live keys blames nothing, beside instances that do.
+      if marker.program != nil, rosters[prefix]?.works(marker.program) != true, isServed(prefix),
         consumers[prefix]?.contains(where: { $0.record.program == marker.program }) == false
       {
         continue
