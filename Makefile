@@ -57,6 +57,7 @@ format: ## Format the Swift, Python and JavaScript code.
 	@swift format -i --configuration .swift-format $(SWIFT_FILES)
 	@.build-check/bin/ruff format --config Scripts/pyproject.toml --quiet .
 	@cd Sources/Console/Web && ../../../.build-check/bin/biome check --write --linter-enabled=false . >/dev/null
+	@cd Clients/node && ../../.build-check/bin/biome check --write --linter-enabled=false . >/dev/null
 
 setup: ## Install every program that the tests use.
 	@Scripts/setup.sh
@@ -102,6 +103,10 @@ api: ## Check the library's public API against the last release.
 
 library: ## Build the Swift library as a dependency, and its documentation.
 	@Scripts/library.sh
+
+libraries: setup $(if $(PROGRAM),,build) ## Package the libraries in Clients/, and install each in a new service.
+	@Scripts/setup.sh --build maven libmaven-compiler-plugin-java libmaven-jar-plugin-java libmaven-resources-plugin-java
+	@Scripts/scenario.sh Libraries/packages $(abspath $(PROGRAM)) && echo "all libraries install"
 
 FROM ?= 72898a4
 upgrade: setup release ## Upgrade three members from release FROM under writes. FORMER=BINARY saves building it.

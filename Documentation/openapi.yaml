@@ -43,6 +43,7 @@ paths:
         - $ref: "#/components/parameters/Configsync-Seen"
         - $ref: "#/components/parameters/Configsync-Revision"
         - $ref: "#/components/parameters/Configsync-Instance"
+        - $ref: "#/components/parameters/Configsync-Parent"
         - $ref: "#/components/parameters/Configsync-Labels"
         - $ref: "#/components/parameters/Configsync-Using"
         - $ref: "#/components/parameters/Configsync-Reason"
@@ -77,6 +78,7 @@ paths:
         - $ref: "#/components/parameters/Configsync-Exit"
         - $ref: "#/components/parameters/If-None-Match"
         - $ref: "#/components/parameters/Configsync-Seen"
+        - $ref: "#/components/parameters/Configsync-Parent"
         - $ref: "#/components/parameters/Configsync-Labels"
         - $ref: "#/components/parameters/Configsync-Using"
         - $ref: "#/components/parameters/Configsync-Reason"
@@ -185,10 +187,17 @@ components:
       name: Configsync-Instance
       in: header
       description: |
-        The instance's name in `status`, `wait` and rollouts. A final `:PID` does not affect the selection of canaries.
+        The instance's name in `status`, `wait` and rollouts. Processes that differ in a final `:PID` are selected one after another.
         Without the header, or without permission to write the prefix's consumer records, the caller gets only live keys
         and is not listed. A canary must also be allowed to read the prefix under `.candidate:`.
       schema: {$ref: "#/components/schemas/Instance"}
+    Configsync-Parent:
+      name: Configsync-Parent
+      in: header
+      description: |
+        The PID in the name of the process that this one is a worker of, or 0 if that name has none. Instances with the
+        same name before any `#` or `:PID`, and the same parent are selected as canaries together.
+      schema: {type: integer, minimum: 0}
     Configsync-Labels:
       name: Configsync-Labels
       in: header

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the Swift code's format, the manual's links, Python, the console, the shell scripts and the generated code.
+# Checks the Swift code's format, the manual's links, Python, JavaScript, the shell scripts and the generated code.
 # `TidyTests` check imports, sizes and words.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -25,6 +25,9 @@ mapfile -t python < <(git ls-files -co --exclude-standard '*.py')
 "$mypy" --config-file Scripts/pyproject.toml --no-error-summary "${python[@]}"
 
 (cd Sources/Console/Web && tsc -p jsconfig.json && ../../../.build-check/bin/biome check --error-on-warnings .)
+
+tsc --strict --noEmit --target es2022 Clients/node/index.d.ts
+(cd Clients/node && ../../.build-check/bin/biome check --error-on-warnings .)
 
 mapfile -t shell < <(git ls-files -co --exclude-standard '*.sh' .ci/run 'Packaging/debian/p*' Packaging/debian/backup)
 printf '%s\0' "${shell[@]}" | xargs -0 -n 20 -P "$(nproc)" shellcheck --external-sources

@@ -11,7 +11,7 @@ libraries=(libgit2-dev libssl-dev libsqlite3-dev libnghttp2-dev libyaml-dev libj
 basics=(git curl iproute2 procps openssh-client gpgv gnupg openssl etcd-client jq python3 python3-venv
   shellcheck node-typescript)
 # h2load (nghttp2-client) is for benchmarks, age for the tests of secrets, and chromium for those of the console.
-# Go, the JDK and Gson build the clients in Examples/http.
+# Go, the JDK and Gson build the client libraries.
 tools=("${basics[@]}" jsonnet nghttp2-client age chromium golang-go default-jdk-headless libgoogle-gson-java)
 # Servers that tests start themselves, on loopback: remotes to fetch from.
 servers=(openssh-server nginx-light fcgiwrap)
@@ -120,6 +120,9 @@ python_client consumers openfeature-provider-flagd==0.6.1 pyyaml javaproperties 
 
 # The driver of Chromium, axe-core, and tokens for a fake issuer.
 python_client browser playwright==1.66.1 axe-playwright-python==0.1.8 'pyjwt[crypto]==2.15.1'
+
+# The servers and the framework with which services use the Python library.
+python_client servers gunicorn==27.0.1 uvicorn==0.58.0 fastapi==0.170.9 flask==3.1.3 pydantic==2.14.4
 
 python_client kubernetes kubernetes-validate==1.37.0 pyyaml
 

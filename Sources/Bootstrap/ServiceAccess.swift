@@ -72,19 +72,32 @@ package struct ServiceAccess: Sendable {
     terminal.say(
       "\nCopy \(root)/services/\(name) to the service's host. In that directory, use one of these:")
     for command in commands(for: state) { terminal.say("\n" + command) }
+    let relays: [String] = relayURLs(in: state)
+    terminal.say(
+      relays.isEmpty
+        ? "\nBeside that relay, a client library needs:\n\n  export CONFIGSYNC_RELAYS=\(Self.sidecarURL)"
+        : "\nA client library needs:\n\n  export CONFIGSYNC_RELAYS=\(relays.joined(separator: ",").shellWord) \\\n"
+          + "    CONFIGSYNC_CACERT=ca.pem CONFIGSYNC_CERT=\(name).pem CONFIGSYNC_KEY=\(name).key")
+  }
+
+  private static let sidecarURL: String = "http://127.0.0.1:\(BootstrapState.Port.relayHTTP)"
+
+  /// Returns the URLs of the cluster's relays; none if they don't serve all of the prefixes.
+  private func relayURLs(in state: BootstrapState) -> [String] {
+    guard prefixes.allSatisfy({ $0.hasPrefix(state.prefix) }) else { return [] }
+    return (state.relays ?? []).map {
+      "https://" + $0.authority(port: BootstrapState.Port.relayHTTP)
+    }
   }
 
   /// Returns the command lines for `exec`, `render` and HTTP.
   func commands(for state: BootstrapState) -> [String] {
-    typealias Port = BootstrapState.Port
-    let isRelayed: Bool = prefixes.allSatisfy { $0.hasPrefix(state.prefix) }
-    let relay: BootstrapHost? = isRelayed ? state.relays?.first : nil
+    let relay: String? = relayURLs(in: state).first
     let tls: String = "--cacert ca.pem --cert \(name).pem --key \(name).key"
     let flags: String =
       prefixes.map { "--prefix \($0.shellWord) " }.joined() + tls
       + " \\\n    --endpoints \(state.endpoints.joined(separator: ",").shellWord)"
-    let local: String = "http://127.0.0.1:\(Port.relayHTTP)"
-    let base: String = relay.map { "https://" + $0.authority(port: Port.relayHTTP) } ?? local
+    let base: String = relay ?? Self.sidecarURL
     let urls: String = prefixes.map {
       (base + "/config/v1"
         + ($0.addingPercentEncoding(withAllowedCharacters: .urlPathAllowed) ?? $0)).shellWord
@@ -93,7 +106,7 @@ package struct ServiceAccess: Sendable {
       "  configsync exec \(flags) -- env", "  configsync render \(flags) --out config.json",
       relay != nil
         ? "  curl \(tls) \(urls)"
-        : "  configsync relay \(flags) --trust-local --listen-http \(local) &\n"
+        : "  configsync relay \(flags) --trust-local --listen-http \(base) &\n"
           + "  curl --retry 5 --retry-connrefused \(urls)",
     ]
   }

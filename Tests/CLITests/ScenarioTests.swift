@@ -237,6 +237,11 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
   @Test(arguments: ["http", "languages", "python-rejects", "consul"])
   func overHTTP(_ name: String) async throws { try await run("Relays/" + name) }
 
+  @Test func clientLibraries() async throws { try await run("Libraries/table") }
+
+  @Test(.enabled(if: pythonOfClient("servers") != nil))
+  func forkingServers() async throws { try await run("Libraries/servers") }
+
   @Test(
     .enabled(
       if: ["consul", "traefik", "vault"].allSatisfy(isInstalled) && pythonOfClient("consul") != nil),

@@ -114,7 +114,12 @@ struct DevCommand: AsyncParsableCommand {
           // The wait also ends if a member can't start.
           try Task.checkCancellation()
           var urls: Logger.Metadata = ["endpoints": "\(endpoints.joined(separator: ","))"]
-          if !listenHttp.isEmpty { urls["http"] = "\(listenHttp)/config/v1/" }
+          if listenHttp.isEmpty {
+            urls["hint"] = "a client library needs --listen-http http://127.0.0.1:2391"
+          } else {
+            urls["http"] = "\(listenHttp)/config/v1/"
+            urls["CONFIGSYNC_RELAYS"] = "\(listenHttp)"
+          }
           logger.notice("ready", metadata: urls)
           ClusterOptions.warnAboutCurrentContext(besides: endpoints, to: logger)
           try await deliver(by: daemon, to: endpoints)

@@ -32,8 +32,9 @@ all_reject() { # VERSION SIZE
   eventually consumers_are "select(.reason == \"$reason\") | .instance" "$instances"
 }
 
-GOCACHE=$work/go CGO_ENABLED=0 go build -o "$work/follow" "$examples/follow.go"
-javac -J-XX:TieredStopAtLevel=1 -cp /usr/share/java/gson.jar -d "$work/java" "$examples/Follow.java"
+(cd "$examples" && GOCACHE=$project/.build-etcd/go-cache go build -o "$work/follow" follow.go)
+javac -J-XX:TieredStopAtLevel=1 -cp /usr/share/java/gson.jar -sourcepath "$project/Clients/java/src/main/java" \
+  -d "$work/java" "$examples/Follow.java"
 
 # The test runner blocks signals, and children inherit that.
 start_client() { SAVED_COPY=$work/$1.saved background "$1" env --default-signal=TERM "${@:2}"; } # NAME PROGRAM...

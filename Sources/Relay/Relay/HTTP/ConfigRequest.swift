@@ -75,6 +75,8 @@ struct ConfigRequest: Sendable {
   let farewell: ReportTable.Farewell
   /// Nil if the client takes no part in `status`, `wait` and rollouts.
   let instance: String?
+  /// The process ID whose draw the instance shares, so that a server's master and workers are canaries together.
+  let parent: UInt32?
   let labels: [String: String]
   /// The versions in `If-None-Match`. A cache may list several.
   let knownVersions: [String]
@@ -100,6 +102,7 @@ struct ConfigRequest: Sendable {
       throw ConfigProblem(
         .badRequest, "Configsync-Instance must have 1 to \(RelayLimits.nameBytes) bytes")
     }
+    parent = headers.first(name: "configsync-parent").flatMap { UInt32($0) }
     labels = try ConfigRequest.labels(in: headers["configsync-labels"].joined(separator: ","))
     // A caching proxy drops If-None-Match.
     let tags: [Substring] =

@@ -80,8 +80,12 @@ final class PollBoard: Sendable {
     // As in the library, the processes in HOST:PID share a name and have adjacent draws.
     let colon: String.Index? = instance.lastIndex(of: ":")
     let process: UInt32? = colon.flatMap { UInt32(instance[$0...].dropFirst()) }
+    var name: Substring = instance[
+      ..<(process == nil ? instance.endIndex : colon ?? instance.endIndex)]
+    // A library numbers the further followers of one process.
+    if request.parent != nil { name = name.prefix { $0 != "#" } }
     let profile = CanaryProfile(
-      name: process == nil ? instance : String(instance[..<(colon ?? instance.endIndex)]),
+      name: String(name),
       labels: relay.settings.labels.merging(request.labels) { $1 },
       leaseSeconds: Int(relay.settings.recordLifetime.components.seconds))
     let number: UInt64 =
@@ -93,7 +97,8 @@ final class PollBoard: Sendable {
     return PollTable.Request(
       from: PollTable.Name(user: user, subject: request.subject, instance: instance),
       number: number,
-      profile: profile.distinguished(byProcess: Int(process ?? 0)), verdict: request.verdict,
+      profile: profile.distinguished(byProcess: Int(request.parent ?? process ?? 0)),
+      verdict: request.verdict,
       process: request.process, unusedProcess: .random(in: 1 ... .max))
   }
 

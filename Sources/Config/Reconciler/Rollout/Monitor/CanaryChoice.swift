@@ -37,7 +37,7 @@ struct CanaryChoice {
       $0.profile.map(entry.selects) == true
     }
     guard selected.count > 2 * CanaryCensus.share(step.percent, of: matching.count, rounded: .up),
-      let name: String = Dictionary(grouping: selected, by: \.profile?.draw).values.filter({
+      let name: String = Dictionary(grouping: selected, by: \.record.instance).values.filter({
         $0.count > 2
       }).map({ $0[0].name }).min()
     else {

@@ -1,0 +1,3 @@
+module configsync
+
+go 1.19

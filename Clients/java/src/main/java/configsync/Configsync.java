@@ -1,0 +1,122 @@
+package configsync;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Follows a typed configuration through a configsync relay. Call {@link #follow(String, Function)}, or set options
+ * on {@link #of}.
+ *
+ * @param <T> the service's type
+ */
+public final class Configsync<T> {
+  private final String prefix;
+  private final Function<String, T> decode;
+  private BiConsumer<T, T> onChange = (old, next) -> {};
+  private Path savedCopy;
+  private Map<String, String> labels = Map.of();
+  private Duration timeout = Duration.ofSeconds(30);
+  private Map<String, String> environment = System.getenv();
+  private Consumer<String> log = message -> System.getLogger("configsync").log(System.Logger.Level.WARNING, message);
+
+  private Configsync(String prefix, Function<String, T> decode) {
+    this.prefix = ("/" + prefix + "/").replaceAll("^/+|/+$", "/");
+    this.decode = decode;
+  }
+
+  /**
+   * Returns a prefix's configuration once it is valid, and keeps it current in a daemon thread.
+   *
+   * @param decode turns the JSON text into the service's type. Any exception rejects the version
+   * @throws Unavailable if there is no valid version within 30 seconds
+   */
+  public static <T> Live<T> follow(String prefix, Function<String, T> decode) {
+    return of(prefix, decode).follow();
+  }
+
+  /** Returns a builder for {@link #follow()}. */
+  public static <T> Configsync<T> of(String prefix, Function<String, T> decode) {
+    return new Configsync<>(prefix, decode);
+  }
+
+  /** Returns a configuration that never changes, for unit tests. */
+  public static <T> Live<T> fixed(T value) {
+    var live = new Live<T>();
+    live.swap(value);
+    return live;
+  }
+
+  /** Sets a function that gets the old and the new value before each swap, and may reject the version too. */
+  public Configsync<T> onChange(BiConsumer<T, T> onChange) {
+    this.onChange = onChange;
+    return this;
+  }
+
+  /** Sets a file for the last accepted version, including its secrets in plaintext. Null means none. */
+  public Configsync<T> savedCopy(Path savedCopy) {
+    this.savedCopy = savedCopy;
+    return this;
+  }
+
+  /** Sets the labels by which a rollout's steps select this instance. */
+  public Configsync<T> labels(Map<String, String> labels) {
+    this.labels = Map.copyOf(labels);
+    return this;
+  }
+
+  /** Sets the time to wait for a valid version. */
+  public Configsync<T> timeout(Duration timeout) {
+    this.timeout = timeout;
+    return this;
+  }
+
+  /** Sets the {@code CONFIGSYNC_} variables. */
+  public Configsync<T> environment(Map<String, String> environment) {
+    this.environment = Map.copyOf(environment);
+    return this;
+  }
+
+  /** Sets the receiver of rejections and connection errors, instead of the system logger "configsync". */
+  public Configsync<T> log(Consumer<String> log) {
+    this.log = log;
+    return this;
+  }
+
+  /**
+   * Returns the configuration once it is valid.
+   *
+   * @throws Unavailable if there is no valid version
+   */
+  public Live<T> follow() {
+    var live = new Live<T>();
+    var listener = onChange;
+    Consumer<String> accept = body -> accept(body, live, listener);
+    var path = environment.getOrDefault("CONFIGSYNC_LOCAL_FILE", "");
+    var copy = savedCopy == null ? null : new SavedCopy(savedCopy.toAbsolutePath(), prefix);
+    Source source = path.isEmpty()
+        ? new Follower(new Relays(prefix, labels, environment), copy, accept, log)
+        : new LocalFile(Path.of(path), accept, log);
+    live.start(source, timeout);
+    return live;
+  }
+
+  private void accept(String body, Live<T> live, BiConsumer<T, T> listener) {
+    try {
+      T next = decode.apply(body);
+      if (next == null) {
+        throw new Reject("the decoder returned null");
+      }
+      if (live.current() != null) {
+        listener.accept(live.current(), next);
+      }
+      live.swap(next);
+    } catch (Throwable error) {
+      // An AssertionError or a StackOverflowError must not end the thread either.
+      throw Reject.of(error);
+    }
+  }
+}
