@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"io"
 	"log"
 	"os"
 	"strings"
@@ -111,6 +110,10 @@ func (l *Live[T]) CloseFailed() { l.stopped.Do(func() { l.stop(true) }) }
 
 // accept swaps in a valid version, or returns a Rejection.
 func (l *Live[T]) accept(body []byte, options Options[T]) (err error) {
+	body = bytes.TrimPrefix(body, []byte("\ufeff"))
+	if !json.Valid(body) {
+		return Reject("invalid JSON")
+	}
 	// Before Go 1.21, recover can't tell panic(nil) from no panic.
 	hasReturned := false
 	defer func() {
@@ -119,13 +122,10 @@ func (l *Live[T]) accept(body []byte, options Options[T]) (err error) {
 		}
 	}()
 	next := new(T)
-	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(body, []byte("\ufeff"))))
+	decoder := json.NewDecoder(bytes.NewReader(body))
 	// A float64 in an interface would change large integers.
 	decoder.UseNumber()
 	err = decoder.Decode(next)
-	if _, rest := decoder.Token(); err == nil && rest != io.EOF {
-		err = Reject("text follows the JSON value")
-	}
 	if err == nil && options.Check != nil {
 		err = options.Check(next)
 	}

@@ -41,7 +41,7 @@ struct KeyEditTests {
           new[key]?.value == Array(text.utf8) && new[key]?.form == old[key]?.form,
           "\(item.name): \(key)")
         let hasReferences: Bool = item.files.contains {
-          String(decoding: $0.bytes, as: UTF8.self).contains("${")
+          String(decoding: $0.bytes, as: UTF8.self).contains(/(\$|\\x24|\\u0024)\{/)
         }
         let changed: [ConfigPath] = KeySpaceDiff(from: old, to: new).changes.map(\.key)
         #expect(changed == [key] || hasReferences && new.count == old.count, "\(item.name): \(key)")
@@ -58,7 +58,7 @@ struct KeyEditTests {
     let tree: SourceTree = Self.tree(of: files.map { ($0.key, Array($0.value.utf8)) })
     var request = KeyRequest(assignments: [.init(key: "a/api/host", value: .text("new"))])
     let own = try KeyEdit(request, in: tree, cache: CompileCache())
-    #expect(own.message(reason: "A\nB") == "Set /a/api/host\n\nReason: A\\nB\n")
+    #expect(own.message(reason: "A\nB") == "Set /a/api/host\n\nReason: A B\n")
     request.scope = .shared
     let shared = try KeyEdit(request, in: tree, cache: CompileCache())
     #expect(

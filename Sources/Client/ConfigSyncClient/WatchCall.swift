@@ -64,12 +64,6 @@ struct WatchCall: Sendable {
     let (cursor, last, endpoint) = (cursor, last, connection.endpoint)
     let attempt: RequestProgress? = RequestProgress.current
     let client = Etcdserverpb_Watch.Client(wrapping: connection.client)
-    // A member without a leader never gets new changes, so it must refuse a watch for them. Past
-    // changes can be read from any member.
-    var metadata = secrets.metadata
-    // A watch is refused in a response, which has no trailer for the cause.
-    metadata.addString("true", forKey: "configsync-detail")
-    if last == .max { metadata.addString("true", forKey: "hasleader") }
     return try await client.watch(metadata: metadata, options: options) { writer in
       try await writer.write(contentsOf: requests)
       if last < .max {
@@ -116,6 +110,16 @@ struct WatchCall: Sendable {
       }
       return true
     }
+  }
+
+  private var metadata: Metadata {
+    var metadata: Metadata = secrets.metadata
+    // A watch is refused in a response, which has no trailer for the cause.
+    metadata.addString("true", forKey: "configsync-detail")
+    // A member without a leader never gets new changes, so it must refuse a watch for them. Past
+    // changes can be read from any member.
+    if last == .max { metadata.addString("true", forKey: "hasleader") }
+    return metadata
   }
 
   /// Returns true if everything up to the message's revision has been delivered. A member sends no

@@ -72,6 +72,9 @@ package struct PollTable: Sendable {
   /// The longest time for which the record of a canary outlasts its last request, if that was a rejection.
   private static let lastWords: Duration = .seconds(15)
 
+  /// The longest time by which a poll is expected to arrive after a sign-off that was sent later.
+  private static let reordering: Duration = .seconds(2)
+
   private let lifetime: Duration
   private let capacity: Int
   private var instances: [Name: Tracked] = [:]
@@ -94,6 +97,12 @@ package struct PollTable: Sendable {
   ) throws(Refusal) -> (version: Result<Content.Version, Content.Problem>, terms: Terms) {
     guard !isClosed else { throw .closed }
     guard instances[request.name]?.request ?? 0 <= request.number else { throw .superseded }
+    // A sign-off can overtake its instance's last poll, which has another connection. A restart has no ETag.
+    if let known: Tracked = instances[request.name], known.hasLeft, request.verdict.seen != nil,
+      now - known.heardAt < Self.reordering
+    {
+      throw .superseded
+    }
     var tracked: Tracked = continued(by: request, reports: &reports, at: now)
     guard reports.count < capacity || reports.contains(tracked.reporter) else { throw .full }
     if let markers = tracked.markers, markers.version <= confirmed {

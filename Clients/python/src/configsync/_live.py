@@ -75,7 +75,7 @@ def follow(
     labels: Mapping[str, str] | None = None,
     instance: str | None = None,
     timeout: float | None = 30,
-    env: Mapping[str, str] = os.environ,
+    env: Mapping[str, str] | None = None,
 ) -> Live[T]:
     """Returns a prefix's configuration once it is valid, and keeps it current in a thread.
 
@@ -87,7 +87,7 @@ def follow(
         labels: The labels by which a rollout's steps select this instance.
         instance: The exact name of this process, instead of HOST:PID.
         timeout: The seconds to wait for a valid version, or None to wait forever.
-        env: The CONFIGSYNC_ variables.
+        env: The CONFIGSYNC_ variables, instead of os.environ.
 
     Raises:
         Unavailable: There is no valid version.
@@ -111,6 +111,7 @@ def follow(
         # Outside the handler, the exception has no context that an error tracker could print.
         raise Reject(reason)
 
+    env = os.environ if env is None else env
     folder = f"/{prefix.strip('/')}/".replace("//", "/")
     source: Follower | LocalFile
     if path := env.get("CONFIGSYNC_LOCAL_FILE"):

@@ -12,8 +12,8 @@ final class RosterEntries: Sendable {
     var startRevision: Int64?
     /// True once the store has the entry that says that the program has run.
     var hasNotedRun: Bool = false
-    /// The revision of the accepted keys in the last write.
-    var acceptedRevision: Int64?
+    /// The `since` of the accepted keys in the last write. Their revision also advances without a change.
+    var acceptedAt: String?
   }
 
   private static let renewalPause: Duration = .seconds(RecentInstance.lifetimeSeconds / 12)
@@ -53,14 +53,15 @@ final class RosterEntries: Sendable {
     let entries: [RecentInstance] = entries(of: records, after: farewell)
     let failures: [String] = entries.filter { $0.state == .failed }.map(\.key)
     let failureLease: Int64? = failures.isEmpty ? nil : try await client.rosterLease(for: failures)
-    let accepted: Int64? = records.first?.accepted?.revision
+    let accepted: String? = records.first?.accepted?.since
     let known: State = state.withLockedValue { state in
       let before: State = state
       state.hasNotedRun = state.hasNotedRun || entries.contains { $0.state == .ran }
-      state.acceptedRevision = accepted
+      state.acceptedAt = accepted
       return before
     }
-    let hasNewKeys: Bool = accepted ?? 0 > known.acceptedRevision ?? .max
+    let hasNewKeys: Bool =
+      accepted != nil && known.acceptedAt != nil && accepted != known.acceptedAt
     for entry in entries where entry.state != .ran || !known.hasNotedRun {
       if entry.state == .completed || entry.state == .running && hasNewKeys {
         transaction.deletes.append(Array(entry.failureKey.utf8))

@@ -264,7 +264,8 @@ package actor ProgramConsumer {
     case .refuse:
       try await Task.sleep(for: settings.stopTimeout)
       throw ConfigRejection("the program was asked to stop, so it is not restarted")
-    case .fail(let reason) where consumerSettings.feed != nil && state.recovery == .exit:
+    case .fail(let reason)
+    where consumerSettings.feed != nil && !settings.fallsBack && !state.isWaitingForReadiness:
       // Without a cluster, nobody needs a verdict on the keys, and the program may be a failing test.
       logger.info("\(reason)")
       supervisor.end()

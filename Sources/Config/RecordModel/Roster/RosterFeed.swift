@@ -52,12 +52,6 @@ package struct RosterFeed: Sendable {
           guard present.insert(entry.key).inserted else { continue }
           let old: Tracked? = tracked[entry.key].flatMap { $0.id == id ? $0 : nil }
           tracked[entry.key] = Tracked(id: id, record: record, start: old?.start ?? now)
-          if let before: Int64 = old?.record.accepted?.revision, before > 0,
-            record.accepted?.revision ?? 0 > before, changes[entry.failureKey] == nil,
-            entry.program != nil
-          {
-            changes[entry.failureKey] = .some(nil)
-          }
           if old == nil || old?.missingSince != nil
             || old?.record.accepted?.revision != record.accepted?.revision
           {

@@ -85,6 +85,11 @@ extension CanaryCensus {
         }
       }
     }
+    if rollout.bakeSeconds > 0, !hasCanary, rollout.deferred == nil,
+      !groups.filter(isInStep).contains(where: \.isVacant)
+    {
+      doubts.append(RolloutDoubt(reason: "all canaries of step \(rollout.step) have exited"))
+    }
     for group in groups {
       guard let name: String = group.sharedName else { continue }
       doubts.append(

@@ -37,7 +37,7 @@ struct CanaryChoice {
       $0.profile.map(entry.selects) == true
     }
     guard selected.count > 2 * CanaryCensus.share(step.percent, of: matching.count, rounded: .up),
-      let name: String = Dictionary(grouping: selected, by: \.record.instance).values.filter({
+      let name: String = Dictionary(grouping: selected, by: \.identity).values.filter({
         $0.count > 2
       }).map({ $0[0].name }).min()
     else {
@@ -93,4 +93,11 @@ extension [CanaryCensus.Instance] {
   }
 
   fileprivate var draws: [Draw] { compactMap(\.profile?.draw) }
+}
+
+extension CanaryCensus.Instance {
+  /// The workers of one server share a draw on purpose, and differ in their process IDs.
+  fileprivate var identity: String {
+    record.instance.contains(/:[0-9]+$/) ? record.instance : "\(profile?.draw.value ?? 0)"
+  }
 }

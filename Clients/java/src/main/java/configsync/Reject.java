@@ -23,7 +23,7 @@ public final class Reject extends RuntimeException {
       return new Reject(cause.getMessage());
     }
     for (var frame : cause.getStackTrace()) {
-      if (!frame.getClassName().startsWith("java.")) {
+      if (!"java.base".equals(frame.getModuleName())) {
         return new Reject("%s at %s:%d".formatted(cause.getClass().getName(), frame.getFileName(), frame.getLineNumber()));
       }
     }
