@@ -18,7 +18,7 @@ locally() { configsync exec --repo . --prefix /staging/api/ "$@"; }
 
 says 7 'pool=1 password= url=' locally -- sh -c 'echo "pool=$POOL password=$PASSWORD url=$URL"; exit 7'
 says 0 '/staging/api/password, /staging/api/url. To supply a value, set its variable: PASSWORD, URL' locally -- true
-same "$(grep -c production "$work/commands.log")" 0
+same "$(grep -c production "$work/commands.log" || true)" 0
 same "$(PASSWORD=own locally -- printenv PASSWORD 2>/dev/null)" own
 same "$(locally --secret-key "$key" -- printenv URL 2>/dev/null)" pg://app:canary-staging@db
 says 0 ran configsync exec --repo . --prefix /staging/only/ -- echo ran
@@ -45,8 +45,8 @@ ends file 0 TERM
 
 # A test that fails at once is not blamed on the keys.
 says 7 'code 7' locally -- sh -c 'exit 7'
-same "$(locally -- sh -c 'exit 7' 2>&1 | grep -c rejected)" 0
+same "$(locally -- sh -c 'exit 7' 2>&1 | grep -c rejected || true)" 0
 
-mkdir -p teams/a && git mv configsync.yaml teams/a/
+mkdir -p teams/a && mv configsync.yaml teams/a/
 says 2 'pass --path with one of teams/a' configsync set staging/api/pool 4
-says 1 'pass --path with one of teams/a' locally -- true
+says 2 'pass --path with one of teams/a' locally -- true

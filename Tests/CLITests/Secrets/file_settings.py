@@ -124,7 +124,7 @@ OTHER: frozenset[str] = frozenset(
     secret-repository listen-client-urls signal operator-without-secrets
     oidc-jwks-refresh vault-auth-mount max-client-connections valueFiles
     """.split()  # noqa: SIM905 (a list would take a line for each name)
-)
+) | {"<key value>"}
 
 # The arguments without which a command doesn't start its work.
 BASE: dict[str, str] = {
