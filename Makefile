@@ -105,7 +105,7 @@ library: ## Build the Swift library as a dependency, and its documentation.
 	@Scripts/library.sh
 
 libraries: setup $(if $(PROGRAM),,build) ## Package the libraries in Clients/, and install each in a new service.
-	@Scripts/setup.sh --build maven libmaven-compiler-plugin-java libmaven-jar-plugin-java libmaven-resources-plugin-java
+	@Scripts/setup.sh --build maven libmaven-compiler-plugin-java libmaven-jar-plugin-java libmaven-resources-plugin-java junit5
 	@Scripts/scenario.sh Libraries/packages $(abspath $(PROGRAM)) && echo "all libraries install"
 
 FROM ?= 72898a4

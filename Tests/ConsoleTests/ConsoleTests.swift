@@ -24,9 +24,9 @@ struct ConsoleTests {
   }
 
   @Test func scriptsAreServedWithoutTheirTypeAnnotations() {
-    let code: String = "/** @type {A} */ (a) /* b */\n/** Prose. */\n"
-    let script: [UInt8] = Array(("  /** @param {A} a */\n" + code).utf8)
-    #expect(WebFile.withoutAnnotations(script: script) == Array(("\n" + code).utf8))
+    let code: String = "/** @type {A} */ (a) /* b */\n"
+    let script: [UInt8] = Array(("  /** @param {A} a */\n/** Prose. */\n" + code).utf8)
+    #expect(WebFile.withoutAnnotations(script: script) == Array(("\n\n" + code).utf8))
     let block: [UInt8] = Array(("/**\n * @type {A}\n */\n" + code).utf8)
     #expect(WebFile.withoutAnnotations(script: block) == Array(("\n\n\n" + code).utf8))
   }

@@ -29,9 +29,9 @@ struct PollTableTests {
     var reports = ReportTable()
     table.leave(
       after: request(1, seen: "v1"), from: Content(), as: .exit, reports: &reports, at: .zero)
-    _ = try? table.choose(
+    let choice = try? table.choose(
       from: Content(), for: request(2, seen: seen), reports: &reports, confirmed: 0,
       at: .milliseconds(10))
-    #expect(reports.count == (seen == nil ? 1 : 0))
+    #expect((choice != nil) == (seen == nil))
   }
 }

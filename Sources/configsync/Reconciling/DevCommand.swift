@@ -18,7 +18,8 @@ struct DevCommand: AsyncParsableCommand {
     commandName: "dev", abstract: "Run a local cluster, reconciler and console for development.",
     discussion: """
       Serves the commit that is checked out, through switches and amends. Secrets that no key opens are \
-      omitted; pass --secret-key FILE to serve them. To try uncommitted files, use 'configsync exec --repo'.
+      omitted; pass --secret-key FILE to serve them. To try uncommitted files, use \
+      'configsync exec --repo . --prefix PREFIX -- PROGRAM'.
 
       The console listens on the first port after the members' ports: http://127.0.0.1:2385/ by \
       default.
@@ -58,9 +59,9 @@ struct DevCommand: AsyncParsableCommand {
   var interval = environment("INTERVAL", TimeSpan(.seconds(1)))
 
   @OptionGroup var arguments: ReconcileArguments
-  @OptionGroup(visibility: .hidden) var trust: TrustOptions
-  @OptionGroup(visibility: .hidden) var secrets: SecretOptions
-  @OptionGroup(visibility: .hidden) var console: ConsoleOptions
+  @OptionGroup var trust: TrustOptions
+  @OptionGroup var secrets: SecretOptions
+  @OptionGroup var console: ConsoleOptions
   @OptionGroup var logging: LoggingOptions
 
   func validate() throws {

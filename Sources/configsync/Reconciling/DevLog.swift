@@ -28,7 +28,7 @@ final class DevLog: Sendable {
       "still serving the previous keys, which may be from another branch",
       metadata: [
         "hint":
-          "'configsync exec --repo' runs a program without freezes, rollouts and commit checks"
+          "'configsync exec --repo . --prefix PREFIX -- PROGRAM' runs a program without freezes, rollouts and commit checks"
       ])
   }
 

@@ -72,7 +72,9 @@ struct BuildCommand: AsyncParsableCommand {
       if !plain.omitted.isEmpty {
         warnOfOmittedSecrets(
           plain.omitted,
-          advice: ". 'configsync render --repo . --format env --secret-key FILE' opens them")
+          advice:
+            ". 'configsync render --repo . --prefix PREFIX --format env --secret-key FILE' opens them"
+        )
       }
       let texts = plain.keys.items.map {
         (

@@ -36,7 +36,7 @@ func main() {
 	fmt.Println(settings.Current().Pool.Size)
 }
 GO
-export GOPRIVATE=git.example.com GOFLAGS=-modcacherw GIT_ALLOW_PROTOCOL=file GOPATH=$work/gopath
+export GOPRIVATE=git.example.com GOFLAGS=-modcacherw GIT_ALLOW_PROTOCOL=file:https GOPATH=$work/gopath
 go mod init service 2>/dev/null
 go mod edit -replace configsync=git.example.com/configsync.git/Clients/go@main
 go mod tidy 2>"$work/go.log"

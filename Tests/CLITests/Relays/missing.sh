@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A relay that vanishes is a problem until it returns or is retired. An orderly stop is none.
+# A relay that vanishes is a problem while one of its instances is silent, and otherwise a note. An orderly stop is none.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
 
@@ -35,6 +35,7 @@ eventually says 0 left configsync get /.configsync/consumers/app/@recent/left
 ends zone 0 TERM
 eventually says 0 '' configsync status
 zone
-vanish
+stop zone
+eventually says 0 'relay zone has stopped reporting' configsync status
 says 0 '' configsync del /.configsync/consumers/app/@relays/zone
-says 0 '' configsync status
+same "$(configsync status | grep -c zone || true)" 0

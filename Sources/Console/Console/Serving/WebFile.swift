@@ -50,7 +50,7 @@ struct WebFile: Sendable {
           return ""
         }
         let isAnnotation: Bool =
-          text.hasPrefix("/** @") && text.hasSuffix("*/") && !text.dropLast().contains("*/")
+          text.hasPrefix("/** ") && text.hasSuffix("*/") && !text.dropLast().contains("*/")
         return isAnnotation || text.hasPrefix("// ") ? "" : String(line)
       }
     return Array(lines.joined(separator: "\n").utf8)
