@@ -25,7 +25,8 @@ struct EditableFileTests {
     ["yaml", "a: |\n  x\n  y\nb: 1", "a", "a: !sealed S\nb: 1"],
     ["yaml", "a: &p x\nb: *p", "a", "a: &p !sealed S\nb: *p"],
     [
-      "yaml", "a:\r\n    x: 1\r\nb: 1", "a.y", "a:\r\n    x: 1\r\n\r\n    y: !sealed S\r\n\r\nb: 1",
+      "yaml", "a:\r\n    x: 1\r\nb: 1", "a.y",
+      "a:\r\n    x: 1\r\n\r\n    \"y\": !sealed S\r\n\r\nb: 1",
     ],
     ["yaml", "a: [1, 2]", "a/1", "a: [1, !sealed S]"],
     ["json", "{\n  \"a\": 1\n}", "b", "{\n  \"b\": {\"$sealed\": \"S\"},\n\n  \"a\": 1\n}"],

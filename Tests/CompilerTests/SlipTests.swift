@@ -43,7 +43,7 @@ struct SlipTests {
     #expect(
       warnings(settings, files).map { "\($0.span.file) \($0.code.rawValue)" } == [
         path + " path.misspelled"
-      ])
+      ] + (path.hasPrefix("prodution/") ? ["configsync.yaml config.unused"] : []))
   }
 
   @Test(arguments: [
