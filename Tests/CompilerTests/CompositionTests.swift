@@ -109,7 +109,7 @@ struct CompositionTests {
     #expect(removal(under: Self.helm, keeping: defaults, allowsPrune: true) == ["/other/b=1"])
     #expect(removal(under: Self.helm, keeping: ["other.yaml": "b: 1"]) == ["/other/b=1"])
     let listed: String = Self.helm.dropLast(2) + ", for: [{env: qa}]}]"
-    #expect(removal(under: listed, keeping: defaults) == ["/other/b=1", "/qa/api/a=1"])
+    #expect(removal(under: listed, keeping: defaults) == ["compose.removed"])
   }
 
   @Test func onlyALiteralDotMatchesAHiddenLayer() {
@@ -132,9 +132,8 @@ struct CompositionTests {
     let files: [String: String] = [
       "api/values.yaml": "size: 1", "api/values-qa.yaml": "szie: 2", "s.json": schema,
     ]
-    let compilation: Compilation = compileValues(
-      tree(Self.helm + "\nfiles: [{match: 'qa/*', schema: s.json}]", files))
-    #expect(compilation.diagnostics.map(\.code.rawValue) == [expected])
+    let found: [Diagnostic] = reviewedDiagnostics(of: tree(Self.helm + "\nfiles: [{match: 'qa/*', schema: s.json}]", files))
+    #expect(found.map(\.code.rawValue) == [expected])
   }
 
   /// `-` sorts before `/`, so other keys lie between a value and the keys that conflict with it.

@@ -5,10 +5,7 @@ import Testing
 
 struct SlipTests {
   private func warnings(_ settings: String, _ files: [String: String]) -> [Diagnostic] {
-    let tree: SourceTree = treeWithIDs(
-      files.merging(["configsync.yaml": "apiVersion: configsync/v1\n" + settings]) { $1 })
-    let compilation: Compilation = compileValues(tree)
-    return compilation.diagnostics + TreeReview(of: tree, compilation.settings).warnings
+    reviewedDiagnostics(of: configuredTree(settings: settings, files: files))
   }
 
   @Test(arguments: [
@@ -41,9 +38,8 @@ struct SlipTests {
     #expect(warnings(settings, files) == [])
     files[path] = "v: 2"
     #expect(
-      warnings(settings, files).map { "\($0.span.file) \($0.code.rawValue)" } == [
-        path + " path.misspelled"
-      ] + (path.hasPrefix("prodution/") ? ["configsync.yaml config.unused"] : []))
+      warnings(settings, files).map { "\($0.span.file) \($0.code.rawValue)" }
+        == (path.hasPrefix("prodution/") ? ["configsync.yaml config.unused"] : []) + [path + " path.misspelled"])
   }
 
   @Test(arguments: [

@@ -6,7 +6,7 @@ import Testing
 struct AdoptionTests {
   private func adopt(_ files: [String: String]) throws -> [String] {
     var contents: [String: [UInt8]] = files.mapValues { Array($0.utf8) }
-    let adoption: Adoption = try #require(Adoption.recognize(SourceTree(contents: contents)))
+    let adoption: Adoption = try #require(Adoption.candidates(in: SourceTree(contents: contents)).first)
     contents[Settings.fileName] = Array(adoption.settings(name: nil).utf8)
     let compilation: Compilation = compileValues(SourceTree(contents: contents))
     let keys: KeySpace = try #require(compilation.keySpace, "\(compilation.diagnostics)")
@@ -34,7 +34,7 @@ struct AdoptionTests {
       "charts/api/values.yaml": "a: 1", "charts/api/values-qa.yaml": "a: 2", path: "a: 3",
       "charts/api/Chart.yaml": "name: api", "k8s/prod.yaml": "apiVersion: v1\nkind: Pod",
     ].mapValues { Array($0.utf8) }
-    let settings: String = try #require(Adoption.recognize(SourceTree(contents: contents)))
+    let settings: String = try #require(Adoption.candidates(in: SourceTree(contents: contents)).first)
       .settings(name: nil)
     contents[Settings.fileName] = Array(settings.utf8)
     let report = AdoptionReport(of: SourceTree(contents: contents))
@@ -42,6 +42,30 @@ struct AdoptionTests {
     contents[Settings.fileName] = Array(
       settings.replacing("\nfiles:", with: "\nfiles:\n  - {match: \(path), ignore: true}").utf8)
     #expect(AdoptionReport(of: SourceTree(contents: contents)).unmappedLayers == [])
+  }
+
+  @Test func everyLayoutIsACandidate() {
+    let hierarchy: String = "hierarchy: [{name: all, path: common.yaml, datadir: ../data}]"
+    let files: [String: String] = [
+      "site/hiera.yaml": hierarchy, "test/hiera.yaml": hierarchy, "data/common.yaml": "a: 1",
+      "application.yml": "a: 1", "api/api.yml": "spring: {}", "build/out/application.yml": "a: 1",
+    ]
+    #expect(
+      Adoption.candidates(in: SourceTree(contents: files.mapValues { Array($0.utf8) })).map(\.origin) == [
+        "site/hiera.yaml", "test/hiera.yaml", "application.yml", "build/out/application.yml",
+      ])
+  }
+
+  @Test(arguments: [("size: 2", 1), ("size: 0", nil)])
+  func aChartsSchemaApplies(override: String, keyCount: Int?) throws {
+    var contents: [String: [UInt8]] = [
+      "charts/api/values.yaml": "size: 1", "charts/api/values-qa.yaml": override,
+      "charts/api/values.schema.json":
+        #"{"$schema": "http://json-schema.org/schema#", "properties": {"size": {"minimum": 1}}}"#,
+    ].mapValues { Array($0.utf8) }
+    let adoption: Adoption = try #require(Adoption.candidates(in: SourceTree(contents: contents)).first)
+    contents[Settings.fileName] = Array(adoption.settings(name: nil).utf8)
+    #expect(AdoptionReport(of: SourceTree(contents: contents)).keyCount == keyCount)
   }
 
   @Test func anApplicationSet() throws {
@@ -68,9 +92,9 @@ struct AdoptionTests {
     let manifest: String =
       "{metadata: {name: a}, spec: {source: {path: c, targetRevision: v1, helm: {valueFiles: [values.yaml]}}}}"
     let tree = SourceTree(contents: ["app.yaml": Array(manifest.utf8), "c/values.yaml": []])
-    #expect(Adoption.recognize(tree)?.pinned == ["a in app.yaml follows 'v1'"])
-    #expect(Adoption.recognize(tree)?.settings(name: nil).contains("compose") == false)
-    #expect(Adoption.recognize(tree, on: "v1")?.pinned == [])
+    #expect(Adoption.candidates(in: tree).first?.pinned == ["a in app.yaml follows 'v1'"])
+    #expect(Adoption.candidates(in: tree).first?.settings(name: nil).contains("compose") == false)
+    #expect(Adoption.candidates(in: tree, on: "v1").first?.pinned == [])
   }
 
   @Test func git2consulsLaterFilesAreExpanded() throws {
@@ -78,7 +102,7 @@ struct AdoptionTests {
       "c.json": Array(#"{"repos": [{"branches": [], "expand_keys": true}]}"#.utf8)
     ]
     contents[Settings.fileName] = Array(
-      try #require(Adoption.recognize(SourceTree(contents: contents))).settings(name: nil).utf8)
+      try #require(Adoption.candidates(in: SourceTree(contents: contents)).first).settings(name: nil).utf8)
     contents["p.properties"] = Array("x=1".utf8)
     contents["a/b/c/d.json"] = Array(#"{"y": 2}"#.utf8)
     let tree = SourceTree(contents: contents)

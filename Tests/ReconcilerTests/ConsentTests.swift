@@ -20,24 +20,26 @@ struct ConsentTests {
     return try gate.refused[#require(commit)] ?? []
   }
 
-  @Test func aLowerLayerDoesNotRenameAKey() async throws {
+  @Test func aLowerLayerMayRenameAKey() async throws {
     let gate = try await GateFixture([
       "configsync.yaml": Self.spring, "base.yml": "a: 1", "app-qa.yml": "maxSize: 2",
     ])
     gate.files["base.yml"] = "a: 1\nmax-size: 1"
-    #expect(try await refusals(of: "A default", in: gate) == [.composeRemoved, .keyRespelled])
-    #expect(try await refusals(of: "Rename it [allow-prune]", in: gate) == [])
+    #expect(try await refusals(of: "A default", in: gate) == [])
     #expect(gate.target.content["/qa/max-size"] == "2")
   }
 
-  @Test(arguments: [("Promote", [DiagnosticCode.composeRemoved]), ("Revert \"Add qa\"", [])])
-  func onlyARevertRemovesAnEnvironmentWithoutConsent(subject: String, codes: [DiagnosticCode])
-    async throws
-  {
+  @Test(arguments: [
+    ("app-qa.yml", "Promote", [DiagnosticCode.composeRemoved]), ("app-qa.yml", "Revert to the defaults", [.composeRemoved]),
+    ("app-qa.yml", "Retire qa [allow-prune]", []), ("app-eu.yml", "Revert \"Add eu\"", []), ("app-eu.yml", "Back out", []),
+  ])
+  func onlyARollbackRemovesAnEnvironmentWithoutConsent(file: String, subject: String, codes: [DiagnosticCode]) async throws {
     let gate = try await GateFixture([
       "configsync.yaml": Self.spring, "base.yml": "a: 1", "app-qa.yml": "a: 2",
     ])
-    gate.files["app-qa.yml"] = nil
+    gate.files["app-eu.yml"] = "a: 3"
+    #expect(try await refusals(of: "Add eu", in: gate) == [])
+    gate.files[file] = nil
     #expect(try await refusals(of: subject, in: gate) == codes)
   }
 

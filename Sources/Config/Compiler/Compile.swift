@@ -82,7 +82,7 @@ public func compile(
   let looksBack =
     settings.looksBack || keySpace.count == 0
     || CommitSize.isExceeded(by: keySpace, atMost: compilation.byteCount)
-  let last = history.last(looksBack: looksBack, cache, by: JsonnetDeadline())
+  let last = history.last(before: tree, looksBack: looksBack, cache, by: JsonnetDeadline())
   switch last {
   case .unknown(let reason):
     compilation.diagnostics.append(
@@ -98,10 +98,11 @@ public func compile(
   if looksBack {
     compilation.diagnostics += CommitSize.findings(keySpace, after: last, history, cache)
   }
+  let lost: [Diagnostic] = compilation.lostLayers(in: tree, after: history, cache: cache)
   let findings: [Diagnostic] =
     [history.renaming(tree, to: settings), history.losingSettings(tree, after: last)]
     .compactMap(\.self) + history.declassifications(in: keySpace, of: tree, after: last, cache)
-    + history.removedDocuments(in: tree, settings: settings)
+    + lost
   if !findings.isEmpty {
     compilation.diagnostics = (compilation.diagnostics + findings).sortedByPlace()
   }
@@ -139,6 +140,21 @@ func compileValues(
 }
 
 extension Compilation {
+  /// Returns the diagnostics about lost layers, and asks for the search that may exempt a rollback from them.
+  fileprivate mutating func lostLayers(in tree: SourceTree, after history: CommitHistory, cache: CompileCache) -> [Diagnostic] {
+    // A shallow clone may lack the previous commit. The reconciler always has it.
+    guard !history.allowsPrune, !history.mayLoseLayers, let keySpace,
+      !settings.compositions.isEmpty || !settings.layers.isEmpty,
+      (try? history.tree(1)) != nil,
+      case .known(let last) = history.last(before: tree, looksBack: true, cache, by: JsonnetDeadline())
+    else { return [] }
+    // A working tree has no message that could give consent.
+    let found: [Diagnostic] = LostLayers(in: tree, since: last.tree, settings: settings, cache: cache)
+      .diagnostics(from: last.keySpace, to: keySpace, severity: history.authors == nil ? .warning : .error)
+    if !found.isEmpty { rollbackSearch = RollbackSearch(from: last, to: keySpace) }
+    return found
+  }
+
   /// Adds the findings of owners, limits of deletions, and policies.
   fileprivate mutating func check(
     _ keySpace: KeySpace, in tree: SourceTree, after last: CommitHistory.Published?,

@@ -80,13 +80,11 @@ struct TreeCompiler {
       of: units.flatMap(\.unit.flagDocuments))
     let unparsed: Set<String> = Set(broken)
     diagnostics += settings.ciphertextErrors(in: resolved.items, besides: unparsed)
-    let isPlain = diagnostics.isEmpty && flags.isEmpty
+    let isPlain = diagnostics.isEmpty && flags.isEmpty && !schemas.hasUnusableSchema
     let found =
       units.flatMap { $0.unit.remarks + $0.unit.checks.flatMap(\.diagnostics) }
       + schemas.diagnostics
     diagnostics += found.uniqueFindings()
-    let unknownKeys = Set(diagnostics.filter { $0.code == .schemaUnknownKey }.map(\.span))
-    diagnostics.removeAll { $0.code == .keyMisspelled && unknownKeys.contains($0.span) }
     // A parser puts a null in the place of a value that it can't read.
     diagnostics.removeAll { $0.code == .nullDropped && !unparsed.isDisjoint(with: $0.files) }
     let isValid = !diagnostics.contains(where: \.hidesKeys)

@@ -70,12 +70,14 @@ public struct SchemaProgram: Sendable {
     public var undecided: (value: SourceSpan, keyword: SourceSpan)?
   }
 
-  public func check(_ value: ConfigValue) -> Verdict {
-    check(value, steps: SchemaProgram.steps + SchemaProgram.stepsPerByte * value.weight)
+  /// - Parameter textFiles: files whose format has only strings. Those also count as the numbers or booleans
+  ///   that they spell.
+  public func check(_ value: ConfigValue, textFiles: Set<String> = []) -> Verdict {
+    check(value, steps: SchemaProgram.steps + SchemaProgram.stepsPerByte * value.weight, textFiles: textFiles)
   }
 
-  func check(_ value: ConfigValue, steps: Int) -> Verdict {
-    var evaluator = SchemaEvaluator(self, .first, steps: steps)
+  func check(_ value: ConfigValue, steps: Int, textFiles: Set<String> = []) -> Verdict {
+    var evaluator = SchemaEvaluator(self, .first, steps: steps, textFiles: textFiles)
     var evaluated = Evaluated()
     if evaluator.check(0, value, &evaluated), !evaluator.isExhausted {
       return Verdict(
@@ -86,7 +88,7 @@ public struct SchemaProgram: Sendable {
     }
     // Most values are valid, so findings are collected only in a second pass.
     let used = steps - evaluator.stepsLeft
-    evaluator = SchemaEvaluator(self, .all, steps: steps)
+    evaluator = SchemaEvaluator(self, .all, steps: steps, textFiles: textFiles)
     _ = evaluator.check(0, value, &evaluated)
     return Verdict(
       findings: evaluator.result(for: value), steps: used + steps - evaluator.stepsLeft)

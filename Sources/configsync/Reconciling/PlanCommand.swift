@@ -116,8 +116,7 @@ struct PlanCommand: AsyncParsableCommand {
   private func printPlan() async throws {
     let cache: CompileCache = try cache.makeCache()
     let (plan, source, merge) = try await make(cache: cache)
-    let warnings: [Diagnostic] =
-      plan.commits.last?.findings.isEmpty == true ? try await merge?.warnings() ?? [] : []
+    let warnings = try await PlanWarnings(of: plan, in: source, merge: merge, cache: cache)
     if let problem = plan.secretProblem {
       printError("configsync: note: \(printableLine(problem))")
     }
@@ -135,16 +134,10 @@ struct PlanCommand: AsyncParsableCommand {
     if let out { try PlanFile.write(plan, to: out) }
     switch output {
     case .text: show(plan)
-    case .json: try printJSON(PrintedPlan(plan))
+    case .json: try printJSON(PrintedPlan(plan, warnings: warnings.added))
     case .markdown: showMarkdown(plan, places: await places(of: plan, in: source, cache: cache))
     }
-    for text in warnings.map({ printableLine("\($0.message); \($0.hint ?? "")") }) {
-      if output == .markdown {
-        print("\n⚠️ " + ChangeTable.code(text))
-      } else {
-        printError("configsync: warning: " + text)
-      }
-    }
+    warnings.print(as: output)
     noteUncommittedChanges()
     if plan.isEmpty { return }
     let isRefused = plan.commits.contains { !$0.findings.isEmpty }
@@ -298,70 +291,3 @@ private struct NoTarget: ConfigTarget {
   {}
 }
 
-/// JSON output of `plan`.
-private struct PrintedPlan: Encodable {
-  struct Change: Encodable {
-    var key: String
-    var change: String
-    var old: PrintedValue?
-    var new: PrintedValue?
-    var diff: ValueDiff?
-    var secret: ReconcilePlan.Change.Comparison?
-    var types: TypeChange?
-  }
-  struct Commit: Encodable {
-    var commit: String
-    var author: String
-    var subject: String
-    var ok: Bool
-    var findings: [RefusalRecord.Finding]
-  }
-
-  var source: String
-  var head: String?
-  var headRevision: Int64
-  var tip: String
-  var added: Int
-  var changed: Int
-  var removed: Int
-  var commits: [Commit]
-  var changes: [Change]
-  /// Changes of what users may do.
-  var access: [AccessDifference]
-  var drifted: [String]
-  var leftDrifted: [String]
-  var waiting: String?
-  var resealed: [String]?
-  var secretProblem: String?
-  var rollouts: [PrintedRollout]?
-  var unstaged: [String]?
-
-  init(_ plan: ReconcilePlan) {
-    source = plan.source
-    head = plan.head?.text
-    headRevision = plan.headRevision
-    tip = plan.tip.text
-    added = plan.count(of: .added)
-    changed = plan.count(of: .changed)
-    removed = plan.count(of: .removed)
-    commits = plan.commits.map { commit in
-      Commit(
-        commit: commit.facts.commit.text, author: commit.facts.changeAuthor.name,
-        subject: commit.facts.subject, ok: commit.findings.isEmpty, findings: commit.findings)
-    }
-    changes = plan.changes.map { change in
-      Change(
-        key: change.key, change: change.kind.rawValue, old: change.old.map { PrintedValue($0) },
-        new: change.new.map { PrintedValue($0) },
-        diff: ValueChange.report(old: change.old, new: change.new), secret: change.secret,
-        types: change.types)
-    }
-    access = plan.access ?? []
-    drifted = plan.drifted
-    leftDrifted = plan.leftDrifted
-    waiting = plan.waiting
-    unstaged = plan.unstaged
-    rollouts = plan.rollouts?.map(PrintedRollout.init)
-    (resealed, secretProblem) = (plan.resealed, plan.secretProblem)
-  }
-}

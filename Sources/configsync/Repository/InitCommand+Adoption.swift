@@ -23,16 +23,8 @@ extension InitCommand {
         printableLine("\(path.prefix)\(error.span.file):\(error.span.start.line): \(error.message)")
       )
     }
-    guard
-      let adoption = Adoption.recognize(
-        tree, on: try GitRepository(directory).branchName(of: "HEAD"))
-    else {
-      throw CommandFailure(
-        .no,
-        "found no layout of Helm, Spring Cloud Config, Hiera, git2consul or gonsul. "
-          + "'configsync build' shows the keys that the files give as they are. \(Self.recipes)"
-      )
-    }
+    let adoption: Adoption = try selection(
+      among: Adoption.candidates(in: tree, on: try GitRepository(directory).branchName(of: "HEAD")))
     let text: String = adoption.settings(name: NestedStarter(in: path)?.name)
     if let settings: Settings = Self.settings(in: Data(text.utf8)) {
       try checkOuterSources(admit: settings.prefix)
@@ -45,6 +37,26 @@ extension InitCommand {
     }
     print("created  \(path.prefix)\(Settings.fileName), for the layout of \(adoption.layout)")
     try show(AdoptionReport(of: workingTree()), of: adoption)
+  }
+
+  private func selection(among candidates: [Adoption]) throws -> Adoption {
+    guard !candidates.isEmpty else {
+      throw CommandFailure(
+        .no,
+        "found no layout of Helm, Spring Cloud Config, Hiera, git2consul or gonsul. "
+          + "'configsync build' shows the keys that the files give as they are. \(Self.recipes)")
+    }
+    let selected: [Adoption] = candidates.filter { candidate in
+      from.map { path.prefix + candidate.origin == String($0.trimmingPrefix("./")) } ?? true
+    }
+    if selected.count == 1 { return selected[0] }
+    for candidate in candidates {
+      print(printableLine("--from \(Quoting.shell(path.prefix + candidate.origin))  (\(candidate.layout))"))
+    }
+    throw CommandFailure(
+      .no,
+      (from == nil ? "the repository has \(candidates.count) layouts" : "--from names none of the layouts")
+        + ", so nothing was written. Repeat the command with one of these flags")
   }
 
   private func show(_ report: AdoptionReport, of adoption: Adoption) throws {
@@ -80,7 +92,7 @@ extension InitCommand {
       try checkOuterSources(admit: ConfigPath.root.appending(nested.name))
     }
     // A new directory has no tree yet.
-    guard let adoption: Adoption = (try? workingTree()).flatMap({ Adoption.recognize($0) }) else {
+    guard let adoption: Adoption = (try? workingTree()).flatMap({ Adoption.candidates(in: $0).first }) else {
       return
     }
     printError(

@@ -18,6 +18,7 @@ extension InitCommand {
           encode: raw
         - match: "*/api.yaml"
           schema: schemas/api.merged.schema.json
+      schemas: enforce
       policies: [policies/*.jsonnet]
       rollbacks: always
       nulls: keep

@@ -8,7 +8,7 @@ struct InitCommand: ParsableCommand {
     discussion: """
       Existing files are not overwritten.
 
-      With --adopt, exits with 1 if no layout is recognized or the files have errors.
+      With --adopt, exits with 1 if no layout or several are recognized, or the files have errors.
 
       Examples:
         configsync init my-config
@@ -29,6 +29,9 @@ struct InitCommand: ParsableCommand {
   )
   var adopt: Bool = false
 
+  @Option(help: ArgumentHelp("With --adopt: selects one of several layouts, by the file that is listed for it.", valueName: "path"))
+  var from: String?
+
   @Option(
     help: ArgumentHelp(
       "Create the source in this directory of the repository, with its own name, prefix and CI jobs.",
@@ -47,6 +50,7 @@ struct InitCommand: ParsableCommand {
 
   func validate() throws {
     if adopt, editor { throw ValidationError("use --adopt first, and then --editor") }
+    if from != nil, !adopt { throw ValidationError("--from requires --adopt") }
     guard path.isRoot || NestedStarter(in: path) != nil else {
       throw ValidationError(
         "--path may only contain letters, digits and . _ - /, and must begin with a letter or digit"

@@ -40,7 +40,7 @@ struct ValidateCommand: AsyncParsableCommand {
   @Option(name: .shortAndLong, help: "text, json, sarif, junit, github or codequality (GitLab).")
   var output = Format.text
 
-  @Flag(help: "Treat warnings as errors.")
+  @Flag(help: "Treat warnings as errors. With --base, only those that the change adds, unless it is a rollback.")
   var strict = false
 
   @Flag(help: "Revalidate the working tree whenever a file changes, until interrupted.")
@@ -73,10 +73,10 @@ struct ValidateCommand: AsyncParsableCommand {
       try await JudgedTree(at: rev, of: repository, since: base, trusting: trust.signers, cache)
     }
     judged.noteMissingParent()
-    if let note: String = judged.baseNote { printError("configsync: note: \(note)") }
+    if let note: String = judged.merge?.note { printError("configsync: note: \(note)") }
     let review = TreeReview(
       of: judged.tree, judged.compilation.settings, judged.compilation.keySpace)
-    let compilation = reviewed(judged.compilation, review)
+    let compilation: Compilation = try await reviewed(judged, by: review, cache: cache)
     noteIfUnused(in: repository, compilation)
     var qualified: Compilation = compilation
     qualified.diagnostics = compilation.diagnostics.map(repository.directory.qualified)
@@ -113,14 +113,17 @@ struct ValidateCommand: AsyncParsableCommand {
     )
   }
 
-  /// Returns the compilation with the warnings of the review. With `--strict`, warnings become
-  /// errors.
-  private func reviewed(_ compilation: Compilation, _ review: TreeReview) -> Compilation {
-    var reviewed = compilation
-    reviewed.diagnostics = (compilation.diagnostics + review.warnings).sortedByPlace()
-    guard strict else { return reviewed }
-    for index in reviewed.diagnostics.indices
-    where reviewed.diagnostics[index].severity == .warning {
+  /// Returns the compilation with the warnings of the review. With `--strict`, new warnings become errors.
+  private func reviewed(_ judged: JudgedTree, by review: TreeReview, cache: CompileCache) async throws -> Compilation {
+    var reviewed: Compilation = judged.compilation
+    reviewed.diagnostics = reviewed.diagnostics(reviewing: judged.tree, by: review, cache: cache)
+    var failing: [Diagnostic] = strict ? reviewed.diagnostics.filter { $0.severity == .warning } : []
+    if let merge: PredictedMerge = judged.merge, !failing.isEmpty {
+      failing = try await merge.standingWarnings(cache: cache).added(among: failing, in: judged.tree)
+      if !failing.isEmpty, try await merge.isRollback(cache: cache) { failing = [] }
+    }
+    let errors = Set(failing)
+    for index in reviewed.diagnostics.indices where errors.contains(reviewed.diagnostics[index]) {
       reviewed.diagnostics[index].severity = .error
     }
     return reviewed

@@ -36,7 +36,7 @@ extension SchemaCommand {
     }
     printError(
       """
-      configsync: documents read: \(inference.documentCount). Save the schema, and set it in the first rule under 'files' that matches them:
+      configsync: documents read: \(inference.documentCount). Save the schema, and add this rule under 'files':
         - {match: \(Quoting.double(pattern)), schema: PATH}
       """)
   }

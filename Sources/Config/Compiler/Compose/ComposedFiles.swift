@@ -80,11 +80,10 @@ extension ComposedDocument {
     of file: PublishedFile, _ parsed: ParsedFile, _ settings: Settings, _ found: inout [Diagnostic]
   ) -> [Document] {
     let path: ConfigPath = path(under: settings.prefix)
-    let schemas: [NamedSchema?] = [
-      PublishingRules(settings: settings).rule(for: rulePath)?.schema, file.schema ?? parsed.schema,
-    ]
+    let rules = PublishingRules(settings: settings)
+    let schemas: [NamedSchema] = rules.schemas(for: rulePath) + rules.schemas(of: file, parsed)
     let all: [Document] = Document.all(
-      of: file, parsed, at: path, schemas: schemas.compactMap(\.self).unique())
+      of: file, parsed, at: path, schemas: schemas.unique())
     guard settings.compositions[entry].convention == .spring else { return all }
     let profiles = SpringProfiles(of: row, in: settings.compositions[entry])
     return all.compactMap { part in

@@ -77,7 +77,7 @@ struct CompositionPlan: Sendable {
     let rules = PublishingRules(settings: settings)
     let names: [String] =
       settings.compositions.isEmpty
-      ? [] : tree.files.filter { $0.kind == .file }.compactMap(rules.name)
+      ? [] : tree.files.filter { $0.kind != .submodule }.compactMap(rules.name)
     self.init(
       settings,
       names: names.filter { settings.composition(of: $0) != nil && rules.encoding(of: $0) != nil })

@@ -26,8 +26,8 @@ enum HieraData {
       found.append(
         Diagnostic(
           .composeUnsupported, .warning, at: first,
-          "Hiera's interpolation is not applied: '%{...}' is published as written (\(places.count) in this file)",
-          hint: "write the value, or a reference such as ${./name}"))
+          "Hiera's interpolation is not applied: '%{...}' is published as written",
+          hint: "write the value, or a reference such as ${./name} (\(places.count) in this file)"))
     }
     return found
   }

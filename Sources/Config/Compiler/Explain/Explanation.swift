@@ -49,6 +49,7 @@ public func explain(
   _ key: ConfigPath, in tree: SourceTree, _ compilation: Compilation
 ) -> [Explanation] {
   guard let keySpace = compilation.keySpace else { return [] }
+  let key: ConfigPath = keySpace.spelling(of: key, under: compilation.settings)
   let explainer = Explainer(tree: tree, settings: compilation.settings, keySpace: keySpace)
   var explained: [Explanation] = []
   var open = [key]
@@ -60,6 +61,15 @@ public func explain(
     open += explanation.links.map(\.target).filter { seen.insert($0).inserted }
   }
   return explained
+}
+
+extension KeySpace {
+  /// Returns the published spelling of a Spring property; any other key as it is.
+  fileprivate func spelling(of key: ConfigPath, under settings: Settings) -> ConfigPath {
+    guard self[key] == nil, let document: ConfigPath = settings.springDocument(of: key) else { return key }
+    let identity: ConfigPath = settings.identity(of: key)
+    return items.first { $0.key.isInside(document) && settings.identity(of: $0.key) == identity }?.key ?? key
+  }
 }
 
 struct Explainer {

@@ -27,6 +27,8 @@ struct Document: Sendable {
   var isListItem: Bool = false
   /// The `.properties` files with nested names from which the document has values.
   var propertyFiles: Set<String> = []
+  /// The files in line formats from which the document has values. Those have no types but strings.
+  var textFiles: Set<String> = []
   /// The warnings of `OverrideSlips` from the merge.
   var slips: [Diagnostic] = []
   /// True if all spellings of a `PropertyName` mean the same.
@@ -60,6 +62,7 @@ extension Document {
     document.lists = file.reading.lists
     document.nulls = file.nulls
     if file.reading.nestsNames { document.propertyFiles = [file.file.path] }
+    if file.reading.syntax?.hasOnlyTexts == true { document.textFiles = [file.file.path] }
     document.isListItem = file.reading.documents == .numbered
     switch parsed.content {
     case .nothing:

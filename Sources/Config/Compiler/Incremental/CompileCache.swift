@@ -14,8 +14,9 @@ public final class CompileCache: Sendable {
     var prefix: ConfigPath
     var root: ConfigPath
     var maximumValueBytes: Int
-    /// The schema that configsync.yaml names for the file.
-    var schema: NamedSchema?
+    /// The schemas that configsync.yaml names for the file.
+    var schemas: [NamedSchema]
+    var enforcesSchemas: Bool
     var reading: FileReading
     var nulls: Settings.Nulls?
     /// The repository's name, to which sealed values are bound.
@@ -38,6 +39,8 @@ public final class CompileCache: Sendable {
   struct CheckResult: Sendable {
     var diagnostics: [Diagnostic]
     var steps: Int
+    /// True if the document is valid as long as the values of line formats are only strings.
+    var isValidAsWritten: Bool = false
     /// Keeps the schema alive as long as the result, because `Check` names it by its identity.
     fileprivate var schema: LoadedSchema?
 

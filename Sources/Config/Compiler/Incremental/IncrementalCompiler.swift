@@ -92,12 +92,20 @@ struct IncrementalCompiler {
   /// compiled.
   private static let mostSymbolicLinks = 1_000
 
-  /// Checks all symbolic links again if there are new files: a link that led nowhere may lead to
-  /// one.
+  /// Compiles the layers that are symbolic links again if their targets have changed. Checks all links again if
+  /// there are new files: a link that led nowhere may lead to one.
   private mutating func checkSymbolicLinks() throws {
     let changed = Set(differences.map { ConfigPath(escaped: $0.path) })
     next.symbolicLinks.removeAll { changed.contains(ConfigPath(escaped: $0.path)) }
     next.symbolicLinks += differences.compactMap(\.new).filter { $0.kind == .symlink }
+    let rules = PublishingRules(settings: state.settings)
+    for link in next.symbolicLinks where rules.name(of: link).flatMap(state.settings.composition) != nil {
+      let old: SourceTree.File? = state.tree.target(of: link)
+      guard old?.path != next.tree.target(of: link)?.path || changed.contains(ConfigPath(escaped: old?.path ?? "")),
+        let file: PublishedFile = try published(link)
+      else { continue }
+      try compile(file)
+    }
     guard differences.contains(where: { $0.old == nil }) else { return }
     try require(next.symbolicLinks.count <= IncrementalCompiler.mostSymbolicLinks)
     for link in next.symbolicLinks { _ = try published(link) }
@@ -249,7 +257,7 @@ struct IncrementalCompiler {
       changes.append((name, state.units[name], unit))
     }
     let found = stage.diagnostics + changes.flatMap { $0.new?.checks.flatMap(\.diagnostics) ?? [] }
-    try require(!found.hasErrors && resolver.diagnostics.isEmpty)
+    try require(!found.hasErrors && !stage.hasUnusableSchema && resolver.diagnostics.isEmpty)
     next.resolvedBytes += resolver.bytesMade
     next.schemas.update(changes)
     next.schemas.identifiers = stage.shelf.knownIdentifiers

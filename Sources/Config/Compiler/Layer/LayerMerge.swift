@@ -155,8 +155,7 @@ extension Document {
   /// them.
   mutating func add(schemasOf other: Document) {
     isJoined = true
-    for schema in other.schemas where !schemas.contains(where: { $0.target == schema.target }) {
-      schemas.append(schema)
-    }
+    schemas = (schemas + other.schemas).unique()
+    textFiles.formUnion(other.textFiles)
   }
 }

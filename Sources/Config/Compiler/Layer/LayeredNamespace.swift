@@ -2,12 +2,13 @@ import ConfigModel
 
 /// A file of the tree, with the settings by which it is published.
 struct PublishedFile: Sendable {
+  /// For a symbolic link, the file that it leads to.
   var file: SourceTree.File
   /// Path relative to `root`.
   var name: String
   var encoding: Settings.Encoding
-  /// The schema that configsync.yaml names for the file.
-  var schema: NamedSchema?
+  /// The schemas that configsync.yaml names for the file.
+  var schemas: [NamedSchema] = []
   var reading = FileReading()
   /// The setting of the file's rule, or else the one at the top of configsync.yaml.
   var nulls: Settings.Nulls?
@@ -73,11 +74,9 @@ struct LayeredNamespace {
     let path = Flattener.path(
       of: namespace + "/" + inner, encoding: file.encoding,
       fileExtension: file.reading.fileExtension, under: settings.prefix)
-    // Both rules may name a schema: that for the path in the namespace, and that for the file in
-    // its layer.
+    // Rules may match the path in the namespace, or the file in its layer.
     let rules = PublishingRules(settings: settings)
-    let placed = rules.rule(for: namespace + "/" + inner)?.schema
-    let schemas = [placed, file.schema ?? parsed.schema].compactMap(\.self)
+    let schemas: [NamedSchema] = rules.schemas(for: namespace + "/" + inner) + rules.schemas(of: file, parsed)
     for document in Document.all(of: file, parsed, at: path, schemas: schemas.unique()) {
       // The documents of a file with several are merged by name, as files are by path.
       let inside = document.path == path ? "" : "\0" + document.path.lastSegment

@@ -32,8 +32,10 @@ struct UnitCompiler {
 
   /// Returns the file with the way it is published, or nil if it is not published. Reports a file
   /// that should be published but can't be.
-  func published(_ file: SourceTree.File, _ diagnostics: inout [Diagnostic]) -> PublishedFile? {
-    guard let name = rules.name(of: file) else { return nil }
+  func published(_ entry: SourceTree.File, _ diagnostics: inout [Diagnostic]) -> PublishedFile? {
+    guard let name = rules.name(of: entry) else { return nil }
+    let isLinkedLayer: Bool = entry.kind == .symlink && settings.composition(of: name) != nil
+    let file: SourceTree.File = (isLinkedLayer ? tree.target(of: entry) : nil) ?? entry
     let rule = rules.rule(for: name)
     guard rule?.isIgnored != true,
       PathCheck.isUsable(
@@ -44,9 +46,16 @@ struct UnitCompiler {
       diagnostics.append(.converted(file.path, by: filter))
       return nil
     }
-    return PublishedFile(
-      file: file, name: name, encoding: encoding, schema: rule?.schema,
+    let published = PublishedFile(
+      file: file, name: name, encoding: encoding, schemas: rules.schemas(for: name),
       reading: rule?.reading ?? FileReading(), nulls: rule?.nulls ?? settings.nulls)
+    // A secret is bound to its file, so that nobody can publish it under a key that they may read.
+    guard isLinkedLayer, parse(published).hasSecrets else { return published }
+    diagnostics.append(
+      Diagnostic(
+        .fileSymlink, at: SourceSpan(file: entry.path), "a symbolic link can't lead to a file with secrets",
+        hint: "list '\(file.path)' as a layer under 'compose' instead"))
+    return nil
   }
 
   /// Returns whether a symbolic link leads to a folder whose files would be published in the link's
@@ -105,7 +114,7 @@ struct UnitCompiler {
       let path = Flattener.path(
         of: file.name, encoding: file.encoding, fileExtension: file.reading.fileExtension,
         under: settings.prefix)
-      let schemas = (file.schema ?? parsed.schema).map { [$0] } ?? []
+      let schemas: [NamedSchema] = rules.schemas(of: file, parsed)
       let documents = Document.all(of: file, parsed, at: path, schemas: schemas)
       for document in documents {
         let found = Flattener.flatten(document, settings)
@@ -124,6 +133,17 @@ struct UnitCompiler {
     }
   }
 
+  /// Returns the values of a structured file as they are written, from the cache where it has them.
+  func values(of file: PublishedFile) -> [ConfigValue] {
+    let isLayer: Bool = settings.composition(of: file.name) != nil || directory(of: file) != nil
+    if !isLayer, !file.schemas.isEmpty { return compile(file).checked.compactMap(\.document.value) }
+    return switch (isLayer ? parse(file) : read(file)).content {
+    case .value(let value): [value]
+    case .documents(let members): members.map(\.value)
+    case .raw, .nothing: []
+    }
+  }
+
   private func read(_ file: PublishedFile) -> ParsedFile {
     func read() -> ParsedFile {
       FileReader.read(file, settings, jsonnet)
@@ -139,7 +159,7 @@ struct UnitCompiler {
       CompileCache.Key(
         path: ConfigPath(escaped: file.file.path), objectID: id, encoding: file.encoding,
         prefix: settings.prefix, root: ConfigPath(escaped: settings.root),
-        maximumValueBytes: settings.maximumValueBytes, schema: file.schema,
+        maximumValueBytes: settings.maximumValueBytes, schemas: file.schemas, enforcesSchemas: settings.enforcesSchemas,
         reading: file.reading, nulls: file.nulls, repository: settings.name)
     }
   }

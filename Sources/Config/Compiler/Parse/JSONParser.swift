@@ -28,7 +28,11 @@ struct JSONParser {
     defer { diagnostics += parser.diagnostics }
     do {
       parser.skipSpace()
-      if parser.at == text.bytes.count { return ConfigValue(.null, at: text.span(0, 0)) }
+      if parser.at == text.bytes.count {
+        parser.diagnostics.append(
+          Diagnostic(.jsonEmpty, .warning, at: text.span(0, 0), "the file is empty, which is not valid JSON", hint: "restore its content, or write '{}'"))
+        return ConfigValue(.null, at: text.span(0, 0))
+      }
       let value = try parser.value(depth: 1)
       parser.skipSpace()
       guard parser.at == text.bytes.count else {

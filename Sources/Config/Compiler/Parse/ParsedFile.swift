@@ -87,6 +87,7 @@ struct FileReader {
     } else if SecretReader.hasCiphertext(bytes) {
       result.diagnostics.append(SecretReader.unmarked(at: SourceSpan(file: file.path)))
     } else {
+      result.diagnostics += ConflictMarkers.warnings(in: bytes, file: file.path)
       result.content = .raw(published.reading.trims ? FileReading.trimmed(bytes) : bytes)
     }
   }
@@ -358,7 +359,7 @@ struct FileReader {
         "'$schema' must be a string with the path or URL of a schema",
         hint: schema.value.hasSecret
           ? "it is encrypted: remove it, and set the schema under 'files'" : nil)
-    } else if published.schema == nil {
+    } else if published.schemas.isEmpty {
       report(
         .schemaUnchecked, schema.keySpan,
         "SOPS encrypted '$schema', so the file is not validated against a schema",

@@ -28,7 +28,18 @@ enum YAMLDialect: Hashable {
 
   func resolve(_ text: String) -> CoreSchema.Scalar {
     guard isYAML11 else { return CoreSchema.resolve(text) }
-    return boolean(text).map { .boolean($0) } ?? number(text) ?? CoreSchema.resolve(text)
+    let scalar: CoreSchema.Scalar = boolean(text).map { .boolean($0) } ?? number(text) ?? CoreSchema.resolve(text)
+    guard case .number(let digits) = scalar, digits.contains(where: "eE".contains) else { return scalar }
+    return acceptsExponent(in: text, value: digits) ? scalar : .string
+  }
+
+  /// Returns false for a number with an exponent that the tool keeps as a string, such as the commit ID `82e4610`.
+  private func acceptsExponent(in text: String, value: String) -> Bool {
+    switch self {
+    case .tool(.helm): Double(value)?.isFinite == true
+    case .tool(.hiera): text.contains(".") && text.dropFirst().contains(where: "+-".contains)
+    case .tool(.spring), .core, .sops: true
+    }
   }
 
   private func boolean(_ text: String) -> Bool? {

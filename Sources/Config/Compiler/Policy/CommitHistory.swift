@@ -49,8 +49,8 @@ public struct CommitHistory {
   package var restoresLiveValues: Bool = false
   /// True if the commit says that it is a revert, and a `RollbackMatch` has confirmed that.
   package var isConfirmedRevert: Bool = false
-  /// True if the commit is a revert, or old history. Keys that it loses through its layers are then only a warning.
-  package var mayLoseKeys: Bool = false
+  /// True if the commit is a rollback, or old history, and so needs no consent for a lost layer.
+  package var mayLoseLayers: Bool = false
   /// True if the commit may turn secrets into plaintext.
   public var allowsPlaintext: Bool = false
   /// True if a working tree without changes is warned of secrets that the latest commit has declassified.
@@ -102,9 +102,9 @@ public struct CommitHistory {
   /// Returns an error if the commit removes a configsync.yaml that says where the keys live.
   /// Without this file the keys would move, and files outside of `root` would be published.
   ///
-  /// - Parameter last: what `last(from:looksBack:_:by:)` found.
+  /// - Parameter last: what `last(before:from:looksBack:_:by:)` found.
   func losingSettings(_ tree: SourceTree, after last: Last) -> Diagnostic? {
-    guard !isFirst, tree.file(at: Settings.fileName) == nil else { return nil }
+    guard !isFirst, !tree.hasSettings else { return nil }
     let before: Settings? =
       if case .known(let published) = last { published.settings } else {
         // If this tree can't be read, `last` is unknown, which is an error already.
@@ -136,18 +136,21 @@ public struct CommitHistory {
   }
 
   /// Returns the last commit that compiles. Others were refused, so their settings do not count.
-  /// Policies and owners are not checked again.
+  /// Policies and owners are not checked again. History begins at the commit that added configsync.yaml,
+  /// unless an earlier one is known to be live.
   ///
   /// - Parameters:
+  ///   - new: the tree that is compiled.
   ///   - first: the number of commits to go back before the search begins.
   ///   - looksBack: true if the new commit needs a comparison. Otherwise the settings of the
   ///     earlier commits decide.
   func last(
-    from first: Int = 1, looksBack: Bool, _ cache: CompileCache, by deadline: JsonnetDeadline
+    before new: SourceTree, from first: Int = 1, looksBack: Bool, _ cache: CompileCache, by deadline: JsonnetDeadline
   ) -> Last {
     // The rules of an earlier commit count as well. Settings that can't be read may hold rules.
     var isAsked = looksBack
     var carried = carried
+    var isAdopted: Bool = new.hasSettings
     for ago in first...CommitHistory.limit {
       let found: SourceTree?
       do {
@@ -155,7 +158,8 @@ public struct CommitHistory {
       } catch {
         return .unknown("\(error)")
       }
-      guard let tree = found else { return .nothing }
+      guard let tree = found, tree.hasSettings || !isAdopted || isPublished else { return .nothing }
+      isAdopted = tree.hasSettings
       let old = readSettings(tree)
       isAsked = isAsked || (old?.looksBack ?? true)
       // A commit that does not compile was refused, and then the rules of the commit before it

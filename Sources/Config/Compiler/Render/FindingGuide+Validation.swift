@@ -1,6 +1,21 @@
 extension FindingGuide {
   /// The guides for schemas and feature flags, in the format of `text`.
   static let validationText: String = """
+    json.empty
+    A warning: a JSON file is empty, as after a failed export. It has no keys.
+    Restore its content, or write `{}`.
+    key.misplaced
+    A warning: no other file has this setting, but others have it one level higher or lower.
+    Correct the indentation. If both are intended, set both in this file.
+    text.conflict
+    A warning: a raw file contains the markers of a merge conflict.
+    Resolve the conflict.
+    url.malformed
+    A warning: a value looks like a URL, but its host or port is malformed.
+    Correct the URL.
+    schema.publishes
+    A warning: a rule with only a schema comes before a rule that would ignore the file, or publish it differently.
+    Set `schemas: enforce`, so that the later rule decides. To keep today's keys, add `encode` to the first rule.
     schema.type
     A value doesn't have the schema's `type`. `1.0` and `1e3` are integers, and `"1"` is a \
     string.

@@ -25,9 +25,8 @@ public struct FindingGuide: Sendable {
     Remove the tag. The supported tags are `!`, `!!str`, `!!int`, `!!float`, `!!bool`, `!!null`, \
     `!!seq`, `!!map` and `!!merge`.
     yaml.documents
-    A YAML file contains more than one document. An empty second document counts.
-    Put each document in its own file and remove any trailing `---`, or set `documents` in the \
-    file's rule.
+    A YAML file contains more than one document.
+    Put each document in its own file, or set `documents` in the file's rule.
     yaml.version
     A `%YAML` directive requests a version other than 1.2.
     Remove the directive. In YAML 1.2, `no` and `off` are strings, and `017` is 17.
@@ -81,7 +80,7 @@ public struct FindingGuide: Sendable {
     No change is needed. Here the keys are `/app/cors` and `/app/cors.origins`. With `names: \
     flat` in the rule, no name nests.
     key.misspelled
-    A warning: a name overrides nothing, but a lower layer has one that is spelled almost the same.
+    A warning: no other file has this setting, but others have one that is spelled almost the same.
     Correct the name. If both are intended, set both in this file.
     key.twin
     A warning: a dotted name and a nested one spell the same path, and are published as two keys.
@@ -89,7 +88,7 @@ public struct FindingGuide: Sendable {
     key.respelled
     With `merge: spring`, a name overrides one that is spelled differently. If both have the same \
     words, the key keeps the lower layer's spelling, and this is a note. Otherwise it is a warning, \
-    and the new name replaces the old one.
+    and the new name replaces the old one. A change that renames a property's key also gets a warning.
     Use one spelling. If they are two properties, set both in this file.
     key.delegated
     A file defines a key under a prefix that this source has delegated to another.
@@ -115,10 +114,9 @@ public struct FindingGuide: Sendable {
     would lose an author, a trailer or a signature that it needs, or would apply its commits one by one.
     Use a merge commit. For a deletion, you can instead add `[allow-prune]` to the pull request's title.
     compose.removed
-    A change to one layer deletes keys that other layers set: it removes the file that a document was \
-    discovered from, or respells a Spring property. In a working tree or a revert, this is a warning.
-    Leave the file empty, list the document under `for`, or keep the old spelling. To delete the keys, add the trailer \
-    `Configsync-Allow-Prune: true`.
+    A layer was removed or emptied, and that changes values: services would get the inherited ones, or none. \
+    Rollbacks are exempt. In a working tree, this is a warning.
+    Restore the file. If the change is intended, add the trailer `Configsync-Allow-Prune: true`.
     key.complex
     A YAML key is a map or a sequence.
     Use a string, number, boolean or null as the key.
@@ -161,7 +159,7 @@ public struct FindingGuide: Sendable {
     after a colon.
     Add the space, or quote the string.
     file.symlink
-    A symbolic link would be published.
+    A symbolic link would be published. Only a layer of `compose` can be a link, to a file of the same source without secrets.
     Replace it with the file, or exclude it with `ignore: true` under `files`.
     file.submodule
     A submodule would be published.
@@ -342,8 +340,8 @@ public struct FindingGuide: Sendable {
     `access.yml`. It would be published instead of read.
     Rename it to `configsync.yaml` or `access.yaml`.
     config.unused
-    A warning: a rule under `files` matches no file.
-    Write the pattern relative to `root`, such as `*/app.yaml`.
+    A warning: a rule under `files` applies to no file.
+    Write the pattern relative to `root`, such as `*/app.yaml`, and put it before rules that match the same files.
     config.invalid
     A setting in `configsync.yaml` or `access.yaml` has an invalid value, `apiVersion` is \
     missing, or a rule's encoding doesn't fit its file.

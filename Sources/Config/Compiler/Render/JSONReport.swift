@@ -1,4 +1,4 @@
-import ConfigModel
+package import ConfigModel
 
 /// A report of findings as JSON, in the documented format.
 public struct JSONReport: Encodable, Sendable {
@@ -37,7 +37,7 @@ public struct JSONReport: Encodable, Sendable {
 }
 
 extension JSONReport.Finding {
-  init(_ diagnostic: Diagnostic) {
+  package init(_ diagnostic: Diagnostic) {
     let span = diagnostic.span
     self.init(
       code: diagnostic.code.rawValue, severity: diagnostic.severity.rawValue, file: span.file,

@@ -6,7 +6,7 @@ enum RollbackSettings {
 
   private static let determiningKeys: Set<String> = [
     "allowCiphertext", "compose", "encode", "files", "layers", "limits", "nulls", "prefix", "root",
-    "types",
+    "schemas", "types",
   ]
 
   /// Returns the new configsync.yaml; nil unless both files are maps with one setting per line.

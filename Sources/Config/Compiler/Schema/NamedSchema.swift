@@ -11,7 +11,16 @@ struct NamedSchema: Hashable, Sendable {
     case nowhere
   }
 
+  /// The violations that refuse a commit. The others are warnings.
+  enum Enforcement: Comparable, Hashable, Sendable {
+    case none
+    /// All but those that show only if the text of a line format is read as a number or a boolean.
+    case asWritten
+    case all
+  }
+
   var target: Target
+  var enforcement: Enforcement = .asWritten
   /// The reference as it is written.
   var text: String
   var span: SourceSpan

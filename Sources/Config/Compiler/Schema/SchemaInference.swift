@@ -1,4 +1,5 @@
 package import ConfigModel
+import JSONSchema
 import Jsonnet
 
 /// A first schema for existing documents. It has their names and types, and none of their values.
@@ -15,8 +16,14 @@ package struct SchemaInference {
     /// Empty until a list has an item; then one element.
     var items: [Shape] = []
 
-    mutating func add(_ value: ConfigValue) {
-      switch value.content {
+    /// True once a value is more than an empty default, which says nothing about the type.
+    var isKnown: Bool = false
+
+    mutating func add(_ value: ConfigValue, textFiles: Set<String>) {
+      let isText: Bool = textFiles.contains(value.span.file)
+      let isBlank: Bool = value.content == .string("") && (isText || value.span.start == value.span.end)
+      isKnown = isKnown || !(value.isNull || isBlank)
+      switch (isText && value.scalarText?.losesZero == false ? value.typedText ?? value : value).content {
       case .null: types.insert("null")
       case .boolean: types.insert("boolean")
       case .number: types.insert("number")
@@ -26,16 +33,20 @@ package struct SchemaInference {
       case .sequence(let elements):
         types.insert("array")
         if items.isEmpty, !elements.isEmpty { items = [Shape()] }
-        for element in elements { items[0].add(element) }
+        for element in elements { items[0].add(element, textFiles: textFiles) }
       case .map(let members):
         types.insert("object")
         for member in members {
-          properties[ExactText(member.key), default: Shape()].add(member.value)
+          properties[ExactText(member.key), default: Shape()].add(member.value, textFiles: textFiles)
         }
       }
     }
   }
 
+  /// The fields of Kubernetes that take a number or a string, such as `1` and `500m`.
+  private static let quantities: Set<String> = [
+    "cpu", "memory", "storage", "ephemeral-storage", "maxSurge", "maxUnavailable", "minAvailable", "targetPort",
+  ]
   /// A hidden file, so that it is not published.
   private static let path: String = ".inferred.schema.json"
 
@@ -49,12 +60,14 @@ package struct SchemaInference {
   package init(matching pattern: String, in tree: SourceTree, isClosed: Bool) throws(Failure) {
     let glob: Glob
     do { glob = try Glob(pattern) } catch { throw .malformedPattern(error.description) }
-    let values: [ConfigValue] = try Self.documents(matching: glob, in: tree, schema: "{}")
-    guard !values.isEmpty else { throw .noMatch }
-    documentCount = values.count
+    let documents: [Document] = try Self.documents(matching: glob, in: tree, schema: "{}")
+    guard !documents.isEmpty else { throw .noMatch }
+    documentCount = documents.count
     self.isClosed = isClosed
     var shape = Shape()
-    for value in values { shape.add(value) }
+    for document in documents {
+      if let value: ConfigValue = document.value { shape.add(value, textFiles: document.textFiles) }
+    }
     text = render(shape, at: "", indent: "") + "\n"
     _ = try Self.documents(matching: glob, in: tree, schema: text)
   }
@@ -79,7 +92,7 @@ package struct SchemaInference {
   }
 
   private static func documents(matching glob: Glob, in tree: SourceTree, schema: String)
-    throws(Failure) -> [ConfigValue]
+    throws(Failure) -> [Document]
   {
     let file = SourceTree.File(path: path, byteCount: schema.utf8.count) { Array(schema.utf8) }
     // A shell has already created the file that the output is redirected to.
@@ -96,16 +109,19 @@ package struct SchemaInference {
       match: glob, schema: NamedSchema(path, from: place.file, at: place), place: place)
     let compilation: Compilation = compiler.compile()
     guard compilation.keySpace != nil else { throw .invalid(compilation) }
-    return compiler.trialDocuments.compactMap(\.value)
+    return compiler.trialDocuments.filter { $0.value != nil }
   }
 
   private mutating func render(_ shape: Shape, at path: String, indent: String) -> String {
-    let types: String = shape.types.sorted().map(Quoting.double).joined(separator: ", ")
+    guard shape.isKnown else { return "{}" }
+    let isQuantity: Bool = Self.quantities.contains(ConfigPath(escaped: path).lastSegment) && !shape.types.isDisjoint(with: ["number", "string"])
+    let names: [String] = shape.types.union(isQuantity ? ["number", "string"] : []).sorted()
+    let types: String = names.map(Quoting.double).joined(separator: ", ")
     let inner: String = indent + "  "
-    if shape.types.count > 1 { conflicts.append((path.isEmpty ? "/" : path, shape.types.sorted())) }
+    if names.count > 1, !isQuantity { conflicts.append((path.isEmpty ? "/" : path, names)) }
     var fields: [String] =
       indent.isEmpty ? [#""$schema": "https://json-schema.org/draft/2020-12/schema""#] : []
-    fields.append("\"type\": " + (shape.types.count > 1 ? "[\(types)]" : types))
+    fields.append("\"type\": " + (names.count > 1 ? "[\(types)]" : types))
     if let item: Shape = shape.items.first {
       fields.append("\"items\": " + render(item, at: path + "/*", indent: inner))
     }

@@ -44,8 +44,8 @@ final class SchemaShelf {
   /// It reports nothing, and skips uncommitted schemas, which the cache can't identify.
   static func preload(for files: [PublishedFile], in tree: SourceTree, into cache: CompileCache) {
     let shelf = SchemaShelf(tree, cache)
-    for file in files {
-      guard case .file(let path) = file.schema?.target, shelf.loaded[path] == nil,
+    for schema in files.lazy.flatMap(\.schemas) {
+      guard case .file(let path) = schema.target, shelf.loaded[path] == nil,
         tree.file(at: path.text)?.objectID != nil
       else { continue }
       _ = shelf.schema(at: path)

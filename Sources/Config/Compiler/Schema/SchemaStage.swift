@@ -16,6 +16,8 @@ struct SchemaStage {
   /// The places of references to missing or ambiguous schemas that are already reported.
   private var unknown: Set<SourceSpan> = []
   private(set) var steps = 0
+  /// True if a schema that isn't enforced is missing or malformed. Nothing records that documents depend on it.
+  private(set) var hasUnusableSchema: Bool = false
 
   init(_ shelf: SchemaShelf, _ cache: CompileCache) {
     self.shelf = shelf
@@ -32,17 +34,17 @@ struct SchemaStage {
     var check = DocumentCheck()
     guard case .value(let value) = document.content, isWithinLimit else { return check }
     for name in document.schemas {
-      guard let schema = schema(name, &check) else { continue }
+      guard let schema = name.enforcement == .none ? optionalSchema(name, &check) : schema(name, &check) else { continue }
       check.schemas.append(schema)
       guard let program = schema.program else { continue }
       let result = cache.check(of: key, by: schema) {
         SchemaStage.check(program, value, document)
       }
-      check.diagnostics += result.diagnostics
-      if result.diagnostics.contains(where: { $0.code == .secretUnchecked }) {
+      check.diagnostics += result.diagnostics(under: name.enforcement)
+      if name.enforcement != .none, result.diagnostics.contains(where: { $0.code == .secretUnchecked }) {
         check.deferred.append(
           DeferredCheck(
-            program: program, value: value, document: document, schemaFiles: schema.dependencies))
+            program: program, value: value, document: document, schemaFiles: schema.dependencies, enforcement: name.enforcement))
       }
       // Steps from the cache count as well, so that the cache never changes the result.
       check.steps += result.steps
@@ -112,6 +114,16 @@ struct SchemaStage {
     return schema
   }
 
+  /// Returns a schema that isn't enforced. If it can't be used, that is only a warning.
+  private mutating func optionalSchema(_ name: NamedSchema, _ check: inout DocumentCheck) -> LoadedSchema? {
+    var trial = SchemaStage(shelf, cache)
+    let found: LoadedSchema? = trial.schema(name, &check)
+    guard trial.diagnostics.hasErrors else { return found == nil ? nil : schema(name, &check) }
+    hasUnusableSchema = true
+    check.diagnostics += trial.diagnostics.map(\.unenforced)
+    return nil
+  }
+
   private mutating func reportUnknown(_ name: NamedSchema) -> LoadedSchema? {
     guard unknown.insert(name.span).inserted else { return nil }
     let isOutside = name.target == .nowhere
@@ -144,10 +156,20 @@ struct SchemaStage {
   ) -> CompileCache.CheckResult {
     let value: ConfigValue =
       document.hasRelaxedNames ? value.spelled(like: SchemaOutline(of: program)) : value
-    var verdict = program.check(value)
+    var result: CompileCache.CheckResult = check(program, value, document, textFiles: document.textFiles)
+    if result.diagnostics.hasErrors, !document.textFiles.isEmpty {
+      result.isValidAsWritten = !check(program, value, document, textFiles: []).diagnostics.hasErrors
+    }
+    return result
+  }
+
+  private static func check(
+    _ program: SchemaProgram, _ value: ConfigValue, _ document: Document, textFiles: Set<String>
+  ) -> CompileCache.CheckResult {
+    var verdict = program.check(value, textFiles: textFiles)
     var (found, steps) = (verdict.findings, verdict.steps)
     if !found.isEmpty, let member = document.schemaMember, case .map(let members) = value.content {
-      let written = program.check(ConfigValue(.map([member] + members), at: value.span))
+      let written = program.check(ConfigValue(.map([member] + members), at: value.span), textFiles: textFiles)
       if written.findings.isEmpty { (found, verdict) = ([], written) }
       steps += written.steps
     }
@@ -166,7 +188,26 @@ struct SchemaStage {
   }
 }
 
+extension CompileCache.CheckResult {
+  func diagnostics(under enforcement: NamedSchema.Enforcement) -> [Diagnostic] {
+    switch enforcement {
+    case .none: diagnostics.filter { $0.code != .secretUnchecked }.map(\.unenforced)
+    case .asWritten where isValidAsWritten: diagnostics.map(\.unenforced)
+    case .asWritten, .all: diagnostics
+    }
+  }
+}
+
 extension Diagnostic {
+  /// The warning that takes the place of an error unless schemas are enforced.
+  fileprivate var unenforced: Diagnostic {
+    guard severity == .error else { return self }
+    var warning: Diagnostic = self
+    warning.severity = .warning
+    warning.hint = (hint.map { $0 + "; " } ?? "") + "'schemas: enforce' in configsync.yaml makes this an error"
+    return warning
+  }
+
   fileprivate init(_ finding: SchemaFinding, in document: Document) {
     let code: DiagnosticCode =
       switch finding.kind {

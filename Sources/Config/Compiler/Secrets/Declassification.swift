@@ -124,16 +124,14 @@ extension CommitHistory {
   ) -> [Diagnostic] {
     guard !allowsPlaintext, !isFirst else { return [] }
     var previous: Last = known
-    if case .nothing = known, !isAdoption(tree) {
-      previous = last(looksBack: true, cache, by: JsonnetDeadline())
-    }
+    if case .nothing = known { previous = last(before: tree, looksBack: true, cache, by: JsonnetDeadline()) }
     guard case .known(let published) = previous else { return [] }
     let diff: KeySpaceDiff = KeySpaceDiff(from: published.keySpace, to: keySpace)
     guard diff.changes.isEmpty, warnsOfLatestCommit, hasChangedSecretFile(in: tree),
-      case .known(let earlier) = last(from: 2, looksBack: true, cache, by: JsonnetDeadline())
+      case .known(let earlier) = last(before: tree, from: 2, looksBack: true, cache, by: JsonnetDeadline())
     else {
       return Declassification(in: diff).errors
-        + renamedProperties(in: diff, of: tree, after: published)
+        + published.settings.renamedProperties(in: diff)
     }
     return Declassification(in: KeySpaceDiff(from: earlier.keySpace, to: keySpace)).errors.map {
       var warning: Diagnostic = $0
@@ -141,13 +139,6 @@ extension CommitHistory {
       warning.message += " since the latest commit"
       return warning
     }
-  }
-
-  /// Returns true if the tree adds configsync.yaml to a repository that is not known to have been published.
-  /// Compiling its earlier commits would read all of its other files.
-  private func isAdoption(_ new: SourceTree) -> Bool {
-    !isPublished && new.file(at: Settings.fileName) != nil
-      && (try? tree(1))?.file(at: Settings.fileName) == nil
   }
 
   /// Returns true if a file with secrets differs between the commit before the latest one and `new`.

@@ -9,10 +9,12 @@ public struct DeferredCheck: Sendable {
   let document: Document
   /// The ids of the schema's files.
   let schemaFiles: [ConfigPath: String?]
+  let enforcement: NamedSchema.Enforcement
 
   /// The inputs of a check, without their places.
   public struct Identity: Hashable, Sendable {
     fileprivate var schemaFiles: [ConfigPath: String?]
+    fileprivate var enforcement: NamedSchema.Enforcement
     fileprivate var secrets: SecretTemplate?
     fileprivate var json: [UInt8]
   }
@@ -20,7 +22,7 @@ public struct DeferredCheck: Sendable {
   /// A value that two checks have in common if they give the same result for the same secrets.
   public var identity: Identity {
     Identity(
-      schemaFiles: schemaFiles, secrets: SecretTemplate(value),
+      schemaFiles: schemaFiles, enforcement: enforcement, secrets: SecretTemplate(value),
       json: value.canonicalJSON(nulls: .kept))
   }
 
@@ -28,7 +30,7 @@ public struct DeferredCheck: Sendable {
   ///
   /// - Parameter opened: `value` with its secrets filled in.
   public func errors(in opened: ConfigValue) -> [Diagnostic] {
-    SchemaStage.check(program, opened, document).diagnostics.filter { $0.severity == .error }.map {
+    SchemaStage.check(program, opened, document).diagnostics(under: enforcement).filter { $0.severity == .error }.map {
       found in
       let rule = found.related.first.map { " at \($0.span.file):\($0.span.start.line)" } ?? ""
       return Diagnostic(

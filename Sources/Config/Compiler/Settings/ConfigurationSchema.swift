@@ -181,6 +181,10 @@ public enum ConfigurationSchema {
           "description": "With 'exempt', a commit that only restores previously live values is not stopped by prune or by policies that compare with previous. With 'always', a revert also passes freezes, protect and a broken branch.",
           "enum": ["checked", "exempt", "always"], "default": "checked"
         },
+        "schemas": {
+          "description": "With 'enforce', every matching schema can refuse a commit, and a rule with only a schema publishes nothing.",
+          "enum": ["warn", "enforce"], "default": "warn"
+        },
         "overwritten": {
           "description": "With 'skip', a waiting value that a later commit overwrites never goes live: the commits share a revision.",
           "enum": ["apply", "skip"], "default": "apply"

@@ -28,7 +28,9 @@ package struct EditorSettings {
     }
     for rule in settings.files { add(rule.schema, pattern: rule.match.pattern) }
     for document in CompositionPlan(settings, in: tree).documents {
-      for file in document.files { add(rules.rule(for: document.rulePath)?.schema, pattern: file) }
+      for schema in rules.schemas(for: document.rulePath) {
+        for file in document.files { add(schema, pattern: file) }
+      }
     }
   }
 

@@ -38,19 +38,48 @@ struct PublishingRules {
       + settings.compositions.flatMap(\.layers).reduce(0) { $0 + $1.text.utf8.count }
   }
 
+  /// Returns the index of the rule that says how a file is published.
+  func ruleIndex(for name: String) -> Int? {
+    settings.files.firstIndex { !(settings.enforcesSchemas && $0.hasOnlySchema) && $0.match.matches(name) }
+  }
+
   func rule(for name: String) -> Settings.FileRule? {
-    var rule: Settings.FileRule? = settings.files.first { $0.match.matches(name) }
+    var rule: Settings.FileRule? = ruleIndex(for: name).map { settings.files[$0] }
     if let composition: Composition = settings.composition(of: name) {
       if rule?.ignoresTheRest != false {
         rule = Glob.everything.map { Settings.FileRule(match: $0, place: composition.span) }
       }
       rule?.reading.follow(composition.convention, for: name)
     }
-    if let trial: Settings.FileRule = settings.trialRule, trial.match.matches(name) {
-      rule = rule ?? trial
-      rule?.schema = trial.schema
-    }
     return rule
+  }
+
+  /// Returns the schemas of all rules that match. Without `schemas: enforce`, only that of the first rule is binding.
+  func schemas(for name: String) -> [NamedSchema] {
+    if let trial: Settings.FileRule = settings.trialRule, trial.match.matches(name) {
+      return [trial.schema].compactMap(\.self)
+    }
+    var found: [NamedSchema] = []
+    var isFirst: Bool = true
+    for rule in settings.files where (isFirst || rule.schema != nil) && rule.match.matches(name) {
+      if var schema: NamedSchema = rule.schema {
+        schema.enforcement = settings.enforcesSchemas ? .all : isFirst ? .asWritten : .none
+        found.append(schema)
+      }
+      isFirst = false
+    }
+    return found
+  }
+
+  /// Returns the schemas of a file: those of the rules, and the one that it names itself.
+  func schemas(of file: PublishedFile, _ parsed: ParsedFile) -> [NamedSchema] {
+    guard var own: NamedSchema = parsed.schema else { return file.schemas.unique() }
+    if settings.enforcesSchemas {
+      own.enforcement = .all
+    } else if file.schemas.contains(where: { $0.enforcement != .none }) {
+      own.enforcement = .none
+    }
+    return (file.schemas + [own]).unique()
   }
 
   /// Returns how the file is published, or nil if it is not published.
@@ -106,9 +135,14 @@ extension FileReading {
 }
 
 extension [NamedSchema] {
-  /// Returns the schemas in the same order, but each target only once.
+  /// Returns the schemas in the same order, but each target only once, with its strictest enforcement.
   func unique() -> [NamedSchema] {
-    var seen: Set<NamedSchema.Target> = []
-    return filter { seen.insert($0.target).inserted }
+    guard count > 1 else { return self }
+    return reduce(into: []) { result, schema in
+      guard let known: Int = result.firstIndex(where: { $0.target == schema.target }) else {
+        return result.append(schema)
+      }
+      if result[known].enforcement < schema.enforcement { result[known] = schema }
+    }
   }
 }

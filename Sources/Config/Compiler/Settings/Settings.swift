@@ -17,6 +17,11 @@ public struct Settings: Sendable {
     /// False if the mistakes in a flag file are not reported.
     var checksFlags: Bool = true
     var place: SourceSpan
+
+    /// True if the rule says nothing about how a file is published.
+    var hasOnlySchema: Bool {
+      schema != nil && encoding == nil && reading == FileReading() && nulls == nil && checksFlags
+    }
   }
 
   /// A directory whose values a namespace inherits and may override.
@@ -62,6 +67,8 @@ public struct Settings: Sendable {
   /// The formats of ciphertext that services decrypt themselves.
   var allowedCiphertext: Set<CiphertextFormat> = []
   var files: [FileRule] = []
+  /// True if every schema's errors refuse a commit, and a rule with only a schema publishes nothing.
+  var enforcesSchemas: Bool = false
   /// In the order of configsync.yaml.
   var layers: [NamespaceLayers] = []
   var compositions: [Composition] = []
@@ -111,7 +118,7 @@ struct SettingsReader {
   private static let known: Set<String> = [
     "apiVersion", "name", "root", "prefix", "encode", "files", "layers", "limits",
     "policies", "owners", "prune", "protect", "signatures", "freeze", "rollbacks", "nulls", "types",
-    "allowCiphertext", "rollout", "onCall", "compose", "delegate", "overwritten",
+    "allowCiphertext", "rollout", "onCall", "compose", "delegate", "overwritten", "schemas",
   ]
 
   var settings = Settings()
@@ -176,6 +183,7 @@ struct SettingsReader {
     case "types": readTypes(value)
     case "allowCiphertext": readAllowedCiphertext(value)
     case "files": readFiles(value)
+    case "schemas": readSchemas(value)
     case "layers": readLayers(value)
     case "compose": readCompositions(value)
     case "delegate": readDelegation(value)
@@ -361,26 +369,6 @@ struct SettingsReader {
         }
       default: unknown(member, among: ["maxValueBytes", "maxKeys"])
       }
-    }
-  }
-}
-
-extension Spelling {
-  /// Returns the bytes of a size such as `1048576`, `512KiB` or `1MiB`, or nil if it is malformed.
-  static func byteCount(_ value: ConfigValue) -> Int? {
-    switch value.content {
-    case .number(let digits): return Int(digits).flatMap { $0 > 0 ? $0 : nil }
-    case .string(let text):
-      for (unit, scale) in [("KiB", 1 << 10), ("MiB", 1 << 20), ("B", 1)]
-      where text.hasSuffix(unit) {
-        let digits = text.dropLast(unit.count)
-        guard digits.utf8.first != UInt8(ascii: "+"), let count = Int(digits), count > 0,
-          count < 1 << 30
-        else { return nil }
-        return count * scale
-      }
-      return nil
-    default: return nil
     }
   }
 }

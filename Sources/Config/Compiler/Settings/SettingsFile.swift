@@ -1,4 +1,4 @@
-import ConfigModel
+package import ConfigModel
 
 /// Files that decide how all others are read: configsync.yaml, access.yaml and .gitattributes.
 enum SettingsFile {
@@ -55,4 +55,8 @@ enum SettingsFile {
         ?? "'root' is the directory that contains the namespaces; Git does not track empty "
         + "directories")
   }
+}
+
+extension SourceTree {
+  package var hasSettings: Bool { file(at: Settings.fileName) != nil }
 }

@@ -96,6 +96,13 @@ extension SettingsReader {
     settings.skipsOverwritten = name == "skip"
   }
 
+  mutating func readSchemas(_ value: ConfigValue) {
+    guard case .string(let name) = value.content, ["warn", "enforce"].contains(name) else {
+      return invalid(value.span, "schemas must be 'warn' or 'enforce'")
+    }
+    settings.enforcesSchemas = name == "enforce"
+  }
+
   mutating func readOnCall(_ value: ConfigValue) {
     let message: String = "onCall must be a list of email addresses, such as [alice@example.com]"
     guard case .sequence(let items) = value.content else { return invalid(value.span, message) }

@@ -15,38 +15,22 @@ public struct TreeReview: Sendable {
   /// - Complexity: O(*n* × *m*) in files and rules.
   public init(of tree: SourceTree, _ settings: Settings, _ keySpace: KeySpace? = nil) {
     let rules = PublishingRules(settings: settings)
-    var unused = Set(settings.files.indices)
     var counts: [String: Int] = [:]
     let plan = CompositionPlan(settings, in: tree)
     for file in tree.files {
       guard file.kind == .file, let name = rules.name(of: file) else {
-        let name = String(file.path.trimmingPrefix(settings.path(ofName: "")))
-        unused = unused.filter {
-          !(settings.files[$0].isIgnored && settings.files[$0].match.matches(name))
-        }
         if let kind = TreeReview.hidden(file.path, in: settings.root) {
           counts[kind, default: 0] += 1
         }
         continue
       }
-      unused = unused.filter { !settings.files[$0].match.matches(name) }
       if plan.users[ExactText(name)] == nil, rules.encoding(of: name) == nil,
         rules.rule(for: name) == nil, TreeReview.isData(name)
       {
         counts[TreeReview.kind(of: name), default: 0] += 1
       }
     }
-    unused = unused.filter { index in
-      settings.files[index].schema == nil
-        || !plan.documents.contains { settings.files[index].match.matches($0.rulePath) }
-    }
-    // Above a rule that publishes everything, a rule for an extension provides for later files.
-    if settings.files.contains(where: { $0.match.pattern == "**/*" && !$0.isIgnored }) {
-      unused = unused.filter {
-        !settings.files[$0].match.pattern.hasPrefix("**/*.") || settings.files[$0].schema != nil
-      }
-    }
-    warnings = unused.sorted().map { TreeReview.warning(of: settings.files[$0], settings.root) }
+    warnings = RuleReview(of: tree, settings: settings, plan: plan).warnings
     let slips = PathSlips(in: tree, settings, plan)
     warnings += slips.warnings
     unmappedLayers = slips.unmapped.sorted().map(settings.path)
@@ -86,22 +70,6 @@ public struct TreeReview: Sendable {
           "if it should, add '\(parts[0]): [\(settings.layers[0].layers.map(\.directory).joined(separator: ", "))]'"
       )
     }
-  }
-
-  private static func warning(of rule: Settings.FileRule, _ root: String) -> Diagnostic {
-    let pattern = rule.match.pattern
-    let inner =
-      !root.isEmpty && pattern.hasPrefix(root + "/")
-      ? String(pattern.dropFirst(root.count + 1)) : nil
-    let isHidden = ConfigPath.segments(of: pattern).contains { $0.utf8.first == UInt8(ascii: ".") }
-    return Diagnostic(
-      .configUnused, .warning, at: rule.place, "no file matches '\(pattern)'",
-      hint: isHidden
-        ? "files and directories whose names start with a dot are published only as layers of 'compose'"
-        : inner.map { "paths are relative to the root, '\(root)': write '\($0)'" }
-          ?? (root.isEmpty
-            ? "'*' does not match a slash: use '**/*.yaml' to match files in every directory"
-            : "paths are relative to the root, '\(root)'"))
   }
 
   /// Returns a warning for each staged pattern without keys under its part before the first wildcard.

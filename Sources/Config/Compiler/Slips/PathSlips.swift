@@ -2,6 +2,9 @@ import ConfigModel
 
 /// Warnings about files and directories whose names keep them from being the layers that they were meant to be.
 struct PathSlips {
+  /// The most pairs of file names that are compared in one layer. Beyond that, its names are data.
+  private static let comparisons: Int = 100_000
+
   private(set) var warnings: [Diagnostic] = []
   /// The files that look like layers, but aren't used as such, relative to `root`.
   private(set) var unmapped: Set<String> = []
@@ -80,7 +83,7 @@ struct PathSlips {
           }
         ) { $1 }
         let added: [String: String] = own.filter { below[$0.key] == nil }
-        for (stem, name) in added where added.count * below.count <= OverrideSlips.comparisons {
+        for (stem, name) in added where added.count * below.count <= Self.comparisons {
           guard
             let meant: String = below.keys.filter({
               own[$0] == nil && Spelling.isSlip(stem, for: $0)
@@ -162,7 +165,7 @@ struct PathSlips {
       }
       return
     }
-    guard own.count == 1, files.count * files.count <= 10 * OverrideSlips.comparisons else {
+    guard own.count == 1, files.count * files.count <= 10 * Self.comparisons else {
       return
     }
     if isSpring, ConfigPath.stem(of: own[0]).hasSuffix(value),

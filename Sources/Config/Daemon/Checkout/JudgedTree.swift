@@ -10,8 +10,8 @@ package struct JudgedTree {
   /// True if a shallow clone lacks the parent commit, so owners, policies and protected keys were not checked.
   package private(set) var lacksParent: Bool = false
 
-  /// See `PredictedMerge.note`.
-  package private(set) var baseNote: String?
+  /// Nil if there is no base to merge into.
+  package private(set) var merge: PredictedMerge?
 
   /// - Throws: `OperationError` if the compiler reached no result.
   private init(_ tree: SourceTree, _ compilation: Compilation) throws {
@@ -87,6 +87,7 @@ package struct JudgedTree {
         var compilation: Compilation = compileValues(tree, cache: cache)
         if compilation.diagnostics.hasErrors { compilation.keySpace = nil }
         try self.init(tree, compilation)
+        self.merge = merge
         return
       }
       let cut = try repository.shallowCommits()
@@ -108,7 +109,7 @@ package struct JudgedTree {
       } else {
         try self.init(tree, try await review.judge(tip, after: nil))
       }
-      baseNote = merge?.note
+      self.merge = merge
       if let merge, compilation.keySpace != nil {
         compilation.diagnostics += try await merge.warnings()
       }

@@ -65,7 +65,7 @@ package struct PredictedMerge: Sendable {
       live = LiveFiles(self.base)
     } else {
       live = try await CommitReview(of: source, cache: cache, cut: repository.shallowCommits())
-        .liveFiles(at: self.base, isThorough: readSettings(tree)?.hasOwners == true)
+        .liveFiles(at: self.base, before: source.tree(of: tip), isThorough: readSettings(tree)?.hasOwners == true)
       let depth: Int = CommitReview.thoroughDepths[0]
       if readSettings(tree)?.hasOwners == true {
         hasUncheckedHistory =
@@ -80,6 +80,20 @@ package struct PredictedMerge: Sendable {
     return try await methods?.failures(after: live).map(\.diagnostic) ?? []
   }
 
+  /// Returns the warnings that the base branch has already.
+  package func standingWarnings(cache: CompileCache) async throws -> StandingWarnings {
+    var trees: [SourceTree] = []
+    if let live { trees.append(try await source.tree(of: live.commit)) }
+    if let live, live.commit != base { trees.append(try await source.tree(of: base)) }
+    return StandingWarnings(in: trees, cache: cache)
+  }
+
+  /// Returns true if the change says that it is a revert, and its values confirm that.
+  package func isRollback(cache: CompileCache) async throws -> Bool {
+    guard let live else { return false }
+    return try await CommitReview(of: source, cache: cache).rollback(in: tip, on: live, history: LiveHistory(assuming: live)) != nil
+  }
+
   /// An explanation for the user if the base is not live; otherwise nil.
   package var note: String? {
     guard live != LiveFiles(base) else {
@@ -87,7 +101,7 @@ package struct PredictedMerge: Sendable {
         ? "this assumes that 'owners' has refused nothing before the last \(CommitReview.thoroughDepths[0]) commits of the base. "
           + "For an exact result, pass the live commit's ID as --base" : nil
     }
-    guard let live else { return "the base branch has no valid commit, so all keys are new" }
+    guard let live else { return "the base branch has no configsync.yaml or no valid commit, so all keys are new. If the base commit is live, pass its ID as --base" }
     return
       "the reconciler refuses the base commit \(base.short), so this compares with "
       + ([live.commit.short] + live.reverts.map { "the rollback " + $0.short }).joined(

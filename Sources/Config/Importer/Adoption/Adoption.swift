@@ -14,6 +14,8 @@ package struct Adoption: Sendable {
 
   /// The name of the tool.
   package let layout: String
+  /// The file that shows the layout, and selects this adoption among others.
+  package var origin: String = ""
   /// The differences from that tool, and the work that is left.
   package var notes: [String] = []
   /// Releases that are left out, because they follow another branch or tag.
@@ -24,19 +26,14 @@ package struct Adoption: Sendable {
   /// The rules under `files` in YAML, without the last one, which ignores the rest.
   var rules: [String] = []
 
-  /// Returns nil if the tree has none of the known layouts.
-  package static func recognize(_ tree: SourceTree, on branch: String? = nil) -> Adoption? {
+  /// Returns each way in which the tree can be adopted; none if it has no known layout.
+  package static func candidates(in tree: SourceTree, on branch: String? = nil) -> [Adoption] {
     var survey = Survey(of: tree)
     survey.branch = branch
-    let found: [Adoption] = [
-      ConsulLayout.configured(in: survey), HieraLayout.adoption(of: survey),
-      HelmLayout.adoption(of: survey), SpringLayout.adoption(of: survey),
-    ].compactMap(\.self)
-    var adoption: Adoption? = found.first ?? ConsulLayout.guessed(from: survey)
-    adoption?.notes += found.dropFirst().map {
-      "the repository also has files of \($0.layout), which are not mapped"
-    }
-    return adoption
+    let found: [Adoption] =
+      ConsulLayout.configured(in: survey) + HieraLayout.adoptions(of: survey)
+      + [HelmLayout.adoption(of: survey)].compactMap(\.self) + SpringLayout.adoptions(of: survey)
+    return found.isEmpty ? [ConsulLayout.guessed(from: survey)].compactMap(\.self) : found
   }
 
   /// Returns the syntax errors in the settings of Hiera and git2consul, which hide their layouts.
@@ -61,7 +58,7 @@ package struct Adoption: Sendable {
     if let name { lines.append("name: \(Quoting.yamlWord(name))") }
     if !root.isEmpty { lines.append("root: \(Quoting.yamlWord(root))") }
     if !prefix.isEmpty { lines.append("prefix: \(Quoting.double("/\(prefix)/"))") }
-    lines.append("rollbacks: always")
+    lines += ["rollbacks: always", "schemas: enforce"]
     if !entries.isEmpty { lines.append("compose:") }
     for entry in entries {
       lines.append("  - key: \(Quoting.yamlWord(entry.key))")
@@ -107,7 +104,7 @@ struct Survey {
 
   init(of tree: SourceTree) {
     self.tree = tree
-    paths = tree.files.filter { $0.kind == .file }.map(\.path).filter { path in
+    paths = tree.files.filter { $0.kind != .submodule }.map(\.path).filter { path in
       !ConfigPath.segments(of: path).contains {
         $0.hasPrefix(".") || LayerNames.skippedDirectories.contains($0)
       }

@@ -14,7 +14,8 @@ struct ConsulLayout {
   private var dropped: Set<String> = []
 
   /// Reads git2consul's config file, or gonsul's flags in a script or a CI job.
-  static func configured(in survey: Survey) -> Adoption? {
+  static func configured(in survey: Survey) -> [Adoption] {
+    var found: [Adoption] = []
     for path in survey.tree.files.map(\.path) {
       if path.hasSuffix(".json"), survey.text(at: path, mentioning: "\"repos\"") != nil,
         let repositories = survey.documents(at: path).first?["repos"]?.asList,
@@ -24,7 +25,8 @@ struct ConsulLayout {
         if repositories.count > 1 {
           layout.adoption.notes.append("only the first repository in \(path) is mapped")
         }
-        return layout.mapping(survey)
+        layout.adoption.origin = path
+        found.append(layout.mapping(survey))
       }
     }
     let calls: [(path: String, flags: String)] = survey.tree.files.map(\.path).filter {
@@ -32,12 +34,15 @@ struct ConsulLayout {
     }.flatMap { path in
       gonsulCalls(in: survey.text(at: path, mentioning: "gonsul") ?? "").map { (path, $0) }
     }
-    guard let first = calls.first else { return nil }
-    var layout: ConsulLayout = gonsul(flagsIn: first.flags)
-    layout.adoption.note(
-      "only the first call of gonsul is mapped; each other needs a source of its own",
-      listing: calls.dropFirst().map(\.path))
-    return layout.mapping(survey)
+    for (path, own) in Dictionary(grouping: calls, by: \.path).sorted(by: { $0.key < $1.key }) {
+      var layout: ConsulLayout = gonsul(flagsIn: own[0].flags)
+      layout.adoption.origin = path
+      layout.adoption.note(
+        "only the first call of gonsul is mapped; each other needs a source of its own",
+        listing: own.dropFirst().map(\.path))
+      found.append(layout.mapping(survey))
+    }
+    return found
   }
 
   /// Returns the flags of each call, which may continue over several lines.

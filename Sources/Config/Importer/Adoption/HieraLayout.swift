@@ -6,15 +6,15 @@ import Foundation
 enum HieraLayout {
   private static let nodeFacts: [String] = ["certname", "clientcert", "fqdn", "hostname"]
 
-  static func adoption(of survey: Survey) -> Adoption? {
-    guard
-      let path: String = survey.paths.filter({ $0.fileName == "hiera.yaml" }).min(by: {
-        $0.count < $1.count
-      }),
-      let settings: ConfigValue = survey.documents(at: path).first,
+  static func adoptions(of survey: Survey) -> [Adoption] {
+    survey.paths.filter { $0.fileName == "hiera.yaml" }.compactMap { adoption(at: $0, of: survey) }
+  }
+
+  private static func adoption(at path: String, of survey: Survey) -> Adoption? {
+    guard let settings: ConfigValue = survey.documents(at: path).first,
       let levels = settings["hierarchy"] ?? settings[":hierarchy"]
     else { return nil }
-    var adoption = Adoption(layout: "Hiera")
+    var adoption = Adoption(layout: "Hiera", origin: path)
     var layers: [String] = []
     var skipped: [String] = []
     for level in levels.asList {

@@ -7,7 +7,8 @@ enum SpringLayout {
   /// In the order of rising precedence.
   private static let extensions: [String] = [".yaml", ".yml", ".properties"]
 
-  static func adoption(of survey: Survey) -> Adoption? {
+  /// Returns one adoption for each directory with Spring's files, unless it is a service's directory within another.
+  static func adoptions(of survey: Survey) -> [Adoption] {
     let all: [String] = survey.paths.filter { extensions.contains($0.fileExtension) }
     let signs: [String] = all.filter { path in
       ConfigPath.stem(of: path.fileName) == "application"
@@ -15,16 +16,22 @@ enum SpringLayout {
         || survey.text(at: path, mentioning: "spring").map { ("\n" + $0).contains("\nspring") }
           == true
     }
-    guard let first: String = signs.min(by: { $0.count { $0 == "/" } < $1.count { $0 == "/" } })
-    else { return nil }
-    let parent: String = String(first.directoryPart.dropLast()).directoryPart
-    let hasSiblings: Bool =
-      !first.directoryPart.isEmpty
-      && signs.contains {
-        $0.directoryPart != first.directoryPart && $0.hasPrefix(parent)
-          && isInServiceDirectory(String($0.dropFirst(parent.count)))
-      }
-    let root: String = hasSiblings ? parent : first.directoryPart
+    var roots: [(directory: String, origin: String)] = []
+    for sign in signs.sorted(by: { ($0.count { $0 == "/" }, $0) < ($1.count { $0 == "/" }, $1) })
+    where !roots.contains(where: { isLayer(sign, under: $0.directory) }) {
+      let parent: String = String(sign.directoryPart.dropLast()).directoryPart
+      let hasSiblings: Bool =
+        !sign.directoryPart.isEmpty && signs.contains { $0.directoryPart != sign.directoryPart && isLayer($0, under: parent) }
+      roots.append((hasSiblings ? parent : sign.directoryPart, sign))
+    }
+    return roots.map { adoption(in: $0.directory, shownBy: $0.origin, among: all, of: survey) }
+  }
+
+  private static func isLayer(_ path: String, under root: String) -> Bool {
+    path.directoryPart == root || path.hasPrefix(root) && isInServiceDirectory(String(path.dropFirst(root.count)))
+  }
+
+  private static func adoption(in root: String, shownBy origin: String, among all: [String], of survey: Survey) -> Adoption {
     let inside: [String] = all.filter { $0.hasPrefix(root) }.map {
       String($0.dropFirst(root.count))
     }
@@ -48,7 +55,7 @@ enum SpringLayout {
         }
       }
     }
-    var adoption = Adoption(layout: "Spring Cloud Config")
+    var adoption = Adoption(layout: "Spring Cloud Config", origin: origin)
     // With `root`, nothing would report the files outside of it.
     adoption.rules = others.map { Adoption.rule(for: root + $0, "ignore: true") }
     adoption.entries = [

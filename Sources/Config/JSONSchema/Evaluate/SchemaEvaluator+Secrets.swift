@@ -19,9 +19,13 @@ extension SchemaEvaluator {
   /// - Returns: true if it is such a keyword.
   mutating func defers(_ check: SchemaCheck, _ value: ConfigValue) -> Bool {
     guard check.needsSecret(in: value) else { return false }
+    postpone(check, value)
+    return true
+  }
+
+  mutating func postpone(_ check: SchemaCheck, _ value: ConfigValue) {
     undecided += 1
     firstUndecided = firstUndecided ?? (value.span, check.keyword)
-    return true
   }
 }
 

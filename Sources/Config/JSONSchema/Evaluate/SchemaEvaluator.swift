@@ -7,6 +7,8 @@ struct SchemaEvaluator {
   enum Wanted { case first, all }
 
   let program: SchemaProgram
+  /// See `SchemaProgram.check(_:textFiles:)`.
+  let textFiles: Set<String>
   private(set) var wanted: Wanted
   var findings: [SchemaFinding] = []
   var stepsLeft: Int
@@ -28,7 +30,8 @@ struct SchemaEvaluator {
   /// Position of the key of each step in `path`; nil for items.
   private var keys: [SourceSpan?] = []
 
-  init(_ program: SchemaProgram, _ wanted: Wanted, steps: Int) {
+  init(_ program: SchemaProgram, _ wanted: Wanted, steps: Int, textFiles: Set<String> = []) {
+    self.textFiles = textFiles
     stepsLeft = steps
     self.program = program
     self.wanted = wanted
@@ -96,6 +99,9 @@ struct SchemaEvaluator {
       let resource = scope.first { program.dynamicAnchors[$0]?[anchor] != nil }
       let outermost = resource.flatMap { program.dynamicAnchors[$0]?[anchor] }
       return self.check(outermost ?? node, value, &evaluated)
+    case .one(let branches) where isText(value) && value.typedText != nil:
+      // A text matches a branch for strings as well as one for numbers.
+      return combine(SchemaCheck(keyword: check.keyword, rule: .any(branches)), value, &evaluated)
     case .all, .any, .one, .not, .condition: return combine(check, value, &evaluated)
     case .items, .contains, .uniqueItems, .unevaluatedItems:
       guard case .sequence(let items) = value.content else { return true }
@@ -107,7 +113,7 @@ struct SchemaEvaluator {
       guard case .map(let members) = value.content else { return true }
       return checkMembers(check, value, members, &evaluated)
     case .type, .values, .bound, .multiple, .size, .pattern, .format, .content:
-      return defers(check, value) || checkScalar(check, value)
+      return isText(value) ? checkText(check, value) : defers(check, value) || checkScalar(check, value)
     }
   }
 

@@ -27,7 +27,9 @@ struct Dialect: Hashable, Sendable {
     case "http://json-schema.org/draft-07/schema", "https://json-schema.org/draft-07/schema":
       draft7
     case "https://json-schema.org/draft/2020-12/schema",
-      "http://json-schema.org/draft/2020-12/schema":
+      "http://json-schema.org/draft/2020-12/schema",
+      // This URI means the latest draft. Generators of Helm schemas write it.
+      "http://json-schema.org/schema", "https://json-schema.org/schema":
       draft2020
     default: nil
     }
@@ -40,7 +42,6 @@ struct Dialect: Hashable, Sendable {
       ("json-schema.org/draft-03/", "draft-03"), ("json-schema.org/draft-04/", "draft-04"),
       ("json-schema.org/draft-05/", "draft-05"), ("json-schema.org/draft-06/", "draft-06"),
       ("json-schema.org/draft/2019-09/", "draft 2019-09"), ("json-schema.org/v1", "v1"),
-      ("json-schema.org/schema", "a schema without a draft"),
     ] where uri.contains(part) { return name }
     return nil
   }

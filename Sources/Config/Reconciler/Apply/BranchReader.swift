@@ -58,7 +58,8 @@ struct BranchReader {
   private func firstCommits() async throws -> [CommitID] {
     switch inputs.options.history {
     case .head: return [inputs.tip]
-    case .full: return try await inputs.source.firstParents(from: inputs.tip, until: nil).reversed()
+    case .full:
+      return try await inputs.source.sinceAdoption(inputs.source.firstParents(from: inputs.tip, until: nil).reversed())
     case .since(let revision):
       let first = try await inputs.source.resolve(revision)
       let later = try await inputs.source.firstParents(from: inputs.tip, until: first)
@@ -68,5 +69,15 @@ struct BranchReader {
       else { throw ReconcileError.unknownCommit(revision) }
       return [first] + later.reversed()
     }
+  }
+}
+
+extension ConfigSource {
+  /// Drops the commits, given oldest first, before the one that added configsync.yaml. If none has it, all stay.
+  func sinceAdoption(_ commits: [CommitID]) async throws -> [CommitID] {
+    for index in commits.indices where try await tree(of: commits[index]).hasSettings {
+      return Array(commits[index...])
+    }
+    return commits
   }
 }

@@ -109,10 +109,11 @@ extension BacklogSimulation {
   /// last commits compiles. Git knows nothing of rejections and rollouts.
   ///
   /// - Parameters:
+  ///   - next: the files of the commit that follows. If it adds configsync.yaml, nothing is live.
   ///   - depths: the numbers of commits to follow. The oldest one that compiles counts as live.
   ///   - hasParents: returns false for the first commit of a shallow clone.
   static func liveFiles(
-    by inputs: RunInputs, depths: [Int], freezes: FreezeRule = .ignored,
+    by inputs: RunInputs, before next: SourceTree? = nil, depths: [Int], freezes: FreezeRule = .ignored,
     hasParents: (CommitFacts) async throws -> Bool
   ) async throws -> LiveFiles? {
     var live: LiveFiles?
@@ -124,16 +125,16 @@ extension BacklogSimulation {
       {
         commits.insert(parent, at: 0)
       }
+      commits = try await inputs.source.sinceAdoption(commits)
+      let hasSettings: Bool = try await inputs.source.tree(of: commits[0]).hasSettings
+      if !hasSettings, next?.hasSettings == true { return nil }
       live = nil
-      for (index, commit) in commits.enumerated() {
-        let tree: SourceTree = try await inputs.source.tree(of: commit)
-        guard try inputs.files.compile(tree).keySpace != nil else { continue }
-        live = LiveFiles(commit)
-        // Before its first configsync.yaml, a repository may not have been a source at all.
-        guard tree.file(at: Settings.fileName) != nil else { continue }
-        let simulation = BacklogSimulation(inputs, after: LiveFiles(commit))
+      // Without settings there are no rules, so the latest commit that compiles is live.
+      for index in hasSettings ? Array(commits.indices) : commits.indices.reversed()
+      where try await inputs.files.compile(inputs.source.tree(of: commits[index])).keySpace != nil {
+        let simulation = BacklogSimulation(inputs, after: LiveFiles(commits[index]))
         simulation.freezes = freezes
-        try await simulation.follow(commits[(index + 1)...])
+        if hasSettings { try await simulation.follow(commits[(index + 1)...]) }
         live = simulation.files
         break
       }

@@ -58,7 +58,7 @@ struct CommitJudge {
       if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
       history.authorship = authorship
       if isFirstSync { history.allowsPlaintext = true }
-      if isFirstSync || revert != nil && carried.isEmpty { history.mayLoseKeys = true }
+      history.mayLoseLayers = isFirstSync
       return try await live.compile(tree, after: history, claimedBy: revert, in: files)
     }
     var compilation: Compilation = try await compile(facts)

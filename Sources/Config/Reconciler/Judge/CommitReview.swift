@@ -45,10 +45,10 @@ public struct CommitReview: Sendable {
     if let base { return try await judge(tip, on: LiveFiles(base)) }
     let facts: CommitFacts = try await source.facts(of: tip)
     if let parent: CommitID = facts.parents.first {
-      if let live: LiveFiles = try await liveFiles(at: parent) {
+      if let live: LiveFiles = try await liveFiles(at: parent, before: source.tree(of: tip)) {
         return try await judge(tip, on: live)
       }
-      guard cut.isEmpty else {
+      if !cut.isEmpty, try await source.sinceAdoption([parent, tip]).first == parent {
         throw ReconcileError.uncompiled(
           "this shallow clone has no valid commit before \(tip.short); run 'git fetch --deepen 50'")
       }
@@ -178,9 +178,9 @@ public struct CommitReview: Sendable {
   /// of the last commits compiles.
   ///
   /// - Parameter isThorough: true to look further back, for a refusal that leaves no error in the later commits.
-  package func liveFiles(at tip: CommitID, isThorough: Bool = false) async throws -> LiveFiles? {
+  package func liveFiles(at tip: CommitID, before next: SourceTree? = nil, isThorough: Bool = false) async throws -> LiveFiles? {
     try await BacklogSimulation.liveFiles(
-      by: inputs(to: tip), depths: isThorough ? Self.thoroughDepths : Self.replayDepths
+      by: inputs(to: tip), before: next, depths: isThorough ? Self.thoroughDepths : Self.replayDepths
     ) {
       !cut.contains($0.commit)
     }

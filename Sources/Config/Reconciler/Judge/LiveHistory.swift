@@ -70,7 +70,11 @@ package struct LiveHistory {
       from: search.liveTree, to: search.desired, claimedBy: revert, in: files)
     {
       exempt.isConfirmedRevert = revert != nil && !found.undoesRollback
-    } else if try await !completes(search, in: files) {
+      exempt.mayLoseLayers = true
+    } else if try await completes(search, in: files) {
+      // Defaults were often live before their overrides, so the values alone don't show a rollback.
+      if revert != nil { exempt.mayLoseLayers = true }
+    } else {
       return compilation
     }
     exempt.restoresLiveValues = true
@@ -129,7 +133,7 @@ package struct LiveHistory {
     }
   }
 
-  /// Returns false if the state before a change can't have been live, because the policies refuse it.
+  /// Returns false if the state before a change can't have been live, because the rules refuse it.
   func wasLive(before change: Change, in files: FileHistory) async throws -> Bool {
     guard let commit: CommitID = change.assumedParent else { return true }
     let facts: CommitFacts = try await files.source.facts(of: commit)
@@ -139,10 +143,11 @@ package struct LiveHistory {
     if let parent: CommitID = facts.parents.first {
       earlier = try await files.tree(of: LiveFiles(parent))
     }
-    let history = CommitHistory(by: nil) { [earlier] ago in ago == 1 ? earlier : nil }
-    return Compiler.compile(
-      try await files.source.tree(of: commit), after: history, cache: files.cache
-    ).keySpace != nil
+    var history = CommitHistory(of: facts) { [earlier] ago in ago == 1 ? earlier : nil }
+    history.authors = nil
+    let result: Compilation = Compiler.compile(
+      try await files.source.tree(of: commit), after: history, cache: files.cache)
+    return result.keySpace != nil && !result.diagnostics.contains { $0.code == .composeRemoved }
   }
 
   private func point(age: Int, before later: Point?, gap: Gap, in source: any ConfigSource)
@@ -160,9 +165,10 @@ package struct LiveHistory {
     guard age < Self.ancestorLimit, let commit: CommitID = later?.files.commit,
       try await source.holds(commit)
     else { return nil }
-    return try await source.facts(of: commit).parents.first.map {
-      Point(files: LiveFiles($0), isAssumed: true)
-    }
+    guard let parent: CommitID = try await source.facts(of: commit).parents.first,
+      try await source.sinceAdoption([parent, commit]).first == parent
+    else { return nil }
+    return Point(files: LiveFiles(parent), isAssumed: true)
   }
 
   private func completes(_ start: RollbackSearch, in files: FileHistory) async throws -> Bool {

@@ -60,7 +60,7 @@ extension CommitJudge {
     var history = CommitHistory(of: facts, signedBy: checked?.signer, afterPublished: true) {
       $0 == 1 ? before : nil
     }
-    history.mayLoseKeys = true
+    history.mayLoseLayers = true
     if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
     if facts.parents.count > 1, readSettings(before)?.hasOwners == true {
       history.authorship = try await MergeAuthors(source: source, cache: cache).authorship(

@@ -83,17 +83,24 @@ extension Settings {
     return nil
   }
 
-  /// Returns the removal and the addition of each Spring property whose key changes its spelling.
-  func respellings(in diff: KeySpaceDiff) -> [(old: KeySpaceDiff.Change, new: KeySpaceDiff.Change)]
-  {
+  /// Returns a warning for each Spring property whose key changes its spelling, since services that
+  /// read the old key lose it.
+  func renamedProperties(in diff: KeySpaceDiff) -> [Diagnostic] {
     guard compositions.contains(where: { $0.convention == .spring }) else { return [] }
     let removed: [ConfigPath: [KeySpaceDiff.Change]] = Dictionary(
       grouping: diff.changes.filter { $0.kind == .removed }
     ) { identity(of: $0.key) }
     guard !removed.isEmpty else { return [] }
-    return diff.changes.filter { $0.kind == .added }.compactMap { change in
-      removed[identity(of: change.key)]?.first.map { ($0, change) }
+    let warnings: [Diagnostic] = diff.changes.compactMap { change in
+      guard change.old == nil, let item: KeySpace.Item = change.new,
+        let old: ConfigPath = removed[identity(of: change.key)]?.first?.key
+      else { return nil }
+      return Diagnostic(
+        .keyRespelled, .warning, at: item.origin, key: change.key,
+        "the key '\(old)' is renamed to '\(change.key)'",
+        hint: "Spring reads both as one property; other readers need the new key")
     }
+    return Array(warnings.prefix(CompilerLimits.lineWarnings))
   }
 
   /// Returns a path that all spellings of a Spring property share. Any other key is its own identity.

@@ -62,7 +62,6 @@ struct SpringProperties {
     where inherited.updateValue((index, true), forKey: low[index].identity) != nil {
       inherited[low[index].identity]?.isOnly = false
     }
-    var unset = [Bool](repeating: true, count: low.count)
     var added: [PropertyNode] = []
     var contested: [ExactText: [PropertyNode]] = [:]
     for node in high {
@@ -70,17 +69,11 @@ struct SpringProperties {
         added.append(node)
         continue
       }
-      unset[position] = false
       if isOnly, !node.isListItem, ExactText(low[position].name) == ExactText(node.name) {
         lay(node, over: &low[position])
       } else {
         contested[node.identity, default: []].append(node)
       }
-    }
-    if !added.isEmpty {
-      slips += OverrideSlips.misspellings(
-        among: added.map { ($0.name, $0.keySpan) },
-        of: low.indices.filter { unset[$0] }.map { (low[$0].name, low[$0].keySpan) })
     }
     if !contested.isEmpty {
       let rivals: [ExactText: [PropertyNode]] = Dictionary(grouping: low, by: \.identity)
@@ -93,7 +86,14 @@ struct SpringProperties {
   }
 
   private mutating func lay(_ high: PropertyNode, over low: inout PropertyNode) {
-    if high.value != nil {
+    if let value: ConfigValue = high.value {
+      if value.isNull, let inherited: ConfigValue = low.value,
+        let warning: Diagnostic = OverrideSlips.implicitNull(
+          .init(key: high.name, keySpan: high.keySpan, value: value),
+          over: .init(key: low.name, keySpan: low.keySpan, value: inherited))
+      {
+        slips.append(warning)
+      }
       low.value = high.value
       low.keySpan = high.keySpan
       low.layer = layer

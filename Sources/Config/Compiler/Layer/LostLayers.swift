@@ -1,0 +1,94 @@
+import ConfigModel
+import Jsonnet
+
+/// The layers that a change removes or empties while other layers remain. Services would get the
+/// inherited values instead, such as a chart's defaults.
+struct LostLayers {
+  private struct Loss {
+    /// The file or directory.
+    let path: String
+    /// The document or namespace that had the layer.
+    let key: ConfigPath
+  }
+
+  private let settings: Settings
+  private let changes: [ConfigPath: SourceTree.Difference]
+  private var losses: [Loss] = []
+
+  /// - Parameter settings: those of the new tree. A layer that they don't list is dropped on purpose.
+  /// - Complexity: O(*m*) in changed files, unless a layer is lost.
+  init(in new: SourceTree, since old: SourceTree, settings: Settings, cache: CompileCache) {
+    self.settings = settings
+    let differences: [SourceTree.Difference] = new.differences(from: old)
+    changes = Dictionary(uniqueKeysWithValues: differences.map { (ConfigPath(escaped: $0.path), $0) })
+    let compiler = UnitCompiler(new, settings, cache, by: JsonnetDeadline())
+    let rules = PublishingRules(settings: settings)
+    let lost: [String] = differences.compactMap { difference in
+      guard difference.old != nil, let name: String = rules.name(ofPath: difference.path),
+        settings.composition(of: name) != nil, difference.new.map(compiler.isEmpty) ?? true
+      else { return nil }
+      return name
+    }
+    if !lost.isEmpty {
+      let plan = CompositionPlan(settings, in: old)
+      for name in lost {
+        for document in (plan.users[ExactText(name)] ?? []).map({ plan.documents[$0] })
+        where document.files.contains(where: { $0 != name && new.file(at: settings.path(ofName: $0)) != nil }) {
+          losses.append(Loss(path: settings.path(ofName: name), key: document.path(under: settings.prefix)))
+        }
+      }
+    }
+    for namespace in settings.layers where !namespace.layers.isEmpty {
+      let directory: String = settings.path(ofName: namespace.namespace + "/")
+      guard old.hasFiles(below: directory), !new.hasFiles(below: directory) else { continue }
+      losses += old.files(below: directory).map {
+        Loss(path: $0.path, key: settings.prefix.appending(namespace.namespace))
+      }
+    }
+  }
+
+  /// Returns a diagnostic for each lost layer that changes values.
+  func diagnostics(from old: KeySpace, to new: KeySpace, severity: Diagnostic.Severity) -> [Diagnostic] {
+    guard !losses.isEmpty else { return [] }
+    let changed = SortedMap<ConfigPath, KeySpaceDiff.Change>(
+      KeySpaceDiff(from: old, to: new).changes.filter { !settings.delegated.contains($0.key) }.map { (key: $0.key, value: $0) })
+    var found: [Diagnostic] = []
+    var reported: Set<String> = []
+    for loss in losses where found.count < CompilerLimits.diagnosticsPerFile && !reported.contains(loss.path) {
+      var elements = changed.elements(from: loss.key.appending(""))
+      var inside: [KeySpaceDiff.Change] = [changed[loss.key]].compactMap(\.self)
+      while let next = elements.next(), next.key.isInside(loss.key) { inside.append(next.value) }
+      let keys: [String] = inside.filter { isCaused($0, byLossOf: loss.path) }.map(\.key.text)
+      guard !keys.isEmpty else { continue }
+      reported.insert(loss.path)
+      let verb: String = changes[ConfigPath(escaped: loss.path)]?.new == nil ? "removing" : "emptying"
+      found.append(
+        Diagnostic(
+          .composeRemoved, severity, at: SourceSpan(file: loss.path), key: loss.key,
+          "\(verb) this layer changes " + shortList(of: keys, limit: 3),
+          hint: "restore the file; if this is intended, add the trailer '\(PruneStage.trailer): true' to the commit message, or '[allow-prune]' to its title"))
+    }
+    return found
+  }
+
+  private func isCaused(_ change: KeySpaceDiff.Change, byLossOf file: String) -> Bool {
+    let source: SourceTree.Difference? = change.new.flatMap { changes[ConfigPath(escaped: $0.origin.file)] }
+    // The value has moved to a new file, which its author has written.
+    if let source, source.old == nil { return false }
+    guard let origin: String = change.old?.origin.file else { return source == nil }
+    return origin == file || source == nil && changes[ConfigPath(escaped: origin)] == nil
+  }
+}
+
+extension UnitCompiler {
+  /// Returns true if a layer's file has no values.
+  fileprivate func isEmpty(_ file: SourceTree.File) -> Bool {
+    // The compilation has reported these.
+    var known: [Diagnostic] = []
+    return switch published(file, &known).map(parse)?.content {
+    case .nothing: true
+    case .value(let value): value.isNull || value.content == .map([])
+    case .raw, .documents, nil: false
+    }
+  }
+}

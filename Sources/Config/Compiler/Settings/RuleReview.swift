@@ -1,0 +1,111 @@
+import ConfigModel
+
+/// Warnings about rules under `files` that have no effect, or more than their author may expect.
+struct RuleReview {
+  private(set) var warnings: [Diagnostic] = []
+  private let settings: Settings
+  private let rules: PublishingRules
+  /// The indices of the rules that have had no effect so far, and of those among them that have matched a file.
+  private var unused: Set<Int>
+  private var overruled: Set<Int> = []
+
+  /// - Complexity: O(*n* × *m*) in files and rules.
+  init(of tree: SourceTree, settings: Settings, plan: CompositionPlan) {
+    self.settings = settings
+    rules = PublishingRules(settings: settings)
+    unused = Set(settings.files.indices)
+    var enforcing: Settings = settings
+    enforcing.enforcesSchemas = true
+    let mayHideRules: Bool = !settings.enforcesSchemas && settings.files.contains(where: \.hasOnlySchema) && !settings.files.allSatisfy(\.hasOnlySchema)
+    for file in tree.files {
+      guard let name: String = rules.name(of: file) else {
+        let name = String(file.path.trimmingPrefix(settings.path(ofName: "")))
+        unused = unused.filter { !(settings.files[$0].isIgnored && settings.files[$0].match.matches(name)) }
+        continue
+      }
+      noteRules(of: name)
+      if mayHideRules { checkHiddenRule(of: name, by: PublishingRules(settings: enforcing)) }
+      checkChartSchema(beside: name, in: tree, plan: plan)
+    }
+    // Above a rule that publishes everything, a rule for an extension provides for later files.
+    let publishesAll: Bool = settings.files.contains { $0.match.pattern == "**/*" && !$0.isIgnored }
+    for index in unused.sorted() {
+      let rule: Settings.FileRule = settings.files[index]
+      let isUsed: Bool =
+        rule.schema == nil
+        ? publishesAll && rule.match.pattern.hasPrefix("**/*.")
+        : plan.documents.contains { rule.match.matches($0.rulePath) }
+      if !isUsed { warnings.append(overruled.contains(index) ? warning(ofOverruled: rule) : warning(ofUnmatched: rule)) }
+    }
+  }
+
+  private mutating func noteRules(of name: String) {
+    for index in unused where settings.files[index].match.matches(name) {
+      let rule: Settings.FileRule = settings.files[index]
+      let isChecked: Bool = rule.schema != nil && (rules.encoding(of: name) ?? .raw) != .raw
+      if isChecked || rule.isIgnored && rules.encoding(of: name) == nil || rule.ignoresTheRest
+        || rules.ruleIndex(for: name) == index
+      {
+        unused.remove(index)
+      } else {
+        overruled.insert(index)
+      }
+    }
+  }
+
+  /// Warns if a rule with only a schema keeps a later rule from saying how a file is published.
+  private mutating func checkHiddenRule(of name: String, by enforcing: PublishingRules) {
+    guard let first: Int = rules.ruleIndex(for: name), settings.files[first].hasOnlySchema,
+      let later: Int = enforcing.ruleIndex(for: name), let meant: Settings.FileRule = enforcing.rule(for: name),
+      let actual: Settings.FileRule = rules.rule(for: name),
+      rules.encoding(of: name) != enforcing.encoding(of: name) || actual.reading != meant.reading || actual.nulls != meant.nulls
+    else { return }
+    unused.remove(later)
+    warnings.append(
+      Diagnostic(
+        .schemaPublishes, .warning, at: SourceSpan(file: settings.path(ofName: name)),
+        meant.isIgnored
+          ? "a rule with only a schema publishes this file, which a later rule ignores"
+          : "a rule with only a schema keeps a later rule from applying to this file",
+        hint: "set 'schemas: enforce' to let the later rule decide, or add 'encode' to the first to keep today's keys",
+        related: [.init(actual.place, "this rule applies"), .init(settings.files[later].place, "this one doesn't")]))
+  }
+
+  /// Warns if Helm would validate a chart's values with a schema that no rule names.
+  private mutating func checkChartSchema(beside name: String, in tree: SourceTree, plan: CompositionPlan) {
+    guard plan.users[ExactText(name)] != nil, ConfigPath(escaped: name).lastSegment == "values.yaml",
+      settings.composition(of: name)?.convention == .helm,
+      case let schema = ConfigPath.stem(of: name) + ".schema.json", case let path = settings.path(ofName: schema),
+      tree.file(at: path) != nil, !rules.isNamed(path),
+      rules.rule(for: schema).map({ $0.isIgnored && !$0.ignoresTheRest }) != true
+    else { return }
+    warnings.append(
+      Diagnostic(
+        .schemaUnchecked, .warning, at: SourceSpan(file: path), "the chart's schema is not applied",
+        hint: "add {match: \(Quoting.double(name)), schema: \(Quoting.double(path))} under 'files', or ignore the schema by name"))
+  }
+
+  private func warning(ofOverruled rule: Settings.FileRule) -> Diagnostic {
+    Diagnostic(
+      .configUnused, .warning, at: rule.place, "the rule for '\(rule.match.pattern)' has no effect",
+      hint: rule.schema == nil
+        ? "an earlier rule matches each of its files; move this one up"
+        : "its files are raw or not published, so they can't be validated")
+  }
+
+  private func warning(ofUnmatched rule: Settings.FileRule) -> Diagnostic {
+    let pattern: String = rule.match.pattern
+    let root: String = settings.root
+    let hint: String =
+      if ConfigPath.segments(of: pattern).contains(where: { $0.hasPrefix(".") }) {
+        "files and directories whose names start with a dot are published only as layers of 'compose'"
+      } else if root.isEmpty {
+        "'*' does not match a slash: use '**/*.yaml' to match files in every directory"
+      } else if pattern.hasPrefix(root + "/") {
+        "paths are relative to the root, '\(root)': write '\(pattern.dropFirst(root.count + 1))'"
+      } else {
+        "paths are relative to the root, '\(root)'"
+      }
+    return Diagnostic(.configUnused, .warning, at: rule.place, "no file matches '\(pattern)'", hint: hint)
+  }
+}
