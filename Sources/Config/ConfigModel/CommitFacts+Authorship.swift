@@ -3,10 +3,10 @@ extension CommitFacts {
   /// The person to name for this commit, in any output.
   package var changeAuthor: Person { mergedAuthor ?? writer }
 
-  /// The author of the commit's own edits. A squash by Git or by a bot names that person in its message.
+  /// The author of the commit's own edits. A squash by Git, or in a provider's own name, names that person in its message.
   package var writer: Person {
     let isGitSquash: Bool = subject == "Squashed commit of the following:"
-    guard isGitSquash || author.isAutomated && parents.count == 1 else { return author }
+    guard isGitSquash || author.isProvider && parents.count == 1 else { return author }
     let named: [Person] = people(after: isGitSquash ? "author:" : "co-authored-by:").filter {
       !$0.isAutomated
     }
@@ -33,7 +33,7 @@ extension CommitFacts {
   package var consentsInTitle: [Trailer] {
     // A revert quotes another commit's title.
     let own: Substring =
-      title.hasPrefix("Revert \"")
+      ["Revert \"", "Roll back to \""].contains(where: title.contains)
       ? title.lastIndex(of: "\"").map { title[$0...] } ?? "" : title[...]
     return ["Prune", "Plaintext"].filter { own.lowercased().contains("[allow-\($0.lowercased())]") }
       .map { Trailer(key: "Configsync-Allow-" + $0, value: "true") }

@@ -33,8 +33,8 @@ struct HistoryCommand: AsyncParsableCommand {
     let bytes: [UInt8] = try await cluster.withReadingClient { [self] in
       try await resolveKey(in: $0)
     }
-    var (history, lineage, changes, types) = try await cluster.withReadingClient { client in
-      let history = try await KeyHistory(of: bytes, in: client)
+    let (history, lineage, changes, types) = try await cluster.withReadingClient { [repository] client in
+      let history = try await KeyHistory(of: bytes, in: client, repository: repository)
       let revisions: [Int64] = history.versions.map(\.revision)
       let commits = try await client.records().commits(at: Set(revisions))
       let lineage: SourceLineage = try await client.records().lineage(
@@ -44,7 +44,6 @@ struct HistoryCommand: AsyncParsableCommand {
         behind: revisions.map { KeyVersion(key: bytes, revision: $0) }, among: entries)
       return (history, lineage, changes, revisions.map { entries[$0]?.typeChange(of: bytes) })
     }
-    if history.compacted > 0 { await history.recover(bytes, from: try CommitValues(repository)) }
     let values: [PrintedPastValue] = history.visibleValues(of: bytes, given: lineage)
     if !values.isEmpty {
       let rows: [Row] = values.indices.map {
@@ -62,7 +61,7 @@ struct HistoryCommand: AsyncParsableCommand {
       key.hasPrefix("/")
       ? nil
       : try await KeyArgument(key).selection {
-        try await !KeyHistory(of: Array($0.prefix.utf8), in: client).versions.isEmpty
+        try await !KeyHistory(of: Array($0.prefix.utf8), in: client, repository: repository).versions.isEmpty
       }
     return Array((found?.prefix ?? key).utf8)
   }

@@ -6,12 +6,7 @@ import StoreModel
 
 /// The versions of one key: from the store's history as far as it reaches, and before that from the records.
 struct KeyHistory: Sendable {
-  struct Version: Sendable {
-    let revision: Int64
-    var value: PastValue
-    /// The files whose value was written, if a record names them.
-    var files: LiveFiles?
-  }
+  typealias Version = HistoryReader.Version
 
   /// The maximum number of versions. Older ones are left out.
   static let limit: Int = 1000
@@ -25,7 +20,7 @@ struct KeyHistory: Sendable {
   /// Revisions of commits that may have changed the key, and whose records don't tell.
   private(set) var undecided: [Int64] = []
 
-  init(of key: [UInt8], in client: ConfigClient) async throws {
+  init(of key: [UInt8], in client: ConfigClient, repository: RepositoryOptions) async throws {
     let live: ClientRangeResult = try await client.range(.key(key), secrets: .hidden)
     compacted = try await client.compactedRevision(probing: key, upTo: live.revision)
     horizon = compacted
@@ -37,7 +32,7 @@ struct KeyHistory: Sendable {
     } else {
       horizon = live.revision
     }
-    if horizon > 0, versions.count < KeyHistory.limit { try await addRecorded(of: key, in: client) }
+    if horizon > 0, versions.count < KeyHistory.limit { try await addRecorded(of: key, in: client, repository: repository) }
     versions = Array(versions.prefix(KeyHistory.limit))
   }
 
@@ -53,36 +48,19 @@ struct KeyHistory: Sendable {
     return zip(versions, shown.reversed()).map { PrintedPastValue($0.value, shownAs: $1) }
   }
 
-  /// Replaces compacted values with those in Git.
-  mutating func recover(_ key: [UInt8], from git: CommitValues) async {
-    for (index, version) in versions.enumerated() where version.value == .compacted {
-      guard let files = version.files, let keys = await git.keys(of: files) else { continue }
-      versions[index].value = PastValue(of: key, in: keys)
-    }
-  }
-
-  private mutating func addRecorded(of key: [UInt8], in client: ConfigClient) async throws {
+  private mutating func addRecorded(of key: [UInt8], in client: ConfigClient, repository: RepositoryOptions) async throws {
     let records: RecordReader = client.records()
     let trail: KeyTrail = try await records.trail(
       of: key, before: horizon + 1, in: try await records.sources(publishing: KeySpan(key: key)),
       limit: KeyHistory.limit - versions.count)
-    var found: [Int64: Version] = [:]
-    for version in trail.versions {
-      found[version.revision] = Version(
-        revision: version.revision, value: version.isDeletion ? .absent : .compacted,
-        files: version.files)
+    let found: [Version] = try await HistoryReader(of: records, repository: repository).versions(
+      of: key, along: trail, before: horizon + 1, readableAt: compacted
+    ) { [compacted] revision in
+      guard revision >= compacted, let item: ClientItem = try await client.range(.key(key), at: revision, secrets: .hidden).items.first
+      else { return [] }
+      return [Version(revision: item.modRevision, value: .stored(item.value)), Version(revision: item.createRevision, value: .compacted)]
     }
-    // A compaction keeps the version that was live at its revision.
-    let readable: [Int64] = (Array(found.keys) + trail.undecided).filter { $0 > compacted }
-    for revision in readable + (compacted > 0 ? [compacted] : []) {
-      guard let item = try await client.range(.key(key), at: revision, secrets: .hidden).items.first
-      else { continue }
-      for revision in [item.createRevision, item.modRevision] where found[revision] == nil {
-        found[revision] = Version(revision: revision, value: .compacted)
-      }
-      found[item.modRevision]?.value = .stored(item.value)
-    }
-    versions += found.values.sorted { $0.revision > $1.revision }
-    undecided = trail.undecided.filter { found[$0] == nil }
+    versions += found
+    undecided = trail.undecided.filter { revision in !found.contains { $0.revision == revision } }
   }
 }

@@ -4,36 +4,10 @@ import Daemon
 import GitSource
 import Reconciler
 import RecordModel
+import Records
 
-/// The value that a key had at some revision, before redaction.
-enum PastValue: Hashable, Sendable {
-  /// The key did not exist.
-  case absent
-  case stored([UInt8])
-  /// The store has compacted the value, and this is the value in the commit.
-  case fromGit([UInt8])
-  case compacted
-
-  static let redacted: [UInt8] = Array(Plaintext.redacted.utf8)
-
-  /// Creates the value of a key in a commit. It stays compacted if the commit lacks the key.
-  init(of key: [UInt8], in keys: KeySpace) {
-    let item: KeySpace.Item? = keys[ConfigPath(key: String(decoding: key, as: UTF8.self))]
-    self =
-      item.map { .fromGit($0.secret != nil ? Self.redacted : $0.value) } ?? .compacted
-  }
-
-  var bytes: [UInt8]? {
-    switch self {
-    case .stored(let bytes), .fromGit(let bytes): bytes
-    case .absent, .compacted: nil
-    }
-  }
-
+extension PastValue {
   var redactable: Redactor.Value? { bytes.map(Redactor.Value.init(stored:)) }
-
-  var isFromGit: Bool { if case .fromGit = self { true } else { false } }
-
 }
 
 /// A `PastValue` for output. In JSON, a compacted one is `{"compacted": true}`.
@@ -60,21 +34,18 @@ struct PrintedPastValue: Encodable {
   }
 }
 
-/// The keys of commits, from the repository that `--repo` names or the current directory is in.
-struct CommitValues {
-  private let repository: GitRepository?
-  private let cache: CompileCache = CompileCache()
-
-  /// - Throws: `CommandFailure` if a repository was named and can't be opened.
-  init(_ options: RepositoryOptions) throws {
-    // The current directory need not be a repository.
-    repository = options.repo == "." ? try? options.openNearest() : try options.openNearest()
-  }
-
-  /// Returns the keys of a commit; nil if the repository lacks it, or if it no longer compiles.
-  func keys(of files: LiveFiles) async -> KeySpace? {
-    guard let repository else { return nil }
-    return try? await FileHistory(of: GitConfigSource(repository), cache: cache).keys(of: files)
+extension HistoryReader {
+  /// Takes compacted values from the repository that `--repo` names, or that the current directory is in.
+  init(of records: RecordReader, repository options: RepositoryOptions) {
+    let cache = CompileCache()
+    var repository: GitRepository?
+    self.init(of: records) { files, _ in
+      // The current directory need not be a repository.
+      repository = try repository ?? (options.repo == "." ? try? options.openNearest() : options.openNearest())
+      guard let repository else { return nil }
+      // The repository may lack the commit.
+      return try? await FileHistory(of: GitConfigSource(repository), cache: cache).keys(of: files)
+    }
   }
 }
 

@@ -125,26 +125,12 @@ struct RevisionChanges: Sendable {
   }
 
   /// Replaces compacted values with those in Git.
-  mutating func recover(
-    _ entry: AuditEntry, from git: CommitValues, in client: ConfigClient
-  ) async throws {
-    guard changes.contains(where: { $0.old == .compacted || $0.new == .compacted }),
-      let files = entry.files, let after = await git.keys(of: files)
-    else { return }
-    // A correction replaced the values of another client, which Git does not have.
-    var before: KeySpace?
-    if entry.applied != nil,
-      let previous = try await client.records().files(at: entry.revision - 1, of: entry.source)
-    {
-      before = await git.keys(of: previous)
-    }
+  mutating func recover(_ entry: AuditEntry, by reader: HistoryReader) async throws {
+    guard changes.contains(where: { $0.old == .compacted || $0.new == .compacted }) else { return }
+    let keys: HistoryReader.CommitKeys = try await reader.keys(around: entry)
     for (index, change) in changes.enumerated() {
-      if change.new == .compacted {
-        changes[index].new = PastValue(of: change.key, in: after)
-      }
-      if change.old == .compacted, let before {
-        changes[index].old = PastValue(of: change.key, in: before)
-      }
+      changes[index].old = change.old.recovering(change.key, from: keys.before)
+      changes[index].new = change.new.recovering(change.key, from: keys.after)
     }
   }
 

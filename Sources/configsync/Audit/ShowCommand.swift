@@ -129,7 +129,7 @@ struct ShowCommand: AsyncParsableCommand {
       found.changes.isEmpty
       ? try await records.decisions(of: sources, in: revision...revision, limit: 1) : []
     if found.isCompacted, let entry {
-      try await found.recover(entry, from: try CommitValues(repository), in: client)
+      try await found.recover(entry, by: HistoryReader(of: records, repository: repository))
     } else if !found.isComplete, found.changes.isEmpty, decisions.isEmpty {
       throw CommandFailure(
         .unknown,

@@ -69,8 +69,27 @@ extension Delivery {
       ? .local : .published(branch: current)
   }
 
+  /// Returns nil once the branch has the commit, or else the branch on which another push came first.
+  func push(_ commit: CommitID, to remote: Destination, at site: Site)
+    async throws -> Destination?
+  {
+    do {
+      try await push(commit, to: remote, from: site.repository)
+      return nil
+    } catch {
+      // The pause keeps the losers from meeting again.
+      try await Task.sleep(for: .milliseconds(.random(in: 50...250)))
+      // If the fetch fails too, the push's error says more.
+      guard let current: Destination = try? await refetched(at: site),
+        current.tip != remote.tip
+      else { throw error }
+      // A push can fail after the server has accepted it.
+      return try site.repository.isAncestor(commit, of: current.tip) ? nil : current
+    }
+  }
+
   /// Adds the commit to the branch. A clone that has the branch checked out follows if it can.
-  func push(_ commit: CommitID, to destination: Destination, from repository: GitRepository)
+  private func push(_ commit: CommitID, to destination: Destination, from repository: GitRepository)
     async throws
   {
     do {

@@ -32,21 +32,37 @@ extension Delivery {
     var isRelativeToHead: Bool = false
   }
 
+  /// The source that a command acts on.
+  struct Resolution {
+    /// Nil if the cluster does not respond, or has no source for the repository.
+    let status: SourceStatus?
+    /// The user's clone, or a temporary one of the URL that they named.
+    let repository: GitRepository?
+    fileprivate let temporary: TemporaryClone?
+    fileprivate let isCloneFollowed: Bool
+    fileprivate let isRelativeToHead: Bool
+  }
+
   private typealias Match = (sources: [SourceStatus], isCloneFollowed: Bool)
 
   /// The time that the cluster gets to respond if the command can do without it.
   private static let clusterTimeout: Duration = .seconds(5)
 
-  /// - Parameter clues: gets the clone, if there is one.
   func locate(by clues: (GitRepository?) throws -> Clues) async throws -> Site {
+    try await site(of: resolve(by: clues))
+  }
+
+  /// Finds the one source that the flags, the environment and the current clone mean.
+  ///
+  /// - Parameter clues: gets the clone, if there is one.
+  func resolve(by clues: (GitRepository?) throws -> Clues) async throws -> Resolution {
     let (repo, path, branch) = (flags.repo, flags.path, flags.branch)
-    var location: String = repo
-    var clone: TemporaryClone? = try await temporaryClone(of: repo)
+    let clone: TemporaryClone? = bypassesGit ? nil : try await temporaryClone(of: repo)
     var search = SourceSearch()
     // Without --repo, the current directory need not be a clone.
     search.clone =
       try clone?.repository
-      ?? (repo == "." ? try? currentClone() : GitRepository(repo, directory: path ?? .root))
+      ?? (repo == "." || bypassesGit ? try? currentClone() : GitRepository(repo, directory: path ?? .root))
     search.branch = branch ?? (clone == nil ? search.clone?.upstreamBranch : "HEAD")
     let clues: Clues = try clues(search.clone)
     let match: Match = try await find(search, by: clues)
@@ -54,7 +70,7 @@ extension Delivery {
     // A commit for the current branch needs no source, only a directory.
     guard
       match.sources.count <= 1
-        || (!prefersRemote || branch != nil)
+        || !bypassesGit && (!prefersRemote || branch != nil)
           && match.sources.allSatisfy({ $0.directory == search.clone?.directory })
     else {
       throw CommandFailure(
@@ -69,16 +85,26 @@ extension Delivery {
           "source '\(status.name)' is in another directory; pass --path \(status.directory.path ?? "."), or omit it"
         ))
     }
-    if repo == ".", !match.isCloneFollowed, let followed: String = status?.repository,
-      search.clone?.remote(at: followed) == nil,
-      search.clone == nil || prefersRemote && !clues.isRelativeToHead
+    return Resolution(
+      status: status, repository: search.clone, temporary: clone, isCloneFollowed: match.isCloneFollowed,
+      isRelativeToHead: clues.isRelativeToHead)
+  }
+
+  /// Opens the source's repository, and clones it if the user's clone is of another one.
+  func site(of found: Resolution) async throws -> Site {
+    let (repo, status) = (flags.repo, found.status)
+    var location: String = repo
+    var clone: TemporaryClone? = found.temporary
+    if repo == ".", !found.isCloneFollowed, let followed: String = status?.repository,
+      found.repository?.remote(at: followed) == nil,
+      found.repository == nil || prefersRemote && !found.isRelativeToHead
     {
       location = followed
       clone = try await temporaryClone(of: followed)
     }
     let repository = try GitRepository(
       clone?.repository.path ?? location,
-      directory: status?.directory ?? search.clone?.directory ?? path ?? .root)
+      directory: status?.directory ?? found.repository?.directory ?? flags.path ?? .root)
     return Site(
       status: status, repository: repository, location: location, clone: clone,
       publishes: flags.namesRemote && (location == repo || repository.isBare)
@@ -116,7 +142,8 @@ extension Delivery {
   /// Asks the cluster. A commit can do without it, since it may be meant to repair the cluster.
   private func find(_ start: SourceSearch, by clues: Clues) async throws -> Match {
     var search: SourceSearch = start
-    search.name = flags.source
+    search.name = flags.sourceName
+    search.ignoresOtherClone = bypassesGit
     search.directory = flags.path
     search.revision = clues.revision
     search.commit = clues.commit
@@ -124,7 +151,10 @@ extension Delivery {
     let ask: @Sendable () async throws -> Result<Match, OperationError> = { [search] in
       try await cluster.withReadingClient { client in
         do {
-          let found: [SourceStatus] = try await search.candidates(in: client.records())
+          let origin: StoreOrigin = try await client.origin()
+          let found: [SourceStatus] = try await search.candidates(in: client.records()).map {
+            $0.afterRestore(in: origin, now: ReconcilerClock.system.now())
+          }
           guard let first: SourceStatus = found.first else { return .success(([], false)) }
           return .success((found, try await search.isFollowed(by: first, in: client.records())))
         } catch let error as OperationError {
@@ -132,7 +162,7 @@ extension Delivery {
         }
       }
     }
-    if clues.needsCluster || search.clone == nil { return try await ask().get() }
+    if clues.needsCluster || bypassesGit || search.clone == nil { return try await ask().get() }
     let answer: Result<Match, OperationError>? = await withTaskGroup(
       of: Result<Match, OperationError>?.self
     ) { group in
@@ -145,7 +175,7 @@ extension Delivery {
       return await group.next().flatMap { $0 }
     }
     // Only the cluster knows which branch and directory a source's name stands for.
-    if answer == nil, let source: String = flags.source, flags.branch == nil, prefersRemote,
+    if answer == nil, let source: String = flags.sourceName, flags.branch == nil, prefersRemote,
       (search.clone.flatMap { try? $0.tree(of: $0.resolve()) }.flatMap(readSettings)?.name
         ?? Settings().name) != source
     {

@@ -20,6 +20,8 @@ struct Delivery: Sendable {
   let prefersRemote: Bool
   /// False if a pull request's branch is pushed even though the provider's API fails, as an incident calls for.
   var requiresProvider: Bool = false
+  /// True if the command writes to the store, and needs no repository.
+  var bypassesGit: Bool = false
   /// A sentence for the error that the remote can't be reached.
   var offlineAdvice: String = ""
 

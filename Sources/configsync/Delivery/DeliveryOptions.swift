@@ -39,6 +39,8 @@ struct DeliveryOptions: ParsableArguments {
   @Flag(help: "Trigger a sync, and wait up to 5 minutes until the commit is live.")
   var wait: Bool = false
 
+  var sourceName: String? { source ?? OperatorOptions.environmentSource }
+
   /// True if a flag says how the commit gets to the remote.
   var namesRemote: Bool { push || pullRequest != nil }
 

@@ -185,7 +185,7 @@ struct PlanCommand: AsyncParsableCommand {
       var merge: PredictedMerge?
       if let local, !options.acceptsRewrite {
         merge = try await PredictedMerge(
-          of: rev, into: base, in: local, trusting: trust.signers, cache: cache)
+          of: rev, into: base, in: local, trusting: trust.signers, pullRequest: PullRequestFacts(environment: ProcessInfo.processInfo.environment), cache: cache)
       }
       if let note: String = merge?.note { printError("configsync: note: \(note)") }
       let plan: ReconcilePlan = try await source.withLatestCommits { [merge] in

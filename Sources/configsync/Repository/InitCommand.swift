@@ -38,14 +38,14 @@ struct InitCommand: ParsableCommand {
       valueName: "directory"))
   var path: SourceDirectory = .root
 
-  private var files: [(String, String)] {
+  private func files(with pipelines: Pipelines) -> [(String, String)] {
     let editorFiles: [(String, String)] = InitCommand.editorSchemas
     guard let nested: NestedStarter = NestedStarter(in: path) else {
-      return editor ? editorFiles : InitCommand.files + editorFiles + InitCommand.pipelines
+      return editor ? editorFiles : InitCommand.files + editorFiles + pipelines.files
     }
     return editor
       ? nested.placed(editorFiles)
-      : nested.placed(InitCommand.files + editorFiles) + nested.pipelines
+      : nested.placed(InitCommand.files + editorFiles) + pipelines.files
   }
 
   func validate() throws {
@@ -70,10 +70,11 @@ struct InitCommand: ParsableCommand {
     }
     if adopt { return try adoptRepository() }
     if !editor { try checkSurroundings() }
+    let pipelines = Pipelines(in: root.path, for: NestedStarter(in: path))
     do {
       try FileManager.default.createDirectory(at: root, withIntermediateDirectories: true)
       if !editor { try GitRepository.create(at: root.path) }
-      for (path, content) in files {
+      for (path, content) in files(with: pipelines) {
         let url = root.appendingPathComponent(path)
         let exists: Bool = FileManager.default.fileExists(atPath: url.path)
         guard
@@ -97,6 +98,7 @@ struct InitCommand: ParsableCommand {
       throw CommandFailure(.unknown, "can't set up '\(directory)': \(error)")
     }
     guard !editor else { return }
+    for text in pipelines.advice { print("\n" + text) }
     let enter = directory == "." ? "" : "cd \(directory) && "
     if let nested: NestedStarter = NestedStarter(in: path) {
       return print(nested.advice(after: enter))

@@ -32,20 +32,6 @@ struct NestedStarter {
     }
   }
 
-  /// The CI files, with paths from the repository root. The jobs have no path filter: a required check
-  /// that does not run blocks a pull request.
-  var pipelines: [(String, String)] {
-    InitCommand.pipelines.flatMap { file, content -> [(String, String)] in
-      if file == ".gitlab-ci.yml" {
-        return [
-          (".gitlab/configsync-\(name).yml", job(content)), (file, NestedStarter.gitLabIncludes),
-        ]
-      }
-      guard file.contains("/workflows/") else { return [(file, content)] }
-      return [(file.replacing("configsync.yaml", with: "configsync-\(name).yaml"), job(content))]
-    }
-  }
-
   /// Returns the next steps.
   ///
   /// - Parameter enter: the command that enters the repository, followed by `&&`; may be empty.
@@ -53,18 +39,11 @@ struct NestedStarter {
     """
 
     Next: \(enter)git add -A && git commit -m "Add \(name)" && configsync dev --path \(path) --source \(name)
-    An existing .gitlab-ci.yml must include .gitlab/configsync-\(name).yml.
     """
   }
 
-  private static let gitLabIncludes: String = """
-    # Includes the job of each configsync source.
-    include:
-      - local: ".gitlab/configsync-*.yml"
-
-    """
-
-  private func job(_ content: String) -> String {
+  /// Adapts a CI job. It gets no path filter: a required check that does not run blocks a pull request.
+  func job(_ content: String) -> String {
     // GitHub allows no dot in the ID of a job.
     let id: String = "configsync-" + name.replacing(".", with: "_")
     return

@@ -70,7 +70,7 @@ struct ValidateCommand: AsyncParsableCommand {
     let rev: String? = try await repository.gitName(of: rev)
     let base: String? = try await repository.gitName(of: base)
     let judged = try await ProgressLine.counting(cache) {
-      try await JudgedTree(at: rev, of: repository, since: base, trusting: trust.signers, cache)
+      try await JudgedTree(at: rev, of: repository, since: base, trusting: trust.signers, pullRequest: PullRequestFacts(environment: ProcessInfo.processInfo.environment), cache)
     }
     judged.noteMissingParent()
     if let note: String = judged.merge?.note { printError("configsync: note: \(note)") }
@@ -126,6 +126,7 @@ struct ValidateCommand: AsyncParsableCommand {
     for index in reviewed.diagnostics.indices where errors.contains(reviewed.diagnostics[index]) {
       reviewed.diagnostics[index].severity = .error
     }
+    reviewed.diagnostics += reviewed.keySpace?.outdatedSeals(in: judged.tree) ?? []
     return reviewed
   }
 

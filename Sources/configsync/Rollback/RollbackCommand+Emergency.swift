@@ -9,38 +9,29 @@ import Records
 
 extension RollbackCommand {
   /// Restores values from the store's history, and holds the source.
-  func rollBackWithoutGit() async throws {
-    let request: RollbackRequest = try request(in: nil)
+  func rollBackWithoutGit(_ request: RollbackRequest, in found: Delivery.Resolution) async throws {
+    guard let status: SourceStatus = found.status else {
+      throw CommandFailure(.unknown, "the store has no source for this repository; pass its name with --source")
+    }
+    let clone: GitRepository? = found.repository.flatMap { try? GitRepository($0.path, directory: status.directory) }
     try await cluster.withClient { client in
-      var search = SourceSearch()
-      search.name = flags.source ?? OperatorOptions.environmentSource
-      if search.name == nil, case .undo(.revision(let number)) = request.goal {
-        search.name = try await client.records().entries(at: [number])[number]?.source
-      }
-      if search.name == nil { search.name = try await client.defaultSource() }
       do {
-        for status in try await search.candidates(in: client.records()) {
-          try await rollBack(
-            request,
-            of: status.afterRestore(in: client.origin(), now: ReconcilerClock.system.now()),
-            in: client)
-        }
+        try await rollBack(request, of: status, clone: clone, in: client)
       } catch let refusal as OperationError {
         throw CommandFailure(.no, "nothing was changed: \(printableLine(refusal.description))")
       } catch let failure as StoreFailure {
-        throw Self.explanation(of: failure, source: search.name ?? "NAME")
+        throw Self.explanation(of: failure, source: status.name)
       }
     }
   }
 
   private func rollBack(
-    _ request: RollbackRequest, of status: SourceStatus, in client: ConfigClient
+    _ request: RollbackRequest, of status: SourceStatus, clone: GitRepository?, in client: ConfigClient
   ) async throws {
     let store = EtcdConfigTarget(client)
     let rollback = try await EmergencyRollback(
       for: request, of: RollbackPlanner.Source(status: status, records: client.records()),
-      clone: try? GitRepository(flags.repo, directory: status.directory),
-      reading: { try await store.items(under: $0, at: $1) })
+      clone: clone, reading: { try await store.items(under: $0, at: $1) })
     var report = RollbackReport(source: status.name, preview: rollback.preview, form: form)
     if rollback.hold != nil {
       report.printPreview(title: nil)
@@ -57,6 +48,9 @@ extension RollbackCommand {
     let fix: String =
       (try? await client.records().status(of: status.name))?.emergencyFix
       ?? "see 'configsync status'"
+    if rollback.preview.changes?.contains(where: \.hasSecret) == true {
+      report.say("if that conflicts with a later secret, set the value again with 'configsync secret seal' or 'sops set'")
+    }
     report.say(
       rollback.undoesTakeover
         ? "source \(status.name) is suspended: commit these values, and then run 'configsync resume --source \(status.name) --reason TEXT --force'"
@@ -65,12 +59,6 @@ extension RollbackCommand {
     try report.finish(
       "live: revision \(outcome.revision) restores these keys as of "
         + (hold.lostCommit.map { "commit \($0.short)" } ?? "revision \(hold.revision)"))
-    guard status.restore?.holdsConsumers != true else {
-      throw CommandFailure(
-        .unknown,
-        "consumers with values from before the restore ignore this rollback until you run 'configsync suspend --source \(status.name) --serve-backup --reason TEXT'"
-      )
-    }
     // A reconciler withdraws the rollout in its next run.
     guard !outcome.hasReleasedCanaries,
       (try? await client.sync(status.name, by: cluster.operatorName, timeout: Delivery.syncTimeout))

@@ -1,3 +1,5 @@
+import ConfigSyncClient
+import Daemon
 import Operations
 import RecordModel
 import Records
@@ -10,7 +12,8 @@ extension RollbackCommand {
     _ decision: RollbackPlanner.Decision, at location: DeliveryProgress.Location,
     of status: SourceStatus?, in report: inout RollbackReport
   ) async throws {
-    if !decision.isNew, status != nil, decision.preview.changesNothing {
+    if !decision.isNew, let status, decision.preview.changesNothing {
+      try await verify(decision, in: status, report: &report)
       return try report.finishUnchanged("live: the store has these values already")
     }
     let (wait, pullRequest) = (flags.wait, flags.pullRequest)
@@ -42,8 +45,10 @@ extension RollbackCommand {
       }
     }
     report.revision = fate.revision
+    let isRestored: Bool = status?.emergency != nil && decision.wasLive && decision.preview.changesNothing && report.pushed
+    if let status, fate.revision != nil || isRestored { try await verify(decision, in: status, report: &report) }
     report.isLive = fate.revision != nil
-    if !report.isLive, status?.emergency != nil, decision.preview.changesNothing, report.pushed {
+    if !report.isLive, isRestored {
       report.isLive = true
       return try report.finish(
         "live: the emergency rollback has restored these values"
@@ -64,5 +69,18 @@ extension RollbackCommand {
     // A released script may run in a terminal, and keeps its exit code.
     guard waits, !report.isLive, wait || !namesDelivery else { return }
     throw CommandFailure(isOverdue || status == nil ? .unknown : .no, "")
+  }
+
+  /// Ends the command unless the store has the rollback's values.
+  private func verify(_ decision: RollbackPlanner.Decision, in status: SourceStatus, report: inout RollbackReport) async throws {
+    let applied: Int64? = report.revision
+    let doubt: String? = try await cluster.withClient { client in
+      try await RollbackPlanner.Source(status: status, records: client.records(), store: EtcdConfigTarget(client))
+        .doubt(about: decision, appliedAt: applied)
+    }
+    guard let doubt else { return }
+    report.revision = nil
+    try report.finish("not live: \(decision.preview.manualStep.map { doubt + ". " + $0 } ?? doubt + "; see 'configsync status'")")
+    throw CommandFailure(.no, "")
   }
 }

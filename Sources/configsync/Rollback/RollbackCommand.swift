@@ -52,6 +52,9 @@ struct RollbackCommand: AsyncParsableCommand {
   @Flag(help: "Allow the commit to turn secrets into plaintext.")
   var allowPlaintext: Bool = false
 
+  @Flag(help: "With --to: leave the secrets that were replaced since as they are.")
+  var keepSecrets: Bool = false
+
   @Flag(help: "Write the commit without checking its result. The reconciler still validates it.")
   var force = false
 
@@ -82,7 +85,7 @@ struct RollbackCommand: AsyncParsableCommand {
   var delivery: Delivery {
     Delivery(
       noun: "rollback", flags: flags, git: git, cluster: cluster,
-      prefersRemote: namesDelivery || isInteractive || yes || dryRun,
+      prefersRemote: namesDelivery || isInteractive || yes || dryRun, bypassesGit: emergency,
       offlineAdvice:
         ". If the Git server is down, run 'configsync rollback --emergency --reason TEXT'")
   }
@@ -98,6 +101,7 @@ struct RollbackCommand: AsyncParsableCommand {
     else {
       throw ValidationError("specify a commit to revert, or a commit to restore with --to")
     }
+    if keepSecrets, to == nil { throw ValidationError("--keep-secrets requires --to") }
     guard flags.branch == nil || delivery.prefersRemote else {
       throw ValidationError("--branch requires --push; otherwise, check out the branch instead")
     }
@@ -105,8 +109,12 @@ struct RollbackCommand: AsyncParsableCommand {
 
   func run() async throws {
     do {
-      if emergency { return try await rollBackWithoutGit() }
-      try await ForegroundGit.allowingPrompts { try await rollBack(in: delivery.locate(by: clues)) }
+      try await ForegroundGit.allowingPrompts {
+        let found: Delivery.Resolution = try await delivery.resolve(by: clues)
+        let request: RollbackRequest = try request(in: found.repository)
+        if emergency { return try await rollBackWithoutGit(request, in: found) }
+        try await rollBack(request, at: delivery.site(of: found))
+      }
     } catch {
       throw Delivery.failure(of: error)
     }
@@ -127,7 +135,7 @@ struct RollbackCommand: AsyncParsableCommand {
   }
 
   /// Reads the flags. A branch, tag or commit of the clone takes precedence over a number or time.
-  func request(in clone: GitRepository?) throws -> RollbackRequest {
+  private func request(in clone: GitRepository?) throws -> RollbackRequest {
     var request = RollbackRequest(.undoLatest)
     if let name {
       var meanings: [String] = ["refs/tags/" + name, "refs/heads/" + name]
@@ -152,94 +160,9 @@ struct RollbackCommand: AsyncParsableCommand {
     request.revertsWaiting = withWaiting
     request.allowsPrune = allowPrune
     request.allowsPlaintext = allowPlaintext
+    request.keepsSecrets = keepSecrets
     request.isForced = force
     return request
-  }
-
-  private func rollBack(in site: Delivery.Site) async throws {
-    let repository: GitRepository = site.repository
-    let remote: Delivery.Destination? =
-      site.publishes ? try await delivery.destination(at: site) : nil
-    if remote == nil, !dryRun { try repository.checkCleanWorkingTree() }
-    let tip: CommitID = try remote?.tip ?? repository.resolve()
-    if site.clone == nil, !force { try checkHead(of: repository, isNotBehind: tip) }
-    let decision: RollbackPlanner.Decision = try await decide(
-      at: site, onto: tip, branch: remote?.branch)
-    let facts: CommitFacts = try repository.facts(of: decision.commit)
-    var report = RollbackReport(source: site.status?.name, preview: decision.preview, form: form)
-    report.commit = dryRun && decision.isNew ? nil : decision.commit
-    report.printPreview(
-      title: decision.isNew
-        ? (dryRun ? "" : facts.commit.short + "  ") + facts.subject
-        : "nothing to roll back in Git: the branch already has this rollback")
-    guard !dryRun else { return try report.finishDryRun() }
-    var location: DeliveryProgress.Location = delivery.location(of: remote, at: site)
-    if decision.isNew {
-      let action: String =
-        remote.map {
-          flags.pullRequest == nil ? "Push this to '\($0.branch)'" : "Open a pull request"
-        }
-        ?? "Commit this"
-      try confirm(
-        action + (site.status.map { " for source \($0.name)" } ?? ""), preview: decision.preview)
-      if let remote, let provider: ForgeKind = flags.pullRequest {
-        let (url, isNew) = try await delivery.propose(
-          facts, purpose: decision.purpose(in: repository), to: remote, at: provider)
-        if !isNew {
-          report.commit = nil
-          report.say("a pull request for this rollback is open already")
-        }
-        location = .pullRequest(url: url)
-        report.pullRequest = url
-      } else if let remote {
-        try await delivery.push(decision.commit, to: remote, from: repository)
-        report.pushed = true
-        report.say("pushed")
-      } else {
-        try repository.advance(to: decision.commit)
-      }
-    }
-    try await follow(decision, at: location, of: site.status, in: &report)
-  }
-
-  private func decide(at site: Delivery.Site, onto tip: CommitID, branch: String?) async throws
-    -> RollbackPlanner.Decision
-  {
-    let repository: GitRepository = site.repository
-    let request: RollbackRequest = try request(in: repository)
-    let plan: @Sendable (RollbackPlanner.Source?) async throws -> RollbackPlanner.Decision = {
-      source in
-      var planner = RollbackPlanner(for: request, of: source, in: repository, clock: .system)
-      if let branch { planner.branchLabel = "the remote's branch '\(branch)'" }
-      do {
-        return try await planner.decide(onto: tip) {
-          try await repository.writeCommit(tree: $0, parent: tip, message: $1)
-        }
-      } catch {
-        throw Delivery.failure(of: error)
-      }
-    }
-    let decision: RollbackPlanner.Decision =
-      if let status: SourceStatus = site.status {
-        try await cluster.withClient {
-          try await plan(
-            RollbackPlanner.Source(
-              status: status, records: $0.records(), store: EtcdConfigTarget($0)))
-        }
-      } else {
-        try await plan(nil)
-      }
-    guard let refusal: RollbackRefusal = decision.refusal,
-      let first: Diagnostic = refusal.errors.first
-    else { return decision }
-    let more: String = refusal.errors.count > 1 ? " (and \(refusal.errors.count - 1) more)" : ""
-    throw CommandFailure(
-      .no,
-      "nothing was written, because the reconciler would refuse this rollback: "
-        + printableLine(
-          "\(repository.directory.prefix + first.span.file): \(first.message) [\(first.code.rawValue)]\(more). "
-        )
-        + refusal.advice(repeating: command(for: decision.target)))
   }
 
   /// Asks the person at the terminal. `--push` and `--pull-request` are an answer already, since
@@ -256,28 +179,4 @@ struct RollbackCommand: AsyncParsableCommand {
     }
   }
 
-  /// - Throws: `CommandFailure` if the commit to revert is relative to a HEAD that lacks the latest commits.
-  private func checkHead(of repository: GitRepository, isNotBehind tip: CommitID) throws {
-    guard commit?.prefix(while: { !"^~".contains($0) }) == "HEAD",
-      case let head = try repository.resolve(), head != tip,
-      try repository.isAncestor(head, of: tip)
-    else { return }
-    throw CommandFailure(
-      .no,
-      "nothing was written, because HEAD (\(head.short)) is behind the remote (\(tip.short)). Pull, or name a revision from 'configsync log'"
-    )
-  }
-
-  /// Returns a command line that repeats this rollback, even after the branch has moved.
-  private func command(for target: CommitID) -> String {
-    let words: [String?] = [
-      "configsync rollback", to == nil ? nil : "--to",
-      name?.allSatisfy(\.isNumber) == true ? name : target.short,
-      flags.repo == "." ? nil : "--repo \(flags.repo)",
-      flags.path?.path.map { "--path \($0)" }, flags.source.map { "--source \($0)" },
-      flags.branch.map { "--branch \($0)" }, flags.push ? "--push" : nil,
-      flags.pullRequest.map { "--pull-request \($0.rawValue)" },
-    ]
-    return printableLine(words.compactMap { $0 }.joined(separator: " "))
-  }
 }

@@ -49,7 +49,7 @@ extension SetCommand {
         location = .pullRequest(url: url)
         report.pullRequest = url
         report.commit = isNew ? commit : nil
-      } else if let moved: Delivery.Destination = try await push(commit, to: remote, at: site) {
+      } else if let moved: Delivery.Destination = try await delivery.push(commit, to: remote, at: site) {
         remote = moved
         continue
       } else {
@@ -98,25 +98,6 @@ extension SetCommand {
     }
     try check(compilation, of: edit, in: repository)
     return commit
-  }
-
-  /// Returns nil once the branch has the commit, or else the branch on which another push came first.
-  private func push(_ commit: CommitID, to remote: Delivery.Destination, at site: Delivery.Site)
-    async throws -> Delivery.Destination?
-  {
-    do {
-      try await delivery.push(commit, to: remote, from: site.repository)
-      return nil
-    } catch {
-      // The pause keeps the losers from meeting again.
-      try await Task.sleep(for: .milliseconds(.random(in: 50...250)))
-      // If the fetch fails too, the push's error says more.
-      guard let current: Delivery.Destination = try? await delivery.refetched(at: site),
-        current.tip != remote.tip
-      else { throw error }
-      // A push can fail after the server has accepted it.
-      return try site.repository.isAncestor(commit, of: current.tip) ? nil : current
-    }
   }
 
   /// Ends the report with whether the change is live, after waiting for that if the user wants to.

@@ -10,7 +10,7 @@ extension SourceStatus {
     problems += rollouts.problems
     if let refusal = breakingRefusal { problems.append(problem(of: refusal)) }
     if let emergency { problems.append(problem(of: emergency)) }
-    if let found = state?.problem(of: name), emergency == nil || found.cause != .suspended {
+    if let found = state?.problem(of: name, needsForce: suspension?.needsForce == true), emergency == nil || found.cause != .suspended {
       problems.append(found)
     }
     problems += reconcilers.flatMap { $0.problems(of: name, in: state?.kind, now: now) }
@@ -117,18 +117,19 @@ extension RefusedCommit {
 
 extension StateRecord {
   /// Returns the problem that the state is for a source; nil for `running`.
-  package func problem(of source: String) -> HealthProblem? {
+  package func problem(of source: String, needsForce: Bool = false) -> HealthProblem? {
     let found: (cause: HealthProblem.Cause, fix: String)
     switch kind {
     case .running: return nil
     case .suspended:
-      let flag: String = message.contains(" --force") ? " --force" : ""
+      let flag: String = needsForce ? " --force" : ""
       found = (.suspended, "run 'configsync resume --source \(source) --reason TEXT\(flag)'")
     case .frozen:
       found = (
         .frozen, "wait for the freeze to end, or use 'configsync apply --during-freeze REASON'"
       )
-    case .stale: found = (.stale, PresenceRecord.fetchFix)
+    case .stale:
+      found = (.stale, "check the repository or the secret store that the error names, and the reconciler's access to it; the reconciler retries automatically")
     case .stopped: found = (.stopped, "resolve the error; the reconciler retries at each poll")
     case .drifted:
       found = (.drifted, "commit the new values, or revert them with 'configsync apply'")

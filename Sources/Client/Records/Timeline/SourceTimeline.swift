@@ -80,9 +80,6 @@ package struct SourceTimeline: Sendable {
 
   package init() {}
 
-  /// The latest state that differs from the one before it.
-  package var latestChange: State? { states.first(where: \.changesKeys) }
-
   /// Returns the state that was live at a revision; nil if that is before the page.
   package func state(at revision: Int64) -> State? { states.first { $0.revision <= revision } }
 

@@ -24,25 +24,21 @@ package struct PredictedMerge: Sendable {
   /// - Throws: `OperationError` if the branches conflict; `GitError` or `ReconcileError`.
   package init(
     of revision: String, into base: String, in repository: GitRepository,
-    trusting signers: TrustedSigners, cache: CompileCache
+    trusting signers: TrustedSigners, pullRequest: PullRequestFacts = PullRequestFacts(), cache: CompileCache
   ) async throws {
-    var head: CommitID = try repository.resolve(revision)
     let target: CommitID = try repository.resolve(base)
     let isCommitID: Bool = target.text.hasPrefix(base.lowercased())
     var source = GitConfigSource(repository, branch: revision, trusting: signers)
-    let facts: CommitFacts = try repository.facts(of: head)
-    // GitHub checks out a trial merge of its own, in the name of whoever opened the pull request.
-    let isProvidersTrial: Bool =
-      facts.parents.count == 2
-      && facts.subject == "Merge \(facts.parents[1]) into \(facts.parents[0])"
-    if isProvidersTrial { head = facts.parents[1] }
+    let facts: CommitFacts = try repository.facts(of: repository.resolve(revision))
+    let request: PullRequestFacts = pullRequest.resolved(for: facts)
+    let head: CommitID = request.head ?? facts.commit
     let fork: CommitID = try repository.mergeBase(of: head, and: target) ?? head
     let isMerged: Bool =
-      !isProvidersTrial && fork == target && (isCommitID || facts.parents.first == target)
+      head == facts.commit && request.title == nil && fork == target && (isCommitID || facts.parents.first == target)
     var result: CommitID = facts.commit
     if fork != head, !isMerged {
       try await repository.fill([fork, head, target])
-      guard let merge: CommitID = try repository.trialMerge(of: head, into: target) else {
+      guard let merge: CommitID = try repository.trialMerge(of: head, into: target, titled: request.title) else {
         throw OperationError(
           .refused, "\(oneLine(revision)) conflicts with \(oneLine(base)): merge or rebase first")
       }
@@ -51,10 +47,9 @@ package struct PredictedMerge: Sendable {
       source.trialCommits = [merge]
     }
     let isPullRequest: Bool =
-      result != facts.commit
-      || facts.parents == [target] && !isCommitID && !base.contains { "~^".contains($0) }
+      result != facts.commit || facts.parents == [target] && !isCommitID
     methods =
-      isPullRequest ? MergeMethods(source: source, head: head, target: target, cache: cache) : nil
+      isPullRequest ? MergeMethods(source: source, head: head, target: target, request: request, cache: cache) : nil
     self.source = source
     self.base = try await source.resolve(target.text)
     tip = try await source.resolve(result.text)

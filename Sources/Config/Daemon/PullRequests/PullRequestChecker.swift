@@ -27,6 +27,8 @@ actor PullRequestChecker {
   private struct Base: Equatable {
     var tip: CommitID
     var live: LiveFiles?
+    /// The title of the pull request, which can give consent.
+    var title: String?
   }
 
   private struct Entry {
@@ -147,7 +149,7 @@ actor PullRequestChecker {
     let requests: [OpenPullRequest] = open.filter { $0.base == branch }
     // The store is read first, so that the fetch includes its commit.
     let files: LiveFiles? = try await live()
-    let base = Base(
+    var base = Base(
       tip: try await check.clone.fetch(following: source.branch).tip, live: files)
     let heads = try await heads(of: requests, into: branch, in: check.clone)
     let current: Set<CommitID> = Set(heads.map(\.commit))
@@ -157,6 +159,7 @@ actor PullRequestChecker {
     for head in heads.filter({ entries[$0.commit] == nil })
       + heads.filter({ entries[$0.commit] != nil })
     {
+      base.title = requests.first { $0.head == head.commit }?.title
       if needsValidation(head.commit, on: base) {
         guard budget > 0 else { return false }
         budget -= 1
@@ -212,7 +215,7 @@ actor PullRequestChecker {
         // The provider updates the reference some time after a push.
         guard try check.clone.repository.holds(head) else { return }
       }
-      status = try await check.status(of: head, into: base.tip, live: base.live)
+      status = try await check.status(of: head, titled: base.title, into: base.tip, live: base.live)
     } catch {
       try Task.checkCancellation()
       // The error may name files of this machine, and the status may be public.

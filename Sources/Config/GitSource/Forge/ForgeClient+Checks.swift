@@ -12,6 +12,7 @@ package struct OpenPullRequest: Hashable, Sendable {
   /// The name of the branch that it merges, and the address of its page; nil if the provider doesn't say.
   package var branch: String?
   package var url: String?
+  package var title: String?
 }
 
 extension ForgeClient {
@@ -22,7 +23,7 @@ extension ForgeClient {
     }
 
     enum CodingKeys: String, CodingKey {
-      case id, number, base, head, iid, sha
+      case id, number, base, head, iid, sha, title
       case targetBranch = "target_branch"
       case sourceBranch = "source_branch"
       case page = "html_url"
@@ -30,6 +31,7 @@ extension ForgeClient {
     }
 
     var id: Int64
+    var title: String?
     // GitHub and Gitea:
     var number: Int?
     var base: End?
@@ -62,7 +64,7 @@ extension ForgeClient {
       return OpenPullRequest(
         number: number, base: base, head: head,
         reference: "refs/\(isGitLab ? "merge-requests" : "pull")/\(number)/head",
-        branch: item.sourceBranch ?? item.head?.ref, url: item.gitLabPage ?? item.page)
+        branch: item.sourceBranch ?? item.head?.ref, url: item.gitLabPage ?? item.page, title: item.title)
     }.sorted { $0.number > $1.number }
   }
 

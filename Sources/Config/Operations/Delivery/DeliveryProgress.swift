@@ -1,4 +1,3 @@
-package import GitSource
 package import RecordModel
 package import Records
 
@@ -98,26 +97,3 @@ package struct DeliveryProgress {
   }
 }
 
-extension RollbackPlanner.Decision {
-  /// See `ProposalBranch`. The subject has the kind of the rollback and its consents.
-  package func purpose(in repository: GitRepository) throws -> [UInt8] {
-    Array(
-      try (repository.directory.prefix + target.text + repository.facts(of: commit).subject).utf8)
-  }
-
-  /// Returns the fate of the rollback, even if a squash or rebase has given it another commit ID.
-  ///
-  /// - Parameter status: the source as it was before the rollback.
-  package func fate(in status: SourceStatus, records: RecordReader) async throws -> CommitFate {
-    let own: CommitFate = try await records.fate(
-      ofCommit: commit.text, in: status.name, searching: CommitFate.recentEntries)
-    guard own.revision == nil, !undoes.isEmpty, let start: Int64 = status.head?.revision else {
-      return own
-    }
-    let found: SourceTimeline.State? = try await TimelineReader(of: status.name, in: records).first
-    { state in
-      state.revision <= start || state.origin == .commit && undoes.allSatisfy(state.undoes)
-    }
-    return found.flatMap { $0.revision > start ? .live(revision: $0.revision) : nil } ?? own
-  }
-}

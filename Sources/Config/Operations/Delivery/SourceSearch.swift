@@ -18,6 +18,8 @@ package struct SourceSearch: Sendable {
   // Where the user is.
   package var clone: GitRepository?
   package var branch: String?
+  /// True if a clone that is no source, such as a service's, counts as none.
+  package var ignoresOtherClone: Bool = false
 
   package init() {}
 
@@ -58,6 +60,11 @@ package struct SourceSearch: Sendable {
       found.removeAll { $0.headRecord?.path != owner.headRecord?.path }
     }
     guard let clone else { return found }
+    if found.isEmpty, ignoresOtherClone, (try? clone.tree(of: clone.resolve()))?.hasSettings != true {
+      var anywhere: SourceSearch = self
+      anywhere.clone = nil
+      return try await anywhere.candidates(in: records)
+    }
     let preferences: [(SourceStatus) -> Bool] = [
       { [$0.branch, $0.followedBranch(in: clone)].contains(branch) },
       { $0.headRecord?.directory == clone.directory.path },

@@ -37,6 +37,7 @@ package struct EmergencyRollback: Sendable {
     clone: GitRepository? = nil, reading read: @escaping Reader
   ) async throws {
     status = source.status
+    try source.checkIsCaughtUp()
     var named: Int64?
     if let point: HistoryPoint = request.point {
       named = try await HistoryResolver(
@@ -60,6 +61,7 @@ package struct EmergencyRollback: Sendable {
     let later: [SourceTimeline.State] = reader.timeline.states(
       after: lost.map { $0.catchUp.revision - 1 } ?? target.restored.revision)
     if target.undone == nil, let named {
+      if let commit, lost == nil { try await source.checkIsLast(commit, in: named) }
       preview.note(rotated: try await source.rotatedKeys(after: named))
       if later.isEmpty, preview.manualStep != nil { return }
     }
@@ -73,6 +75,7 @@ package struct EmergencyRollback: Sendable {
       let manual: [StoredChange] = try await history.manualWrites(
         since: target.restored.revision, of: source)
       preview.note(drifted: manual.filter { !written.contains($0.key) }.map(\.name))
+      try await noteSecrets(since: target.restored.revision, of: source, for: request)
     } else {
       if lost == nil {
         try await checkScope(of: commit, at: planned.revision + 1, in: source.records)
@@ -185,6 +188,14 @@ package struct EmergencyRollback: Sendable {
     }
   }
 
+  private mutating func noteSecrets(since revision: Int64, of source: RollbackPlanner.Source, for request: RollbackRequest) async throws {
+    let secrets: [StoredChange] = changes.filter { $0.new?.secrecy ?? .plain != .plain }
+    let commits: [ConfigPath: CommitID] = try await source.firstChanges(of: secrets.map { ConfigPath(key: $0.name) }, after: revision)
+    try preview.note(
+      returning: secrets.map { ReturningSecret(key: $0.name, commit: commits[ConfigPath(key: $0.name)], isReplaced: $0.old != nil) },
+      for: request)
+  }
+
   /// Only Git can take one of several commits out of a revision.
   private mutating func checkScope(
     of named: String?, at revision: Int64, in records: RecordReader
@@ -260,7 +271,6 @@ package struct EmergencyRollback: Sendable {
   }
 
   private mutating func describe(secrets lineage: SourceLineage) {
-    let redacted = Array(Plaintext.redacted.utf8)
     let encrypted = Set(changes.filter { $0.old?.secrecy ?? .plain != .plain }.map(\.key))
     let values: [[VisibleValue?]] = Redactor { lineage.hasSecret(at: $0) || encrypted.contains($0) }
       .redact(
@@ -273,10 +283,6 @@ package struct EmergencyRollback: Sendable {
       !changed.contains($0)
     }
     .map { "restores the type of " + String(decoding: $0, as: UTF8.self) }
-    if let hold, preview.changes?.contains(where: { $0.new?.bytes == redacted }) == true {
-      preview.warnings.append(
-        "the restored secrets lack any rotation after revision \(hold.revision)")
-    }
   }
 
   private func transaction(

@@ -37,7 +37,7 @@ package struct Rollback {
   /// - Throws: `GitError.conflicts` if later commits have changed the same values.
   package init(
     _ goal: Goal, onto parent: CommitID, droppingAllAfter waiting: LiveFiles? = nil,
-    verifiedOn live: LiveFiles? = nil,
+    verifiedOn live: LiveFiles? = nil, keeping secrets: EarlierFiles.KeptSecrets = .ciphertexts([]),
     in repository: GitRepository, cache: CompileCache = CompileCache()
   ) async throws {
     self.parent = parent
@@ -72,8 +72,10 @@ package struct Rollback {
       {
         standIn = try await load(live)
       }
+      var target: SourceTree = try await load(before)
+      if rules == .kept { target = EarlierFiles(target, for: files, keeping: secrets, cache: cache).tree }
       var plan = try await RollbackPlan(
-        before: load(before), after: load(after), current: standIn ?? files, rules: rules,
+        before: target, after: load(after), current: standIn ?? files, rules: rules,
         cache: cache)
       if let standIn, plan.conflicts.isEmpty { try plan.rebase(from: standIn, onto: files) }
       guard plan.conflicts.isEmpty else {
@@ -88,6 +90,7 @@ package struct Rollback {
     }
     try repository.requireSettings(in: files)
     try await checkDelegation(since: load(LiveFiles(parent)))
+    try await checkRecipients(since: load(LiveFiles(parent)))
     tree = try repository.writeTree(files, onto: parent)
     changesNothing = try repository.facts(of: parent).tree == tree
     isUndecided =
@@ -106,6 +109,15 @@ package struct Rollback {
     )
   }
 
+  private func checkRecipients(since branch: SourceTree) throws {
+    let paths: [String] = SOPSRecipients.filesThatRegainOne(in: files, since: branch)
+    guard !paths.isEmpty else { return }
+    throw OperationError(
+      .refused,
+      "nothing was written, because \(shortList(of: paths)) would be encrypted for a SOPS recipient again that has been removed. "
+        + "Set the earlier values with 'sops set', or restore them with --emergency --reason TEXT. With --to, --keep-secrets leaves the file as it is")
+  }
+
   /// A key rotation or a SOPS checksum conflicts although no value does, and merging them takes a private key.
   private func checkSecrets(in conflicts: [String], undoing commit: CommitID, cache: CompileCache)
     throws
@@ -116,8 +128,7 @@ package struct Rollback {
     throw OperationError(
       .refused,
       "reverting \(commit.short) conflicts with later changes to \(shortList(of: conflicts)), whose secrets can't be merged without a key. "
-        + "Use rollback --to to restore an entire earlier state. Or restore only these values with --emergency --reason TEXT, "
-        + "then set them again in Git with 'configsync secret seal' or 'sops set'")
+        + "Set the earlier values with 'configsync secret seal' or 'sops set'. To restore them at once, add --emergency --reason TEXT")
   }
 
   /// The reason why the commit would not have the intended outcome; nil if it would.

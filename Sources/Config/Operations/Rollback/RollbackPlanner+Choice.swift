@@ -14,6 +14,8 @@ extension RollbackPlanner {
     var wasLive: Bool = false
     var notes: [String] = []
     var restoredRevision: Int64?
+    /// The last revision whose changes all are part of the restored state.
+    var lastSharedRevision: Int64?
   }
 
   /// Asks the timeline what the request means. Git's parents decide only for a commit without a
@@ -39,6 +41,7 @@ extension RollbackPlanner {
         throw OperationError(
           .unknown, "the store has no source for this repository; pass its name with --source")
       }
+      if request.point == nil { try source.checkIsCaughtUp() }
       var revision: Int64?
       if let point: HistoryPoint = request.point {
         revision = try await HistoryResolver(records: source.records, source: source.status.name)
@@ -76,6 +79,7 @@ extension RollbackPlanner {
     }
     own.wasLive = true
     if state.lostCommits.contains(commit) { return own }
+    own.lastSharedRevision = state.commit == commit ? state.revision : state.revision - 1
     let record: CommitRecord? = try await source.records.entries(at: [state.revision])[
       state.revision]?.applied
     let shared: [IncludedCommit] = record?.includes?.filter { $0.fate == nil } ?? []
@@ -122,7 +126,7 @@ extension RollbackPlanner {
     return Choice(
       goal: target.undone.map { .revert($0.files, previous: restored) } ?? .restore(restored),
       commit: (target.undone ?? target.restored).commit, wasLive: true,
-      restoredRevision: target.undone == nil ? target.restored.revision : nil)
+      restoredRevision: target.undone == nil ? target.restored.revision : nil, lastSharedRevision: target.restored.revision)
   }
 
   /// Returns the state with which a commit went live; nil if it has not.

@@ -49,7 +49,8 @@ extension RollbackPlanner {
     decision.isStaged =
       settings.rollout != nil || source?.status.registration?.hasOwnRollout == true
     try await preview(&decision, on: known ?? LiveFiles(parent), parent: parent)
-    try await noteDrift(in: &decision, from: known, under: settings.prefix)
+    decision.hasLiveCommit = known != nil
+    try await noteDrift(in: &decision, from: known)
     try await noteRotations(in: &decision)
     guard commit != live.commit else { return }
     let past: LiveHistory =
@@ -73,6 +74,7 @@ extension RollbackPlanner {
       known == nil ? nil : source?.status.rollout?.record.settings ?? $0
     }
     decision.isIsolated = forecast.isIsolated
+    if decision.isNew, known != nil, forecast.isAppliedInOrder { try await previewReleased(by: &decision, after: live) }
     decision.preview.note(
       waits: (source?.status.mode == .suspended ? [.suspended] : []) + forecast.waits,
       under: settings.rollbacks)
@@ -105,16 +107,25 @@ extension RollbackPlanner {
     {
       after = alone
     }
-    let result: Compilation = compileValues(after, cache: cache)
+    decision.aim(at: compileValues(after, cache: cache), from: compileValues(before, cache: cache))
+  }
+
+  /// Adds the changes of the waiting commits that go live with the rollback.
+  private func previewReleased(by decision: inout Decision, after live: LiveFiles) async throws {
+    guard let before: SourceTree = try await history.tree(of: live) else { return }
+    let own = Set(decision.preview.changes ?? [])
+    let result: Compilation = compileValues(try repository.tree(of: decision.commit), cache: cache)
     decision.preview.compare(compileValues(before, cache: cache), with: result)
     decision.keys = result.keySpace
+    let others: [String] = (decision.preview.changes ?? []).filter { !own.contains($0) }.map(\.key)
+    guard !others.isEmpty else { return }
+    decision.preview.warnings.append("commits that are not live yet go live with the rollback, and change " + shortList(of: others))
   }
 
   private func preview(
     _ decision: inout Decision, goingFirst result: Compilation, after live: Compilation
   ) {
-    decision.preview.compare(live, with: result)
-    decision.keys = result.keySpace
+    decision.aim(at: result, from: live)
     guard !decision.preview.access.isEmpty, result.settings.access == live.settings.access else {
       return
     }
@@ -132,21 +143,12 @@ extension RollbackPlanner {
   }
 
   /// Finds the keys whose stored values are neither those of the live files nor those of the rollback.
-  private func noteDrift(
-    in decision: inout Decision, from files: LiveFiles?, under prefix: ConfigPath
-  ) async throws {
-    // The user may not be allowed to read the keys.
-    guard let files, let wanted: KeySpace = decision.keys,
-      let live: KeySpace = try await history.keys(of: files),
-      let items: [StoredItem] = try? await source?.store?.unreservedItems(
-        under: Array(prefix.inside.utf8))
+  private func noteDrift(in decision: inout Decision, from files: LiveFiles?) async throws {
+    guard let files, let wanted: KeySpace = decision.keys, let live: KeySpace = try await history.keys(of: files),
+      let stored: [ConfigPath: StoredItem] = try await source?.items()
     else { return }
-    let stored: [[UInt8]: StoredItem] = Dictionary(items.map { ($0.key, $0) }) { first, _ in first }
-    let masked = Array(Plaintext.redacted.utf8)
     let drifted: [String] = wanted.items.filter { key, item in
-      guard item.secret == nil, key != prefix, live[key].hasValue(of: item) else { return false }
-      guard let found: StoredItem = stored[Array(key.text.utf8)] else { return true }
-      return found.plaintext != nil && !found.holds(item.value) && found.value != masked
+      item.secret == nil && live[key].hasValue(of: item) && stored[key]?.has(item) != true
     }.map(\.key.text)
     decision.preview.note(drifted: drifted)
   }

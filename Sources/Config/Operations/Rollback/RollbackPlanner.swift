@@ -7,29 +7,6 @@ import Records
 
 /// Decides what a rollback does, for the CLI and the console. It changes no branch and no key.
 package struct RollbackPlanner {
-  /// A rollback for the branch, to be pushed or proposed.
-  package struct Decision: Sendable {
-    /// The new commit, or the branch's latest if that has the rollback already.
-    package var commit: CommitID
-    package var isNew: Bool = false
-    /// The commit that is reverted or restored.
-    package var target: CommitID
-    package var preview = RollbackPreview()
-    /// The live keys with the rollback; nil if they are unknown.
-    package var keys: KeySpace?
-    /// The reconciler's objections; nil if it has none.
-    package var refusal: RollbackRefusal?
-    /// True if the source stages commits.
-    package var isStaged: Bool = false
-    /// True if the rollback goes live without the commits that wait before it.
-    package var isIsolated: Bool = false
-    /// The change to the live files; nil if they become those of `commit`.
-    var change: LiveFiles.Rollback?
-    /// The revision whose values `--to` asks for.
-    var restoredRevision: Int64?
-    var undoes: [SourceTimeline.State] = []
-  }
-
   let request: RollbackRequest
   /// Nil if the cluster does not respond or has no such source. Git's ancestry then stands in.
   let source: Source?
@@ -63,6 +40,7 @@ package struct RollbackPlanner {
   ) async throws -> Decision {
     let choice: Choice = try await choose(below: tip)
     var decision = Decision(commit: tip, target: choice.commit)
+    decision.wasLive = choice.wasLive
     decision.preview.notes = choice.notes
     decision.restoredRevision = choice.restoredRevision
     guard let goal: Rollback.Goal = choice.goal else {
@@ -74,8 +52,13 @@ package struct RollbackPlanner {
     let live: LiveFiles? = try liveFiles(below: tip)
     // The branch still has the values that an emergency rollback has undone.
     let inGit: LiveFiles? = live?.committed
+    let secrets: SecretHistory = try await secretHistory(for: choice, live: live ?? LiveFiles(tip))
     let rollback: Rollback = try await prepare(
-      goal, onto: tip, after: inGit, wasLive: choice.wasLive)
+      goal, onto: tip, after: inGit, wasLive: choice.wasLive, keeping: request.keepsSecrets ? .all : .ciphertexts(secrets.unchanged))
+    if request.isRestore, let result: KeySpace = compileValues(rollback.files, cache: cache).keySpace {
+      try decision.preview.note(returning: secrets.returning(in: result), for: request)
+      decision.preview.note(kept: request.keepsSecrets ? secrets.replaced : [])
+    }
     if !rollback.untouched.isEmpty {
       decision.preview.notes.append(
         "files that were not rolled back: " + shortList(of: rollback.untouched))
@@ -113,7 +96,7 @@ package struct RollbackPlanner {
   }
 
   private func prepare(
-    _ goal: Rollback.Goal, onto tip: CommitID, after live: LiveFiles?, wasLive: Bool
+    _ goal: Rollback.Goal, onto tip: CommitID, after live: LiveFiles?, wasLive: Bool, keeping secrets: EarlierFiles.KeptSecrets
   ) async throws -> Rollback {
     let revertsWaiting: Bool = request.revertsWaiting && !request.isRestore
     if revertsWaiting, live == nil {
@@ -124,9 +107,20 @@ package struct RollbackPlanner {
     }
     let rollback = try await Rollback(
       goal, onto: tip, droppingAllAfter: revertsWaiting ? live : nil,
-      verifiedOn: wasLive ? live : nil, in: repository, cache: cache)
+      verifiedOn: wasLive ? live : nil, keeping: secrets, in: repository, cache: cache)
     if !request.isForced { try checkOutcome(of: rollback) }
     return rollback
+  }
+
+  private func secretHistory(for choice: Choice, live: LiveFiles) async throws -> SecretHistory {
+    guard case .restore(let files) = choice.goal, let earlier: KeySpace = try await history.keys(of: files) else {
+      return SecretHistory()
+    }
+    var secrets = try await SecretHistory(from: earlier, to: history.keys(of: live) ?? .empty)
+    if let source, let revision: Int64 = choice.lastSharedRevision {
+      secrets.changes = try await source.firstChanges(of: secrets.differing, after: revision)
+    }
+    return secrets
   }
 
   /// Returns nil if the live files are unknown, or not part of this branch.

@@ -1,4 +1,5 @@
 package import Compiler
+import Daemon
 import Reconciler
 package import RecordModel
 import Records
@@ -11,6 +12,8 @@ package struct RollbackPreview: Sendable {
     package let old: VisibleValue?
     package let new: VisibleValue?
     package var types: TypeChange?
+
+    package var hasSecret: Bool { new?.bytes.elementsEqual(Plaintext.redacted.utf8) == true }
   }
 
   static let rotationAdvice: String =
@@ -78,6 +81,26 @@ package struct RollbackPreview: Sendable {
     warnings.append(
       "not rolled back, since they were delegated to another source: \(shortList(of: Set(keys).sorted()))"
     )
+  }
+
+  /// - Throws: `OperationError` if a secret would be replaced that the request wants to keep.
+  mutating func note(returning secrets: [ReturningSecret], for request: RollbackRequest) throws {
+    let replaced: [String] = secrets.filter(\.isReplaced).map(\.key)
+    guard !request.keepsSecrets || replaced.isEmpty else {
+      throw OperationError(
+        .refused,
+        "the secrets of \(shortList(of: replaced)) can't be kept apart from the other values. Roll back single revisions instead, or omit --keep-secrets")
+    }
+    warnings += secrets.map { secret in
+      "the earlier secret of \(secret.key) returns, which \(secret.commit.map { "commit " + $0.short } ?? "a later commit may have") "
+        + (secret.isReplaced ? "replaced. To leave it as it is, add --keep-secrets" : "removed")
+    }
+  }
+
+  mutating func note(kept keys: [String]) {
+    guard !keys.isEmpty else { return }
+    manualStep = "To restore the secrets too, omit --keep-secrets"
+    notes.append("secrets that stay as they are: " + shortList(of: keys))
   }
 
   mutating func note(rotated keys: [String]) {

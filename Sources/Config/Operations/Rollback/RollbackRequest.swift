@@ -16,6 +16,8 @@ package struct RollbackRequest: Hashable, Sendable {
   package var revertsWaiting: Bool = false
   package var allowsPrune: Bool = false
   package var allowsPlaintext: Bool = false
+  /// Leaves the secrets that were replaced since the restored state as they are.
+  package var keepsSecrets: Bool = false
   /// Skips the checks of the result.
   package var isForced: Bool = false
 

@@ -103,6 +103,8 @@ public struct CommitReview: Sendable {
     package var waits: [WaitReason] = []
     /// True if it is a rollback that publishes none of the commits that wait before it.
     package var isIsolated: Bool = false
+    /// True if it goes live with or after all commits before it.
+    package var isAppliedInOrder: Bool = false
     /// The diagnostics if it would be refused; otherwise nil.
     package var errors: [Diagnostic]?
   }
@@ -121,8 +123,10 @@ public struct CommitReview: Sendable {
     simulation.freezes = .enforced
     var forecast = Forecast()
     try await simulation.receive(newCommits(after: files.commit, to: tip))
+    forecast.isAppliedInOrder = simulation.files == LiveFiles(tip)
     if simulation.rollbacks.contains(where: { $0.claim.facts.commit == tip }) {
-      return Forecast(isIsolated: true)
+      forecast.isIsolated = true
+      return forecast
     }
     if simulation.baseline.policy == .always,
       let own: WaitingCommit = simulation.backlog.commits.last

@@ -6,6 +6,8 @@ import Records
 struct CommitRow: Encodable, Sendable {
   enum Result: String, Encodable {
     case applied, refused, waiting, restored, hand
+    /// An operator's decision, such as a suspension. Only the export lists these.
+    case decision
     /// A revision of a source whose records the user may not read.
     case unknown
   }

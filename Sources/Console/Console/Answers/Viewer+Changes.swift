@@ -65,7 +65,7 @@ extension Viewer {
     /// The part of the answer that is about all changes.
     var list = ChangeList()
     /// The source of the values if the store has compacted them; otherwise nil.
-    var commitKeys: CommitKeys?
+    var commitKeys: HistoryReader.CommitKeys?
     /// The entry of the only revision between the two states, if it has one. It lists the changes of type.
     var entry: AuditEntry?
   }

@@ -11,10 +11,9 @@ extension Viewer {
     let content: StoredItem.Content
   }
 
-  /// The keys of a compacted revision's commit and of the one before; nil where they are unavailable.
-  struct CommitKeys {
-    var before: KeySpace?
-    var after: KeySpace?
+  private var history: HistoryReader {
+    // The user or the console may have no access to the repository now.
+    HistoryReader(of: records) { files, source in try? await repository(of: source)?.keys(of: files) }
   }
 
   /// Returns the visible keys that a revision changed, and whether those are all.
@@ -40,13 +39,7 @@ extension Viewer {
       throw ConsoleError.compacted
     }
     let (changes, isComplete) = try await knownChanges(at: revision, entry: entry)
-    var keys: CommitKeys = CommitKeys()
-    // A correction replaced the values of another client, which Git does not have.
-    if entry.applied != nil, repository(of: entry.source) != nil {
-      keys.before = try await self.keys(
-        of: records.files(at: revision - 1, of: entry.source), in: entry.source)
-    }
-    keys.after = await self.keys(of: entry.files, in: entry.source)
+    let keys: HistoryReader.CommitKeys = try await history.keys(around: entry)
     let note: String =
       "This revision was compacted. "
       + (keys.after == nil ? "Its keys come from its record." : "Its values come from Git.")
@@ -58,7 +51,7 @@ extension Viewer {
 
   /// Returns the old and new values of some ascending changes of a compacted revision.
   func contents(
-    of changes: [KeyChange], at revision: Int64, from keys: CommitKeys
+    of changes: [KeyChange], at revision: Int64, from keys: HistoryReader.CommitKeys
   ) async throws -> [(StoredItem.Content, StoredItem.Content)] {
     let names: [KeyBytes] = changes.map(\.key)
     var stored: [StoredItem?]? = try await unlessCompacted {
@@ -68,9 +61,9 @@ extension Viewer {
     return zip(changes, stored ?? []).map { change, item in
       let new: StoredItem.Content =
         item.flatMap { $0.modRevision == revision ? $0.content : nil }
-        ?? content(of: change.key, in: keys.after, beside: item)
+        ?? content(PastValue.compacted.recovering(change.key, from: keys.after), of: change.key, beside: item)
       return (
-        change.existed ? content(of: change.key, in: keys.before, beside: item) : .absent,
+        change.existed ? content(PastValue.compacted.recovering(change.key, from: keys.before), of: change.key, beside: item) : .absent,
         change.exists ? new : .absent
       )
     }
@@ -93,37 +86,20 @@ extension Viewer {
     let trail: KeyTrail = try await records.trail(
       of: key, before: revision, in: names, limit: limit, scanLimit: ConsoleLimits.scannedEntries)
     let live: StoredItem? = try await items(in: span, at: now, limit: 1).first
-    var versions: [PastVersion] = []
-    for version in trail.versions {
-      var found: StoredItem.Content? = version.isDeletion ? .absent : nil
-      if version.revision == live?.modRevision { found = live?.content }
-      if found == nil {
-        found = try await unlessCompacted { try await content(of: key, at: version.revision) }
-      }
-      if found == nil {
-        found = content(
-          of: key, in: await keys(of: version.files, in: version.source), beside: live)
-      }
-      versions.append(PastVersion(revision: version.revision, content: found ?? .compacted))
+    let versions: [HistoryReader.Version] = try await history.versions(of: key, along: trail, before: revision, readableAt: now) { revision in
+      guard let item: StoredItem = try await unlessCompacted({ try await items(in: span, at: revision, limit: 1) })?.first else { return [] }
+      let bytes: [UInt8] = if case .bytes(let bytes) = item.content { bytes } else { PastValue.redacted }
+      return [HistoryReader.Version(revision: item.modRevision, value: .stored(bytes))]
     }
-    return (versions, trail)
+    return (
+      versions.map { PastVersion(revision: $0.revision, content: content($0.value, of: key, beside: $0.value.isFromGit ? live : nil)) },
+      trail
+    )
   }
 
-  /// Returns the keys of a commit; nil if the user or the console has no access to the repository now.
-  private func keys(of files: LiveFiles?, in source: String) async -> KeySpace? {
-    guard let files else { return nil }
-    return try? await repository(of: source)?.keys(of: files)
-  }
-
-  /// Returns the value of a key in a commit.
-  ///
   /// - Parameter stored: a version in the store, which tells whether the store encrypts the key.
-  private func content(
-    of key: KeyBytes, in keys: KeySpace?, beside stored: StoredItem?
-  ) -> StoredItem.Content {
-    guard let item = keys?[ConfigPath(key: key.text)] else { return .compacted }
-    return redacted(
-      item.secret == nil ? .bytes(item.value) : .sealed, of: key, before: stored?.content ?? .absent
-    ).content
+  private func content(_ value: PastValue, of key: KeyBytes, beside stored: StoredItem?) -> StoredItem.Content {
+    guard let bytes: [UInt8] = value.bytes else { return value == .absent ? .absent : .compacted }
+    return redacted(bytes == PastValue.redacted ? .sealed : .bytes(bytes), of: key, before: stored?.content ?? .absent).content
   }
 }

@@ -1,15 +1,6 @@
-extension InitCommand {
-  /// Path and content of the files for GitHub Actions, Gitea Actions and GitLab CI.
-  static let pipelines: [(String, String)] = [
-    (".ci/configsync.pin", pin),
-    (".github/actions/setup-configsync/action.yaml", setupAction),
-    (".github/workflows/configsync.yaml", gitHubWorkflow),
-    (".gitea/workflows/configsync.yaml", giteaWorkflow),
-    (".gitlab/setup-configsync.yml", gitLabTemplate),
-    (".gitlab-ci.yml", gitLabPipeline),
-  ]
-
-  private static let pin: String = """
+/// The contents of the files for GitHub Actions, Gitea Actions and GitLab CI.
+enum PipelineTemplates {
+  static let pin: String = """
     # The binary that CI downloads: the URL of configsync-linux-amd64, and its checksum from SHA256SUMS.
     # Pipelines for forks get no CI variables, so set these here. If empty, variables of the same names are used.
     CONFIGSYNC_URL=
@@ -17,7 +8,7 @@ extension InitCommand {
 
     """
 
-  private static let setupAction: String = #"""
+  static let setupAction: String = #"""
     name: Set up configsync
     description: Downloads and verifies configsync, adds it to the PATH, and completes a shallow clone.
     inputs:
@@ -56,7 +47,7 @@ extension InitCommand {
               sha256: ${{ vars.CONFIGSYNC_SHA256 }}
     """
 
-  private static let gitHubWorkflow: String = #"""
+  static let gitHubWorkflow: String = #"""
     # Validates each pull request and shows what it would change. Needs no access to the cluster.
     # Set the binary's URL and checksum in .ci/configsync.pin.
     # Don't use pull_request_target: it would give forks a token with write access.
@@ -99,10 +90,10 @@ extension InitCommand {
   private static let baseBranch: String = #""refs/remotes/origin/$GITHUB_BASE_REF""#
 
   /// Older runners of Gitea lack Node 24, which the later checkout action needs.
-  private static let giteaWorkflow: String = #"""
+  static let giteaWorkflow: String = #"""
     # Validates each pull request and shows what it would change. Needs no access to the cluster.
     # Set the binary's URL and checksum in .ci/configsync.pin.
-    # Gitea runs this file instead of .github/workflows. It checks out the pull request's head, not a merge commit.
+    # Gitea reads only the first of .forgejo/workflows, .gitea/workflows and .github/workflows that exists.
     name: configsync
     on: [pull_request]
     jobs:
@@ -125,7 +116,7 @@ extension InitCommand {
 
     """#
 
-  private static let gitLabTemplate: String = #"""
+  static let gitLabTemplate: String = #"""
     # A job that extends .configsync has configsync on its PATH, and the full history.
     .configsync:
       image: buildpack-deps:trixie-scm
@@ -141,7 +132,7 @@ extension InitCommand {
 
     """#
 
-  private static let gitLabPipeline: String = #"""
+  static let gitLabPipeline: String = #"""
     # Validates each merge request and shows what it would change. Needs no access to the cluster.
     # Set the binary's URL and checksum in .ci/configsync.pin.
     # To get the plan as a comment, set the masked variable CONFIGSYNC_FORGE_TOKEN to a token with the api scope

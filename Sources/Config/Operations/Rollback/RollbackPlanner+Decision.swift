@@ -1,0 +1,73 @@
+import Compiler
+package import GitSource
+package import RecordModel
+package import Records
+
+extension RollbackPlanner {
+  /// A rollback for the branch, to be pushed or proposed.
+  package struct Decision: Sendable {
+    /// The new commit, or the branch's latest if that has the rollback already.
+    package var commit: CommitID
+    package var isNew: Bool = false
+    /// The commit that is reverted or restored.
+    package var target: CommitID
+    package var wasLive: Bool = false
+    package var preview = RollbackPreview()
+    /// The live keys with the rollback; nil if they are unknown.
+    package var keys: KeySpace?
+    /// The reconciler's objections; nil if it has none.
+    package var refusal: RollbackRefusal?
+    /// True if the source stages commits.
+    package var isStaged: Bool = false
+    /// True if the rollback goes live without the commits that wait before it.
+    package var isIsolated: Bool = false
+    /// True if the branch contains the live commit, so that the preview starts from the live keys.
+    var hasLiveCommit: Bool = false
+    /// The changes of the rollback itself, without those of the waiting commits that it releases.
+    private var ownChanges: [RollbackPreview.Change] = []
+    /// The change to the live files; nil if they become those of `commit`.
+    var change: LiveFiles.Rollback?
+    /// The revision whose values `--to` asks for.
+    var restoredRevision: Int64?
+    var undoes: [SourceTimeline.State] = []
+
+    init(commit: CommitID, target: CommitID) {
+      self.commit = commit
+      self.target = target
+    }
+
+    var ownKeys: [ConfigPath] { ownChanges.map { ConfigPath(key: $0.key) } }
+
+    package func isSameRollback(as other: Decision) -> Bool { target == other.target && ownChanges == other.ownChanges }
+
+    mutating func aim(at result: Compilation, from live: Compilation) {
+      preview.compare(live, with: result)
+      keys = result.keySpace
+      ownChanges = preview.changes ?? []
+    }
+  }
+}
+
+extension RollbackPlanner.Decision {
+  /// See `ProposalBranch`. The subject has the kind of the rollback and its consents.
+  package func purpose(in repository: GitRepository) throws -> [UInt8] {
+    Array(
+      try (repository.directory.prefix + target.text + repository.facts(of: commit).subject).utf8)
+  }
+
+  /// Returns the fate of the rollback, even if a squash or rebase has given it another commit ID.
+  ///
+  /// - Parameter status: the source as it was before the rollback.
+  package func fate(in status: SourceStatus, records: RecordReader) async throws -> CommitFate {
+    let own: CommitFate = try await records.fate(
+      ofCommit: commit.text, in: status.name, searching: CommitFate.recentEntries)
+    guard own.revision == nil, !undoes.isEmpty, let start: Int64 = status.head?.revision else {
+      return own
+    }
+    let found: SourceTimeline.State? = try await TimelineReader(of: status.name, in: records).first
+    { state in
+      state.revision <= start || state.origin == .commit && undoes.allSatisfy(state.undoes)
+    }
+    return found.flatMap { $0.revision > start ? .live(revision: $0.revision) : nil } ?? own
+  }
+}

@@ -1,0 +1,51 @@
+import Compiler
+import RecordModel
+
+/// A secret that a rollback would bring back.
+struct ReturningSecret {
+  let key: String
+  /// The commit that replaced or removed it; nil if that is unknown.
+  let commit: CommitID?
+  /// False if the key has had no secret since.
+  let isReplaced: Bool
+}
+
+/// The secrets of an earlier state that differ from the live ones.
+struct SecretHistory {
+  /// The keys whose ciphertexts differ. Only the records say whether their values do.
+  private(set) var differing: [ConfigPath] = []
+  /// The commits that changed those keys; nil without records.
+  var changes: [ConfigPath: CommitID]?
+  private let live: KeySpace
+
+  init(from earlier: KeySpace = .empty, to live: KeySpace = .empty) {
+    self.live = live
+    differing = keysWithOtherSecrets(in: earlier)
+  }
+
+  /// The keys that have another secret now.
+  var replaced: [String] { differing.filter { isChanged($0) && live[$0]?.secret != nil }.map(\.text) }
+
+  /// The live ciphertexts that were only encrypted again.
+  var unchanged: Set<String> {
+    Set(differing.filter { !isChanged($0) }.flatMap { Self.ciphertexts(of: live[$0]) })
+      .subtracting(differing.filter(isChanged).flatMap { Self.ciphertexts(of: live[$0]) })
+  }
+
+  /// Returns the earlier secrets that are among some keys.
+  func returning(in result: KeySpace) -> [ReturningSecret] {
+    keysWithOtherSecrets(in: result).filter { differing.contains($0) && isChanged($0) }.map {
+      ReturningSecret(key: $0.text, commit: changes?[$0], isReplaced: live[$0]?.secret != nil)
+    }
+  }
+
+  private func isChanged(_ key: ConfigPath) -> Bool { changes.map { $0[key] != nil } ?? true }
+
+  private func keysWithOtherSecrets(in keys: KeySpace) -> [ConfigPath] {
+    KeySpaceDiff(from: live, to: keys).changes.filter { !Self.ciphertexts(of: $0.new).isSubset(of: Self.ciphertexts(of: $0.old)) }.map(\.key)
+  }
+
+  private static func ciphertexts(of item: KeySpace.Item?) -> Set<String> {
+    Set(item?.secret?.value.secrets.map(\.secret.written) ?? [])
+  }
+}

@@ -1,0 +1,78 @@
+import Foundation
+import GitSource
+
+/// The CI files that `init` adds. A new directory of workflows would hide the existing ones from Gitea, so a
+/// repository gets files only where it has CI already.
+struct Pipelines {
+  private static let gitHub: String = ".github/workflows"
+  private static let gitea: String = ".gitea/workflows"
+  private static let forgejo: String = ".forgejo/workflows"
+  private static let gitLab: String = ".gitlab-ci.yml"
+  /// The places that each public provider reads, in its order.
+  private static let placesByHost: [String: [String]] = [
+    "github.com": [gitHub], "gitlab.com": [gitLab], "gitea.com": [gitea, gitHub], "codeberg.org": [forgejo, gitea, gitHub],
+  ]
+
+  /// Paths from the repository root, with their contents.
+  private(set) var files: [(String, String)] = [(".ci/configsync.pin", PipelineTemplates.pin)]
+  /// The steps that are left to the user.
+  private(set) var advice: [String] = []
+
+  /// - Parameter nested: nil for a source at the root.
+  init(in root: String, for nested: NestedStarter?) {
+    func exists(_ path: String) -> Bool { FileManager.default.fileExists(atPath: root + "/" + path) }
+    let known: [String]? = Self.host(ofOriginIn: root).flatMap { Self.placesByHost[$0] }
+    let existing: [String] = (known ?? [Self.forgejo, Self.gitea, Self.gitHub, Self.gitLab]).filter(exists)
+    let places: [String] = known.map { [existing.first ?? $0[0]] } ?? (existing.isEmpty ? [Self.gitHub, Self.gitea, Self.gitLab] : existing)
+    let name: String = nested.map { "configsync-" + $0.name } ?? "configsync"
+    let job: (String) -> String = nested?.job ?? { $0 }
+    if places != [Self.gitLab] { files.append((".github/actions/setup-configsync/action.yaml", PipelineTemplates.setupAction)) }
+    for place in places where place != Self.gitLab {
+      // Gitea's workflow also runs on GitHub, so it suits a repository that may be on either.
+      let isGitHub: Bool = place == Self.gitHub && (known == [Self.gitHub] || places.contains(Self.gitea) || places.contains(Self.forgejo))
+      files.append(("\(place)/\(name).yaml", job(isGitHub ? PipelineTemplates.gitHubWorkflow : PipelineTemplates.giteaWorkflow)))
+    }
+    guard places.contains(Self.gitLab) else { return }
+    files.append((".gitlab/setup-configsync.yml", PipelineTemplates.gitLabTemplate))
+    let main: String? = try? String(contentsOfFile: root + "/" + Self.gitLab, encoding: .utf8)
+    guard nested != nil || main?.contains("setup-configsync.yml") == false else {
+      files.append((Self.gitLab, PipelineTemplates.gitLabPipeline))
+      return
+    }
+    files.append((".gitlab/\(name).yml", job(PipelineTemplates.gitLabPipeline)))
+    if main == nil {
+      files.append((Self.gitLab, Self.gitLabIncludes))
+    } else if nested == nil || main?.contains(".gitlab/configsync-*.yml") != true {
+      advice.append(Self.advice(toInclude: ".gitlab/\(name).yml"))
+    }
+  }
+
+  private static let gitLabIncludes: String = """
+    # Includes the job of each configsync source.
+    include:
+      - local: ".gitlab/configsync-*.yml"
+
+    """
+
+  private static func advice(toInclude file: String) -> String {
+    """
+    Add this to .gitlab-ci.yml. The job runs in the stage 'test' of a merge request pipeline. Without the workflow rules,
+    your other jobs would stay in the branch pipeline, and no longer have to pass before a merge.
+
+      include:
+        - local: \(file)
+      workflow:
+        rules:
+          - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+          - if: $CI_COMMIT_BRANCH && $CI_OPEN_MERGE_REQUESTS && $CI_PIPELINE_SOURCE == "push"
+            when: never
+          - when: always
+    """
+  }
+
+  /// Returns nil if the directory is no clone yet.
+  private static func host(ofOriginIn root: String) -> String? {
+    guard FileManager.default.fileExists(atPath: root + "/.git"), let url: String = try? GitRepository(root).url(ofRemote: "origin") else { return nil }
+    return url.firstMatch(of: /^(?:[a-z+]+:\/\/)?(?:[^@\/]*@)?([^:\/]+)/).map { $0.1.lowercased() }
+  }
+}
