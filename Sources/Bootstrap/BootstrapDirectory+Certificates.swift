@@ -45,12 +45,18 @@ extension BootstrapDirectory {
               + "'configsync cert revoke --serial \(old.certificate.serial)'")
         }
         try store(ledger.issue(request, now: now), as: name)
-      } else if isDue {
-        let renewed: String = try ledger.renew(read(name + ".pem"), days: request.days, now: now)
+      } else if try isDue || !hasDNSNames(of: request, in: name) {
+        let renewed: String = try ledger.renew(
+          read(name + ".pem"), hosts: request.hosts, days: request.days, now: now)
         try write(renewed, to: name + ".pem")
       }
     }
     return (try leaves.map { try expiry(of: $0, by: authority) }.min() ?? end, isDue)
+  }
+
+  private func hasDNSNames(of request: PrivateAuthority.Request, in name: String) throws -> Bool {
+    let wanted: [String] = try request.hosts.filter { try BootstrapHost($0).isName }
+    return try Set(TLSIdentity(tls(of: name)).own?.hosts ?? []) == Set(wanted)
   }
 
   /// Returns the certificates of services and people that aren't revoked, the first to expire first.
@@ -116,17 +122,22 @@ extension BootstrapDirectory {
       PrivateAuthority.Request(
         role, name, hosts: hosts, days: min(daysLeft, state.validDays(ofHostAt: index)))
     }
+    func names(of host: BootstrapHost) -> [String] {
+      let isMember: Bool = state.hosts.contains { $0.address == host.address }
+      return [host.address]
+        + [state.sharedName?.address].compactMap(\.self).filter { isMember && $0 != host.address }
+    }
     var leaves: [Leaf] = [("admin", request(.user, "admin", at: state.hosts.count))]
     for (index, host) in state.hosts.enumerated() {
       let directory: String = "hosts/\(host.address)/"
       leaves += [
-        (directory + "member", request(.member, host.name, hosts: [host.address], at: index)),
+        (directory + "member", request(.member, host.name, hosts: names(of: host), at: index)),
         (directory + "reconciler", request(.user, "reconciler", at: index)),
         (directory + "backup", request(.user, "backup", at: index)),
       ]
     }
     for (index, host) in (state.relays ?? []).enumerated() {
-      let relay = request(.user, "relay", hosts: [host.address], at: index % state.hosts.count)
+      let relay = request(.user, "relay", hosts: names(of: host), at: index % state.hosts.count)
       leaves.append(("relays/\(host.address)/relay", relay))
     }
     return leaves

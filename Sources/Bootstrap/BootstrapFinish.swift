@@ -16,7 +16,7 @@ package struct BootstrapFinish: Sendable {
   /// Problems that have nothing to do with the setup, and so don't fail it.
   private static let unrelated: Set<HealthProblem.Cause> = [
     .backupFailed, .backupOverdue, .consumerRejected, .consumerCertificate, .consumerMissing,
-    .consumerBehind, .consumerFailing,
+    .consumerBehind, .consumerFailing, .consumerDuplicate,
   ]
 
   private let directory: BootstrapDirectory
@@ -62,14 +62,14 @@ package struct BootstrapFinish: Sendable {
   }
 
   private func enablePermissions(password: String, client: ConfigClient) async throws {
+    let saved = SavedPermissions(in: directory.root, terminal: directory.terminal)
     if try await !client.users().contains(BootstrapState.consoleUser) {
       try await client.addUser(BootstrapState.consoleUser, password: password)
     }
-    let saved = SavedPermissions(in: directory.root, terminal: directory.terminal)
-    try await saved.sync(with: client)
+    try await saved.restoreIfLost(with: client)
     _ = try await state.roles.apply(with: client)
     if try await !client.authStatus().isEnabled { try await client.setAuth(enabled: true) }
-    try await saved.sync(with: client)
+    try await saved.save(from: client)
     // Without a record, a backup job that never runs would go unnoticed.
     guard try await client.backupRecord() == nil else { return }
     try await client.save(

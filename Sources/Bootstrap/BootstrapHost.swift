@@ -66,6 +66,8 @@ struct BootstrapHost: Codable, Hashable, Sendable, CustomStringConvertible {
     (try? BootstrapHost(address)) == self ? address : "\(name)=\(address)"
   }
 
+  var isName: Bool { addressBytes == nil }
+
   /// Returns `HOST:PORT`, with brackets around an IPv6 address.
   func authority(port: Int) -> String {
     address.contains(":") ? "[\(address)]:\(port)" : "\(address):\(port)"

@@ -10,6 +10,7 @@ package struct BootstrapRequest: Sendable {
   package var name: String?
   package var hosts: String?
   package var relays: String?
+  package var sharedName: String?
   package var repo: String?
   package var branch: String?
   package var clone: String?
@@ -70,6 +71,10 @@ package struct BootstrapRequest: Sendable {
       let list: [BootstrapHost] = try BootstrapHost.list(
         relays, flag: "--relays", counts: 0...BootstrapHost.maximumRelayCount)
       state.relays = list.isEmpty ? nil : list
+    }
+    if let sharedName {
+      state.sharedName = try BootstrapHost.list(sharedName, flag: "--shared-name", counts: 0...1)
+        .first
     }
     if let webhook { state.webhook = webhook == "none" ? nil : webhook }
     state.repository = repo ?? state.repository

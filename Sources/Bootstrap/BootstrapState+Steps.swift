@@ -18,6 +18,13 @@ extension BootstrapState {
           + "with the secret in \(root)/\(BootstrapDirectory.webhookSecretName)")
     }
     guard previous.phase != .generating else { return notes }
+    if hosts != previous.hosts {
+      notes.append(
+        sharedName.map {
+          "afterwards, point \($0.address) at \(hosts.map(\.address).joined(separator: ", "))"
+        }
+          ?? "afterwards, give your services the endpoints \(endpoints.joined(separator: ","))")
+    }
     for (directory, before, now) in [
       ("hosts", previous.hosts, hosts), ("relays", previous.relays ?? [], relays ?? []),
     ] {
@@ -33,13 +40,17 @@ extension BootstrapState {
     func loop(_ hosts: [BootstrapHost], _ command: String) -> String {
       "for h in \(hosts.map(\.address).joined(separator: " ")); do ssh root@$h \(command); done"
     }
-    var steps: [String] = phase == .running ? membershipSteps(after: previous.hosts) : []
+    var steps: [String] =
+      phase == .running ? membershipSteps(after: previous.hosts, root: root) : []
     let retired: [BootstrapHost] = (previous.relays ?? []).filter {
       relays?.map(\.address).contains($0.address) != true
     }
     if !retired.isEmpty { steps.append(loop(retired, "systemctl disable --now configsync-relay")) }
     steps.append(loop(machines, "sh < \(root.shellWord)/install/$h.sh"))
-    if phase == .running, reconcilerFile != previous.reconcilerFile {
+    if phase == .running, hosts != previous.hosts, let relays {
+      steps.append(loop(relays, "systemctl restart configsync-relay"))
+    }
+    if phase == .running, reconcilerFile != previous.reconcilerFile || hosts != previous.hosts {
       steps.append(loop(hosts, "systemctl restart configsync-run"))
     }
     if phase != .running || prefix != previous.prefix || relays != previous.relays
@@ -48,6 +59,25 @@ extension BootstrapState {
       steps.append("configsync bootstrap finish --dir \(root.shellWord)")
     }
     return steps
+  }
+
+  /// Returns the commands that take a running cluster from the previous hosts to the present ones. A new member
+  /// votes only once it has caught up, and the old ones leave last.
+  func membershipSteps(after previous: [BootstrapHost], root: String) -> [String] {
+    hosts.filter { !previous.contains($0) }.flatMap { host -> [String] in
+      let rest: String = "\(host.name) --peer-urls 'https://\(host.authority(port: Port.peer))'"
+      guard !previous.map(\.name).contains(host.name) else {
+        return ["configsync member update \(rest)  # on a new disk, also run 'member recover'"]
+      }
+      return [
+        "configsync member add \(rest) --learner",
+        "ssh root@\(host.address) sh < \(root.shellWord)/install/\(host.address).sh",
+        "until configsync member promote \(host.name); do sleep 2; done",
+      ]
+    }
+      + previous.map(\.name).filter { !hosts.map(\.name).contains($0) }.map {
+        "configsync member remove \($0)"
+      }
   }
 }
 

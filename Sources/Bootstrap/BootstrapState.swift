@@ -41,6 +41,8 @@ struct BootstrapState: Codable, Hashable, Sendable {
   /// The source's directory in the repository; nil for its root.
   var path: String?
   var relays: [BootstrapHost]?
+  /// A DNS name of all members, which stays valid when the hosts change.
+  var sharedName: BootstrapHost?
   /// The Git provider that sends webhooks; nil if the reconcilers only poll.
   var webhook: String?
   var gitUser: String?
@@ -60,24 +62,26 @@ struct BootstrapState: Codable, Hashable, Sendable {
   var rotation: RotationStep?
 
   var endpoints: [String] { hosts.map { "https://" + $0.authority(port: Port.client) } }
+  var serviceEndpoints: [String] {
+    sharedName.map { ["https://" + $0.authority(port: Port.client)] } ?? endpoints
+  }
+
+  /// The relays' HTTP addresses. The shared name stands for the members' hosts if each of them has a relay.
+  var relayURLs: [String] {
+    var names: [BootstrapHost] = relays ?? []
+    let members: Set<String> = Set(hosts.map(\.address))
+    if let sharedName, members.isSubset(of: names.map(\.address)) {
+      names = [sharedName] + names.filter { !members.contains($0.address) }
+    }
+    return names.map { "https://" + $0.authority(port: Port.relayHTTP) }
+  }
+
   var consoleURLs: [String] { hosts.map { "https://" + $0.authority(port: Port.console) } }
 
   /// Returns how long a host's certificates are valid. They expire a month apart, so that an
   /// overlooked expiry stops one member and not the cluster. The administrator's expires last.
   func validDays(ofHostAt index: Int) -> Int {
     certificateDays + index * max(1, certificateDays / 12)
-  }
-
-  /// Returns the commands that take a running cluster from the previous hosts to the present ones.
-  func membershipSteps(after previous: [BootstrapHost]) -> [String] {
-    let removed: [String] = previous.map(\.name).filter { !hosts.map(\.name).contains($0) }
-    return removed.map { "configsync member remove \($0)" }
-      + hosts.filter { !previous.contains($0) }.map { host -> String in
-        let rest: String = "\(host.name) --peer-urls 'https://\(host.authority(port: Port.peer))'"
-        return previous.map(\.name).contains(host.name)
-          ? "configsync member update \(rest)  # on a new disk, also run 'member recover'"
-          : "configsync member add \(rest)  # run its script before you add another"
-      }
   }
 
   var roles: SourceRoles {

@@ -44,9 +44,11 @@ package struct CertificateLedger: Sendable {
 
   /// Returns a new certificate for the same key and names, and keeps copies of both.
   package func renew(
-    _ previous: String, issuedBy issuer: PrivateAuthority? = nil, days: Int, now: Date
+    _ previous: String, issuedBy issuer: PrivateAuthority? = nil, hosts: [String]? = nil, days: Int,
+    now: Date
   ) throws -> String {
-    let renewed: String = try authority.renew(previous, issuedBy: issuer, days: days, now: now)
+    let renewed: String = try authority.renew(
+      previous, issuedBy: issuer, hosts: hosts, days: days, now: now)
     for certificate in [previous, renewed] { try keep(certificate, suffix: ".pem") }
     return renewed
   }

@@ -4,30 +4,13 @@ import Daemon
 import Foundation
 import HostSystem
 import Reconciler
+import RecordModel
 import StoreModel
 
-/// The copy of a cluster's users, roles and lockouts in its bootstrap directory. It has no passwords.
+/// The copy of a cluster's users, roles and lockouts in its bootstrap directory.
 package struct SavedPermissions: Sendable {
-  private struct Grant: Hashable, Codable {
-    let kind: String
-    let key: Data
-    let end: Data
-
-    var permission: ClientPermission {
-      ClientPermission(.init(rawValue: kind) ?? .read, key: Array(key), end: Array(end))
-    }
-  }
-
-  private struct Content: Codable {
-    var version: Int = 1
-    let cluster: UInt64
-    /// The revision of the permissions.
-    let revision: UInt64
-    /// True while the copy is being applied, so that an interruption can't pass for a later state.
-    var isRestoring: Bool = false
-    var roles: [String: [Grant]] = [:]
-    var users: [String: [String]] = [:]
-  }
+  /// The key with the cluster that the copy was last saved from. A snapshot carries it into the next cluster.
+  private static let historyKey: [UInt8] = Array((ReservedKeys.prefix + "saved-permissions").utf8)
 
   private let path: String
   private let terminal: BootstrapTerminal
@@ -50,50 +33,86 @@ package struct SavedPermissions: Sendable {
     self.init(in: root, terminal: terminal)
   }
 
-  /// Gives a restored or rebuilt cluster what it has lost, and then saves the cluster's permissions.
-  package func sync(with client: ConfigClient) async throws {
-    var live: Content = try await position(of: client)
-    if var saved: Content = try load() {
-      let hasLostChanges: Bool = saved.isRestoring || live.revision < saved.revision
-      if hasLostChanges || live.cluster != saved.cluster {
-        saved.isRestoring = hasLostChanges
-        try save(saved)
-        try await apply(saved, over: read(live, from: client), with: client)
-        terminal.warn("restored the permissions and lockouts in \(path)")
-        live = try await position(of: client)
-      } else if live.revision == saved.revision {
-        return
+  /// Gives a restored or rebuilt cluster the permissions that it has lost, and lists each change. It never lifts a lockout.
+  package func restoreIfLost(with client: ConfigClient) async throws {
+    let live: PermissionCopy = try await read(from: client)
+    guard let saved: PermissionCopy = try await lostCopy(beside: live, in: client) else { return }
+    terminal.warn("restoring the permissions and lockouts in \(path)")
+    for change in saved.changes(from: live) {
+      switch change {
+      case .addUser(let user): try await add(user, with: client)
+      case .addRole(let role): try await client.addRole(role)
+      case .revoke(let grant, let role): try await client.revoke(grant.permission, from: role)
+      case .grant(let grant, let role): try await client.grant(grant.permission, to: role)
+      case .give(let role, let user): try await client.giveRole(role, to: user)
+      case .take(let role, let user): try await client.takeRole(role, from: user)
       }
+      terminal.warn(oneLine("\(change)"))
     }
-    try save(await read(live, from: client))
+    try await save(from: client)
   }
 
-  /// Removes grants only if the copy is known to be newer, and never lifts a lockout.
-  private func apply(_ saved: Content, over live: Content, with client: ConfigClient) async throws {
-    // Users come first, because a lockout would create its user without a password.
-    for user in saved.users.keys.sorted() where live.users[user] == nil {
-      try await add(user, with: client)
+  /// Runs a change of permissions, and updates the copy. A failure of the latter is only a warning, since a
+  /// read-only directory must not prevent a lockout.
+  package func recording<Value>(_ client: ConfigClient, _ body: () async throws -> Value)
+    async throws -> Value
+  {
+    var start: (live: PermissionCopy, lost: PermissionCopy?)?
+    await warnOfFailure {
+      let live: PermissionCopy = try await read(from: client)
+      start = (live, try await lostCopy(beside: live, in: client))
     }
-    for (role, grants) in saved.roles.sorted(by: { $0.key < $1.key })
-    where role != "root" && (saved.isRestoring || live.roles[role] == nil) {
-      if live.roles[role] == nil { try await client.addRole(role) }
-      for grant in live.roles[role] ?? [] where !grants.contains(grant) {
-        try await client.revoke(grant.permission, from: role)
-      }
-      for grant in grants where live.roles[role]?.contains(grant) != true {
-        try await client.grant(grant.permission, to: role)
-      }
+    let value: Value = try await body()
+    guard let start else { return value }
+    await warnOfFailure {
+      guard var lost: PermissionCopy = start.lost else { return try await save(from: client) }
+      lost.adoptChanges(from: start.live, to: try await read(from: client))
+      try write(lost)
+      terminal.warn(
+        "the cluster has lost permissions that \(path) has. 'configsync bootstrap finish' restores them"
+      )
     }
-    for (user, roles) in saved.users.sorted(by: { $0.key < $1.key })
-    where saved.isRestoring || live.users[user] == nil {
-      for role in roles where live.users[user]?.contains(role) != true {
-        try await client.giveRole(role, to: user)
-      }
+    return value
+  }
+
+  /// Replaces the copy with the cluster's permissions.
+  func save(from client: ConfigClient) async throws {
+    var live: PermissionCopy = try await read(from: client)
+    let earlier: [UInt64] = try load().map { ($0.earlierClusters ?? []) + [$0.cluster] } ?? []
+    live.earlierClusters = earlier.filter { $0 != live.cluster }.suffix(
+      PermissionCopy.earlierClusterLimit)
+    try write(live)
+    guard try await markedHistory(of: client) != live.cluster else { return }
+    _ = try await client.put(Self.historyKey, Array(String(live.cluster).utf8))
+  }
+
+  /// Returns the copy if the cluster has lost it. That is noted first, since any change hides the evidence.
+  private func lostCopy(beside live: PermissionCopy, in client: ConfigClient) async throws
+    -> PermissionCopy?
+  {
+    guard var saved: PermissionCopy = try load() else { return nil }
+    var history: UInt64? = try await markedHistory(of: client)
+    // A snapshot of 0.12.0 doesn't name its cluster.
+    if history == nil, try await client.origin().restoredRevision != nil { history = saved.cluster }
+    guard saved.isNewer(than: live, from: history) else { return nil }
+    saved.isRestoring = true
+    try write(saved)
+    return saved
+  }
+
+  private func markedHistory(of client: ConfigClient) async throws -> UInt64? {
+    try await client.range(.key(Self.historyKey)).items.first.flatMap {
+      UInt64(String(decoding: $0.value, as: UTF8.self))
     }
-    for (user, roles) in live.users.sorted(by: { $0.key < $1.key }) where saved.isRestoring {
-      for role in roles where saved.users[user]?.contains(role) != true {
-        try await client.takeRole(role, from: user)
-      }
+  }
+
+  private func warnOfFailure(_ body: () async throws -> Void) async {
+    do {
+      try await body()
+    } catch {
+      terminal.warn(
+        "the bootstrap directory's permissions are out of sync: \(error). Run 'configsync bootstrap finish'"
+      )
     }
   }
 
@@ -107,19 +126,15 @@ package struct SavedPermissions: Sendable {
     }
   }
 
-  private func position(of client: ConfigClient) async throws -> Content {
-    Content(
-      cluster: try await client.range(.key(Array(ReservedKeys.sources.utf8))).cluster,
-      revision: try await client.authStatus().revision)
-  }
-
   /// Leaves out the roles of access.yaml, which the reconciler restores.
-  private func read(_ position: Content, from client: ConfigClient) async throws -> Content {
-    var content: Content = position
+  private func read(from client: ConfigClient) async throws -> PermissionCopy {
+    var content = PermissionCopy(
+      cluster: try await client.range(.key(Self.historyKey)).cluster,
+      revision: try await client.authStatus().revision)
     let managed = try await ManagedRoles(of: EtcdConfigTarget(client))
     for role in try await client.roles() where !managed.contains(role) {
       content.roles[role] = try await client.permissions(of: role).map {
-        Grant(kind: $0.kind.rawValue, key: Data($0.key), end: Data($0.end))
+        PermissionCopy.Grant(kind: $0.kind.rawValue, key: Data($0.key), end: Data($0.end))
       }
     }
     for user in try await client.users() {
@@ -130,17 +145,17 @@ package struct SavedPermissions: Sendable {
     return content
   }
 
-  private func load() throws -> Content? {
+  private func load() throws -> PermissionCopy? {
     guard FileStatus(resolving: path) != nil else { return nil }
     guard let data: Data = FileManager.default.contents(atPath: path),
-      let content = try? JSONDecoder().decode(Content.self, from: data), content.version == 1
+      let content = try? JSONDecoder().decode(PermissionCopy.self, from: data), content.version == 1
     else {
       throw OperationError(.unknown, "'\(path)' is unreadable, corrupt, or from a later version")
     }
     return content
   }
 
-  private func save(_ content: Content) throws {
+  private func write(_ content: PermissionCopy) throws {
     try StagedFile(ReservedKeys.encode(content), for: path, .ownerOnly).commit()
   }
 }

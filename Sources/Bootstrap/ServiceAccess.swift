@@ -43,10 +43,9 @@ package struct ServiceAccess: Sendable {
     ) { client in
       var roles = SourceRoles(source: state.source, prefix: state.prefix)
       roles.consumer = prefixes.map { user + "=" + $0 }
-      let saved = SavedPermissions(in: root, terminal: terminal)
-      try await saved.sync(with: client)
-      _ = try await roles.applyConsumers(with: client)
-      try await saved.sync(with: client)
+      try await SavedPermissions(in: root, terminal: terminal).recording(client) {
+        _ = try await roles.applyConsumers(with: client)
+      }
       return try await client.roles(of: user)
     }
     for role in held where !prefixes.map({ "consumer-" + $0 }).contains(role) {
@@ -84,10 +83,7 @@ package struct ServiceAccess: Sendable {
 
   /// Returns the URLs of the cluster's relays; none if they don't serve all of the prefixes.
   private func relayURLs(in state: BootstrapState) -> [String] {
-    guard prefixes.allSatisfy({ $0.hasPrefix(state.prefix) }) else { return [] }
-    return (state.relays ?? []).map {
-      "https://" + $0.authority(port: BootstrapState.Port.relayHTTP)
-    }
+    prefixes.allSatisfy { $0.hasPrefix(state.prefix) } ? state.relayURLs : []
   }
 
   /// Returns the command lines for `exec`, `render` and HTTP.
@@ -96,7 +92,7 @@ package struct ServiceAccess: Sendable {
     let tls: String = "--cacert ca.pem --cert \(name).pem --key \(name).key"
     let flags: String =
       prefixes.map { "--prefix \($0.shellWord) " }.joined() + tls
-      + " \\\n    --endpoints \(state.endpoints.joined(separator: ",").shellWord)"
+      + " \\\n    --endpoints \(state.serviceEndpoints.joined(separator: ",").shellWord)"
     let base: String = relay ?? Self.sidecarURL
     let urls: String = prefixes.map {
       (base + "/config/v1"

@@ -132,7 +132,8 @@ struct CompositionTests {
     let files: [String: String] = [
       "api/values.yaml": "size: 1", "api/values-qa.yaml": "szie: 2", "s.json": schema,
     ]
-    let found: [Diagnostic] = reviewedDiagnostics(of: tree(Self.helm + "\nfiles: [{match: 'qa/*', schema: s.json}]", files))
+    let found: [Diagnostic] = reviewedDiagnostics(
+      of: tree(Self.helm + "\nfiles: [{match: 'qa/*', schema: s.json}]", files))
     #expect(found.map(\.code.rawValue) == [expected])
   }
 

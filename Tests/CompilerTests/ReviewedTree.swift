@@ -11,12 +11,14 @@ func configuredTree(settings: String, files: [String: String]) -> SourceTree {
 func reviewedDiagnostics(of tree: SourceTree) -> [Diagnostic] {
   let cache = CompileCache()
   let compilation: Compilation = compileValues(tree, cache: cache)
-  return compilation.diagnostics(reviewing: tree, by: TreeReview(of: tree, compilation.settings), cache: cache)
+  return compilation.diagnostics(
+    reviewing: tree, by: TreeReview(of: tree, compilation.settings), cache: cache)
 }
 
 extension [Diagnostic] {
   /// The severity and code of each error and warning.
   var summary: String {
-    filter { $0.severity != .note }.map { "\($0.severity.rawValue) \($0.code.rawValue)" }.joined(separator: ", ")
+    filter { $0.severity != .note }.map { "\($0.severity.rawValue) \($0.code.rawValue)" }.joined(
+      separator: ", ")
   }
 }

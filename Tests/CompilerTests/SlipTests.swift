@@ -39,7 +39,9 @@ struct SlipTests {
     files[path] = "v: 2"
     #expect(
       warnings(settings, files).map { "\($0.span.file) \($0.code.rawValue)" }
-        == (path.hasPrefix("prodution/") ? ["configsync.yaml config.unused"] : []) + [path + " path.misspelled"])
+        == (path.hasPrefix("prodution/") ? ["configsync.yaml config.unused"] : []) + [
+          path + " path.misspelled"
+        ])
   }
 
   @Test(arguments: [

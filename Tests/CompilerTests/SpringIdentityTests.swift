@@ -85,8 +85,10 @@ struct SpringIdentityTests {
 
   @Test func aPropertyIsExplainedInAnySpelling() {
     let tree: SourceTree = tree(low: "max-size: 9", high: "maxSize: 1")
-    let found: Explanation? = explain(ConfigPath(key: "/s/maxSize"), in: tree, compileValues(tree)).first
-    #expect(found?.key.text == "/s/max-size" && found?.steps.map(\.verdict) == [.wins, .overridden])
+    let found: Explanation? = explain(ConfigPath(key: "/s/maxSize"), in: tree, compileValues(tree))
+      .first
+    #expect(
+      found?.key.text == "/s/max-size" && found?.steps.map(\.verdict) == [.wins, .overridden])
   }
 
   @Test func noSpellingEscapesAnOwner() {

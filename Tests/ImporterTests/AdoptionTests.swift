@@ -6,7 +6,8 @@ import Testing
 struct AdoptionTests {
   private func adopt(_ files: [String: String]) throws -> [String] {
     var contents: [String: [UInt8]] = files.mapValues { Array($0.utf8) }
-    let adoption: Adoption = try #require(Adoption.candidates(in: SourceTree(contents: contents)).first)
+    let adoption: Adoption = try #require(
+      Adoption.candidates(in: SourceTree(contents: contents)).first)
     contents[Settings.fileName] = Array(adoption.settings(name: nil).utf8)
     let compilation: Compilation = compileValues(SourceTree(contents: contents))
     let keys: KeySpace = try #require(compilation.keySpace, "\(compilation.diagnostics)")
@@ -34,8 +35,10 @@ struct AdoptionTests {
       "charts/api/values.yaml": "a: 1", "charts/api/values-qa.yaml": "a: 2", path: "a: 3",
       "charts/api/Chart.yaml": "name: api", "k8s/prod.yaml": "apiVersion: v1\nkind: Pod",
     ].mapValues { Array($0.utf8) }
-    let settings: String = try #require(Adoption.candidates(in: SourceTree(contents: contents)).first)
-      .settings(name: nil)
+    let settings: String = try #require(
+      Adoption.candidates(in: SourceTree(contents: contents)).first
+    )
+    .settings(name: nil)
     contents[Settings.fileName] = Array(settings.utf8)
     let report = AdoptionReport(of: SourceTree(contents: contents))
     #expect(report.found.map(\.names) == [["api"], ["qa"]] && report.unmappedLayers == [path])
@@ -51,9 +54,10 @@ struct AdoptionTests {
       "application.yml": "a: 1", "api/api.yml": "spring: {}", "build/out/application.yml": "a: 1",
     ]
     #expect(
-      Adoption.candidates(in: SourceTree(contents: files.mapValues { Array($0.utf8) })).map(\.origin) == [
-        "site/hiera.yaml", "test/hiera.yaml", "application.yml", "build/out/application.yml",
-      ])
+      Adoption.candidates(in: SourceTree(contents: files.mapValues { Array($0.utf8) })).map(
+        \.origin) == [
+          "site/hiera.yaml", "test/hiera.yaml", "application.yml", "build/out/application.yml",
+        ])
   }
 
   @Test(arguments: [("size: 2", 1), ("size: 0", nil)])
@@ -63,7 +67,8 @@ struct AdoptionTests {
       "charts/api/values.schema.json":
         #"{"$schema": "http://json-schema.org/schema#", "properties": {"size": {"minimum": 1}}}"#,
     ].mapValues { Array($0.utf8) }
-    let adoption: Adoption = try #require(Adoption.candidates(in: SourceTree(contents: contents)).first)
+    let adoption: Adoption = try #require(
+      Adoption.candidates(in: SourceTree(contents: contents)).first)
     contents[Settings.fileName] = Array(adoption.settings(name: nil).utf8)
     #expect(AdoptionReport(of: SourceTree(contents: contents)).keyCount == keyCount)
   }
@@ -102,7 +107,9 @@ struct AdoptionTests {
       "c.json": Array(#"{"repos": [{"branches": [], "expand_keys": true}]}"#.utf8)
     ]
     contents[Settings.fileName] = Array(
-      try #require(Adoption.candidates(in: SourceTree(contents: contents)).first).settings(name: nil).utf8)
+      try #require(Adoption.candidates(in: SourceTree(contents: contents)).first).settings(
+        name: nil
+      ).utf8)
     contents["p.properties"] = Array("x=1".utf8)
     contents["a/b/c/d.json"] = Array(#"{"y": 2}"#.utf8)
     let tree = SourceTree(contents: contents)

@@ -16,7 +16,8 @@ struct ModelCluster {
   var showsPods: Bool = true
   /// True if the goal is a rollback.
   var isFinal: Bool = false
-  var amendment: SinkState.Fallback?
+  /// True if the sink has `fallback: true`.
+  private(set) var fallsBack: Bool = false
   private(set) var fallbacks: Int = 0
   /// For each workload, the values of both objects at each of its restarts.
   private(set) var restarts: [[[UInt8?]]] = [[], []]
@@ -35,7 +36,12 @@ struct ModelCluster {
     for index in deployments.indices { deployments[index]?.step(reading: read, at: time) }
   }
 
-  mutating func restartProcess() { state = SinkState(Self.sink) }
+  mutating func restartProcess(fallsBack: Bool? = nil) {
+    var sink: Sink = Self.sink
+    self.fallsBack = fallsBack ?? self.fallsBack
+    sink.fallsBack = self.fallsBack
+    state = SinkState(sink)
+  }
 
   /// Polls once. A nil value stands for keys that can't be rendered.
   ///
@@ -52,12 +58,11 @@ struct ModelCluster {
         ?? .failure(ConfigRejection("invalid")),
       revision: Int64(value ?? 0), isCandidate: isCandidate, freshStamp: "\(now)")
     // Each value is its own revision.
-    for revision in state.revisionsToRecall(for: goal, in: snapshot) where revision >= 0 {
+    for revision in state.revisionsToRecall(in: snapshot) where revision >= 0 {
       snapshot.history[revision] = [["v": [UInt8(revision)]], ["v": [UInt8(revision)]]]
     }
-    if state.fallback(for: goal, in: snapshot) != nil {
-      goal.fallback =
-        isFinal ? try? .init(data: goal.data.get(), revision: goal.revision) : amendment
+    if !isFinal {
+      goal.wayBack = state.fallbackData(for: goal, in: snapshot)?[0]["v"]?.first.map(Int64.init)
     }
     let plan: SinkState.Plan = state.plan(for: goal, in: snapshot, at: now)
     if plan.purpose == .fallback { fallbacks += 1 }
@@ -79,8 +84,9 @@ struct ModelCluster {
   }
 
   /// Returns a cluster whose pods all run a value.
-  static func running(_ value: UInt8, replicas: Int = 1) -> ModelCluster {
+  static func running(_ value: UInt8, replicas: Int = 1, fallsBack: Bool = true) -> ModelCluster {
     var cluster = ModelCluster()
+    cluster.restartProcess(fallsBack: fallsBack)
     for index in 0...1 { cluster.deployments[index]?.desired = replicas }
     cluster.settle(value)
     return cluster

@@ -78,7 +78,7 @@ struct SinkIncidentTests {
     cluster.deployments[1]?.hasRoom = false
     #expect(cluster.settle(0).contains("is waiting for a node"))
     cluster.deployments[1]?.hasRoom = true
-    #expect(cluster.outlast(0).hasPrefix("stuck: deployment/y") && cluster.values == [0, 0])
+    #expect(cluster.outlast(0).hasPrefix("rejected: deployment/y") && cluster.values == [0, 0])
   }
 
   @Test(arguments: [false, true]) func oneWorkloadKeepsNoDataFromAnother(isMissing: Bool) {
@@ -151,38 +151,72 @@ struct SinkIncidentTests {
         ))
   }
 
-  private func keys(pool: UInt8, password: UInt8 = 1) -> ConfigKeys {
-    var keys = ConfigKeys(prefix: "/a/")
-    keys.entries[ExactText("pool")] = .init([pool], isSecret: false)
-    keys.entries[ExactText("password")] = .init([password], isSecret: true)
-    return keys
+  @Test func byDefaultTheObjectsFollowTheLiveKeysWhateverThePodsDo() {
+    for seed in 0..<UInt64(300) {
+      var random = SeededRandomNumbers(seed: seed)
+      var cluster: ModelCluster = .running(10, replicas: 2, fallsBack: false)
+      var goal: UInt8 = 10
+      for _ in 0..<150 {
+        switch Int.random(in: 0..<20, using: &random) {
+        case 0:
+          goal =
+            [ModelDeployment.crashingValue, ModelDeployment.hangingValue, 11, 12].randomElement(
+              using: &random) ?? goal
+        case 1: cluster.deployments[0]?.hasDatabase.toggle()
+        case 2...5: disturb(&cluster, using: &random)
+        default: break
+        }
+        cluster.poll(goal)
+        #expect(
+          cluster.values == [goal, goal] && cluster.snapshot.memo == SinkMemo(), "seed \(seed)")
+      }
+    }
   }
 
-  @Test func withoutTheTimelineARollbackIsKnownByItsValues() {
-    let states: [ConfigKeys] =
-      [1, 2, 1, 2, 3].map { keys(pool: $0) } + [keys(pool: 3, password: 2)]
-    #expect(SinkChange.guessed(from: states).map(\.finalKeys.count) == [0, 1, 0, 0, 1])
+  @Test func crashesAreReportedAtOnceRejectedIfTheyPersistAndForgottenIfTheyEnd() {
+    var cluster: ModelCluster = .running(1, fallsBack: false)
+    #expect(
+      cluster.settle(0).hasPrefix(
+        "stuck: deployment/x did not become ready, because its new pods crash"))
+    #expect(cluster.outlast(0).hasPrefix("rejected") && cluster.values == [0, 0])
+    for index in 0...1 { cluster.deployments[index]?.toleratesAnyValue = true }
+    #expect(cluster.outlast(0) == "accepted")
   }
 
-  @Test func aFallbackGetsARotatedPasswordButNoRejectedValue() {
-    var good: ConfigKeys = keys(pool: 5)
-    let states: [ConfigKeys] =
-      [good] + [0, 9, 0].map { keys(pool: $0) } + [keys(pool: 0, password: 2)]
-    let replayed: [Bool] = SinkChange.guessed(from: states).map { $0.replay(onto: &good) }
-    #expect(replayed == [false, false, false, true] && good == keys(pool: 5, password: 2))
+  @Test(arguments: [false, true]) func aCanaryToleratesCrashesWhileItStarts(recovers: Bool) {
+    var cluster: ModelCluster = .running(1, fallsBack: false)
+    #expect(cluster.settle(0, isCandidate: true).hasPrefix("stuck"))
+    for index in 0...1 { cluster.deployments[index]?.toleratesAnyValue = recovers }
+    #expect(cluster.outlast(0, isCandidate: true).hasPrefix(recovers ? "accepted" : "rejected"))
+    #expect(cluster.values == (recovers ? [0, 0] : [1, 1]))
   }
 
-  @Test(arguments: [(UInt8?.none, false), (9, false), (9, true)])
-  func anAmendedFallbackArrivesWhileTheGoalIsRejected(
-    goal: UInt8?, isNewProcess: Bool
-  ) {
+  @Test(arguments: [false, true]) func aNewImageGetsTheRejectedData(isNewProcess: Bool) {
     var cluster: ModelCluster = .running(1)
-    cluster.outlast(goal == nil ? 1 : 0)
+    #expect(cluster.outlast(0).hasPrefix("rejected") && cluster.values == [1, 1])
     if isNewProcess { cluster.restartProcess() }
-    cluster.amendment = .init(
-      data: [["v": [2]], ["v": [2]]], revision: 1, previousGoals: [[["v": [0]], ["v": [0]]]])
-    #expect(cluster.settle(goal).hasPrefix("rejected") && cluster.values == [2, 2])
-    #expect(!cluster.restarts[0].contains([9, 9]))
+    for index in 0...1 {
+      cluster.deployments[index]?.image = 2
+      cluster.deployments[index]?.toleratesAnyValue = true
+    }
+    #expect(cluster.outlast(0) == "accepted" && cluster.values == [0, 0])
+  }
+
+  @Test func dataThatAnEarlierReleaseRejectedStaysRejectedUntilTheNextCommit() {
+    var cluster: ModelCluster = .running(1)
+    cluster.outlast(0)
+    let restarts: [[[UInt8?]]] = cluster.restarts
+    cluster.snapshot.objects[0]?.memo.rejectedTemplates = []
+    cluster.restartProcess(fallsBack: false)
+    #expect(cluster.outlast(0).hasPrefix("rejected") && cluster.restarts == restarts)
+    #expect(cluster.settle(2) == "accepted" && cluster.snapshot.memo == SinkMemo())
+  }
+
+  @Test func theFirstPodsAfterAScaleUpAreWatched() {
+    var cluster: ModelCluster = .running(1, replicas: 0)
+    #expect(cluster.outlast(0) == "accepted")
+    cluster.deployments[0]?.desired = 1
+    #expect(cluster.outlast(0).hasPrefix("rejected: the first pods") && cluster.values == [0, 0])
   }
 
   @Test func aLateOutageIsReportedWithoutAFallback() {

@@ -22,6 +22,7 @@ struct SinkStateTests {
     for seed in 0..<UInt64(300) {
       var random = SeededRandomNumbers(seed: seed)
       var cluster = ModelCluster()
+      cluster.restartProcess(fallsBack: seed.isMultiple(of: 2))
       var goal: UInt8 = 1
       for _ in 0..<100 {
         let index: Int = .random(in: 0...1, using: &random)
@@ -115,7 +116,8 @@ struct SinkStateTests {
     #expect(progress.judge(workload, onTrial: false, at: .zero) == .updating(until: .seconds(10)))
     #expect(
       progress.judge(workload, onTrial: false, at: .seconds(10))
-        == .harmed("deployment/x did not become ready within 10s"))
+        == .failing(
+          .init(reason: "deployment/x did not become ready within 10s", persistsAt: .seconds(10))))
   }
 
   @Test func driftIsRepairedWhileTheKeysAreRejected() {
@@ -148,7 +150,7 @@ struct SinkStateTests {
   @Test(arguments: [false, true])
   func aLaterCrashCountsOnlyAgainstACandidate(isCandidate: Bool) {
     var cluster: ModelCluster = .running(1)
-    #expect(cluster.settle(2, isCandidate: isCandidate) == "accepted")
+    #expect(cluster.outlast(2, isCandidate: isCandidate) == "accepted")
     cluster.deployments[1]?.instances[0].pod.restarts += 1
     #expect(
       cluster.settle(2, isCandidate: isCandidate).hasPrefix(isCandidate ? "rejected" : "accepted"))

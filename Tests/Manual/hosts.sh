@@ -34,7 +34,7 @@ create_lab() { # TOKEN
   ip link add switch type bridge
   ip address add 10.0.0.254/24 dev switch
   ip link set switch up
-  printf '%s\n' '127.0.0.1 localhost' '10.0.0.254 git.example.com' 10.0.0.{'1 cs1','2 cs2','3 cs3','4 cs4'} >"$lab/hosts"
+  printf '%s\n' '127.0.0.1 localhost' '10.0.0.254 git.example.com' '10.0.0.1 config.example.com' 10.0.0.{'1 cs1','2 cs2','3 cs3','4 cs4'} >"$lab/hosts"
   mount --bind "$lab/hosts" /etc/hosts
   mount -t tmpfs tmpfs /run
   cp "$project"/Packaging/debian/units/* "$lab/usr/lib/systemd/system/"

@@ -30,10 +30,14 @@ struct ConsentTests {
   }
 
   @Test(arguments: [
-    ("app-qa.yml", "Promote", [DiagnosticCode.composeRemoved]), ("app-qa.yml", "Revert to the defaults", [.composeRemoved]),
-    ("app-qa.yml", "Retire qa [allow-prune]", []), ("app-eu.yml", "Revert \"Add eu\"", []), ("app-eu.yml", "Back out", []),
+    ("app-qa.yml", "Promote", [DiagnosticCode.composeRemoved]),
+    ("app-qa.yml", "Revert to the defaults", [.composeRemoved]),
+    ("app-qa.yml", "Retire qa [allow-prune]", []), ("app-eu.yml", "Revert \"Add eu\"", []),
+    ("app-eu.yml", "Back out", []),
   ])
-  func onlyARollbackRemovesAnEnvironmentWithoutConsent(file: String, subject: String, codes: [DiagnosticCode]) async throws {
+  func onlyARollbackRemovesAnEnvironmentWithoutConsent(
+    file: String, subject: String, codes: [DiagnosticCode]
+  ) async throws {
     let gate = try await GateFixture([
       "configsync.yaml": Self.spring, "base.yml": "a: 1", "app-qa.yml": "a: 2",
     ])

@@ -68,7 +68,7 @@ struct ModelInstance {
     at now: Int64
   ) throws {
     for entry in RecentInstance.entries(
-      of: record, after: farewell, since: .init(time: start, revision: nil), now: now)
+      of: record, after: farewell, since: (time: start, revision: nil), now: now)
     {
       if farewell != nil { fleet.target.remove(entry.slotKey) }
       try fleet.put(entry, at: entry.key)

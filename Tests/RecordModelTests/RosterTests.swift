@@ -31,7 +31,7 @@ struct RosterTests {
       by: RelayRecord(name: "zone", prefixes: ["/"], labels: [:])
     ) { _ in .few }
     let changes: [String: RecentInstance?] = feed.changes(
-      for: summary, now: .init(time: 0, revision: revision))
+      for: summary, now: (time: 0, revision: revision))
     revision += 1
     for (key, entry) in changes {
       stored[key] = entry.map { ($0, stored[key]?.created ?? revision, revision) }

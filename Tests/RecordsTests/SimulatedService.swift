@@ -27,7 +27,7 @@ struct SimulatedService {
   /// Starts a process that accepts the live keys, and returns its lease.
   @discardableResult mutating func start(_ name: String, program: UInt8 = 1) throws -> Int64 {
     let lease: Int64 = revision
-    processes[lease] = (record(of: name, program: program), .init(time: now, revision: revision))
+    processes[lease] = (record(of: name, program: program), (time: now, revision: revision))
     try accept(lease)
     return lease
   }
@@ -38,7 +38,7 @@ struct SimulatedService {
     record.rejected = position
     record.hasEnded = true
     record.hasNeverRun = true
-    try write(record, lease: revision, start: .init(time: now, revision: revision), farewell: nil)
+    try write(record, lease: revision, start: (time: now, revision: revision), farewell: nil)
   }
 
   mutating func end(_ lease: Int64, with farewell: ReportTable.Farewell) throws {

@@ -6,7 +6,7 @@ struct FollowerStateTests {
   private var state = FollowerState(prefixes: [.prefix("/app/")], maxBytes: 1_000)
 
   @Test(arguments: [
-    FollowerState.Failure.unreachable, .historyLost, .tooLarge, .foreignCluster, .misconfigured,
+    FollowerState.Failure.unreachable, .historyLost, .tooLarge, .noLiveSource, .misconfigured,
   ])
   mutating func theCopyOutlasts(_ failure: FollowerState.Failure) {
     #expect(state.react(to: failure).copy == .serve)

@@ -29,6 +29,8 @@ autoCompactionRetention: 720h
 # Both ports always use mutual TLS. Each secret has ca.crt, tls.crt and tls.key, as cert-manager writes them.
 # Set all four or none. With none, the chart generates them and keeps them across upgrades.
 auth:
+  # Admits only the user root while authentication is disabled, as after the loss of all volumes. Set it once you use permissions.
+  required: false
   # The members' certificate for each other, from a separate CA.
   peer: {existingSecret: ""}
   # The members' certificate for clients, and the clients' CA.
@@ -197,6 +199,8 @@ run:
   config: {}
   # A secret with tokens and keys. They are mounted in /etc/configsync/secrets/.
   existingSecret: ""
+  # A claim for the mirrors, and for what the reconciler remembers for a restore. Several pods need ReadWriteMany.
+  existingClaim: ""
   resources:
     requests: {cpu: 100m, memory: 256Mi}
   # As for the members.

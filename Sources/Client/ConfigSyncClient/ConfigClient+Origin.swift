@@ -21,6 +21,8 @@ extension ConfigClient {
       return origin.listing(
         try await RecordReader(EtcdRecordStore(self, reading: .linearizable)).statuses())
     } catch let error as ClientError where error.cause == .permissionDenied {
+      // Sources that this user can't see must not hold it up forever.
+      origin.currentPrefixes = [""]
       return origin
     }
   }

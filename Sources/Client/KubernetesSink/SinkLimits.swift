@@ -17,9 +17,10 @@ enum SinkLimits {
   /// Time for which a restarted workload must stay available. Without a readiness probe, a container
   /// that crashes at startup is briefly ready.
   static let settleTime: Duration = .seconds(5)
-  /// Audit entries, or else states of its keys, in which a sink looks for a rollback. It ignores older ones.
+  /// Time for which crashes may be part of a start, unless `readyTimeout` is shorter. After it, they reject the keys.
+  static let startupTime: Duration = .seconds(60)
+  /// Audit entries in which a sink looks for its previous data. If that is older, it doesn't fall back.
   static let trailEntries: Int = 500
-  static let earlierStates: Int = 8
   /// Pods in one response. A workload with more takes further requests.
   static let podPage: Int = 200
   /// Time in which further changes share one read of a sink's objects and workloads.

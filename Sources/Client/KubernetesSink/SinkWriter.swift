@@ -10,6 +10,7 @@ final class SinkWriter: Sendable {
     var isCandidate: Bool = false
     /// True if a request has failed. No watch shows when a retry would succeed.
     var hasFailed: Bool = false
+    var hasIncompleteWorkload: Bool = false
 
     /// True if the verdict may change at any moment.
     var isUrgent: Bool {
@@ -20,7 +21,7 @@ final class SinkWriter: Sendable {
     }
 
     /// True while the verdict depends on single pods.
-    var needsPods: Bool { verdict != .accepted || isCandidate }
+    var needsPods: Bool { verdict != .accepted || isCandidate || hasIncompleteWorkload }
   }
 
   /// The facts of earlier reads.
@@ -60,6 +61,7 @@ final class SinkWriter: Sendable {
     do {
       let plan: SinkState.Plan = try await reconcile(keys, failures: &failures)
       standing.verdict = plan.verdict
+      standing.hasIncompleteWorkload = plan.hasIncompleteWorkload
       pause = plan.wakeTime.map { max(.zero, start + $0 - .now) }
     } catch {
       try Task.checkCancellation()
@@ -71,7 +73,9 @@ final class SinkWriter: Sendable {
       standing.hasFailed = true
       standing.verdict = standing.verdict.after(failure)
     }
-    let isNew: Bool = last.withLock { exchange(&$0, with: standing) != standing }
+    let previous: Standing = last.withLock { exchange(&$0, with: standing) }
+    let isNew: Bool =
+      previous.verdict != standing.verdict || previous.isCandidate != standing.isCandidate
     let named: [ObjectSelection] = (sink.objects.map(\.resource) + sink.workloads).map {
       ObjectSelection($0, in: sink.namespace)
     }
@@ -108,11 +112,11 @@ final class SinkWriter: Sendable {
       data: sink.render(keys), revision: keys.revision, isCandidate: keys.isCandidate,
       freshStamp: String(UInt64.random(in: 1 << 63 ... .max), radix: 16))
     var next: SinkState = state.withLock { $0 }
-    for revision in next.revisionsToRecall(for: goal, in: snapshot) {
+    for revision in next.revisionsToRecall(in: snapshot) {
       snapshot.history[revision] = try await history.data(at: revision)
     }
-    if let fallback: SinkState.Fallback = next.fallback(for: goal, in: snapshot) {
-      goal.fallback = try await history.amend(fallback, through: keys)
+    if let data: [ObjectData] = next.fallbackData(for: goal, in: snapshot) {
+      goal.wayBack = try await history.revision(of: data, before: keys)
     }
     let plan: SinkState.Plan = next.plan(for: goal, in: snapshot, at: .now - start)
     if plan.purpose == .update { try await writeObjects(of: plan, over: snapshot, .dryRun) }
@@ -176,7 +180,7 @@ final class SinkWriter: Sendable {
     }
     if lacksPods, !lacked {
       logger.warning(
-        "the sink's Role doesn't let it list pods, so it can't take back data that crashes them",
+        "the sink's Role doesn't let it list pods, so it can't see them crash",
         metadata: ["fix": "upgrade the chart, or grant list and watch on pods"])
     }
     return workload

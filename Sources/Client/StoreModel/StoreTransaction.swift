@@ -34,17 +34,19 @@ public struct StoreTransaction: Hashable, Sendable {
   /// Further puts, whose values the store is to encrypt.
   public var secrets: [(key: [UInt8], value: Plaintext)]
   /// Ranges to delete. None may contain a key that the transaction puts.
-  package var deletedRanges: [KeySpan] = []
+  package var deletedRanges: [KeySpan]
   /// Further puts, whose keys are attached to a lease.
   package var leasedPuts: [LeasedPut] = []
 
   package init(
-    fences: [Fence], puts: [(key: [UInt8], value: [UInt8])], deletes: [[UInt8]],
-    access: AccessEdit? = nil, secrets: [(key: [UInt8], value: Plaintext)] = []
+    fences: [Fence] = [], puts: [(key: [UInt8], value: [UInt8])] = [], deletes: [[UInt8]] = [],
+    ranges: [KeySpan] = [], access: AccessEdit? = nil,
+    secrets: [(key: [UInt8], value: Plaintext)] = []
   ) {
     self.fences = fences
     self.puts = puts
     self.deletes = deletes
+    deletedRanges = ranges
     self.access = access
     self.secrets = secrets
   }

@@ -96,7 +96,7 @@ public func compile(
     compilation.check(keySpace, in: tree, after: last, history, cache, deadline)
   }
   if looksBack {
-    compilation.diagnostics += CommitSize.findings(keySpace, after: last, history, cache)
+    compilation.diagnostics += CommitSize.findings(keySpace, of: tree, after: last, history, cache)
   }
   let lost: [Diagnostic] = compilation.lostLayers(in: tree, after: history, cache: cache)
   let findings: [Diagnostic] =
@@ -141,16 +141,22 @@ func compileValues(
 
 extension Compilation {
   /// Returns the diagnostics about lost layers, and asks for the search that may exempt a rollback from them.
-  fileprivate mutating func lostLayers(in tree: SourceTree, after history: CommitHistory, cache: CompileCache) -> [Diagnostic] {
+  fileprivate mutating func lostLayers(
+    in tree: SourceTree, after history: CommitHistory, cache: CompileCache
+  ) -> [Diagnostic] {
     // A shallow clone may lack the previous commit. The reconciler always has it.
     guard !history.allowsPrune, !history.mayLoseLayers, let keySpace,
       !settings.compositions.isEmpty || !settings.layers.isEmpty,
       (try? history.tree(1)) != nil,
-      case .known(let last) = history.last(before: tree, looksBack: true, cache, by: JsonnetDeadline())
+      case .known(let last) = history.last(
+        before: tree, looksBack: true, cache, by: JsonnetDeadline())
     else { return [] }
     // A working tree has no message that could give consent.
-    let found: [Diagnostic] = LostLayers(in: tree, since: last.tree, settings: settings, cache: cache)
-      .diagnostics(from: last.keySpace, to: keySpace, severity: history.authors == nil ? .warning : .error)
+    let found: [Diagnostic] = LostLayers(
+      in: tree, since: last.tree, settings: settings, cache: cache
+    )
+    .diagnostics(
+      from: last.keySpace, to: keySpace, severity: history.authors == nil ? .warning : .error)
     if !found.isEmpty { rollbackSearch = RollbackSearch(from: last, to: keySpace) }
     return found
   }

@@ -10,7 +10,7 @@ import ServiceLifecycle
 /// The process that keeps sources in step with their repositories: their loops, the webhooks that
 /// it receives, its metrics, and the reports on commits that it sends.
 public struct ReconcilerDaemon: Sendable {
-  private let followed: [FollowedSource]
+  private var followed: [FollowedSource]
   /// The URL or path of each source, by its name.
   private let repositories: [String: String]
   private let webhooks: WebhookEndpoint
@@ -87,6 +87,11 @@ public struct ReconcilerDaemon: Sendable {
     try self.init(
       file, followed, mirrorFolder: opener.mirrorFolder, metricsAddress: metricsAddress,
       logger: logger)
+  }
+
+  /// Keeps the sources' watermarks in another directory than the mirrors.
+  package mutating func keepWatermarks(in directory: String) {
+    for index in followed.indices { followed[index].stateDirectory = directory }
   }
 
   /// Reconciles until the task is cancelled or the process shuts down.

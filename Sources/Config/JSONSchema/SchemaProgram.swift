@@ -73,7 +73,9 @@ public struct SchemaProgram: Sendable {
   /// - Parameter textFiles: files whose format has only strings. Those also count as the numbers or booleans
   ///   that they spell.
   public func check(_ value: ConfigValue, textFiles: Set<String> = []) -> Verdict {
-    check(value, steps: SchemaProgram.steps + SchemaProgram.stepsPerByte * value.weight, textFiles: textFiles)
+    check(
+      value, steps: SchemaProgram.steps + SchemaProgram.stepsPerByte * value.weight,
+      textFiles: textFiles)
   }
 
   func check(_ value: ConfigValue, steps: Int, textFiles: Set<String> = []) -> Verdict {

@@ -36,6 +36,9 @@ package struct RegistrationRecord: Hashable, Sendable, Codable {
 /// The record of a running reconciler, active or standby. It expires with the process's lease, and is
 /// only written when it changes.
 package struct PresenceRecord: Hashable, Sendable, Codable {
+  /// The source under which a reconciler reports that it can't fetch the file with the real name.
+  package static let unnamedSource: String = "(unnamed)"
+
   /// The reason why the reconciler can't apply commits.
   package struct Failure: Hashable, Sendable, Codable {
     package enum Kind: String, Hashable, Sendable, Codable {

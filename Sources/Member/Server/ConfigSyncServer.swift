@@ -55,6 +55,7 @@ package struct ConfigSyncServer: Sendable {
     async throws
   {
     try options.checkIsNotOfEtcd()
+    try options.checkDataDirectoryAccess()
     try ForcedCluster(options: options, logger: logger).prepare()
     let identities = try MemberIdentities(options, logger: logger)
     guard let joiner = AutoJoin(options, identity: identities.peers, logger: logger) else {

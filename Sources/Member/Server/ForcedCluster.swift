@@ -15,6 +15,8 @@ import Store
 /// - `forced.new` is unfinished, and the next attempt makes it anew.
 /// - `forced` is complete. Each start moves its parts into place until all are there.
 /// - `former-cluster` holds the replaced parts until the operator removes it.
+///
+/// The file `was-forced` keeps a forgotten flag from splitting the cluster once it has grown again.
 struct ForcedCluster {
   private static let parts = ["identity", "log", "state", DirectoryRegistry.file]
 
@@ -25,6 +27,7 @@ struct ForcedCluster {
   private var unfinished: String { directory + "/forced.new" }
   private var complete: String { directory + "/forced" }
   private var former: String { directory + "/former-cluster" }
+  private var marker: String { directory + "/was-forced" }
 
   /// Makes the new cluster if the options ask for it, and finishes one that a crash has
   /// interrupted.
@@ -73,11 +76,12 @@ struct ForcedCluster {
       return false
     case .written(let count): uncertain = count
     }
-    guard !exists(former) else {
+    let traces: [String] = [former, marker].filter(exists)
+    guard traces.isEmpty else {
       throw OptionsError(
-        "\(former) holds the data from before an earlier --force-new-cluster, and members "
-          + "were added since. Nothing was changed. Start without the flag; or, if they have lost "
-          + "their quorum too, move that directory away first")
+        "members were added since an earlier --force-new-cluster. Nothing was changed. Start without the flag; "
+          + "or, if they have lost their quorum too, first move away \(traces.joined(separator: " and "))"
+      )
     }
     try begin(with: database, as: known)
     try files.removeItem(atPath: copy)
@@ -106,6 +110,7 @@ struct ForcedCluster {
   private func takePlace() throws {
     try FileManager.default.createDirectory(
       atPath: former, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    try Data().write(to: URL(fileURLWithPath: marker))
     for part in ForcedCluster.parts where exists(complete + "/" + part) {
       let place = directory + "/" + part
       if exists(place) { try KeyValueStore.moveDurably(place, to: former + "/" + part) }

@@ -81,16 +81,18 @@ package struct SnapshotFile: Sendable {
   package func restore(_ options: ServerOptions, skipping skipped: Int64 = 0) throws -> Summary {
     let configuration = try options.foundedConfiguration()
     let directory = configuration.dataDirectory
-    guard !FileManager.default.fileExists(atPath: directory) else {
+    // An existing directory may be a mount point, which can't be replaced.
+    let isInPlace: Bool = FileManager.default.fileExists(atPath: directory)
+    let entries: [String]? = try? FileManager.default.contentsOfDirectory(atPath: directory)
+    guard !isInPlace || entries?.allSatisfy(["lost+found", ".restoring"].contains) == true else {
       throw OptionsError(
-        "\(directory) already exists: a snapshot must be restored into a new directory")
+        "\(directory) already exists: a snapshot must be restored into a new or empty directory")
     }
-    // The directory gets its name only when it is complete. With half of it, a member would begin
-    // empty.
-    let unfinished = directory + ".restoring"
+    // The state gets its name only when it is complete. With half of it, a member would begin empty.
+    let unfinished = directory + (isInPlace ? "/" : "") + ".restoring"
     try? FileManager.default.removeItem(atPath: unfinished)
     defer { try? FileManager.default.removeItem(atPath: unfinished) }
-    let parent = URL(fileURLWithPath: directory).deletingLastPathComponent()
+    let parent = URL(fileURLWithPath: unfinished).deletingLastPathComponent()
     return try withDatabase(in: parent) { database in
       let facts = try KeyValueStore.inspectSnapshot(database)
       try FileManager.default.createDirectory(
@@ -104,7 +106,8 @@ package struct SnapshotFile: Sendable {
         database, into: unfinished + "/state",
         cluster: RestoredClusterID.make(flags: configuration.clusterID, snapshot: history),
         skipping: skipped)
-      try KeyValueStore.moveDurably(unfinished, to: directory)
+      let part: String = isInPlace ? "/state" : ""
+      try KeyValueStore.moveDurably(unfinished + part, to: directory + part)
       return summary(of: facts)
     }
   }

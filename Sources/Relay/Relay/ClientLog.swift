@@ -30,6 +30,19 @@ final class ClientLog: Sendable {
       metadata: ["keys": "\(oneLine(keys))"], to: logger)
   }
 
+  func noteClippedRead(of keys: String) {
+    limiter.log(
+      "a Consul client reads beyond --prefix, and gets only the keys that the relay follows",
+      key: keys,
+      metadata: ["keys": "\(oneLine(keys))"], to: logger)
+  }
+
+  func noteDenial(of path: String, because reason: String) {
+    limiter.log(
+      "denied a Consul read", key: path,
+      metadata: ["path": "\(oneLine(path))", "reason": "\(reason)"], to: logger)
+  }
+
   /// Logs an instance that polls over HTTP without the permission to have a record.
   func noteUnreported(user: String, of folder: String) {
     let records: String = ReservedKeys.consumers(of: folder)

@@ -8,8 +8,8 @@ package struct FollowerState: Sendable {
     case unreachable
     case historyLost
     case tooLarge
-    /// The upstream has another history, with none of the replica's keys under a prefix.
-    case foreignCluster
+    /// The upstream has another history, and no live source.
+    case noLiveSource
     /// The upstream was restored, and a source has not caught up with the replica.
     case lagging
     /// The relay's user may not read keys that the replica has.
@@ -58,8 +58,6 @@ package struct FollowerState: Sendable {
   private let prefixes: [KeyRange]
   private let maxBytes: Int
   private var mayResume: Bool = true
-  /// True while the upstream is foreign. A wiped cluster keeps its ID, and may overtake the replica's revision.
-  private var hasDiverged: Bool = false
   private var wait = RestoreWait()
   private var hasFollowed: Bool = false
 
@@ -94,15 +92,11 @@ package struct FollowerState: Sendable {
     of replica: Replica?, against items: [ReplicaItem], at start: ReplicaFeed.Position,
     head: Revision, origin: StoreOrigin, now: Duration
   ) throws(Failure) {
-    guard let replica,
-      hasDiverged || replica.cluster != start.cluster || replica.revision >= start.revision
-    else { return }
+    guard let replica, mayBeFromAnotherHistory(replica, than: start) else { return }
     let live: [ReplicaItem] = items.filter {
       !ReservedKeys.contains($0.item.key.bytes) && replica.covers(.single($0.item.key))
     }
     let lastPut: Revision = live.map(\.item.modRevision).max() ?? Revision(0)
-    // The backup itself is newer than the replica.
-    if replica.revision < lastPut, lastPut.rawValue <= origin.restoredRevision ?? 0 { return }
     let own: ReplicaState = replica.newest
     let present = Set(live.map(\.item.key))
     let changed: [ReplicaItem] = live.filter { own.item($0.item.key)?.item != $0.item }
@@ -110,13 +104,17 @@ package struct FollowerState: Sendable {
       !present.contains($0.item.key) && !ReservedKeys.contains($0.item.key.bytes)
     }
     let differing: [[UInt8]] = (changed + removed).map(\.item.key.bytes)
-    guard !differing.isEmpty else { return }
-    hasDiverged = true
-    // In another history, the replica's revision may have any old keys.
-    guard start.revision == head else { throw .historyLost }
-    if wait.keepsCopy(from: replica.cluster, differingIn: differing, origin: origin, at: now) {
-      throw .lagging
+    var reason: RestoreWait.Reason?
+    do {
+      try wait.check(
+        (replica.cluster, replica.revision.rawValue), against: (start.cluster, lastPut.rawValue),
+        differingIn: differing, origin: origin, at: now)
+    } catch {
+      reason = error
     }
+    // In another history, the replica's revision may have any old keys.
+    if wait.hasDiverged, !differing.isEmpty, start.revision != head { throw .historyLost }
+    if let reason { throw reason == .lagging ? .lagging : .noLiveSource }
   }
 
   /// Compares the replica with all keys of the upstream at the start of a watch.
@@ -126,12 +124,8 @@ package struct FollowerState: Sendable {
   ) throws(Failure) -> Verification {
     try checkSize(FollowerState.liveBytes(of: items))
     var result: Verification = .load
-    if let replica,
-      hasDiverged || replica.cluster != start.cluster || replica.revision >= start.revision
-    {
+    if let replica, mayBeFromAnotherHistory(replica, than: start) {
       let isSame: Bool = replica.position == start && replica.newest.matches(items)
-      hasDiverged = !isSame && !isRelated(replica.newest, to: items)
-      guard !hasDiverged else { throw .foreignCluster }
       if isSame, mayResume, replica.ranges == ranges { result = .resume }
       if !isSame, replica.position != start || replica.ranges == ranges { result = .restore }
     }
@@ -147,10 +141,10 @@ package struct FollowerState: Sendable {
     case .historyLost:
       return Reaction(
         copy: .serve, retry: exchange(&mayResume, with: false) ? .now : .soon, needsOperator: false)
-    case .lagging:
+    case .lagging, .noLiveSource:
       mayResume = false
-      return Reaction(copy: .serve, retry: .afterCatchUp, needsOperator: false)
-    case .tooLarge, .foreignCluster:
+      return Reaction(copy: .serve, retry: .afterCatchUp, needsOperator: failure == .noLiveSource)
+    case .tooLarge:
       mayResume = false
       return Reaction(copy: .serve, retry: .rarely, needsOperator: true)
     case .misconfigured: return Reaction(copy: .serve, retry: .soon, needsOperator: true)
@@ -178,15 +172,9 @@ package struct FollowerState: Sendable {
       })
   }
 
-  /// A restored or rebuilt cluster has some of the same keys. A new or a wrong one has none.
-  private func isRelated(_ state: ReplicaState, to items: [ReplicaItem]) -> Bool {
-    let theirs = Set(items.map(\.item.key))
-    return prefixes.allSatisfy { prefix in
-      let own: [Key] = state.items(in: prefix).map(\.item.key).filter {
-        !$0.bytes.starts(with: ReservedKeys.prefix.utf8)
-      }
-      return own.isEmpty || own.contains(where: theirs.contains)
-    }
+  private func mayBeFromAnotherHistory(_ replica: Replica, than start: ReplicaFeed.Position) -> Bool
+  {
+    wait.hasDiverged || replica.cluster != start.cluster || replica.revision >= start.revision
   }
 }
 

@@ -109,7 +109,8 @@ public struct PrivateAuthority: Sendable {
   /// - Parameter issuer: the CA that has issued it, if this one replaces that.
   /// - Throws: `TLSSettingsError` if another authority has issued it.
   public func renew(
-    _ former: String, issuedBy issuer: PrivateAuthority? = nil, days: Int, now: Date
+    _ former: String, issuedBy issuer: PrivateAuthority? = nil, hosts: [String]? = nil, days: Int,
+    now: Date
   ) throws -> String {
     let certificate = try Certificate(pemEncoded: former)
     let names = try PeerCertificate(certificate)
@@ -119,7 +120,7 @@ public struct PrivateAuthority: Sendable {
       let member = MemberName(names) ?? MemberName(names, role: .user)
     else { throw TLSSettingsError("it was not issued by this CA") }
     return try sign(
-      Request(member.role, member.name, hosts: names.hosts + names.addresses, days: days),
+      Request(member.role, member.name, hosts: hosts ?? names.hosts + names.addresses, days: days),
       certificate.publicKey, now)
   }
 

@@ -33,7 +33,8 @@ struct HistoryCommand: AsyncParsableCommand {
     let bytes: [UInt8] = try await cluster.withReadingClient { [self] in
       try await resolveKey(in: $0)
     }
-    let (history, lineage, changes, types) = try await cluster.withReadingClient { [repository] client in
+    let (history, lineage, changes, types) = try await cluster.withReadingClient {
+      [repository] client in
       let history = try await KeyHistory(of: bytes, in: client, repository: repository)
       let revisions: [Int64] = history.versions.map(\.revision)
       let commits = try await client.records().commits(at: Set(revisions))
@@ -61,7 +62,8 @@ struct HistoryCommand: AsyncParsableCommand {
       key.hasPrefix("/")
       ? nil
       : try await KeyArgument(key).selection {
-        try await !KeyHistory(of: Array($0.prefix.utf8), in: client, repository: repository).versions.isEmpty
+        try await !KeyHistory(of: Array($0.prefix.utf8), in: client, repository: repository)
+          .versions.isEmpty
       }
     return Array((found?.prefix ?? key).utf8)
   }

@@ -32,7 +32,9 @@ struct KeyHistory: Sendable {
     } else {
       horizon = live.revision
     }
-    if horizon > 0, versions.count < KeyHistory.limit { try await addRecorded(of: key, in: client, repository: repository) }
+    if horizon > 0, versions.count < KeyHistory.limit {
+      try await addRecorded(of: key, in: client, repository: repository)
+    }
     versions = Array(versions.prefix(KeyHistory.limit))
   }
 
@@ -48,7 +50,9 @@ struct KeyHistory: Sendable {
     return zip(versions, shown.reversed()).map { PrintedPastValue($0.value, shownAs: $1) }
   }
 
-  private mutating func addRecorded(of key: [UInt8], in client: ConfigClient, repository: RepositoryOptions) async throws {
+  private mutating func addRecorded(
+    of key: [UInt8], in client: ConfigClient, repository: RepositoryOptions
+  ) async throws {
     let records: RecordReader = client.records()
     let trail: KeyTrail = try await records.trail(
       of: key, before: horizon + 1, in: try await records.sources(publishing: KeySpan(key: key)),
@@ -56,9 +60,14 @@ struct KeyHistory: Sendable {
     let found: [Version] = try await HistoryReader(of: records, repository: repository).versions(
       of: key, along: trail, before: horizon + 1, readableAt: compacted
     ) { [compacted] revision in
-      guard revision >= compacted, let item: ClientItem = try await client.range(.key(key), at: revision, secrets: .hidden).items.first
+      guard revision >= compacted,
+        let item: ClientItem = try await client.range(.key(key), at: revision, secrets: .hidden)
+          .items.first
       else { return [] }
-      return [Version(revision: item.modRevision, value: .stored(item.value)), Version(revision: item.createRevision, value: .compacted)]
+      return [
+        Version(revision: item.modRevision, value: .stored(item.value)),
+        Version(revision: item.createRevision, value: .compacted),
+      ]
     }
     versions += found
     undecided = trail.undecided.filter { revision in !found.contains { $0.revision == revision } }

@@ -41,7 +41,8 @@ extension HistoryReader {
     var repository: GitRepository?
     self.init(of: records) { files, _ in
       // The current directory need not be a repository.
-      repository = try repository ?? (options.repo == "." ? try? options.openNearest() : options.openNearest())
+      repository =
+        try repository ?? (options.repo == "." ? try? options.openNearest() : options.openNearest())
       guard let repository else { return nil }
       // The repository may lack the commit.
       return try? await FileHistory(of: GitConfigSource(repository), cache: cache).keys(of: files)

@@ -58,7 +58,7 @@ struct BootstrapCommand: AsyncParsableCommand {
     @OptionGroup var directory: DirectoryOption
     @Option(
       help: """
-        The hosts' DNS names or IP addresses, comma-separated: usually three or five. NAME=HOST \
+        The hosts' DNS names or IP addresses, comma-separated: usually one, three or five. NAME=HOST \
         also sets a member's name.
         """)
     var hosts: String?
@@ -66,6 +66,11 @@ struct BootstrapCommand: AsyncParsableCommand {
       help: "The hosts that run a relay, comma-separated. They may also be in --hosts. '' for none."
     )
     var relays: String?
+    @Option(
+      help:
+        "A DNS name for all members' hosts, so that services keep their endpoint when the hosts change. '' for none."
+    )
+    var sharedName: String?
     @Option(help: "The URL from which the hosts fetch the repository.")
     var repo: String?
     @Option(help: "The branch to follow. Default: the remote's default branch.")
@@ -126,6 +131,7 @@ struct BootstrapCommand: AsyncParsableCommand {
       request.name = name
       request.hosts = hosts
       request.relays = relays
+      request.sharedName = sharedName
       request.repo = repo
       request.branch = branch
       request.clone = clone

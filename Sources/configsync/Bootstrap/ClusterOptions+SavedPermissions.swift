@@ -8,23 +8,15 @@ extension ClusterOptions {
     _ body: @Sendable (ConfigClient) async throws -> Result
   ) async throws -> Result {
     try await withClient { client in
-      await syncSavedPermissions(with: client)
-      let result: Result = try await body(client)
-      await syncSavedPermissions(with: client)
-      return result
+      guard let savedPermissions else { return try await body(client) }
+      return try await savedPermissions.recording(client) { try await body(client) }
     }
   }
 
-  /// A failure is only a warning, since a read-only directory must not prevent a lockout.
-  func syncSavedPermissions(with client: ConfigClient) async {
-    do {
-      try await SavedPermissions(
-        besideCertificate: tls.certificateFile, endpoints: endpoints.commaSeparated,
-        terminal: .standard)?.sync(with: client)
-    } catch {
-      PrivateData.warn(
-        "the bootstrap directory's permissions are out of sync: \(error). Run 'configsync bootstrap finish'"
-      )
-    }
+  /// Nil unless the command runs with the administrator's certificate of a bootstrap directory.
+  var savedPermissions: SavedPermissions? {
+    SavedPermissions(
+      besideCertificate: tls.certificateFile, endpoints: endpoints.commaSeparated,
+      terminal: .standard)
   }
 }

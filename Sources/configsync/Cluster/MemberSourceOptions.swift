@@ -2,6 +2,7 @@ import ArgumentParser
 import Compiler
 import ConfigSyncClient
 import Daemon
+import Foundation
 import GitSource
 import Logging
 import Reconciler
@@ -51,7 +52,11 @@ struct MemberSourceOptions: ParsableArguments {
   func reconciler(in folder: String, logger: Logger) -> MemberReconciler? {
     guard !url.isEmpty || !sourceConfig.isEmpty else { return nil }
     let options = self
-    return MemberReconciler(logger: logger) { try options.open(in: folder, logger: logger) }
+    return MemberReconciler(logger: logger) {
+      var daemon: ReconcilerDaemon = try options.daemon(in: folder, logger: logger)
+      daemon.keepWatermarks(in: Self.watermarkDirectory(beside: folder))
+      return (daemon, try options.credentials())
+    }
   }
 
   /// Returns the sources that the member reconciles.
@@ -62,13 +67,18 @@ struct MemberSourceOptions: ParsableArguments {
       : DaemonFile(repository: url, branch: rev ?? formerRev, directory: path, name: nil)
   }
 
-  private func open(in folder: String, logger: Logger) throws -> MemberReconciler.Opened {
+  /// Returns a directory that survives the replacement of the data directory, if there can be one.
+  private static func watermarkDirectory(beside folder: String) -> String {
+    let data: URL = URL(fileURLWithPath: folder).standardizedFileURL
+    return FileManager.default.isWritableFile(atPath: data.deletingLastPathComponent().path)
+      ? data.path + ".reconciler" : folder + "/mirrors"
+  }
+
+  private func daemon(in folder: String, logger: Logger) throws -> ReconcilerDaemon {
     let opener = SourceOpener(mirrorFolder: folder + "/mirrors") { logger.warning("\($0)") }
-    let credentials = try credentials()
     guard sourceConfig.isEmpty else {
-      let daemon = try ReconcilerDaemon(
+      return try ReconcilerDaemon(
         DaemonSettings.read(sourceConfig), opener: opener, cache: { _ in .init() }, logger: logger)
-      return (daemon, credentials)
     }
     let opened = try opener.open(
       url, branch: rev ?? formerRev, directory: path, history: .head, with: GitCredentials(),
@@ -79,7 +89,7 @@ struct MemberSourceOptions: ParsableArguments {
       name: "default", cache: .init(), options: .init(), interval: file.sources[0].interval,
       logger: logger
     ) { opened }
-    return (try ReconcilerDaemon(file, [followed], logger: logger), credentials)
+    return try ReconcilerDaemon(file, [followed], logger: logger)
   }
 
   private func credentials() throws -> ClientCredentials? {

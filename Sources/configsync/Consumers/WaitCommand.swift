@@ -190,7 +190,9 @@ struct WaitCommand: AsyncParsableCommand {
     let reports: ReadableReports = try await client.readableReports(
       user: cluster.operatorName, consistency: .linearizable)
     let folder: String = ConfigKeys.folder(prefix)
-    let rosters: [Roster] = reports.rosters.filter { $0.prefix.hasPrefix(folder) }
+    let rosters: [Roster] = reports.rosters(in: try await client.origin()).filter {
+      $0.prefix.hasPrefix(folder)
+    }
     var obstacles: [HealthProblem] = []
     var notes: [String] = []
     for relay in reports.relays where relay.mayServe(folder) {

@@ -62,7 +62,8 @@ extension Delivery {
     // Without --repo, the current directory need not be a clone.
     search.clone =
       try clone?.repository
-      ?? (repo == "." || bypassesGit ? try? currentClone() : GitRepository(repo, directory: path ?? .root))
+      ?? (repo == "." || bypassesGit
+        ? try? currentClone() : GitRepository(repo, directory: path ?? .root))
     search.branch = branch ?? (clone == nil ? search.clone?.upstreamBranch : "HEAD")
     let clues: Clues = try clues(search.clone)
     let match: Match = try await find(search, by: clues)
@@ -86,7 +87,8 @@ extension Delivery {
         ))
     }
     return Resolution(
-      status: status, repository: search.clone, temporary: clone, isCloneFollowed: match.isCloneFollowed,
+      status: status, repository: search.clone, temporary: clone,
+      isCloneFollowed: match.isCloneFollowed,
       isRelativeToHead: clues.isRelativeToHead)
   }
 

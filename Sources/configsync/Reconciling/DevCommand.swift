@@ -202,6 +202,9 @@ struct DevCommand: AsyncParsableCommand {
     return settings
   }
 
+  /// A reset cluster gets a new ID, so that consumers don't take it for a restored disk and wait.
+  private static let clusterToken: String = "dev-" + UUID().uuidString
+
   /// The master key lies beside the data, so that secrets work at once. It protects nothing there.
   private var masterKeyFile: String { dataDir + "/master.key" }
 
@@ -218,7 +221,7 @@ struct DevCommand: AsyncParsableCommand {
     options.initialCluster = (0..<members).map { other in
       "member\(other + 1)=http://127.0.0.1:\(peerPort(other))"
     }.joined(separator: ",")
-    options.initialClusterToken = "dev"
+    options.initialClusterToken = Self.clusterToken
     options.clientThreads = 1
     options.encryption = { [masterKeyFile] in
       var settings = EncryptionSettings()

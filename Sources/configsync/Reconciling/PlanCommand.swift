@@ -185,7 +185,9 @@ struct PlanCommand: AsyncParsableCommand {
       var merge: PredictedMerge?
       if let local, !options.acceptsRewrite {
         merge = try await PredictedMerge(
-          of: rev, into: base, in: local, trusting: trust.signers, pullRequest: PullRequestFacts(environment: ProcessInfo.processInfo.environment), cache: cache)
+          of: rev, into: base, in: local, trusting: trust.signers,
+          pullRequest: PullRequestFacts(environment: ProcessInfo.processInfo.environment),
+          cache: cache)
       }
       if let note: String = merge?.note { printError("configsync: note: \(note)") }
       let plan: ReconcilePlan = try await source.withLatestCommits { [merge] in
@@ -290,4 +292,3 @@ private struct NoTarget: ConfigTarget {
     async throws
   {}
 }
-

@@ -1,5 +1,6 @@
 import Compiler
 import Daemon
+import GitSource
 import Reconciler
 import RecordModel
 
@@ -12,16 +13,21 @@ struct PlanWarnings {
   private(set) var added: [Diagnostic] = []
   private var mergeMethods: [Diagnostic] = []
 
-  init(of plan: ReconcilePlan, in source: GitConfigSource, merge: PredictedMerge?, cache: CompileCache) async throws {
+  init(
+    of plan: ReconcilePlan, in source: GitConfigSource, merge: PredictedMerge?, cache: CompileCache
+  ) async throws {
     guard let last: ReconcilePlan.Commit = plan.commits.last, last.findings.isEmpty else { return }
     mergeMethods = try await merge?.warnings() ?? []
     let tree: SourceTree = try await source.tree(of: last.facts.commit)
     var live: SourceTree?
-    if let head: CommitID = plan.head, try await source.holds(head) { live = try await source.tree(of: head) }
+    if let head: CommitID = plan.head, try await source.holds(head) {
+      live = try await source.tree(of: head)
+    }
     let all: [Diagnostic] = StandingWarnings.warnings(in: tree, after: live, cache: cache)
     guard !all.isEmpty else { return }
     let standing: StandingWarnings =
-      try await merge?.standingWarnings(cache: cache) ?? StandingWarnings(in: [live].compactMap(\.self), cache: cache)
+      try await merge?.standingWarnings(cache: cache)
+      ?? StandingWarnings(in: [live].compactMap(\.self), cache: cache)
     added = standing.added(among: all, in: tree).map(source.repository.directory.qualified)
   }
 
@@ -30,10 +36,16 @@ struct PlanWarnings {
       "\(warning.span.file):\(warning.span.start.line):\(warning.span.start.column): \(warning.message) [\(warning.code.rawValue)]"
         + (warning.hint.map { "; " + $0 } ?? "")
     }
-    if added.count > lines.count { lines.append("\(added.count - lines.count) more; 'configsync validate' lists all") }
-    let methods: [String] = mergeMethods.map { printableLine($0.message + ($0.hint.map { "; " + $0 } ?? "")) }
+    if added.count > lines.count {
+      lines.append("\(added.count - lines.count) more; 'configsync validate' lists all")
+    }
+    let methods: [String] = mergeMethods.map {
+      printableLine($0.message + ($0.hint.map { "; " + $0 } ?? ""))
+    }
     if format == .markdown {
-      if !lines.isEmpty { Swift.print("\n⚠️ This change adds \(added.count) warning\(added.count == 1 ? "" : "s"):\n") }
+      if !lines.isEmpty {
+        Swift.print("\n⚠️ This change adds \(added.count) warning\(added.count == 1 ? "" : "s"):\n")
+      }
       for line in lines { Swift.print("- " + ChangeTable.code(printableLine(line))) }
       for line in methods { Swift.print("\n⚠️ " + ChangeTable.code(line)) }
       return

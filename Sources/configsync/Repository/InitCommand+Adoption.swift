@@ -51,11 +51,14 @@ extension InitCommand {
     }
     if selected.count == 1 { return selected[0] }
     for candidate in candidates {
-      print(printableLine("--from \(Quoting.shell(path.prefix + candidate.origin))  (\(candidate.layout))"))
+      print(
+        printableLine(
+          "--from \(Quoting.shell(path.prefix + candidate.origin))  (\(candidate.layout))"))
     }
     throw CommandFailure(
       .no,
-      (from == nil ? "the repository has \(candidates.count) layouts" : "--from names none of the layouts")
+      (from == nil
+        ? "the repository has \(candidates.count) layouts" : "--from names none of the layouts")
         + ", so nothing was written. Repeat the command with one of these flags")
   }
 
@@ -92,7 +95,9 @@ extension InitCommand {
       try checkOuterSources(admit: ConfigPath.root.appending(nested.name))
     }
     // A new directory has no tree yet.
-    guard let adoption: Adoption = (try? workingTree()).flatMap({ Adoption.candidates(in: $0).first }) else {
+    guard
+      let adoption: Adoption = (try? workingTree()).flatMap({ Adoption.candidates(in: $0).first })
+    else {
       return
     }
     printError(

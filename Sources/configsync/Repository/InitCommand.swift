@@ -29,7 +29,10 @@ struct InitCommand: ParsableCommand {
   )
   var adopt: Bool = false
 
-  @Option(help: ArgumentHelp("With --adopt: selects one of several layouts, by the file that is listed for it.", valueName: "path"))
+  @Option(
+    help: ArgumentHelp(
+      "With --adopt: selects one of several layouts, by the file that is listed for it.",
+      valueName: "path"))
   var from: String?
 
   @Option(

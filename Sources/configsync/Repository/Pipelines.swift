@@ -10,7 +10,8 @@ struct Pipelines {
   private static let gitLab: String = ".gitlab-ci.yml"
   /// The places that each public provider reads, in its order.
   private static let placesByHost: [String: [String]] = [
-    "github.com": [gitHub], "gitlab.com": [gitLab], "gitea.com": [gitea, gitHub], "codeberg.org": [forgejo, gitea, gitHub],
+    "github.com": [gitHub], "gitlab.com": [gitLab], "gitea.com": [gitea, gitHub],
+    "codeberg.org": [forgejo, gitea, gitHub],
   ]
 
   /// Paths from the repository root, with their contents.
@@ -20,17 +21,30 @@ struct Pipelines {
 
   /// - Parameter nested: nil for a source at the root.
   init(in root: String, for nested: NestedStarter?) {
-    func exists(_ path: String) -> Bool { FileManager.default.fileExists(atPath: root + "/" + path) }
+    func exists(_ path: String) -> Bool {
+      FileManager.default.fileExists(atPath: root + "/" + path)
+    }
     let known: [String]? = Self.host(ofOriginIn: root).flatMap { Self.placesByHost[$0] }
-    let existing: [String] = (known ?? [Self.forgejo, Self.gitea, Self.gitHub, Self.gitLab]).filter(exists)
-    let places: [String] = known.map { [existing.first ?? $0[0]] } ?? (existing.isEmpty ? [Self.gitHub, Self.gitea, Self.gitLab] : existing)
+    let existing: [String] = (known ?? [Self.forgejo, Self.gitea, Self.gitHub, Self.gitLab]).filter(
+      exists)
+    let places: [String] =
+      known.map { [existing.first ?? $0[0]] }
+      ?? (existing.isEmpty ? [Self.gitHub, Self.gitea, Self.gitLab] : existing)
     let name: String = nested.map { "configsync-" + $0.name } ?? "configsync"
     let job: (String) -> String = nested?.job ?? { $0 }
-    if places != [Self.gitLab] { files.append((".github/actions/setup-configsync/action.yaml", PipelineTemplates.setupAction)) }
+    if places != [Self.gitLab] {
+      files.append((".github/actions/setup-configsync/action.yaml", PipelineTemplates.setupAction))
+    }
     for place in places where place != Self.gitLab {
       // Gitea's workflow also runs on GitHub, so it suits a repository that may be on either.
-      let isGitHub: Bool = place == Self.gitHub && (known == [Self.gitHub] || places.contains(Self.gitea) || places.contains(Self.forgejo))
-      files.append(("\(place)/\(name).yaml", job(isGitHub ? PipelineTemplates.gitHubWorkflow : PipelineTemplates.giteaWorkflow)))
+      let isGitHub: Bool =
+        place == Self.gitHub
+        && (known == [Self.gitHub] || places.contains(Self.gitea) || places.contains(Self.forgejo))
+      files.append(
+        (
+          "\(place)/\(name).yaml",
+          job(isGitHub ? PipelineTemplates.gitHubWorkflow : PipelineTemplates.giteaWorkflow)
+        ))
     }
     guard places.contains(Self.gitLab) else { return }
     files.append((".gitlab/setup-configsync.yml", PipelineTemplates.gitLabTemplate))
@@ -72,7 +86,9 @@ struct Pipelines {
 
   /// Returns nil if the directory is no clone yet.
   private static func host(ofOriginIn root: String) -> String? {
-    guard FileManager.default.fileExists(atPath: root + "/.git"), let url: String = try? GitRepository(root).url(ofRemote: "origin") else { return nil }
+    guard FileManager.default.fileExists(atPath: root + "/.git"),
+      let url: String = try? GitRepository(root).url(ofRemote: "origin")
+    else { return nil }
     return url.firstMatch(of: /^(?:[a-z+]+:\/\/)?(?:[^@\/]*@)?([^:\/]+)/).map { $0.1.lowercased() }
   }
 }

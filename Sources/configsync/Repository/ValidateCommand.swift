@@ -40,7 +40,10 @@ struct ValidateCommand: AsyncParsableCommand {
   @Option(name: .shortAndLong, help: "text, json, sarif, junit, github or codequality (GitLab).")
   var output = Format.text
 
-  @Flag(help: "Treat warnings as errors. With --base, only those that the change adds, unless it is a rollback.")
+  @Flag(
+    help:
+      "Treat warnings as errors. With --base, only those that the change adds, unless it is a rollback."
+  )
   var strict = false
 
   @Flag(help: "Revalidate the working tree whenever a file changes, until interrupted.")
@@ -70,7 +73,9 @@ struct ValidateCommand: AsyncParsableCommand {
     let rev: String? = try await repository.gitName(of: rev)
     let base: String? = try await repository.gitName(of: base)
     let judged = try await ProgressLine.counting(cache) {
-      try await JudgedTree(at: rev, of: repository, since: base, trusting: trust.signers, pullRequest: PullRequestFacts(environment: ProcessInfo.processInfo.environment), cache)
+      try await JudgedTree(
+        at: rev, of: repository, since: base, trusting: trust.signers,
+        pullRequest: PullRequestFacts(environment: ProcessInfo.processInfo.environment), cache)
     }
     judged.noteMissingParent()
     if let note: String = judged.merge?.note { printError("configsync: note: \(note)") }
@@ -114,12 +119,16 @@ struct ValidateCommand: AsyncParsableCommand {
   }
 
   /// Returns the compilation with the warnings of the review. With `--strict`, new warnings become errors.
-  private func reviewed(_ judged: JudgedTree, by review: TreeReview, cache: CompileCache) async throws -> Compilation {
+  private func reviewed(_ judged: JudgedTree, by review: TreeReview, cache: CompileCache)
+    async throws -> Compilation
+  {
     var reviewed: Compilation = judged.compilation
     reviewed.diagnostics = reviewed.diagnostics(reviewing: judged.tree, by: review, cache: cache)
-    var failing: [Diagnostic] = strict ? reviewed.diagnostics.filter { $0.severity == .warning } : []
+    var failing: [Diagnostic] =
+      strict ? reviewed.diagnostics.filter { $0.severity == .warning } : []
     if let merge: PredictedMerge = judged.merge, !failing.isEmpty {
-      failing = try await merge.standingWarnings(cache: cache).added(among: failing, in: judged.tree)
+      failing = try await merge.standingWarnings(cache: cache).added(
+        among: failing, in: judged.tree)
       if !failing.isEmpty, try await merge.isRollback(cache: cache) { failing = [] }
     }
     let errors = Set(failing)

@@ -19,7 +19,8 @@ extension RollbackCommand {
     if remote == nil, !dryRun { try repository.checkCleanWorkingTree() }
     let tip: CommitID = try remote?.tip ?? repository.resolve()
     if site.clone == nil, !force { try checkHead(of: repository, isNotBehind: tip) }
-    var decision: RollbackPlanner.Decision = try await decide(request, at: site, onto: tip, branch: remote?.branch)
+    var decision: RollbackPlanner.Decision = try await decide(
+      request, at: site, onto: tip, branch: remote?.branch)
     let facts: CommitFacts = try repository.facts(of: decision.commit)
     var report = RollbackReport(source: site.status?.name, preview: decision.preview, form: form)
     report.commit = dryRun && decision.isNew ? nil : decision.commit
@@ -60,22 +61,29 @@ extension RollbackCommand {
 
   /// Pushes a rollback. If another push comes first, it is planned again, and must change the same values.
   private func push(
-    _ shown: RollbackPlanner.Decision, for request: RollbackRequest, to first: Delivery.Destination, at site: Delivery.Site
+    _ shown: RollbackPlanner.Decision, for request: RollbackRequest, to first: Delivery.Destination,
+    at site: Delivery.Site
   ) async throws -> RollbackPlanner.Decision {
     var decision: RollbackPlanner.Decision = shown
     var remote: Delivery.Destination = first
     for _ in 0..<Self.pushAttempts {
-      guard decision.isNew, let moved: Delivery.Destination = try await delivery.push(decision.commit, to: remote, at: site)
+      guard decision.isNew,
+        let moved: Delivery.Destination = try await delivery.push(
+          decision.commit, to: remote, at: site)
       else { return decision }
       remote = moved
       decision = try await decide(request, at: site, onto: moved.tip, branch: moved.branch)
       guard decision.isSameRollback(as: shown) else { break }
     }
     throw CommandFailure(
-      .unknown, "nothing was pushed, because '\(printableLine(remote.branch))' has changed since the preview. Repeat the command")
+      .unknown,
+      "nothing was pushed, because '\(printableLine(remote.branch))' has changed since the preview. Repeat the command"
+    )
   }
 
-  private func decide(_ request: RollbackRequest, at site: Delivery.Site, onto tip: CommitID, branch: String?) async throws
+  private func decide(
+    _ request: RollbackRequest, at site: Delivery.Site, onto tip: CommitID, branch: String?
+  ) async throws
     -> RollbackPlanner.Decision
   {
     let repository: GitRepository = site.repository

@@ -11,9 +11,12 @@ extension RollbackCommand {
   /// Restores values from the store's history, and holds the source.
   func rollBackWithoutGit(_ request: RollbackRequest, in found: Delivery.Resolution) async throws {
     guard let status: SourceStatus = found.status else {
-      throw CommandFailure(.unknown, "the store has no source for this repository; pass its name with --source")
+      throw CommandFailure(
+        .unknown, "the store has no source for this repository; pass its name with --source")
     }
-    let clone: GitRepository? = found.repository.flatMap { try? GitRepository($0.path, directory: status.directory) }
+    let clone: GitRepository? = found.repository.flatMap {
+      try? GitRepository($0.path, directory: status.directory)
+    }
     try await cluster.withClient { client in
       do {
         try await rollBack(request, of: status, clone: clone, in: client)
@@ -26,7 +29,8 @@ extension RollbackCommand {
   }
 
   private func rollBack(
-    _ request: RollbackRequest, of status: SourceStatus, clone: GitRepository?, in client: ConfigClient
+    _ request: RollbackRequest, of status: SourceStatus, clone: GitRepository?,
+    in client: ConfigClient
   ) async throws {
     let store = EtcdConfigTarget(client)
     let rollback = try await EmergencyRollback(
@@ -49,7 +53,9 @@ extension RollbackCommand {
       (try? await client.records().status(of: status.name))?.emergencyFix
       ?? "see 'configsync status'"
     if rollback.preview.changes?.contains(where: \.hasSecret) == true {
-      report.say("if that conflicts with a later secret, set the value again with 'configsync secret seal' or 'sops set'")
+      report.say(
+        "if that conflicts with a later secret, set the value again with 'configsync secret seal' or 'sops set'"
+      )
     }
     report.say(
       rollback.undoesTakeover

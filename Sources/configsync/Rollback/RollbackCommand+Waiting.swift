@@ -45,8 +45,12 @@ extension RollbackCommand {
       }
     }
     report.revision = fate.revision
-    let isRestored: Bool = status?.emergency != nil && decision.wasLive && decision.preview.changesNothing && report.pushed
-    if let status, fate.revision != nil || isRestored { try await verify(decision, in: status, report: &report) }
+    let isRestored: Bool =
+      status?.emergency != nil && decision.wasLive && decision.preview.changesNothing
+      && report.pushed
+    if let status, fate.revision != nil || isRestored {
+      try await verify(decision, in: status, report: &report)
+    }
     report.isLive = fate.revision != nil
     if !report.isLive, isRestored {
       report.isLive = true
@@ -72,15 +76,21 @@ extension RollbackCommand {
   }
 
   /// Ends the command unless the store has the rollback's values.
-  private func verify(_ decision: RollbackPlanner.Decision, in status: SourceStatus, report: inout RollbackReport) async throws {
+  private func verify(
+    _ decision: RollbackPlanner.Decision, in status: SourceStatus, report: inout RollbackReport
+  ) async throws {
     let applied: Int64? = report.revision
     let doubt: String? = try await cluster.withClient { client in
-      try await RollbackPlanner.Source(status: status, records: client.records(), store: EtcdConfigTarget(client))
-        .doubt(about: decision, appliedAt: applied)
+      try await RollbackPlanner.Source(
+        status: status, records: client.records(), store: EtcdConfigTarget(client)
+      )
+      .doubt(about: decision, appliedAt: applied)
     }
     guard let doubt else { return }
     report.revision = nil
-    try report.finish("not live: \(decision.preview.manualStep.map { doubt + ". " + $0 } ?? doubt + "; see 'configsync status'")")
+    try report.finish(
+      "not live: \(decision.preview.manualStep.map { doubt + ". " + $0 } ?? doubt + "; see 'configsync status'")"
+    )
     throw CommandFailure(.no, "")
   }
 }

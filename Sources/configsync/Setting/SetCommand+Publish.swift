@@ -49,7 +49,9 @@ extension SetCommand {
         location = .pullRequest(url: url)
         report.pullRequest = url
         report.commit = isNew ? commit : nil
-      } else if let moved: Delivery.Destination = try await delivery.push(commit, to: remote, at: site) {
+      } else if let moved: Delivery.Destination = try await delivery.push(
+        commit, to: remote, at: site)
+      {
         remote = moved
         continue
       } else {

@@ -33,10 +33,13 @@ same "$(code shop/api/none) $(code shop/web/none) $(code 'shop/?recurse') $(AS=r
 same "$(AS=nobody code shop/api/pool) $(AS=viewer code 'shop/?recurse')" '403 403'
 same "$(code shop/api/pool -X PUT -d 1) $(code 'shop/api/pool?dc=east') $(code ../session/create -X PUT)" '405 400 501'
 
-same "$(AS=root code 'empty?recurse') $(AS=root code 'empty/part?recurse')" '403 404'
+same "$(AS=root code 'empty?recurse') $(AS=root code 'empty/part?recurse')" '404 404'
+logs one 'denied a Consul read'
 echo 'part: {a: 1}' >empty.yaml
 publish
 eventually says 0 200 eval "AS=root code 'empty?recurse'"
+says 0 'X-Consul-Results-Filtered-By-ACLs: true' eval "AS=root kv 'empty?recurse' -i"
+logs one 'reads beyond --prefix'
 change empty.yaml s/part/other/
 eventually says 0 404 eval "AS=root code 'empty?recurse'"
 same "$(code ../catalog/services) $(code '../catalog/services?wait=60s')" '200 501'
@@ -61,6 +64,5 @@ says 0 'X-Consul-KnownLeader: false' kv shop/api/pool -i
 same "$(kv 'shop/api/pool?raw') $(code 'shop/api/pool?consistent')" '10 503'
 start_relay two 3 --prefix /shop/ --listen-http "$two" --trust-local --data-dir "$work/two"
 same "$(AT=$two code "shop/api?recurse&index=$second") $(AT=$two code 'shop/api?recurse')" '503 200'
-same "$(AT=$two code "shop/api?recurse&index=$second" -A Go-http-client/1.1) $(AT=$two code 'shop/api?recurse' -A Go-http-client/1.1)" '503 503'
-same "$(AT=$two code 'shop/api?recurse' -A Go-http-client/1.1 --interface 127.0.0.2)" 200
+same "$(AT=$two code "shop/api?recurse&index=$second" -A Go-http-client/1.1) $(AT=$two code 'shop/api?recurse' -A Go-http-client/1.1)" '503 200'
 says 1 '' grep -e canary- -e hunter2 "$work/one.log"

@@ -16,7 +16,7 @@ deploy agent DaemonSet
 set_pool 10
 configure_sinks <<'END'
 sinks:
-  - {name: api, namespace: acme, objects: [{configMap: api-env, env: {prefix: /production/api/}}], restart: [deployment/api]}
+  - {name: api, namespace: acme, fallback: true, objects: [{configMap: api-env, env: {prefix: /production/api/}}], restart: [deployment/api]}
   - name: others
     namespace: acme
     objects: [{configMap: queue-env, env: {prefix: /others/}}, {configMap: agent-env, env: {prefix: /others/}}]

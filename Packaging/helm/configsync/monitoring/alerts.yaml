@@ -194,7 +194,7 @@ groups:
           summary: A program keeps failing on the latest configuration.
           description: Run 'configsync status' to see which one, and push a fix or run 'configsync rollback'.
       - alert: ConsumerOutOfSync
-        expr: max by (cluster, namespace, cause) (configsync_health_problems{cause=~"consumer_missing|consumer_behind"}) > 0
+        expr: max by (cluster, namespace, cause) (configsync_health_problems{cause=~"consumer_missing|consumer_behind|consumer_duplicate"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

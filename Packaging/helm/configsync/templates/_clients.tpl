@@ -43,7 +43,11 @@
 
 {{- /* The pod also needs the volume `tmp`. */}}
 {{- define "runVolumes" -}}
+{{- with .Values.run.existingClaim -}}
+- {name: mirrors, persistentVolumeClaim: {claimName: {{ quote . }}}}
+{{- else -}}
 - {name: mirrors, emptyDir: {}}
+{{- end }}
 - {name: file, configMap: {name: {{ include "name" . }}-run}}
 - {name: reconciler, secret: {secretName: {{ include "secret" (list . "reconciler") }}, defaultMode: 0440}}
 {{- with .Values.run.existingSecret }}

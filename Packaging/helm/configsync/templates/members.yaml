@@ -97,6 +97,9 @@ spec:
             - --key-file=/etc/configsync/client/tls.key
             - --trusted-ca-file=/etc/configsync/client/ca.crt
             - --client-cert-user=cn
+            {{- if .Values.auth.required }}
+            - --initial-admin=root
+            {{- end }}
             - --peer-cert-file=/etc/configsync/peer/tls.crt
             - --peer-key-file=/etc/configsync/peer/tls.key
             - --peer-trusted-ca-file=/etc/configsync/peer/ca.crt

@@ -123,7 +123,8 @@ package struct SourceRoles: Sendable {
   private var reconcilerPermissions: [ClientPermission] {
     [
       all(.readWrite, prefix), all(.readWrite, ReservedKeys.source(source)),
-      all(.read, ReservedKeys.sources), all(.readWrite, TypeMark.key(for: prefix)),
+      all(.read, ReservedKeys.sources), all(.read, ReservedKeys.removals),
+      all(.readWrite, TypeMark.key(for: prefix)),
       all(.readWrite, CandidateKeys.prefix + prefix),
       all(.readWrite, ReservedKeys.consumers(of: prefix)),
     ] + (prefix == "/" ? [] : [one(String(prefix.dropLast()))])

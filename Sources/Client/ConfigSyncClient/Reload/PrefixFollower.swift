@@ -71,7 +71,7 @@ struct PrefixFollower: KeySource {
         tell(.interrupted)
         let delay: Duration = backoff.withLock { $0.next() }
         let count: Int = backoff.withLock { $0.failures }
-        if error is RestoreGuard.Lag, !exchange(&isLagging, with: true) {
+        if error is RestoreWait.Reason, !exchange(&isLagging, with: true) {
           tell(.lagging)
           tell(.failing(reason: "\(error)"))
         } else if count == ConsumerLimits.failuresUntilAlert, !isLagging {

@@ -3,56 +3,42 @@ import RecordModel
 
 /// Keeps a consumer from replacing its keys with older ones from a restored or rebuilt store.
 struct RestoreGuard: Sendable {
-  /// The store is behind the consumer's copy.
-  struct Lag: Error, CustomStringConvertible {
-    var description: String = RestoreWait.reason
-  }
-
   private let start: ContinuousClock.Instant = .now
   private var wait = RestoreWait()
 
   /// Reads the keys that may follow a copy.
   ///
-  /// - Throws: `Lag` if the copy must stay in use.
+  /// - Throws: `RestoreWait.Reason` if the copy must stay in use.
   mutating func load(with reader: PrefixReader, after copy: ConfigKeys?) async throws
     -> PrefixReader.Reading
   {
-    // Rendered files are a copy too, whose age is unknown.
-    if copy == nil, !reader.settings.startsFromStaleKeys {
-      let origin: StoreOrigin = try await reader.client.origin(.withSources)
-      if reader.settings.scopes.contains(where: { origin.isLagging(under: $0.folder) }) {
-        throw Lag()
-      }
+    // Rendered files are a copy too, whose age and values are unknown.
+    let beforeFiles: StoreOrigin? =
+      copy == nil && !reader.settings.startsFromStaleKeys
+      ? try await reader.client.origin(.withSources) : nil
+    if reader.settings.scopes.contains(where: { beforeFiles?.isLagging(under: $0.folder) == true })
+    {
+      throw RestoreWait.Reason.lagging
     }
     var reading: PrefixReader.Reading = try await reader.load()
-    if let copy, reading.isFromAnotherHistory(than: copy) {
+    if beforeFiles?.awaitsSource == true,
+      reading.keys.valuesByKey.isEmpty
+    {
+      throw RestoreWait.Reason.noLiveSource
+    }
+    if let copy, wait.hasDiverged || reading.isFromAnotherHistory(than: copy) {
       let origin: StoreOrigin = try await reader.client.origin(.withSources)
-      try check(reading, against: copy, in: origin)
+      let old: [[UInt8]: [UInt8]] = copy.valuesByKey
+      let new: [[UInt8]: [UInt8]] = reading.keys.valuesByKey
+      try wait.check(
+        (copy.cluster, copy.revision), against: (reading.keys.cluster, reading.lastPut),
+        differingIn: Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }, origin: origin,
+        at: start.duration(to: .now))
       // The source may have caught up only after the first read.
       reading = try await reader.load()
     }
     wait = RestoreWait()
     return reading
-  }
-
-  private mutating func check(
-    _ reading: PrefixReader.Reading, against copy: ConfigKeys, in origin: StoreOrigin
-  ) throws(Lag) {
-    if copy.revision < reading.lastPut, reading.lastPut <= origin.restoredRevision ?? 0 { return }
-    let old: [[UInt8]: [UInt8]] = copy.valuesByKey
-    let new: [[UInt8]: [UInt8]] = reading.keys.valuesByKey
-    let differing: [[UInt8]] = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }
-    if wait.keepsCopy(
-      from: copy.cluster, differingIn: differing, origin: origin, at: start.duration(to: .now))
-    {
-      throw Lag()
-    }
-    for (before, after) in zip(copy.all, reading.keys.all)
-    where before.count > 0 && after.count == 0 && origin.isLagging(at: after.prefix.utf8) == nil {
-      throw Lag(
-        description:
-          "the store has lost all keys under \(after.prefix), so the previous values stay in use")
-    }
   }
 }
 

@@ -93,7 +93,7 @@ final class RosterEntries: Sendable {
     }
     return records.flatMap {
       RecentInstance.entries(
-        of: $0, after: farewell, since: .init(time: start, revision: revision),
+        of: $0, after: farewell, since: (time: start, revision: revision),
         now: Int64(Date().timeIntervalSince1970))
     }
   }

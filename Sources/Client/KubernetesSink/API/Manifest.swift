@@ -56,7 +56,13 @@ struct Manifest: Decodable, Sendable {
   }
 
   private struct Status: Decodable {
-    struct Condition: Decodable { var reason: String? }
+    struct Condition: Decodable {
+      var type: String
+      var status: String
+      var reason: String?
+      var message: String?
+    }
+
     var observedGeneration: Int?
     var replicas: Int?
     var updatedReplicas: Int?
@@ -109,6 +115,11 @@ struct Manifest: Decodable, Sendable {
     workload.partition = spec?.updateStrategy?.rollingUpdate?.partition ?? 0
     workload.template = digest(ignoring: [annotation, "kubectl.kubernetes.io/restartedAt"])
     workload.hold = hold
+    workload.condition = [
+      ("ReplicaFailure", "True"), ("Progressing", "False"), ("Available", "False"),
+    ].lazy.compactMap { type, state in
+      status?.conditions?.first { $0.type == type && $0.status == state }
+    }.first.map { "\($0.reason ?? $0.type): \($0.message ?? "")" }
     workload.inputs = spec?.template.spec.uses ?? []
     workload.otherWriter = otherWriter
     return workload

@@ -72,7 +72,8 @@ struct PodList: Decodable, Sendable {
     var waitsFor: String? { state?["waiting"]?.reason }
     var lacksImage: Bool { waitsFor?.contains("Image") == true }
     var crashesRepeatedly: Bool {
-      waitsFor == "CrashLoopBackOff" && restartCount > 0 || restartCount > 1
+      waitsFor == "CrashLoopBackOff" && restartCount > 0
+        || restartCount > 1 && state?["running"] == nil
     }
     /// A container also can't start if it refers to a key that the data lacks.
     var hasTriedData: Bool { waitsFor == nil || waitsFor == "CreateContainerConfigError" }

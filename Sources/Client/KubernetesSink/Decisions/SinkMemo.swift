@@ -4,6 +4,7 @@ struct SinkMemo: Equatable, Sendable {
   static let rejectedAnnotation: String = "configsync/rejected-revision"
   private static let revisionAnnotation: String = "configsync/previous-revision"
   private static let templatesAnnotation: String = "configsync/previous-templates"
+  private static let failedAnnotation: String = "configsync/rejected-templates"
   private static let stampAnnotation: String = "configsync/previous-stamp"
 
   /// The version to fall back to. It is removed once an update has succeeded.
@@ -13,15 +14,16 @@ struct SinkMemo: Equatable, Sendable {
   var previousTemplates: [String] = []
   /// The revision whose data was taken back. An operator removes it to retry.
   var rejectedRevision: Int64?
+  var rejectedTemplates: [String] = []
 
   var annotations: [String: String] {
     [
       Self.revisionAnnotation: previousRevision.map { String($0) },
       Self.stampAnnotation: previousStamp,
-      Self.templatesAnnotation: previousTemplates.isEmpty
-        ? nil : previousTemplates.joined(separator: ","),
+      Self.templatesAnnotation: previousTemplates.joined(separator: ","),
+      Self.failedAnnotation: rejectedTemplates.joined(separator: ","),
       Self.rejectedAnnotation: rejectedRevision.map { String($0) },
-    ].compactMapValues(\.self)
+    ].compactMapValues { $0 == "" ? nil : $0 }
   }
 }
 
@@ -30,11 +32,14 @@ extension SinkMemo {
     func revision(_ name: String) -> Int64? {
       annotations[name].flatMap { Int64($0) }.flatMap { $0 > 0 ? $0 : nil }
     }
+    func list(_ name: String) -> [String] {
+      annotations[name]?.split(separator: ",").map(String.init) ?? []
+    }
     self.init(
       previousRevision: revision(Self.revisionAnnotation),
       previousStamp: annotations[Self.stampAnnotation],
-      previousTemplates: annotations[Self.templatesAnnotation]?.split(separator: ",").map(
-        String.init) ?? [],
-      rejectedRevision: revision(Self.rejectedAnnotation))
+      previousTemplates: list(Self.templatesAnnotation),
+      rejectedRevision: revision(Self.rejectedAnnotation),
+      rejectedTemplates: list(Self.failedAnnotation))
   }
 }

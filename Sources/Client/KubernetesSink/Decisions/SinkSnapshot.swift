@@ -7,6 +7,7 @@ struct SinkSnapshot: Sendable {
   var history: [Int64: [ObjectData]] = [:]
 
   var memo: SinkMemo { objects[0]?.memo ?? SinkMemo() }
+  var templates: [String] { workloads.compactMap { $0?.template } }
 }
 
 /// An existing ConfigMap or Secret.
@@ -48,12 +49,15 @@ extension Sink {
 
   /// Returns the reason why restarted pods would not get the data; nil if they would.
   func usageObstacle(for data: [ObjectData], in snapshot: SinkSnapshot) -> String? {
+    if let missing: Int = snapshot.workloads.firstIndex(of: nil) {
+      return "\(workloads[missing]) does not exist in the namespace \(namespace)"
+    }
     let hint: String = ". If a program reads it in another way, set 'indirect: true' on the object"
     for case (let resource, let workload?) in zip(workloads, snapshot.workloads)
     where !isUsed(by: workload) {
       return "\(resource) does not use \(objects[0].resource)" + hint
     }
-    guard !workloads.isEmpty, !snapshot.workloads.contains(nil) else { return nil }
+    guard !workloads.isEmpty else { return nil }
     for (object, values) in zip(objects, data) where !object.isIndirect {
       let uses: [ObjectUse] = snapshot.workloads.flatMap { $0?.inputs ?? [] }.filter {
         $0.resource == object.resource

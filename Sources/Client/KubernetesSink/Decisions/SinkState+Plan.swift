@@ -9,19 +9,10 @@ extension SinkState {
     var stamp: String?
   }
 
-  /// The data that a failed update returns to.
-  struct Fallback: Sendable {
-    var data: [ObjectData]
-    /// The revision that it is based on; nil if that is unknown.
-    var revision: Int64?
-    /// The earlier goals that differed from their fallbacks in the same values as this goal does.
-    var previousGoals: [[ObjectData]] = []
-  }
-
   enum Verdict: Equatable, Sendable {
     case accepted
     case rollingOut
-    /// The update makes no progress, and nothing shows that the keys are the cause.
+    /// The update makes no progress, but may yet succeed.
     case stuck(String)
     /// A setting or a permission is in the way, which says nothing about a candidate.
     case blocked(String)
@@ -50,6 +41,7 @@ extension SinkState {
     var workloads: [Int] = []
     /// The time at which the verdict can change without a change in the cluster.
     var wakeTime: Duration?
+    var hasIncompleteWorkload: Bool = false
 
     var hasWrites: Bool { !objects.isEmpty || !workloads.isEmpty }
   }
@@ -59,8 +51,8 @@ extension SinkState {
     var data: Result<[ObjectData], ConfigRejection>
     var revision: Int64
     var isCandidate: Bool = false
-    /// The fallback, if a rollback or a secret refresh has changed it.
-    var fallback: Fallback?
+    /// The revision that has `fallbackData`, if a return to it undoes no rollback and no secret.
+    var wayBack: Int64?
     /// The stamp to use if the data has changed. It is random, since a hash would let the readers
     /// of a workload guess a weak secret.
     var freshStamp: String

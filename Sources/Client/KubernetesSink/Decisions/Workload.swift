@@ -17,6 +17,8 @@ struct Workload: Sendable, Equatable {
   var exceededDeadline: Duration?
   /// The reason why a new template replaces no pod, such as "is paused".
   var hold: String?
+  /// The controller's message about what keeps the workload from being complete.
+  var condition: String?
   var inputs: [ObjectUse] = []
   var otherWriter: String?
   /// Nil if the sink may not list pods.

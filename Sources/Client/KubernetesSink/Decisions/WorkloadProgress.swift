@@ -5,8 +5,16 @@ struct WorkloadProgress: Sendable {
     /// The standing can change at this time without a change in the cluster.
     case updating(until: Duration)
     case stuck(String)
-    /// The workload was serving, and fails with nothing changed but the data.
-    case harmed(String)
+    case failing(Failure)
+  }
+
+  /// Pods with the current data crash, or don't become ready.
+  struct Failure: Equatable, Sendable {
+    let reason: String
+    /// True if the workload was serving, and nothing but the data has changed.
+    var isEvidence: Bool = true
+    /// The time from which it is more than a slow start.
+    let persistsAt: Duration
   }
 
   /// The template that served with the last good data; nil if the workload was not serving.
@@ -27,6 +35,10 @@ struct WorkloadProgress: Sendable {
   private var brokenSlots: Set<String> = []
   private var progress: (readyPods: Int, time: Duration)?
   private var failingSince: [String: Duration] = [:]
+  /// The failing pods that have been seen crashing. Between two crashes, a pod only looks unready.
+  private var crashed: Set<String> = []
+  /// The end of the time in which a canary's pods may restart, and whether one has done so after it was ready.
+  private var startup: (end: Duration, hasRestarted: Bool)?
 
   init(of resource: Resource, in sink: Sink) {
     self.resource = resource
@@ -41,6 +53,7 @@ struct WorkloadProgress: Sendable {
     settled = nil
     progress = nil
     failingSince = [:]
+    startup = nil
   }
 
   /// Takes over an update that an earlier process has completed.
@@ -77,7 +90,13 @@ struct WorkloadProgress: Sendable {
   mutating func judge(_ workload: Workload, onTrial: Bool, at now: Duration) -> Standing {
     isStamped = true
     note(workload, at: now)
-    if onTrial, let reason: String = relapse(of: workload) { return .harmed(reason) }
+    let startupEnd: Duration = startup?.end ?? now + startupTime
+    startup = startup ?? (startupEnd, false)
+    if onTrial, let reason: String = relapse(of: workload) {
+      guard now < startupEnd else { return .failing(Failure(reason: reason, persistsAt: now)) }
+      startup?.hasRestarted = true
+      settled = nil
+    }
     if let completeSince, workload.desired > 0, now < completeSince + SinkLimits.settleTime,
       settled == nil || onTrial
     {
@@ -87,37 +106,60 @@ struct WorkloadProgress: Sendable {
       settled = workload
       if onTrial { servingTemplate = workload.template }
     }
+    if onTrial, startup?.hasRestarted == true, now < startupEnd {
+      return .updating(until: startupEnd)
+    }
     // A Deployment's condition may be left from an earlier update, so the time must have passed, too.
     let limit: Duration = min(readyTimeout, workload.exceededDeadline ?? readyTimeout)
     let deadline: Duration = (progress?.time ?? now) + limit
     // Later failures of live data have other causes, but a candidate is on trial until it is live.
     if workload.isComplete || settled != nil && !onTrial {
-      if workload.available == 0, workload.pods?.contains(where: { $0.state == .crashing }) == true
+      if workload.available == 0,
+        let since: Duration = crashed.compactMap({ failingSince[$0] }).min()
       {
-        return .stuck("\(resource) had become ready, but its pods crash now")
+        guard settled?.desired == 0 else {
+          return .stuck("\(resource) had become ready, but its pods crash now")
+        }
+        return .failing(
+          Failure(
+            reason: "the first pods of \(resource) with this data crash", isEvidence: false,
+            persistsAt: since + startupTime))
       }
       guard let reason: String = leftover(of: workload) else { return .done }
       return now < deadline && workload.partition == 0 ? .updating(until: deadline) : .stuck(reason)
     }
+    return standing(ofIncomplete: workload, onTrial: onTrial, limit: limit, at: now)
+  }
+
+  private var startupTime: Duration { min(SinkLimits.startupTime, readyTimeout) }
+
+  /// - Parameter limit: the time for which the update may make no progress.
+  private func standing(
+    ofIncomplete workload: Workload, onTrial: Bool, limit: Duration, at now: Duration
+  ) -> Standing {
+    let deadline: Duration = (progress?.time ?? now) + limit
     let overdue: String = "\(resource) did not become ready within \(limit.components.seconds)s"
     guard let pods: [Pod] = workload.pods else {
-      guard now >= deadline || workload.hold != nil else { return .updating(until: deadline) }
       if let hold: String = workload.hold { return .stuck("\(resource) \(hold)") }
+      guard now >= deadline else { return .updating(until: deadline) }
       return onTrial
-        ? .harmed(overdue)
+        ? .failing(Failure(reason: overdue, persistsAt: now))
         : .stuck(overdue + ", and the sink's Role doesn't let it list pods to find out why")
     }
     let failed: [Pod] = pods.filter { pod in
-      guard let since: Duration = failingSince[pod.name] else { return false }
-      return pod.state == .crashing || now >= max(deadline, since + limit)
+      failingSince[pod.name].map { crashed.contains(pod.name) || now >= max(deadline, $0 + limit) }
+        ?? false
     }
-    let failure: String =
-      failed.contains { $0.state == .crashing }
-      ? "\(resource) did not become ready, because its new pods crash" : overdue
-    if isEvidence(failed, in: workload, onTrial: onTrial) { return .harmed(failure) }
-    if let reason: String = failed.isEmpty ? blocker(of: workload) : failure {
-      return .stuck(reason)
+    if !failed.isEmpty {
+      let firstCrash: Duration? = crashed.compactMap { failingSince[$0] }.min()
+      return .failing(
+        Failure(
+          reason: firstCrash == nil
+            ? overdue : "\(resource) did not become ready, because its new pods crash",
+          isEvidence: isEvidence(failed, in: workload, onTrial: onTrial),
+          persistsAt: firstCrash.map { $0 + startupTime } ?? now))
     }
+    if let reason: String = blocker(of: workload) { return .stuck(reason) }
     let next: Duration? = now < deadline ? deadline : failingSince.values.min().map { $0 + limit }
     let waiting: String =
       pods.first { $0.state == .pending }.map {
@@ -134,10 +176,15 @@ struct WorkloadProgress: Sendable {
       progress = (ready, now)
     }
     completeSince = workload.isComplete ? completeSince ?? now : nil
-    let failing: [(String, Duration)] = (new ?? []).filter(\.isFailing).map {
-      ($0.name, failingSince[$0.name] ?? now)
+    // Without a readiness probe, a pod is briefly ready between its crashes.
+    let failing: [Pod] = (new ?? []).filter {
+      $0.isFailing
+        || crashed.contains($0.name)
+          && completeSince.map { now < $0 + SinkLimits.settleTime } == true
     }
-    failingSince = Dictionary(failing, uniquingKeysWith: min)
+    failingSince = Dictionary(
+      failing.map { ($0.name, failingSince[$0.name] ?? now) }, uniquingKeysWith: min)
+    crashed = Set(failing.filter { $0.state == .crashing || crashed.contains($0.name) }.map(\.name))
   }
 
   private func isEvidence(_ failed: [Pod], in workload: Workload, onTrial: Bool) -> Bool {

@@ -20,6 +20,8 @@ struct Sink: Sendable {
   var objects: [SinkObject] = []
   var workloads: [Resource] = []
   var isCanary: Bool = false
+  /// True if live data that crashes the pods is taken back.
+  var fallsBack: Bool = false
   var labels: [String: String] = [:]
   /// Keys and prefixes that are secret although the store doesn't encrypt them.
   var secrets: [String] = []

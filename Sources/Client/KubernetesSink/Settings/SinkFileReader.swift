@@ -5,7 +5,8 @@ import Sidecar
 /// A reader of the sink's config file that reports all errors, not only the first.
 package struct SinkFileReader: SettingsFileReader {
   private static let sinkKeys: [String] = [
-    "canary", "labels", "name", "namespace", "objects", "readyTimeout", "restart", "secrets",
+    "canary", "fallback", "labels", "name", "namespace", "objects", "readyTimeout", "restart",
+    "secrets",
   ]
   private static let environmentKeys: [String] = [
     "allowEmpty", "key", "prefix", "variableCase", "variablePrefix", "variableSeparator",
@@ -88,6 +89,7 @@ package struct SinkFileReader: SettingsFileReader {
         }
       case "canary":
         sink.isCanary = boolean(member)
+      case "fallback": sink.fallsBack = boolean(member)
       default: unknown(member, among: Self.sinkKeys)
       }
     }

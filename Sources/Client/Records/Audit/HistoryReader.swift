@@ -22,7 +22,9 @@ package enum PastValue: Hashable, Sendable {
 
   /// Replaces a compacted value with that in a commit, if the commit has the key.
   package func recovering(_ key: [UInt8], from keys: KeySpace?) -> PastValue {
-    guard self == .compacted, let item: KeySpace.Item = keys?[ConfigPath(key: String(decoding: key, as: UTF8.self))] else { return self }
+    guard self == .compacted,
+      let item: KeySpace.Item = keys?[ConfigPath(key: String(decoding: key, as: UTF8.self))]
+    else { return self }
     return .fromGit(item.secret != nil ? Self.redacted : item.value)
   }
 }
@@ -67,23 +69,34 @@ package struct HistoryReader {
     read: (_ revision: Int64) async throws -> [Version]
   ) async throws -> [Version] {
     var found: [Int64: PastValue] = [:]
-    for version in trail.versions { found[version.revision] = version.isDeletion ? .absent : .compacted }
-    for revision in trail.versions.filter({ !$0.isDeletion }).map(\.revision) + trail.undecided + [oldest] where revision > 0 {
-      for version in try await read(revision) where version.revision < end && version.revision >= trail.end ?? 0 {
-        if found[version.revision] ?? .compacted == .compacted { found[version.revision] = version.value }
+    for version in trail.versions {
+      found[version.revision] = version.isDeletion ? .absent : .compacted
+    }
+    for revision in trail.versions.filter({ !$0.isDeletion }).map(\.revision) + trail.undecided + [
+      oldest
+    ] where revision > 0 {
+      for version in try await read(revision)
+      where version.revision < end && version.revision >= trail.end ?? 0 {
+        if found[version.revision] ?? .compacted == .compacted {
+          found[version.revision] = version.value
+        }
       }
     }
     for version in trail.versions where found[version.revision] == .compacted {
       guard let files: LiveFiles = version.files else { continue }
-      found[version.revision] = try await PastValue.compacted.recovering(key, from: compile(files, version.source))
+      found[version.revision] = try await PastValue.compacted.recovering(
+        key, from: compile(files, version.source))
     }
     return found.sorted { $0.key > $1.key }.map { Version(revision: $0.key, value: $0.value) }
   }
 
   package func keys(around entry: AuditEntry) async throws -> CommitKeys {
-    guard let files: LiveFiles = entry.files, let after: KeySpace = try await compile(files, entry.source) else { return CommitKeys() }
+    guard let files: LiveFiles = entry.files,
+      let after: KeySpace = try await compile(files, entry.source)
+    else { return CommitKeys() }
     // A correction replaced the values of another client, which Git does not have.
-    guard entry.applied != nil, let previous: LiveFiles = try await records.files(at: entry.revision - 1, of: entry.source)
+    guard entry.applied != nil,
+      let previous: LiveFiles = try await records.files(at: entry.revision - 1, of: entry.source)
     else { return CommitKeys(after: after) }
     return try await CommitKeys(before: compile(previous, entry.source), after: after)
   }

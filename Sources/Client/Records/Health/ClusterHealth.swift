@@ -112,7 +112,7 @@ package struct ClusterHealth: Sendable {
 
 extension Array {
   /// Returns the first element for each key, in the original order.
-  func uniqued<Key: Hashable>(by key: (Element) -> Key) -> [Element] {
+  package func uniqued<Key: Hashable>(by key: (Element) -> Key) -> [Element] {
     var seen: Set<Key> = []
     return filter { seen.insert(key($0)).inserted }
   }

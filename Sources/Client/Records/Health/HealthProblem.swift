@@ -18,6 +18,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     case consumerRejected = "consumer_rejected"
     case consumerFailing = "consumer_failing"
     case consumerMissing = "consumer_missing"
+    case consumerDuplicate = "consumer_duplicate"
     case consumerBehind = "consumer_behind"
     case consumerCertificate = "consumer_certificate_expiring"
     case relayMissing = "relay_missing"
@@ -47,7 +48,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
       .notStarted, .unreachable, .noLeader, .alarm, .quotaFull, .dataDiffer, .memberCertificate,
       .noFaultTolerance, .recordsUnreadable, .consumerRejected, .consumerCertificate, .relayMissing,
       .relayStale, .relayCertificate, .backupFailed, .backupOverdue, .consumerMissing,
-      .consumerBehind, .consumerFailing,
+      .consumerBehind, .consumerFailing, .consumerDuplicate,
     ]
 
     /// The causes whose problems name a source.

@@ -62,7 +62,9 @@ package struct HealthReport: Sendable {
         .compactMap(\.self)
       for roster in rosters {
         let failures: [Roster.Failure] = roster.openFailures(now: now)
-        problems += failures.compactMap(\.problem) + [roster.silenceProblem].compactMap(\.self)
+        problems +=
+          failures.compactMap(\.problem) + [roster.silenceProblem].compactMap(\.self)
+          + roster.namesakeProblems(among: consumers ?? [])
         uncheckedParts += failures.filter { $0.problem == nil }.map(\.text)
         if roster.silenceProblem == nil, let silence: String = roster.silence {
           uncheckedParts.append(silence)

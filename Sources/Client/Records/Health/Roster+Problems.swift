@@ -12,6 +12,22 @@ extension Roster {
       "consumer \(shortList(of: names, limit: 10)) of \(oneLine(prefix)) stopped reporting\(route), and may miss commits"
   }
 
+  /// Returns a problem for each sink that runs twice. One process would hide the end of the other.
+  func namesakeProblems(among consumers: [ConsumerRecord]) -> [HealthProblem] {
+    instances(.running).filter { entry in
+      entry.isPermanent == true
+        && consumers.count { $0.prefix == prefix && $0.instance == entry.name } > 1
+    }.map { entry in
+      HealthProblem(
+        cause: .consumerDuplicate,
+        message:
+          "several sinks of \(oneLine(prefix)) are named \(oneLine(entry.name, bytes: HealthLimits.nameBytes)), so the loss of one would go unnoticed",
+        fix:
+          "give each sink its own name. The record of a killed process expires after --record-ttl",
+        prefixes: [prefix])
+    }
+  }
+
   /// Returns nil unless a sink is silent, or all instances are.
   package var silenceProblem: HealthProblem? {
     guard let silence,

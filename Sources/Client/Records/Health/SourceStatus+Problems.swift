@@ -10,7 +10,9 @@ extension SourceStatus {
     problems += rollouts.problems
     if let refusal = breakingRefusal { problems.append(problem(of: refusal)) }
     if let emergency { problems.append(problem(of: emergency)) }
-    if let found = state?.problem(of: name, needsForce: suspension?.needsForce == true), emergency == nil || found.cause != .suspended {
+    if let found = state?.problem(of: name, needsForce: decision?.needsForce == true),
+      emergency == nil || found.cause != .suspended
+    {
       problems.append(found)
     }
     problems += reconcilers.flatMap { $0.problems(of: name, in: state?.kind, now: now) }
@@ -129,7 +131,10 @@ extension StateRecord {
         .frozen, "wait for the freeze to end, or use 'configsync apply --during-freeze REASON'"
       )
     case .stale:
-      found = (.stale, "check the repository or the secret store that the error names, and the reconciler's access to it; the reconciler retries automatically")
+      found = (
+        .stale,
+        "check the repository or the secret store that the error names, and the reconciler's access to it; the reconciler retries automatically"
+      )
     case .stopped: found = (.stopped, "resolve the error; the reconciler retries at each poll")
     case .drifted:
       found = (.drifted, "commit the new values, or revert them with 'configsync apply'")
@@ -152,9 +157,11 @@ extension PresenceRecord {
   package func problems(
     of source: String, in state: StateRecord.Kind?, now: Int64
   ) -> [HealthProblem] {
+    let name: String = oneLine(instance, bytes: HealthLimits.nameBytes)
     let label: String =
-      "\(isActive ? "reconciler" : "standby reconciler") "
-      + "\(oneLine(instance, bytes: HealthLimits.nameBytes)) of source \(source)"
+      source == Self.unnamedSource
+      ? "reconciler \(name), which has never fetched its repository,"
+      : "\(isActive ? "reconciler" : "standby reconciler") \(name) of source \(source)"
     var problems: [HealthProblem] = []
     if let failure, !failure.isReported(by: state) {
       let found: (cause: HealthProblem.Cause, text: String, fix: String) =

@@ -4,7 +4,7 @@ import StoreModel
 extension RecordReader {
   /// Returns the status of every source that has one, sorted by name.
   package func statuses() async throws -> [SourceStatus] {
-    var all: [SourceStatus] = try await collectFromSources { source in
+    var all: [SourceStatus] = try await collect(from: reportedSources()) { source in
       try await status(of: source).map { [$0] } ?? []
     }
     for index in all.indices {

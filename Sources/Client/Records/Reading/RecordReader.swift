@@ -21,6 +21,11 @@ package struct RecordReader: Sendable {
   ///
   /// - Complexity: at most one small request per source.
   package func sources() async throws -> [String] {
+    try await reportedSources().filter { $0 != PresenceRecord.unnamedSource }
+  }
+
+  /// Returns the sources, and the placeholder of reconcilers that don't know the name of theirs.
+  package func reportedSources() async throws -> [String] {
     var query: RecordQuery = RecordQuery(prefix: ReservedKeys.sources)
     query.content = .keys
     query.limit = RecordLimits.namePage

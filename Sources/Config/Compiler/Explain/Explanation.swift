@@ -66,9 +66,12 @@ public func explain(
 extension KeySpace {
   /// Returns the published spelling of a Spring property; any other key as it is.
   fileprivate func spelling(of key: ConfigPath, under settings: Settings) -> ConfigPath {
-    guard self[key] == nil, let document: ConfigPath = settings.springDocument(of: key) else { return key }
+    guard self[key] == nil, let document: ConfigPath = settings.springDocument(of: key) else {
+      return key
+    }
     let identity: ConfigPath = settings.identity(of: key)
-    return items.first { $0.key.isInside(document) && settings.identity(of: $0.key) == identity }?.key ?? key
+    return items.first { $0.key.isInside(document) && settings.identity(of: $0.key) == identity }?
+      .key ?? key
   }
 }
 

@@ -99,9 +99,12 @@ struct IncrementalCompiler {
     next.symbolicLinks.removeAll { changed.contains(ConfigPath(escaped: $0.path)) }
     next.symbolicLinks += differences.compactMap(\.new).filter { $0.kind == .symlink }
     let rules = PublishingRules(settings: state.settings)
-    for link in next.symbolicLinks where rules.name(of: link).flatMap(state.settings.composition) != nil {
+    for link in next.symbolicLinks
+    where rules.name(of: link).flatMap(state.settings.composition) != nil {
       let old: SourceTree.File? = state.tree.target(of: link)
-      guard old?.path != next.tree.target(of: link)?.path || changed.contains(ConfigPath(escaped: old?.path ?? "")),
+      guard
+        old?.path != next.tree.target(of: link)?.path
+          || changed.contains(ConfigPath(escaped: old?.path ?? "")),
         let file: PublishedFile = try published(link)
       else { continue }
       try compile(file)

@@ -76,7 +76,8 @@ struct LayeredNamespace {
       fileExtension: file.reading.fileExtension, under: settings.prefix)
     // Rules may match the path in the namespace, or the file in its layer.
     let rules = PublishingRules(settings: settings)
-    let schemas: [NamedSchema] = rules.schemas(for: namespace + "/" + inner) + rules.schemas(of: file, parsed)
+    let schemas: [NamedSchema] =
+      rules.schemas(for: namespace + "/" + inner) + rules.schemas(of: file, parsed)
     for document in Document.all(of: file, parsed, at: path, schemas: schemas.unique()) {
       // The documents of a file with several are merged by name, as files are by path.
       let inside = document.path == path ? "" : "\0" + document.path.lastSegment

@@ -20,7 +20,8 @@ struct LostLayers {
   init(in new: SourceTree, since old: SourceTree, settings: Settings, cache: CompileCache) {
     self.settings = settings
     let differences: [SourceTree.Difference] = new.differences(from: old)
-    changes = Dictionary(uniqueKeysWithValues: differences.map { (ConfigPath(escaped: $0.path), $0) })
+    changes = Dictionary(
+      uniqueKeysWithValues: differences.map { (ConfigPath(escaped: $0.path), $0) })
     let compiler = UnitCompiler(new, settings, cache, by: JsonnetDeadline())
     let rules = PublishingRules(settings: settings)
     let lost: [String] = differences.compactMap { difference in
@@ -33,8 +34,11 @@ struct LostLayers {
       let plan = CompositionPlan(settings, in: old)
       for name in lost {
         for document in (plan.users[ExactText(name)] ?? []).map({ plan.documents[$0] })
-        where document.files.contains(where: { $0 != name && new.file(at: settings.path(ofName: $0)) != nil }) {
-          losses.append(Loss(path: settings.path(ofName: name), key: document.path(under: settings.prefix)))
+        where document.files.contains(where: {
+          $0 != name && new.file(at: settings.path(ofName: $0)) != nil
+        }) {
+          losses.append(
+            Loss(path: settings.path(ofName: name), key: document.path(under: settings.prefix)))
         }
       }
     }
@@ -48,31 +52,41 @@ struct LostLayers {
   }
 
   /// Returns a diagnostic for each lost layer that changes values.
-  func diagnostics(from old: KeySpace, to new: KeySpace, severity: Diagnostic.Severity) -> [Diagnostic] {
+  func diagnostics(from old: KeySpace, to new: KeySpace, severity: Diagnostic.Severity)
+    -> [Diagnostic]
+  {
     guard !losses.isEmpty else { return [] }
     let changed = SortedMap<ConfigPath, KeySpaceDiff.Change>(
-      KeySpaceDiff(from: old, to: new).changes.filter { !settings.delegated.contains($0.key) }.map { (key: $0.key, value: $0) })
+      KeySpaceDiff(from: old, to: new).changes.filter { !settings.delegated.contains($0.key) }.map {
+        (key: $0.key, value: $0)
+      })
     var found: [Diagnostic] = []
     var reported: Set<String> = []
-    for loss in losses where found.count < CompilerLimits.diagnosticsPerFile && !reported.contains(loss.path) {
+    for loss in losses
+    where found.count < CompilerLimits.diagnosticsPerFile && !reported.contains(loss.path) {
       var elements = changed.elements(from: loss.key.appending(""))
       var inside: [KeySpaceDiff.Change] = [changed[loss.key]].compactMap(\.self)
       while let next = elements.next(), next.key.isInside(loss.key) { inside.append(next.value) }
       let keys: [String] = inside.filter { isCaused($0, byLossOf: loss.path) }.map(\.key.text)
       guard !keys.isEmpty else { continue }
       reported.insert(loss.path)
-      let verb: String = changes[ConfigPath(escaped: loss.path)]?.new == nil ? "removing" : "emptying"
+      let verb: String =
+        changes[ConfigPath(escaped: loss.path)]?.new == nil ? "removing" : "emptying"
       found.append(
         Diagnostic(
           .composeRemoved, severity, at: SourceSpan(file: loss.path), key: loss.key,
           "\(verb) this layer changes " + shortList(of: keys, limit: 3),
-          hint: "restore the file; if this is intended, add the trailer '\(PruneStage.trailer): true' to the commit message, or '[allow-prune]' to its title"))
+          hint:
+            "restore the file; if this is intended, add the trailer '\(PruneStage.trailer): true' to the commit message, or '[allow-prune]' to its title"
+        ))
     }
     return found
   }
 
   private func isCaused(_ change: KeySpaceDiff.Change, byLossOf file: String) -> Bool {
-    let source: SourceTree.Difference? = change.new.flatMap { changes[ConfigPath(escaped: $0.origin.file)] }
+    let source: SourceTree.Difference? = change.new.flatMap {
+      changes[ConfigPath(escaped: $0.origin.file)]
+    }
     // The value has moved to a new file, which its author has written.
     if let source, source.old == nil { return false }
     guard let origin: String = change.old?.origin.file else { return source == nil }

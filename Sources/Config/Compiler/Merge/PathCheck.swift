@@ -17,7 +17,8 @@ enum PathCheck {
       guard isWanted else { return false }
       diagnostics.append(
         Diagnostic(
-          .fileSymlink, at: place, "a symbolic link can only be a layer of 'compose' that leads to a file of this source",
+          .fileSymlink, at: place,
+          "a symbolic link can only be a layer of 'compose' that leads to a file of this source",
           hint: "replace the link with a regular file, or exclude it with 'ignore: true' under "
             + "'files'"))
       return false

@@ -10,7 +10,8 @@ extension SourceTree {
     for _ in 0..<Self.linkDepth where file.kind == .symlink {
       // A link that can't be read counts as leading nowhere.
       guard file.byteCount <= CompilerLimits.pathBytes, let text: [UInt8] = try? file.bytes(),
-        let path: String = RepositoryPath.resolve(String(decoding: text, as: UTF8.self), from: file.path),
+        let path: String = RepositoryPath.resolve(
+          String(decoding: text, as: UTF8.self), from: file.path),
         let next: File = self.file(at: path)
       else { return nil }
       file = next

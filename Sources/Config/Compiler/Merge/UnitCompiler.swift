@@ -53,7 +53,8 @@ struct UnitCompiler {
     guard isLinkedLayer, parse(published).hasSecrets else { return published }
     diagnostics.append(
       Diagnostic(
-        .fileSymlink, at: SourceSpan(file: entry.path), "a symbolic link can't lead to a file with secrets",
+        .fileSymlink, at: SourceSpan(file: entry.path),
+        "a symbolic link can't lead to a file with secrets",
         hint: "list '\(file.path)' as a layer under 'compose' instead"))
     return nil
   }
@@ -159,7 +160,8 @@ struct UnitCompiler {
       CompileCache.Key(
         path: ConfigPath(escaped: file.file.path), objectID: id, encoding: file.encoding,
         prefix: settings.prefix, root: ConfigPath(escaped: settings.root),
-        maximumValueBytes: settings.maximumValueBytes, schemas: file.schemas, enforcesSchemas: settings.enforcesSchemas,
+        maximumValueBytes: settings.maximumValueBytes, schemas: file.schemas,
+        enforcesSchemas: settings.enforcesSchemas,
         reading: file.reading, nulls: file.nulls, repository: settings.name)
     }
   }

@@ -30,7 +30,9 @@ struct JSONParser {
       parser.skipSpace()
       if parser.at == text.bytes.count {
         parser.diagnostics.append(
-          Diagnostic(.jsonEmpty, .warning, at: text.span(0, 0), "the file is empty, which is not valid JSON", hint: "restore its content, or write '{}'"))
+          Diagnostic(
+            .jsonEmpty, .warning, at: text.span(0, 0), "the file is empty, which is not valid JSON",
+            hint: "restore its content, or write '{}'"))
         return ConfigValue(.null, at: text.span(0, 0))
       }
       let value = try parser.value(depth: 1)

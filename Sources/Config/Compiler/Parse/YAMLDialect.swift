@@ -28,8 +28,11 @@ enum YAMLDialect: Hashable {
 
   func resolve(_ text: String) -> CoreSchema.Scalar {
     guard isYAML11 else { return CoreSchema.resolve(text) }
-    let scalar: CoreSchema.Scalar = boolean(text).map { .boolean($0) } ?? number(text) ?? CoreSchema.resolve(text)
-    guard case .number(let digits) = scalar, digits.contains(where: "eE".contains) else { return scalar }
+    let scalar: CoreSchema.Scalar =
+      boolean(text).map { .boolean($0) } ?? number(text) ?? CoreSchema.resolve(text)
+    guard case .number(let digits) = scalar, digits.contains(where: "eE".contains) else {
+      return scalar
+    }
     return acceptsExponent(in: text, value: digits) ? scalar : .string
   }
 

@@ -145,7 +145,8 @@ public struct CommitHistory {
   ///   - looksBack: true if the new commit needs a comparison. Otherwise the settings of the
   ///     earlier commits decide.
   func last(
-    before new: SourceTree, from first: Int = 1, looksBack: Bool, _ cache: CompileCache, by deadline: JsonnetDeadline
+    before new: SourceTree, from first: Int = 1, looksBack: Bool, _ cache: CompileCache,
+    by deadline: JsonnetDeadline
   ) -> Last {
     // The rules of an earlier commit count as well. Settings that can't be read may hold rules.
     var isAsked = looksBack

@@ -27,13 +27,15 @@ enum CommitSize {
   /// Returns an error if the commit changes too much. A working tree without changes is judged like
   /// the commit that it is based on.
   static func findings(
-    _ keySpace: KeySpace, after last: CommitHistory.Last, _ history: CommitHistory,
+    _ keySpace: KeySpace, of tree: SourceTree, after last: CommitHistory.Last,
+    _ history: CommitHistory,
     _ cache: CompileCache
   ) -> [Diagnostic] {
     var size = Size(of: keySpace, after: history.isFirst ? .nothing : last)
     if size.changes == 0, history.authors == nil, isExceeded(by: keySpace) {
       size = Size(
-        of: keySpace, after: history.last(from: 2, looksBack: true, cache, by: JsonnetDeadline()))
+        of: keySpace,
+        after: history.last(before: tree, from: 2, looksBack: true, cache, by: JsonnetDeadline()))
     }
     guard size.isTooMuch else { return [] }
     let text =

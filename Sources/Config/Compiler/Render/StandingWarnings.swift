@@ -19,10 +19,14 @@ package struct StandingWarnings {
   }
 
   /// Returns the warnings that `validate` has for a change, apart from those that a commit's trailers decide.
-  package static func warnings(in tree: SourceTree, after old: SourceTree?, cache: CompileCache) -> [Diagnostic] {
+  package static func warnings(in tree: SourceTree, after old: SourceTree?, cache: CompileCache)
+    -> [Diagnostic]
+  {
     let history = CommitHistory(by: nil, allowsPrune: true) { $0 == 1 ? old : nil }
     let compilation: Compilation = compile(tree, after: history, cache: cache)
-    let review = TreeReview(of: tree, compilation.settings, compilation.keySpace ?? compileValues(tree, cache: cache).keySpace)
+    let review = TreeReview(
+      of: tree, compilation.settings,
+      compilation.keySpace ?? compileValues(tree, cache: cache).keySpace)
     return compilation.diagnostics(reviewing: tree, by: review, cache: cache).filter {
       $0.severity == .warning && ![.pruneLimit, .pruneEmpty].contains($0.code)
     }
@@ -34,7 +38,9 @@ package struct StandingWarnings {
       func identity(of warning: Diagnostic) -> Identity {
         let file: String = warning.span.file
         let isShared: Bool = tree.file(at: file) != nil && old.tree.file(at: file) != nil
-        return Identity(code: warning.code, key: isShared ? warning.key : nil, message: warning.message, file: isShared ? file : nil)
+        return Identity(
+          code: warning.code, key: isShared ? warning.key : nil, message: warning.message,
+          file: isShared ? file : nil)
       }
       let known: [Identity: [Diagnostic]] = Dictionary(grouping: old.warnings, by: identity)
       var added: Set<Diagnostic> = []
@@ -43,7 +49,9 @@ package struct StandingWarnings {
         guard equal.count > before.count else { continue }
         // Among equal warnings, the new ones are those on new lines.
         let lines = Set(before.map { Self.line(of: $0, in: old.tree) })
-        let isOld: [Bool] = equal.map { !before.isEmpty && lines.contains(Self.line(of: $0, in: tree)) }
+        let isOld: [Bool] = equal.map {
+          !before.isEmpty && lines.contains(Self.line(of: $0, in: tree))
+        }
         let order: [Int] = equal.indices.filter { isOld[$0] } + equal.indices.filter { !isOld[$0] }
         added.formUnion(order.dropFirst(before.count).map { equal[$0] })
       }
@@ -54,7 +62,10 @@ package struct StandingWarnings {
   private static func line(of warning: Diagnostic, in tree: SourceTree) -> ArraySlice<UInt8>? {
     // If the file can't be read, the order decides.
     (try? tree.file(at: warning.span.file)?.bytes())?
-      .split(separator: UInt8(ascii: "\n"), maxSplits: warning.span.start.line, omittingEmptySubsequences: false)
+      .split(
+        separator: UInt8(ascii: "\n"), maxSplits: warning.span.start.line,
+        omittingEmptySubsequences: false
+      )
       .dropFirst(warning.span.start.line - 1).first
   }
 }

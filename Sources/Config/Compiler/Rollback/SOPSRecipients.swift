@@ -14,7 +14,9 @@ package enum SOPSRecipients {
     }.map(\.path)
   }
 
-  private static func rules(in tree: SourceTree) -> String? { text(of: tree.file(at: ".sops.yaml")) }
+  private static func rules(in tree: SourceTree) -> String? {
+    text(of: tree.file(at: ".sops.yaml"))
+  }
 
   /// Reads the metadata of all formats. It follows the values, and is flattened in `.env` and `.ini` files.
   private static func all(of file: SourceTree.File?) -> Set<String> {
@@ -22,8 +24,10 @@ package enum SOPSRecipients {
       let start = text.firstMatch(of: /(?m)^(?:sops:|sops_|\[sops\])|"sops"\s*:/)
     else { return [] }
     return Set(
-      text[start.range.lowerBound...].matches(of: /(?:recipient|arn|fp|resource_id|vault_url|key_name)"?\s*[:=]\s*"?([^\s"][^"\r\n]*)/)
-        .map { String($0.1) })
+      text[start.range.lowerBound...].matches(
+        of: /(?:recipient|arn|fp|resource_id|vault_url|key_name)"?\s*[:=]\s*"?([^\s"][^"\r\n]*)/
+      )
+      .map { String($0.1) })
   }
 
   private static func text(of file: SourceTree.File?) -> String? {

@@ -21,9 +21,12 @@ package struct SchemaInference {
 
     mutating func add(_ value: ConfigValue, textFiles: Set<String>) {
       let isText: Bool = textFiles.contains(value.span.file)
-      let isBlank: Bool = value.content == .string("") && (isText || value.span.start == value.span.end)
+      let isBlank: Bool =
+        value.content == .string("") && (isText || value.span.start == value.span.end)
       isKnown = isKnown || !(value.isNull || isBlank)
-      switch (isText && value.scalarText?.losesZero == false ? value.typedText ?? value : value).content {
+      switch (isText && value.scalarText?.losesZero == false ? value.typedText ?? value : value)
+        .content
+      {
       case .null: types.insert("null")
       case .boolean: types.insert("boolean")
       case .number: types.insert("number")
@@ -37,7 +40,8 @@ package struct SchemaInference {
       case .map(let members):
         types.insert("object")
         for member in members {
-          properties[ExactText(member.key), default: Shape()].add(member.value, textFiles: textFiles)
+          properties[ExactText(member.key), default: Shape()].add(
+            member.value, textFiles: textFiles)
         }
       }
     }
@@ -45,7 +49,8 @@ package struct SchemaInference {
 
   /// The fields of Kubernetes that take a number or a string, such as `1` and `500m`.
   private static let quantities: Set<String> = [
-    "cpu", "memory", "storage", "ephemeral-storage", "maxSurge", "maxUnavailable", "minAvailable", "targetPort",
+    "cpu", "memory", "storage", "ephemeral-storage", "maxSurge", "maxUnavailable", "minAvailable",
+    "targetPort",
   ]
   /// A hidden file, so that it is not published.
   private static let path: String = ".inferred.schema.json"
@@ -114,7 +119,9 @@ package struct SchemaInference {
 
   private mutating func render(_ shape: Shape, at path: String, indent: String) -> String {
     guard shape.isKnown else { return "{}" }
-    let isQuantity: Bool = Self.quantities.contains(ConfigPath(escaped: path).lastSegment) && !shape.types.isDisjoint(with: ["number", "string"])
+    let isQuantity: Bool =
+      Self.quantities.contains(ConfigPath(escaped: path).lastSegment)
+      && !shape.types.isDisjoint(with: ["number", "string"])
     let names: [String] = shape.types.union(isQuantity ? ["number", "string"] : []).sorted()
     let types: String = names.map(Quoting.double).joined(separator: ", ")
     let inner: String = indent + "  "

@@ -34,17 +34,22 @@ struct SchemaStage {
     var check = DocumentCheck()
     guard case .value(let value) = document.content, isWithinLimit else { return check }
     for name in document.schemas {
-      guard let schema = name.enforcement == .none ? optionalSchema(name, &check) : schema(name, &check) else { continue }
+      guard
+        let schema = name.enforcement == .none ? optionalSchema(name, &check) : schema(name, &check)
+      else { continue }
       check.schemas.append(schema)
       guard let program = schema.program else { continue }
       let result = cache.check(of: key, by: schema) {
         SchemaStage.check(program, value, document)
       }
       check.diagnostics += result.diagnostics(under: name.enforcement)
-      if name.enforcement != .none, result.diagnostics.contains(where: { $0.code == .secretUnchecked }) {
+      if name.enforcement != .none,
+        result.diagnostics.contains(where: { $0.code == .secretUnchecked })
+      {
         check.deferred.append(
           DeferredCheck(
-            program: program, value: value, document: document, schemaFiles: schema.dependencies, enforcement: name.enforcement))
+            program: program, value: value, document: document, schemaFiles: schema.dependencies,
+            enforcement: name.enforcement))
       }
       // Steps from the cache count as well, so that the cache never changes the result.
       check.steps += result.steps
@@ -115,7 +120,9 @@ struct SchemaStage {
   }
 
   /// Returns a schema that isn't enforced. If it can't be used, that is only a warning.
-  private mutating func optionalSchema(_ name: NamedSchema, _ check: inout DocumentCheck) -> LoadedSchema? {
+  private mutating func optionalSchema(_ name: NamedSchema, _ check: inout DocumentCheck)
+    -> LoadedSchema?
+  {
     var trial = SchemaStage(shelf, cache)
     let found: LoadedSchema? = trial.schema(name, &check)
     guard trial.diagnostics.hasErrors else { return found == nil ? nil : schema(name, &check) }
@@ -156,9 +163,11 @@ struct SchemaStage {
   ) -> CompileCache.CheckResult {
     let value: ConfigValue =
       document.hasRelaxedNames ? value.spelled(like: SchemaOutline(of: program)) : value
-    var result: CompileCache.CheckResult = check(program, value, document, textFiles: document.textFiles)
+    var result: CompileCache.CheckResult = check(
+      program, value, document, textFiles: document.textFiles)
     if result.diagnostics.hasErrors, !document.textFiles.isEmpty {
-      result.isValidAsWritten = !check(program, value, document, textFiles: []).diagnostics.hasErrors
+      result.isValidAsWritten = !check(program, value, document, textFiles: []).diagnostics
+        .hasErrors
     }
     return result
   }
@@ -169,7 +178,8 @@ struct SchemaStage {
     var verdict = program.check(value, textFiles: textFiles)
     var (found, steps) = (verdict.findings, verdict.steps)
     if !found.isEmpty, let member = document.schemaMember, case .map(let members) = value.content {
-      let written = program.check(ConfigValue(.map([member] + members), at: value.span), textFiles: textFiles)
+      let written = program.check(
+        ConfigValue(.map([member] + members), at: value.span), textFiles: textFiles)
       if written.findings.isEmpty { (found, verdict) = ([], written) }
       steps += written.steps
     }
@@ -204,7 +214,8 @@ extension Diagnostic {
     guard severity == .error else { return self }
     var warning: Diagnostic = self
     warning.severity = .warning
-    warning.hint = (hint.map { $0 + "; " } ?? "") + "'schemas: enforce' in configsync.yaml makes this an error"
+    warning.hint =
+      (hint.map { $0 + "; " } ?? "") + "'schemas: enforce' in configsync.yaml makes this an error"
     return warning
   }
 

@@ -124,11 +124,14 @@ extension CommitHistory {
   ) -> [Diagnostic] {
     guard !allowsPlaintext, !isFirst else { return [] }
     var previous: Last = known
-    if case .nothing = known { previous = last(before: tree, looksBack: true, cache, by: JsonnetDeadline()) }
+    if case .nothing = known {
+      previous = last(before: tree, looksBack: true, cache, by: JsonnetDeadline())
+    }
     guard case .known(let published) = previous else { return [] }
     let diff: KeySpaceDiff = KeySpaceDiff(from: published.keySpace, to: keySpace)
     guard diff.changes.isEmpty, warnsOfLatestCommit, hasChangedSecretFile(in: tree),
-      case .known(let earlier) = last(before: tree, from: 2, looksBack: true, cache, by: JsonnetDeadline())
+      case .known(let earlier) = last(
+        before: tree, from: 2, looksBack: true, cache, by: JsonnetDeadline())
     else {
       return Declassification(in: diff).errors
         + published.settings.renamedProperties(in: diff)

@@ -30,7 +30,9 @@ public struct DeferredCheck: Sendable {
   ///
   /// - Parameter opened: `value` with its secrets filled in.
   public func errors(in opened: ConfigValue) -> [Diagnostic] {
-    SchemaStage.check(program, opened, document).diagnostics(under: enforcement).filter { $0.severity == .error }.map {
+    SchemaStage.check(program, opened, document).diagnostics(under: enforcement).filter {
+      $0.severity == .error
+    }.map {
       found in
       let rule = found.related.first.map { " at \($0.span.file):\($0.span.start.line)" } ?? ""
       return Diagnostic(

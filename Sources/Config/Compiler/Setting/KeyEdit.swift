@@ -165,7 +165,9 @@ package struct KeyEdit: Sendable {
         "'\(target.key)' comes from the Jsonnet program \(place). Edit that file")
     }
     guard tree.file(at: slot.file)?.kind != .symlink else {
-      throw EditableFile.Problem("\(slot.file) is a symbolic link, which other documents may share. Edit the file that it leads to")
+      throw EditableFile.Problem(
+        "\(slot.file) is a symbolic link, which other documents may share. Edit the file that it leads to"
+      )
     }
     var errors: [Diagnostic] = []
     let original: [UInt8] = tree.file(at: slot.file).flatMap { FileParser.load($0, &errors) } ?? []

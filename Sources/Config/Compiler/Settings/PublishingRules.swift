@@ -40,7 +40,9 @@ struct PublishingRules {
 
   /// Returns the index of the rule that says how a file is published.
   func ruleIndex(for name: String) -> Int? {
-    settings.files.firstIndex { !(settings.enforcesSchemas && $0.hasOnlySchema) && $0.match.matches(name) }
+    settings.files.firstIndex {
+      !(settings.enforcesSchemas && $0.hasOnlySchema) && $0.match.matches(name)
+    }
   }
 
   func rule(for name: String) -> Settings.FileRule? {

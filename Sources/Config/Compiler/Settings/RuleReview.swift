@@ -16,11 +16,15 @@ struct RuleReview {
     unused = Set(settings.files.indices)
     var enforcing: Settings = settings
     enforcing.enforcesSchemas = true
-    let mayHideRules: Bool = !settings.enforcesSchemas && settings.files.contains(where: \.hasOnlySchema) && !settings.files.allSatisfy(\.hasOnlySchema)
+    let mayHideRules: Bool =
+      !settings.enforcesSchemas && settings.files.contains(where: \.hasOnlySchema)
+      && !settings.files.allSatisfy(\.hasOnlySchema)
     for file in tree.files {
       guard let name: String = rules.name(of: file) else {
         let name = String(file.path.trimmingPrefix(settings.path(ofName: "")))
-        unused = unused.filter { !(settings.files[$0].isIgnored && settings.files[$0].match.matches(name)) }
+        unused = unused.filter {
+          !(settings.files[$0].isIgnored && settings.files[$0].match.matches(name))
+        }
         continue
       }
       noteRules(of: name)
@@ -35,7 +39,10 @@ struct RuleReview {
         rule.schema == nil
         ? publishesAll && rule.match.pattern.hasPrefix("**/*.")
         : plan.documents.contains { rule.match.matches($0.rulePath) }
-      if !isUsed { warnings.append(overruled.contains(index) ? warning(ofOverruled: rule) : warning(ofUnmatched: rule)) }
+      if !isUsed {
+        warnings.append(
+          overruled.contains(index) ? warning(ofOverruled: rule) : warning(ofUnmatched: rule))
+      }
     }
   }
 
@@ -56,9 +63,11 @@ struct RuleReview {
   /// Warns if a rule with only a schema keeps a later rule from saying how a file is published.
   private mutating func checkHiddenRule(of name: String, by enforcing: PublishingRules) {
     guard let first: Int = rules.ruleIndex(for: name), settings.files[first].hasOnlySchema,
-      let later: Int = enforcing.ruleIndex(for: name), let meant: Settings.FileRule = enforcing.rule(for: name),
+      let later: Int = enforcing.ruleIndex(for: name),
+      let meant: Settings.FileRule = enforcing.rule(for: name),
       let actual: Settings.FileRule = rules.rule(for: name),
-      rules.encoding(of: name) != enforcing.encoding(of: name) || actual.reading != meant.reading || actual.nulls != meant.nulls
+      rules.encoding(of: name) != enforcing.encoding(of: name) || actual.reading != meant.reading
+        || actual.nulls != meant.nulls
     else { return }
     unused.remove(later)
     warnings.append(
@@ -67,22 +76,32 @@ struct RuleReview {
         meant.isIgnored
           ? "a rule with only a schema publishes this file, which a later rule ignores"
           : "a rule with only a schema keeps a later rule from applying to this file",
-        hint: "set 'schemas: enforce' to let the later rule decide, or add 'encode' to the first to keep today's keys",
-        related: [.init(actual.place, "this rule applies"), .init(settings.files[later].place, "this one doesn't")]))
+        hint:
+          "set 'schemas: enforce' to let the later rule decide, or add 'encode' to the first to keep today's keys",
+        related: [
+          .init(actual.place, "this rule applies"),
+          .init(settings.files[later].place, "this one doesn't"),
+        ]))
   }
 
   /// Warns if Helm would validate a chart's values with a schema that no rule names.
-  private mutating func checkChartSchema(beside name: String, in tree: SourceTree, plan: CompositionPlan) {
-    guard plan.users[ExactText(name)] != nil, ConfigPath(escaped: name).lastSegment == "values.yaml",
+  private mutating func checkChartSchema(
+    beside name: String, in tree: SourceTree, plan: CompositionPlan
+  ) {
+    guard plan.users[ExactText(name)] != nil,
+      ConfigPath(escaped: name).lastSegment == "values.yaml",
       settings.composition(of: name)?.convention == .helm,
-      case let schema = ConfigPath.stem(of: name) + ".schema.json", case let path = settings.path(ofName: schema),
+      case let schema = ConfigPath.stem(of: name) + ".schema.json",
+      case let path = settings.path(ofName: schema),
       tree.file(at: path) != nil, !rules.isNamed(path),
       rules.rule(for: schema).map({ $0.isIgnored && !$0.ignoresTheRest }) != true
     else { return }
     warnings.append(
       Diagnostic(
         .schemaUnchecked, .warning, at: SourceSpan(file: path), "the chart's schema is not applied",
-        hint: "add {match: \(Quoting.double(name)), schema: \(Quoting.double(path))} under 'files', or ignore the schema by name"))
+        hint:
+          "add {match: \(Quoting.double(name)), schema: \(Quoting.double(path))} under 'files', or ignore the schema by name"
+      ))
   }
 
   private func warning(ofOverruled rule: Settings.FileRule) -> Diagnostic {
@@ -106,6 +125,7 @@ struct RuleReview {
       } else {
         "paths are relative to the root, '\(root)'"
       }
-    return Diagnostic(.configUnused, .warning, at: rule.place, "no file matches '\(pattern)'", hint: hint)
+    return Diagnostic(
+      .configUnused, .warning, at: rule.place, "no file matches '\(pattern)'", hint: hint)
   }
 }

@@ -3,7 +3,8 @@ import Jsonnet
 
 /// The warnings about values and their paths. They compare all files, so a compilation doesn't wait for them.
 enum ContentReview {
-  static func warnings(in tree: SourceTree, settings: Settings, cache: CompileCache) -> [Diagnostic] {
+  static func warnings(in tree: SourceTree, settings: Settings, cache: CompileCache) -> [Diagnostic]
+  {
     // Files without Jsonnet share no mutable state.
     nonisolated(unsafe) let compiler = UnitCompiler(tree, settings, cache, by: JsonnetDeadline())
     let plan = CompositionPlan(settings, in: tree)
@@ -21,7 +22,8 @@ enum ContentReview {
     }
     let order = LayerOrder(of: files, settings: settings, plan: plan)
     let relaxed = Set(files.filter { $0.reading.convention == .spring }.map(\.file.path))
-    let paths = NearPaths(in: results.map(\.documents), relaxedFiles: relaxed, lowerLayers: order.files(below:))
+    let paths = NearPaths(
+      in: results.map(\.documents), relaxedFiles: relaxed, lowerLayers: order.files(below:))
     return (results.flatMap(\.warnings) + paths.warnings).uniqueFindings()
   }
 
@@ -33,7 +35,8 @@ enum ContentReview {
 
   private static func nested(_ nodes: [PropertyNode], at span: SourceSpan) -> ConfigValue {
     let members: [ConfigValue.Member] = nodes.map { node in
-      let value: ConfigValue = (node.children.isEmpty ? node.value : nil) ?? nested(node.children, at: node.keySpan)
+      let value: ConfigValue =
+        (node.children.isEmpty ? node.value : nil) ?? nested(node.children, at: node.keySpan)
       return ConfigValue.Member(
         key: node.stem, keySpan: node.keySpan,
         value: node.isListItem ? ConfigValue(.sequence([value]), at: node.keySpan) : value)
@@ -56,8 +59,11 @@ private struct LayerOrder {
     self.settings = settings
     self.plan = plan
     directories = LayerDirectories(settings.layers)
-    for (index, file) in files.enumerated() where !settings.layers.isEmpty || !plan.documents.isEmpty {
-      indices[plan.users[ExactText(file.name)] == nil ? ConfigPath.stem(of: file.name) : file.name] = Int32(index)
+    for (index, file) in files.enumerated()
+    where !settings.layers.isEmpty || !plan.documents.isEmpty {
+      indices[
+        plan.users[ExactText(file.name)] == nil ? ConfigPath.stem(of: file.name) : file.name] =
+        Int32(index)
     }
   }
 
@@ -77,11 +83,14 @@ private struct LayerOrder {
 
 extension Compilation {
   /// Returns all diagnostics, including the warnings that only `validate` and `plan` look for.
-  package func diagnostics(reviewing tree: SourceTree, by review: TreeReview, cache: CompileCache) -> [Diagnostic] {
+  package func diagnostics(reviewing tree: SourceTree, by review: TreeReview, cache: CompileCache)
+    -> [Diagnostic]
+  {
     let unknownKeys = Set(diagnostics.filter { $0.code == .schemaUnknownKey }.map(\.span))
     // Without files, the settings have errors or the tree is too large.
     let isReadable: Bool = fileCount > 0 && !diagnostics.contains { $0.code == .limitFiles }
-    let content: [Diagnostic] = isReadable ? ContentReview.warnings(in: tree, settings: settings, cache: cache) : []
+    let content: [Diagnostic] =
+      isReadable ? ContentReview.warnings(in: tree, settings: settings, cache: cache) : []
     return (diagnostics + review.warnings + content.filter { !unknownKeys.contains($0.span) })
       .withoutQuotedSecrets.sortedByPlace()
   }

@@ -8,8 +8,14 @@ enum MalformedURLs {
   static func warnings(in value: ConfigValue) -> [Diagnostic] {
     switch value.content {
     case .string(let text):
-      guard text.utf8.first == UInt8(ascii: "h"), let problem: String = problem(in: text) else { return [] }
-      return [Diagnostic(.urlMalformed, .warning, at: value.span, "the URL \(problem)", hint: "write it as https://host:port/path")]
+      guard text.utf8.first == UInt8(ascii: "h"), let problem: String = problem(in: text) else {
+        return []
+      }
+      return [
+        Diagnostic(
+          .urlMalformed, .warning, at: value.span, "the URL \(problem)",
+          hint: "write it as https://host:port/path")
+      ]
     case .sequence(let items): return items.flatMap(warnings)
     case .map(let members): return members.flatMap { warnings(in: $0.value) }
     case .null, .boolean, .number, .secret: return []
@@ -30,14 +36,18 @@ enum MalformedURLs {
       !after.dropFirst(authority.count).contains("@") || !authority.contains(":")
     else { return nil }
     guard !authority.isEmpty else { return "has no host" }
-    let parts: [Substring] = (authority.split(separator: "@").last ?? "").split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-    if parts.count == 2, UInt16(parts[1]) == nil, !parts[1].isEmpty { return "has a malformed port" }
+    let parts: [Substring] = (authority.split(separator: "@").last ?? "").split(
+      separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+    if parts.count == 2, UInt16(parts[1]) == nil, !parts[1].isEmpty {
+      return "has a malformed port"
+    }
     // A server's own address may have only a port.
     return parts[0].isEmpty || isHost(parts[0]) ? nil : "has a malformed host"
   }
 
   private static func isHost(_ host: Substring) -> Bool {
-    let labels: [Substring] = (host.hasSuffix(".") ? host.dropLast() : host).split(separator: ".", omittingEmptySubsequences: false)
+    let labels: [Substring] = (host.hasSuffix(".") ? host.dropLast() : host).split(
+      separator: ".", omittingEmptySubsequences: false)
     if labels.count > 2, labels.allSatisfy({ $0.allSatisfy(\.isNumber) }) {
       return labels.count == 4 && labels.allSatisfy { UInt8($0) != nil }
     }

@@ -21,7 +21,10 @@ struct NearPaths {
   ///   - files: the documents of each file.
   ///   - relaxedFiles: the paths of Spring's files.
   ///   - lowerLayers: returns the indices of the files that a file overrides.
-  init(in files: [[ConfigValue]], relaxedFiles: Set<String>, lowerLayers: @escaping (Int32) -> Set<Int32>) {
+  init(
+    in files: [[ConfigValue]], relaxedFiles: Set<String>,
+    lowerLayers: @escaping (Int32) -> Set<Int32>
+  ) {
     self.lowerLayers = lowerLayers
     index = PathIndex(relaxedFiles: relaxedFiles)
     for (file, documents) in files.enumerated() {
@@ -29,13 +32,17 @@ struct NearPaths {
     }
     let nodes: [PathIndex.Node] = index.nodes
     // Everything below a new name is new as well, so only the outermost is compared.
-    let unique: [Int] = nodes.indices.filter { nodes[$0].files.count == 1 && nodes[nodes[$0].parent].files.count != 1 }
+    let unique: [Int] = nodes.indices.filter {
+      nodes[$0].files.count == 1 && nodes[nodes[$0].parent].files.count != 1
+    }
     guard !unique.isEmpty else { return }
     places = Dictionary(grouping: nodes.indices) { nodes[$0].identity }
     for node in unique where stepsLeft > 0 && nodes[node].name != PathIndex.item {
       let lower: Set<Int32> = lowerLayers(nodes[node].files[0])
       let documents: [ConfigValue] = files[Int(nodes[node].files[0])]
-      if let warning: Diagnostic = misspelling(node, in: documents, over: lower) ?? misplacement(node, in: documents, over: lower) {
+      if let warning: Diagnostic = misspelling(node, in: documents, over: lower)
+        ?? misplacement(node, in: documents, over: lower)
+      {
         warnings.append(warning)
       }
     }
@@ -43,25 +50,36 @@ struct NearPaths {
 
   // MARK: - One letter
 
-  private mutating func misspelling(_ node: Int, in documents: [ConfigValue], over lower: Set<Int32>) -> Diagnostic? {
+  private mutating func misspelling(
+    _ node: Int, in documents: [ConfigValue], over lower: Set<Int32>
+  ) -> Diagnostic? {
     let own: PathIndex.Node = index.nodes[node]
     let siblings: [Int] = index.nodes[own.parent].children
     guard siblings.count <= Self.siblingLimit else { return nil }
     stepsLeft -= siblings.count
     let candidates: [Int] = siblings.filter { sibling in
       let other: PathIndex.Node = index.nodes[sibling]
-      return sibling != node && other.files != own.files && Spelling.isSlip(own.name, for: other.name)
+      return sibling != node && other.files != own.files
+        && Spelling.isSlip(own.name, for: other.name)
         && (isInherited(sibling, from: lower) || isTypo(node, for: sibling))
         && !hasBoth(node, and: sibling, in: documents)
     }
-    guard let meant: Int = candidates.max(by: { index.nodes[$0].files.count < index.nodes[$1].files.count }) else { return nil }
+    guard
+      let meant: Int = candidates.max(by: {
+        index.nodes[$0].files.count < index.nodes[$1].files.count
+      })
+    else { return nil }
     let name: String = index.nodes[meant].name
     // Letters are dropped more often than they are added.
-    let isLonger: Bool = index.nodes[meant].files.count == 1 && own.name.count(where: \.isLetter) > name.count(where: \.isLetter)
+    let isLonger: Bool =
+      index.nodes[meant].files.count == 1
+      && own.name.count(where: \.isLetter) > name.count(where: \.isLetter)
     return Diagnostic(
       .keyMisspelled, .warning, at: own.span,
-      isInherited(meant, from: lower) ? "'\(own.name)' overrides nothing" : "no other file has '\(index.text(of: node))'",
-      hint: "did you mean '\(index.text(of: meant))'\(isLonger ? ", or is that the misspelled name" : "")?",
+      isInherited(meant, from: lower)
+        ? "'\(own.name)' overrides nothing" : "no other file has '\(index.text(of: node))'",
+      hint:
+        "did you mean '\(index.text(of: meant))'\(isLonger ? ", or is that the misspelled name" : "")?",
       related: [.init(index.nodes[meant].span, "'\(name)' is defined here")])
   }
 
@@ -80,20 +98,24 @@ struct NearPaths {
 
   // MARK: - One level
 
-  private mutating func misplacement(_ node: Int, in documents: [ConfigValue], over lower: Set<Int32>) -> Diagnostic? {
+  private mutating func misplacement(
+    _ node: Int, in documents: [ConfigValue], over lower: Set<Int32>
+  ) -> Diagnostic? {
     let own: PathIndex.Node = index.nodes[node]
     let others: [Int] = places[own.identity] ?? []
     stepsLeft -= others.count
     let maps = Set(others.filter { $0 != node }.map { index.nodes[index.nodes[$0].parent].name })
     let candidates: [Int] = others.filter { other in
-      other != node && maps.count <= Self.placeLimit && isOneLevel(from: own.parent, to: index.nodes[other].parent)
+      other != node && maps.count <= Self.placeLimit
+        && isOneLevel(from: own.parent, to: index.nodes[other].parent)
         && isKnown(node, at: other, over: lower) && !hasBoth(node, and: other, in: documents)
     }
     if !candidates.isEmpty { return warning(of: node, meaning: candidates) }
     // A new map may wrap what a lower layer has without it.
     let unwrapped: [Int] = own.children.compactMap { child in
       index.child(of: own.parent, namedLike: child).flatMap {
-        isInherited($0, from: lower) && isKnown(child, at: $0, over: lower) && !hasBoth(node, and: $0, in: documents) ? $0 : nil
+        isInherited($0, from: lower) && isKnown(child, at: $0, over: lower)
+          && !hasBoth(node, and: $0, in: documents) ? $0 : nil
       }
     }
     guard own.parent == 0, let first: Int = unwrapped.first, unwrapped.count == own.children.count,
@@ -104,8 +126,11 @@ struct NearPaths {
 
   private func warning(of node: Int, meaning candidates: [Int]) -> Diagnostic {
     Diagnostic(
-      .keyMisplaced, .warning, at: index.nodes[node].span, "no other file has '\(index.text(of: node))'",
-      hint: "did you mean " + candidates.prefix(Self.placeLimit).map { "'\(index.text(of: $0))'" }.joined(separator: " or ") + "?",
+      .keyMisplaced, .warning, at: index.nodes[node].span,
+      "no other file has '\(index.text(of: node))'",
+      hint: "did you mean "
+        + candidates.prefix(Self.placeLimit).map { "'\(index.text(of: $0))'" }.joined(
+          separator: " or ") + "?",
       related: [.init(index.nodes[candidates[0]].span, "it is defined here")])
   }
 
@@ -121,7 +146,8 @@ struct NearPaths {
   private func isKnown(_ node: Int, at other: Int, over lower: Set<Int32>) -> Bool {
     let own: PathIndex.Node = index.nodes[node]
     guard own.isMap == index.nodes[other].isMap,
-      isInherited(other, from: lower) || index.nodes[other].files.count(where: { $0 != own.files[0] }) > 1
+      isInherited(other, from: lower)
+        || index.nodes[other].files.count(where: { $0 != own.files[0] }) > 1
     else { return false }
     return isContained(node, in: other)
   }
@@ -144,16 +170,20 @@ struct NearPaths {
   private func hasBoth(_ node: Int, and other: Int, in documents: [ConfigValue]) -> Bool {
     guard index.nodes[other].files.contains(index.nodes[node].files[0]) else { return false }
     let paths: [[String]] = [node, other].map { start in
-      sequence(first: start) { index.nodes[$0].parent }.prefix { $0 != 0 }.map { index.nodes[$0].name }.reversed()
+      sequence(first: start) { index.nodes[$0].parent }.prefix { $0 != 0 }.map {
+        index.nodes[$0].name
+      }.reversed()
     }
     let shared: Int = zip(paths[0], paths[1]).prefix { $0 == $1 }.count
     guard paths[0][..<shared].contains(PathIndex.item) else { return true }
     return Self.values(at: paths[0][..<shared], in: documents).allSatisfy { map in
-      Self.values(at: paths[0][shared...], in: [map]).isEmpty || !Self.values(at: paths[1][shared...], in: [map]).isEmpty
+      Self.values(at: paths[0][shared...], in: [map]).isEmpty
+        || !Self.values(at: paths[1][shared...], in: [map]).isEmpty
     }
   }
 
-  private static func values(at path: ArraySlice<String>, in roots: [ConfigValue]) -> [ConfigValue] {
+  private static func values(at path: ArraySlice<String>, in roots: [ConfigValue]) -> [ConfigValue]
+  {
     path.reduce(roots) { values, name in
       name == PathIndex.item ? values.flatMap(\.asList) : values.compactMap { $0[name] }
     }

@@ -8,7 +8,9 @@ enum OverrideSlips {
     var inherited = MemberTable(low.members)
     var found: [Diagnostic] = []
     for member in high.members where member.value.isMap || member.value.isNull {
-      guard let lower: ConfigValue.Member = inherited.position(of: member.key).map({ inherited[$0] }) else { continue }
+      guard
+        let lower: ConfigValue.Member = inherited.position(of: member.key).map({ inherited[$0] })
+      else { continue }
       found += find(in: member.value, over: lower.value, depth: depth - 1)
       found += implicitNull(member, over: lower).map { [$0] } ?? []
     }
@@ -16,7 +18,9 @@ enum OverrideSlips {
   }
 
   /// Returns a warning if a name without a value takes an inherited value away.
-  static func implicitNull(_ member: ConfigValue.Member, over lower: ConfigValue.Member) -> Diagnostic? {
+  static func implicitNull(_ member: ConfigValue.Member, over lower: ConfigValue.Member)
+    -> Diagnostic?
+  {
     guard member.value.isImplicitNull, !lower.value.isNothing,
       ![.map([]), .sequence([]), .string("")].contains(lower.value.content)
     else { return nil }
@@ -52,4 +56,3 @@ enum OverrideSlips {
     return found
   }
 }
-

@@ -25,7 +25,9 @@ struct PathIndex {
   private static let limit: Int = 500_000
 
   /// The root comes first.
-  private(set) var nodes: [Node] = [Node(parent: 0, name: "", identity: ExactText(""), span: SourceSpan(file: ""), isMap: true)]
+  private(set) var nodes: [Node] = [
+    Node(parent: 0, name: "", identity: ExactText(""), span: SourceSpan(file: ""), isMap: true)
+  ]
   private var edges: [Edge: Int] = [:]
   /// The files in which all spellings of a `PropertyName` mean the same.
   private let relaxedFiles: Set<String>
@@ -34,10 +36,13 @@ struct PathIndex {
 
   /// Returns what identifies a name within its map.
   private func identity(of name: String, at span: SourceSpan) -> ExactText {
-    !relaxedFiles.isEmpty && relaxedFiles.contains(span.file) ? PropertyName.identity(of: name) : ExactText(name)
+    !relaxedFiles.isEmpty && relaxedFiles.contains(span.file)
+      ? PropertyName.identity(of: name) : ExactText(name)
   }
 
-  func child(of parent: Int, namedLike node: Int) -> Int? { edges[Edge(parent: parent, name: nodes[node].identity)] }
+  func child(of parent: Int, namedLike node: Int) -> Int? {
+    edges[Edge(parent: parent, name: nodes[node].identity)]
+  }
 
   /// Returns the path as people write it, such as `hosts[].name`.
   func text(of node: Int) -> String {
@@ -51,21 +56,28 @@ struct PathIndex {
   mutating func add(_ value: ConfigValue, of file: Int32, below parent: Int = 0) {
     switch value.content {
     case .map(let members):
-      for member in members { add(member.value, named: member.key, at: member.keySpan, of: file, below: parent) }
+      for member in members {
+        add(member.value, named: member.key, at: member.keySpan, of: file, below: parent)
+      }
     case .sequence(let items):
-      for item in items where item.isMap { add(item, named: Self.item, at: item.span, of: file, below: parent) }
+      for item in items where item.isMap {
+        add(item, named: Self.item, at: item.span, of: file, below: parent)
+      }
     case .null, .boolean, .number, .string, .secret: break
     }
   }
 
-  private mutating func add(_ value: ConfigValue, named name: String, at span: SourceSpan, of file: Int32, below parent: Int) {
+  private mutating func add(
+    _ value: ConfigValue, named name: String, at span: SourceSpan, of file: Int32, below parent: Int
+  ) {
     let edge = Edge(parent: parent, name: identity(of: name, at: span))
     let node: Int = edges[edge] ?? nodes.count
     if node == nodes.count {
       guard node < Self.limit else { return }
       edges[edge] = node
       nodes[parent].children.append(node)
-      nodes.append(Node(parent: parent, name: name, identity: edge.name, span: span, isMap: value.isMap))
+      nodes.append(
+        Node(parent: parent, name: name, identity: edge.name, span: span, isMap: value.isMap))
     }
     if nodes[node].files.last != file { nodes[node].files.append(file) }
     add(value, of: file, below: node)

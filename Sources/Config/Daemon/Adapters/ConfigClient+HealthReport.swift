@@ -19,7 +19,7 @@ extension ConfigClient {
     if backup == nil { unchecked.append("backups (this user may not read \(BackupRecord.key))") }
     var origin = StoreOrigin()
     // The request needs a quorum, whose loss is a problem of its own.
-    if cluster.hasLeader, !sources.isEmpty { origin = try await self.origin() }
+    if cluster.hasLeader { origin = try await self.origin() }
     let now: Int64 = ReconcilerClock.system.now()
     var consumers: [ConsumerRecord]? = reports.consumers
     if let known = consumers {
@@ -30,7 +30,7 @@ extension ConfigClient {
       records: .read(
         sources: sources.map { $0.afterRestore(in: origin, now: now) },
         consumers: consumers, relays: reports.relays, backup: backup ?? nil,
-        rosters: try await addingCommits(to: reports.rosters, consistency: consistency)),
+        rosters: try await addingCommits(to: reports.rosters(in: origin), consistency: consistency)),
       now: now)
     for part in unchecked { report.noteUnchecked(part) }
     if cluster.hasLeader { await report.offerRemovals(where: mayDelete) }

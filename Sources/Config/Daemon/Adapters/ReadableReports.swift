@@ -14,9 +14,12 @@ package struct ReadableReports: Sendable {
     return ConsumerRecord.all(in: newestFirst.map { ($0.key, $0.value, $0.lease) })
   }
 
-  package var rosters: [Roster] {
+  package func rosters(in origin: StoreOrigin) -> [Roster] {
     Roster.all(
-      in: items.lazy.map { ($0.key, $0.value, $0.createRevision, $0.modRevision) },
+      in: items.filter {
+        !origin.hasEnded(key: $0.key, value: $0.value, modRevision: $0.modRevision)
+      }
+      .map { ($0.key, $0.value, $0.createRevision, $0.modRevision) },
       consumers: consumers ?? [])
   }
 

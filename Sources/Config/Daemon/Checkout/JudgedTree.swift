@@ -68,13 +68,15 @@ package struct JudgedTree {
   ///   - signers: the keys that may sign commits.
   package init(
     of revision: String, in repository: GitRepository, since base: String? = nil,
-    trusting signers: TrustedSigners = .init(), pullRequest: PullRequestFacts = PullRequestFacts(), _ cache: CompileCache
+    trusting signers: TrustedSigners = .init(), pullRequest: PullRequestFacts = PullRequestFacts(),
+    _ cache: CompileCache
   ) async throws {
     do {
       var merge: PredictedMerge?
       if let base {
         merge = try await PredictedMerge(
-          of: revision, into: base, in: repository, trusting: signers, pullRequest: pullRequest, cache: cache)
+          of: revision, into: base, in: repository, trusting: signers, pullRequest: pullRequest,
+          cache: cache)
       }
       let source: GitConfigSource = merge?.source ?? GitConfigSource(repository, trusting: signers)
       let tip: CommitID = try await source.resolve(merge?.tip.text ?? revision)
@@ -128,11 +130,13 @@ package struct JudgedTree {
   /// Judges a revision, or the working tree if the revision is nil.
   package init(
     at revision: String?, of repository: GitRepository, since base: String? = nil,
-    trusting signers: TrustedSigners = .init(), pullRequest: PullRequestFacts = PullRequestFacts(), _ cache: CompileCache
+    trusting signers: TrustedSigners = .init(), pullRequest: PullRequestFacts = PullRequestFacts(),
+    _ cache: CompileCache
   ) async throws {
     if let revision {
       try await self.init(
-        of: revision, in: repository, since: base, trusting: signers, pullRequest: pullRequest, cache)
+        of: revision, in: repository, since: base, trusting: signers, pullRequest: pullRequest,
+        cache)
     } else {
       try await self.init(workingTreeOf: repository, cache)
     }

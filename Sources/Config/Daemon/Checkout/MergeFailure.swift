@@ -29,18 +29,27 @@ enum MergeFailure {
   var diagnostic: Diagnostic {
     switch self {
     case .refused(let method, let error):
-      Self.warning(method, error?.message ?? "its commits can't be tried one by one", hint: "use a merge commit")
+      Self.warning(
+        method, error?.message ?? "its commits can't be tried one by one",
+        hint: "use a merge commit")
     case .title(let word, let error?):
-      Self.warning(.squashed, error.message, hint: "use a merge commit, or add '\(word)' to the title of the pull request")
+      Self.warning(
+        .squashed, error.message,
+        hint: "use a merge commit, or add '\(word)' to the title of the pull request")
     case .opener(let address, let error):
       Self.warning(
         .squashed, error.message,
-        hint: "a squash gets the address of the opener's account, \(oneLine(address)): list it in configsync.yaml, or use a merge commit")
-    case .title(let word, nil): Self.note("to be squashed, the pull request must have '\(word)' in its title")
+        hint:
+          "a squash gets the address of the opener's account, \(oneLine(address)): list it in configsync.yaml, or use a merge commit"
+      )
+    case .title(let word, nil):
+      Self.note("to be squashed, the pull request must have '\(word)' in its title")
     case .unknownOpener:
       Self.note(
         "to be squashed, the pull request must be opened by an owner of its keys",
-        hint: "a squash gets the address of the opener's account, which may differ from that of their commits")
+        hint:
+          "a squash gets the address of the opener's account, which may differ from that of their commits"
+      )
     case .draft(let key):
       Self.note(
         "a rebase merge would publish a draft of '\(key.text)' that a later commit overwrites",

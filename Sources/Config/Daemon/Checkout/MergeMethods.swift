@@ -26,23 +26,29 @@ struct MergeMethods: Sendable {
       try readSettings(repository.tree(of: $0))?.needsHistory != false
     }
     let isBaseLive: Bool = try await live == LiveFiles(source.resolve(target.text))
-    let mayFail: Bool = hasRules || !isBaseLive || request.title != nil || commits.contains { !$0.trailers.isEmpty }
+    let mayFail: Bool =
+      hasRules || !isBaseLive || request.title != nil || commits.contains { !$0.trailers.isEmpty }
     guard mayFail || commits.count > 1, !commits.isEmpty,
       let merged: String = try repository.mergedTree(of: target, and: head)
     else { return [] }
-    var found: [MergeFailure] = mayFail ? try await failures(ofSquashing: commits, into: merged, after: live) : []
+    var found: [MergeFailure] =
+      mayFail ? try await failures(ofSquashing: commits, into: merged, after: live) : []
     guard commits.count <= Self.rebasedCommits else {
       return mayFail ? found + [.refused(.rebased, nil)] : []
     }
     // GitHub drops the commits that change nothing.
-    let kept: [CommitFacts] = try commits.filter { try $0.tree != repository.facts(of: $0.parents[0]).tree }
+    let kept: [CommitFacts] = try commits.filter {
+      try $0.tree != repository.facts(of: $0.parents[0]).tree
+    }
     // A commit that conflicts on its own is left to the next one.
     let steps: [Step] = try kept.compactMap { facts in
       try (facts == kept.last ? merged : repository.mergedTree(of: target, and: facts.commit)).map {
         ($0, facts.author.email, facts.subject + "\n\n" + (facts.body ?? ""))
       }
     }
-    if mayFail, !steps.isEmpty || !isBaseLive, let error: Diagnostic = try await errors(in: steps, after: live).first {
+    if mayFail, !steps.isEmpty || !isBaseLive,
+      let error: Diagnostic = try await errors(in: steps, after: live).first
+    {
       found.append(.refused(.rebased, error))
     } else if steps.count > 1, isBaseLive, case (let review, let tip) = try await adding(steps),
       let key: ConfigPath = try await review.draft(upTo: tip, after: live.commit)
@@ -53,22 +59,31 @@ struct MergeMethods: Sendable {
   }
 
   /// A squash has the pull request's opener and title. An unknown opener owns nothing, and an unknown title says nothing.
-  private func failures(ofSquashing commits: [CommitFacts], into tree: String, after live: LiveFiles) async throws -> [MergeFailure] {
-    let all: [Diagnostic] = try await errors(in: [(tree, request.opener ?? "", request.title ?? "Squashed pull request")], after: live)
+  private func failures(
+    ofSquashing commits: [CommitFacts], into tree: String, after live: LiveFiles
+  ) async throws -> [MergeFailure] {
+    let all: [Diagnostic] = try await errors(
+      in: [(tree, request.opener ?? "", request.title ?? "Squashed pull request")], after: live)
     var found: [MergeFailure] = []
     if let denial: Diagnostic = all.first(where: { $0.code == .ownerDenied }) {
       found.append(request.opener.map { .opener($0, denial) } ?? .unknownOpener)
     }
-    guard let error: Diagnostic = all.first(where: { $0.code != .ownerDenied }) else { return found }
+    guard let error: Diagnostic = all.first(where: { $0.code != .ownerDenied }) else {
+      return found
+    }
     let word: String? =
       switch error.code {
       case .pruneLimit, .pruneEmpty, .composeRemoved: "[allow-prune]"
       case .secretDeclassified: "[allow-plaintext]"
-      default: commits.allSatisfy(\.claimsRevert) && request.title?.lowercased().contains("revert") != true ? "Revert" : nil
+      default:
+        commits.allSatisfy(\.claimsRevert) && request.title?.lowercased().contains("revert") != true
+          ? "Revert" : nil
       }
     if let word { return found + [.title(word, request.title == nil ? nil : error)] }
     // A revert that its author may not make doesn't pass the refused commits before it.
-    let dependsOnOpener: Bool = try request.opener == nil && readSettings(repository.tree(of: live.commit))?.hasOwners == true && commits.allSatisfy(\.claimsRevert)
+    let dependsOnOpener: Bool =
+      try request.opener == nil && readSettings(repository.tree(of: live.commit))?.hasOwners == true
+      && commits.allSatisfy(\.claimsRevert)
     return dependsOnOpener ? [.unknownOpener] : found + [.refused(.squashed, error)]
   }
 

@@ -24,7 +24,8 @@ package struct PredictedMerge: Sendable {
   /// - Throws: `OperationError` if the branches conflict; `GitError` or `ReconcileError`.
   package init(
     of revision: String, into base: String, in repository: GitRepository,
-    trusting signers: TrustedSigners, pullRequest: PullRequestFacts = PullRequestFacts(), cache: CompileCache
+    trusting signers: TrustedSigners, pullRequest: PullRequestFacts = PullRequestFacts(),
+    cache: CompileCache
   ) async throws {
     let target: CommitID = try repository.resolve(base)
     let isCommitID: Bool = target.text.hasPrefix(base.lowercased())
@@ -34,11 +35,15 @@ package struct PredictedMerge: Sendable {
     let head: CommitID = request.head ?? facts.commit
     let fork: CommitID = try repository.mergeBase(of: head, and: target) ?? head
     let isMerged: Bool =
-      head == facts.commit && request.title == nil && fork == target && (isCommitID || facts.parents.first == target)
+      head == facts.commit && request.title == nil && fork == target
+      && (isCommitID || facts.parents.first == target)
     var result: CommitID = facts.commit
     if fork != head, !isMerged {
       try await repository.fill([fork, head, target])
-      guard let merge: CommitID = try repository.trialMerge(of: head, into: target, titled: request.title) else {
+      guard
+        let merge: CommitID = try repository.trialMerge(
+          of: head, into: target, titled: request.title)
+      else {
         throw OperationError(
           .refused, "\(oneLine(revision)) conflicts with \(oneLine(base)): merge or rebase first")
       }
@@ -49,7 +54,9 @@ package struct PredictedMerge: Sendable {
     let isPullRequest: Bool =
       result != facts.commit || facts.parents == [target] && !isCommitID
     methods =
-      isPullRequest ? MergeMethods(source: source, head: head, target: target, request: request, cache: cache) : nil
+      isPullRequest
+      ? MergeMethods(source: source, head: head, target: target, request: request, cache: cache)
+      : nil
     self.source = source
     self.base = try await source.resolve(target.text)
     tip = try await source.resolve(result.text)
@@ -60,7 +67,9 @@ package struct PredictedMerge: Sendable {
       live = LiveFiles(self.base)
     } else {
       live = try await CommitReview(of: source, cache: cache, cut: repository.shallowCommits())
-        .liveFiles(at: self.base, before: source.tree(of: tip), isThorough: readSettings(tree)?.hasOwners == true)
+        .liveFiles(
+          at: self.base, before: source.tree(of: tip),
+          isThorough: readSettings(tree)?.hasOwners == true)
       let depth: Int = CommitReview.thoroughDepths[0]
       if readSettings(tree)?.hasOwners == true {
         hasUncheckedHistory =
@@ -86,7 +95,8 @@ package struct PredictedMerge: Sendable {
   /// Returns true if the change says that it is a revert, and its values confirm that.
   package func isRollback(cache: CompileCache) async throws -> Bool {
     guard let live else { return false }
-    return try await CommitReview(of: source, cache: cache).rollback(in: tip, on: live, history: LiveHistory(assuming: live)) != nil
+    return try await CommitReview(of: source, cache: cache).rollback(
+      in: tip, on: live, history: LiveHistory(assuming: live)) != nil
   }
 
   /// An explanation for the user if the base is not live; otherwise nil.
@@ -96,7 +106,10 @@ package struct PredictedMerge: Sendable {
         ? "this assumes that 'owners' has refused nothing before the last \(CommitReview.thoroughDepths[0]) commits of the base. "
           + "For an exact result, pass the live commit's ID as --base" : nil
     }
-    guard let live else { return "the base branch has no configsync.yaml or no valid commit, so all keys are new. If the base commit is live, pass its ID as --base" }
+    guard let live else {
+      return
+        "the base branch has no configsync.yaml or no valid commit, so all keys are new. If the base commit is live, pass its ID as --base"
+    }
     return
       "the reconciler refuses the base commit \(base.short), so this compares with "
       + ([live.commit.short] + live.reverts.map { "the rollback " + $0.short }).joined(

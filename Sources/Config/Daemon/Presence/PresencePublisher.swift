@@ -20,6 +20,8 @@ struct PresencePublisher {
   private let hasOwnRollout: Bool
   private let pollLeaseSeconds: Int64
   private var published: Publication?
+  /// The key of a record that was written before the source's name was known.
+  private var unnamedKey: String?
   private var lastRead: ContinuousClock.Instant = .now
   private var pollLease: Int64?
   private var withdrawnThrough: Int64?
@@ -59,7 +61,12 @@ struct PresencePublisher {
   }
 
   private mutating func publish(_ state: SourcePresence.State) async throws {
-    guard let source = state.condition.entitledSource else { return }
+    let source: String? = state.condition.reportedSource
+    if let key: String = unnamedKey, source != PresenceRecord.unnamedSource {
+      // The record expires with its lease anyway, and must not hold up the real one.
+      if (try? await process.client.delete(.key(Array(key.utf8)))) != nil { unnamedKey = nil }
+    }
+    guard let source else { return }
     let lease: Int64 = try await process.lease.id()
     var next: Publication = Publication(
       key: ReservedKeys.presence(of: source, lease: lease), record: state.record)
@@ -114,6 +121,7 @@ struct PresencePublisher {
     published = nil
     try await process.client.put(items)
     published = next
+    if source == PresenceRecord.unnamedSource { unnamedKey = next.key }
   }
 
   /// Asks the store whether the source has an open refusal, after each run that may have opened or

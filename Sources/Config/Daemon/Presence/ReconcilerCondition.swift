@@ -36,6 +36,11 @@ struct ReconcilerCondition: Sendable {
   /// The source under which the reconciler may write its record; nil if there is none yet.
   var entitledSource: String? { isEntitled ? source : nil }
 
+  /// The source under which the reconciler reports; nil while it has neither a name nor a failure to fetch one.
+  var reportedSource: String? {
+    entitledSource ?? (polls == 0 && !failures.isEmpty ? PresenceRecord.unnamedSource : nil)
+  }
+
   /// Notes that the reconciler is about to run.
   ///
   /// - Returns: true if that changes its records.

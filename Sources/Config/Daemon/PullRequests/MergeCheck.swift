@@ -28,11 +28,13 @@ struct MergeCheck: Sendable {
   ///   - tip: the latest commit of the target branch.
   ///   - live: the files in the store, whose rules apply; nil before the first sync.
   /// - Throws: an error if the result can't be determined.
-  func status(of head: CommitID, titled title: String? = nil, into tip: CommitID, live: LiveFiles?) async throws -> CommitStatus
+  func status(of head: CommitID, titled title: String? = nil, into tip: CommitID, live: LiveFiles?)
+    async throws -> CommitStatus
   {
     let facts: CommitFacts = try clone.repository.facts(of: head)
     let request = PullRequestFacts(head: head, title: title)
-    guard let merge = try clone.repository.trialMerge(of: head, into: tip, titled: request.title) else {
+    guard let merge = try clone.repository.trialMerge(of: head, into: tip, titled: request.title)
+    else {
       return CommitStatus(.failure, context: context, description: "conflicts with the base branch")
     }
     var source = GitConfigSource(clone.repository, trusting: signers)
@@ -62,8 +64,10 @@ struct MergeCheck: Sendable {
       .map(clone.repository.directory.qualified)
     var failures: [MergeFailure] = []
     if errors.isEmpty, let live {
-      failures = try await MergeMethods(source: source, head: head, target: tip, request: request, cache: cache)
-        .failures(after: live)
+      failures = try await MergeMethods(
+        source: source, head: head, target: tip, request: request, cache: cache
+      )
+      .failures(after: live)
     }
     // These requirements depend on the real merge commit, which doesn't exist yet.
     var conditions: [String] = []

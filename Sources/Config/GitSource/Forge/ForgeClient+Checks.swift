@@ -64,7 +64,8 @@ extension ForgeClient {
       return OpenPullRequest(
         number: number, base: base, head: head,
         reference: "refs/\(isGitLab ? "merge-requests" : "pull")/\(number)/head",
-        branch: item.sourceBranch ?? item.head?.ref, url: item.gitLabPage ?? item.page, title: item.title)
+        branch: item.sourceBranch ?? item.head?.ref, url: item.gitLabPage ?? item.page,
+        title: item.title)
     }.sorted { $0.number > $1.number }
   }
 

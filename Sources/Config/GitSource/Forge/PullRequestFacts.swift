@@ -30,13 +30,17 @@ package struct PullRequestFacts: Hashable, Sendable {
   package init(environment: [String: String]) {
     if let title: String = environment["CI_MERGE_REQUEST_TITLE"] {
       // The first variable is empty unless the pipeline runs on a merged result.
-      let heads: [String?] = [environment["CI_MERGE_REQUEST_SOURCE_BRANCH_SHA"], environment["CI_COMMIT_SHA"]]
+      let heads: [String?] = [
+        environment["CI_MERGE_REQUEST_SOURCE_BRANCH_SHA"], environment["CI_COMMIT_SHA"],
+      ]
       self.init(head: heads.lazy.compactMap { $0.flatMap { CommitID($0) } }.first, title: title)
       return
     }
     // Other events have no pull request.
-    let request: Event.Request? = environment["GITHUB_EVENT_PATH"].flatMap(FileManager.default.contents)
-      .flatMap { try? JSONDecoder().decode(Event.self, from: $0) }?.request
+    let request: Event.Request? = environment["GITHUB_EVENT_PATH"].flatMap(
+      FileManager.default.contents
+    )
+    .flatMap { try? JSONDecoder().decode(Event.self, from: $0) }?.request
     self.init(head: request?.head?.sha.flatMap { CommitID($0) }, title: request?.title)
   }
 

@@ -72,7 +72,9 @@ extension GitRepository {
   /// Writes a merge commit by someone who owns nothing. No branch has it.
   ///
   /// - Returns: nil if the merge has conflicts.
-  package func trialMerge(of head: CommitID, into tip: CommitID, titled title: String? = nil) throws(GitError) -> CommitID? {
+  package func trialMerge(of head: CommitID, into tip: CommitID, titled title: String? = nil)
+    throws(GitError) -> CommitID?
+  {
     guard let tree: String = try mergedTree(of: tip, and: head) else { return nil }
     return try commit(
       .merge(head, giving: tree), onto: tip, by: "configsync", email: "merger@configsync.invalid",

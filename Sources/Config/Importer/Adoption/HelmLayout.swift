@@ -62,14 +62,19 @@ enum HelmLayout {
         let defaults: [String] =
           isGeneral || survey.has(chart.directory + "values.yaml") ? ["values.yaml"] : []
         if isGeneral {
-          mapped.formUnion(survey.paths.filter { $0.fileName == "values.yaml" && String($0.directoryPart.dropLast()).directoryPart == parent })
+          mapped.formUnion(
+            survey.paths.filter {
+              $0.fileName == "values.yaml"
+                && String($0.directoryPart.dropLast()).directoryPart == parent
+            })
         }
         adoption.entries.append(entry(key: key + name, for: chart, defaults: defaults))
       }
     }
     guard !adoption.entries.isEmpty || !adoption.pinned.isEmpty else { return nil }
     adoption.origin = mapped.union(claimed).filter(survey.has).min() ?? "."
-    adoption.rules = survey.paths.filter { $0.fileName == "values.schema.json" }.compactMap { schema in
+    adoption.rules = survey.paths.filter { $0.fileName == "values.schema.json" }.compactMap {
+      schema in
       let defaults: String = schema.directoryPart + "values.yaml"
       return mapped.contains(defaults) && survey.has(defaults)
         ? Adoption.rule(for: defaults, "schema: " + Quoting.double(schema)) : nil

@@ -21,17 +21,21 @@ enum SpringLayout {
     where !roots.contains(where: { isLayer(sign, under: $0.directory) }) {
       let parent: String = String(sign.directoryPart.dropLast()).directoryPart
       let hasSiblings: Bool =
-        !sign.directoryPart.isEmpty && signs.contains { $0.directoryPart != sign.directoryPart && isLayer($0, under: parent) }
+        !sign.directoryPart.isEmpty
+        && signs.contains { $0.directoryPart != sign.directoryPart && isLayer($0, under: parent) }
       roots.append((hasSiblings ? parent : sign.directoryPart, sign))
     }
     return roots.map { adoption(in: $0.directory, shownBy: $0.origin, among: all, of: survey) }
   }
 
   private static func isLayer(_ path: String, under root: String) -> Bool {
-    path.directoryPart == root || path.hasPrefix(root) && isInServiceDirectory(String(path.dropFirst(root.count)))
+    path.directoryPart == root
+      || path.hasPrefix(root) && isInServiceDirectory(String(path.dropFirst(root.count)))
   }
 
-  private static func adoption(in root: String, shownBy origin: String, among all: [String], of survey: Survey) -> Adoption {
+  private static func adoption(
+    in root: String, shownBy origin: String, among all: [String], of survey: Survey
+  ) -> Adoption {
     let inside: [String] = all.filter { $0.hasPrefix(root) }.map {
       String($0.dropFirst(root.count))
     }

@@ -37,7 +37,8 @@ extension ConfigValue {
     else { return nil }
     let text: String = words[0].lowercased()
     if let flag = Bool(text) { return ConfigValue(.boolean(flag), at: span) }
-    guard text.utf8.allSatisfy("0123456789+-.e".utf8.contains), Double(text)?.isFinite == true else { return nil }
+    guard text.utf8.allSatisfy("0123456789+-.e".utf8.contains), Double(text)?.isFinite == true
+    else { return nil }
     return ConfigValue(.number(String(text.trimmingPrefix("+"))), at: span)
   }
 }

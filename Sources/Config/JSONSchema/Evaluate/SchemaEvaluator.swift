@@ -113,7 +113,8 @@ struct SchemaEvaluator {
       guard case .map(let members) = value.content else { return true }
       return checkMembers(check, value, members, &evaluated)
     case .type, .values, .bound, .multiple, .size, .pattern, .format, .content:
-      return isText(value) ? checkText(check, value) : defers(check, value) || checkScalar(check, value)
+      return isText(value)
+        ? checkText(check, value) : defers(check, value) || checkScalar(check, value)
     }
   }
 

@@ -96,4 +96,3 @@ package struct DeliveryProgress {
     return "not live yet: " + steps.joined(separator: ", then ")
   }
 }
-

@@ -60,7 +60,8 @@ package struct SourceSearch: Sendable {
       found.removeAll { $0.headRecord?.path != owner.headRecord?.path }
     }
     guard let clone else { return found }
-    if found.isEmpty, ignoresOtherClone, (try? clone.tree(of: clone.resolve()))?.hasSettings != true {
+    if found.isEmpty, ignoresOtherClone, (try? clone.tree(of: clone.resolve()))?.hasSettings != true
+    {
       var anywhere: SourceSearch = self
       anywhere.clone = nil
       return try await anywhere.candidates(in: records)

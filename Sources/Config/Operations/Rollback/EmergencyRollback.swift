@@ -188,11 +188,17 @@ package struct EmergencyRollback: Sendable {
     }
   }
 
-  private mutating func noteSecrets(since revision: Int64, of source: RollbackPlanner.Source, for request: RollbackRequest) async throws {
+  private mutating func noteSecrets(
+    since revision: Int64, of source: RollbackPlanner.Source, for request: RollbackRequest
+  ) async throws {
     let secrets: [StoredChange] = changes.filter { $0.new?.secrecy ?? .plain != .plain }
-    let commits: [ConfigPath: CommitID] = try await source.firstChanges(of: secrets.map { ConfigPath(key: $0.name) }, after: revision)
+    let commits: [ConfigPath: CommitID] = try await source.firstChanges(
+      of: secrets.map { ConfigPath(key: $0.name) }, after: revision)
     try preview.note(
-      returning: secrets.map { ReturningSecret(key: $0.name, commit: commits[ConfigPath(key: $0.name)], isReplaced: $0.old != nil) },
+      returning: secrets.map {
+        ReturningSecret(
+          key: $0.name, commit: commits[ConfigPath(key: $0.name)], isReplaced: $0.old != nil)
+      },
       for: request)
   }
 

@@ -73,7 +73,9 @@ package struct Rollback {
         standIn = try await load(live)
       }
       var target: SourceTree = try await load(before)
-      if rules == .kept { target = EarlierFiles(target, for: files, keeping: secrets, cache: cache).tree }
+      if rules == .kept {
+        target = EarlierFiles(target, for: files, keeping: secrets, cache: cache).tree
+      }
       var plan = try await RollbackPlan(
         before: target, after: load(after), current: standIn ?? files, rules: rules,
         cache: cache)
@@ -115,7 +117,8 @@ package struct Rollback {
     throw OperationError(
       .refused,
       "nothing was written, because \(shortList(of: paths)) would be encrypted for a SOPS recipient again that has been removed. "
-        + "Set the earlier values with 'sops set', or restore them with --emergency --reason TEXT. With --to, --keep-secrets leaves the file as it is")
+        + "Set the earlier values with 'sops set', or restore them with --emergency --reason TEXT. With --to, --keep-secrets leaves the file as it is"
+    )
   }
 
   /// A key rotation or a SOPS checksum conflicts although no value does, and merging them takes a private key.
@@ -128,7 +131,8 @@ package struct Rollback {
     throw OperationError(
       .refused,
       "reverting \(commit.short) conflicts with later changes to \(shortList(of: conflicts)), whose secrets can't be merged without a key. "
-        + "Set the earlier values with 'configsync secret seal' or 'sops set'. To restore them at once, add --emergency --reason TEXT")
+        + "Set the earlier values with 'configsync secret seal' or 'sops set'. To restore them at once, add --emergency --reason TEXT"
+    )
   }
 
   /// The reason why the commit would not have the intended outcome; nil if it would.

@@ -126,7 +126,8 @@ extension RollbackPlanner {
     return Choice(
       goal: target.undone.map { .revert($0.files, previous: restored) } ?? .restore(restored),
       commit: (target.undone ?? target.restored).commit, wasLive: true,
-      restoredRevision: target.undone == nil ? target.restored.revision : nil, lastSharedRevision: target.restored.revision)
+      restoredRevision: target.undone == nil ? target.restored.revision : nil,
+      lastSharedRevision: target.restored.revision)
   }
 
   /// Returns the state with which a commit went live; nil if it has not.

@@ -38,7 +38,9 @@ extension RollbackPlanner {
 
     var ownKeys: [ConfigPath] { ownChanges.map { ConfigPath(key: $0.key) } }
 
-    package func isSameRollback(as other: Decision) -> Bool { target == other.target && ownChanges == other.ownChanges }
+    package func isSameRollback(as other: Decision) -> Bool {
+      target == other.target && ownChanges == other.ownChanges
+    }
 
     mutating func aim(at result: Compilation, from live: Compilation) {
       preview.compare(live, with: result)

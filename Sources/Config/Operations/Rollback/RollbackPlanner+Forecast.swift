@@ -74,7 +74,9 @@ extension RollbackPlanner {
       known == nil ? nil : source?.status.rollout?.record.settings ?? $0
     }
     decision.isIsolated = forecast.isIsolated
-    if decision.isNew, known != nil, forecast.isAppliedInOrder { try await previewReleased(by: &decision, after: live) }
+    if decision.isNew, known != nil, forecast.isAppliedInOrder {
+      try await previewReleased(by: &decision, after: live)
+    }
     decision.preview.note(
       waits: (source?.status.mode == .suspended ? [.suspended] : []) + forecast.waits,
       under: settings.rollbacks)
@@ -119,7 +121,9 @@ extension RollbackPlanner {
     decision.keys = result.keySpace
     let others: [String] = (decision.preview.changes ?? []).filter { !own.contains($0) }.map(\.key)
     guard !others.isEmpty else { return }
-    decision.preview.warnings.append("commits that are not live yet go live with the rollback, and change " + shortList(of: others))
+    decision.preview.warnings.append(
+      "commits that are not live yet go live with the rollback, and change " + shortList(of: others)
+    )
   }
 
   private func preview(
@@ -144,7 +148,8 @@ extension RollbackPlanner {
 
   /// Finds the keys whose stored values are neither those of the live files nor those of the rollback.
   private func noteDrift(in decision: inout Decision, from files: LiveFiles?) async throws {
-    guard let files, let wanted: KeySpace = decision.keys, let live: KeySpace = try await history.keys(of: files),
+    guard let files, let wanted: KeySpace = decision.keys,
+      let live: KeySpace = try await history.keys(of: files),
       let stored: [ConfigPath: StoredItem] = try await source?.items()
     else { return }
     let drifted: [String] = wanted.items.filter { key, item in

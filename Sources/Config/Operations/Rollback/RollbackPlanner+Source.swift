@@ -55,51 +55,70 @@ extension RollbackPlanner {
     /// Reads the keys that a rollback is for, and returns the reason why it is not live; nil if it is.
     ///
     /// - Parameter revision: the revision whose record has the rollback's commit.
-    package func doubt(about decision: Decision, appliedAt revision: Int64?) async throws -> String? {
-      guard let wanted: KeySpace = decision.keys, let stored: [ConfigPath: StoredItem] = try await items() else {
+    package func doubt(about decision: Decision, appliedAt revision: Int64?) async throws -> String?
+    {
+      guard let wanted: KeySpace = decision.keys,
+        let stored: [ConfigPath: StoredItem] = try await items()
+      else {
         // A record is written with its keys, so it stands in for those that the user may not read.
         let isNew: Bool = revision ?? 0 > status.head?.revision ?? 0
-        return isNew || decision.hasLiveCommit ? nil : "the branch lacks the live commit, and the keys can't be compared"
+        return isNew || decision.hasLiveCommit
+          ? nil : "the branch lacks the live commit, and the keys can't be compared"
       }
-      let differing: [ConfigPath] = (decision.hasLiveCommit ? decision.ownKeys : wanted.items.map(\.key)).filter { key in
-        !(stored[key]?.has(wanted[key]) ?? (wanted[key] == nil)) && status.headRecord?.delegated.contains(key) != true
+      let differing: [ConfigPath] =
+        (decision.hasLiveCommit ? decision.ownKeys : wanted.items.map(\.key)).filter { key in
+          !(stored[key]?.has(wanted[key]) ?? (wanted[key] == nil))
+            && status.headRecord?.delegated.contains(key) != true
+        }
+      if !differing.isEmpty {
+        return "the store has other values for " + shortList(of: differing.map(\.text))
       }
-      if !differing.isEmpty { return "the store has other values for " + shortList(of: differing.map(\.text)) }
       // Secrets and removed keys can't be compared without the live files.
-      return decision.hasLiveCommit || revision ?? 0 > status.head?.revision ?? 0 ? nil : "the branch lacks the live commit"
+      return decision.hasLiveCommit || revision ?? 0 > status.head?.revision ?? 0
+        ? nil : "the branch lacks the live commit"
     }
 
     /// Returns the source's keys; nil if the user may not read them.
     func items() async throws -> [ConfigPath: StoredItem]? {
       do {
-        return try await store?.unreservedItems(under: Array((status.headRecord?.path.inside ?? "/").utf8))
-          .reduce(into: [:]) { $0[ConfigPath(key: String(decoding: $1.key, as: UTF8.self))] = $1 }
+        return try await store?.unreservedItems(
+          under: Array((status.headRecord?.path.inside ?? "/").utf8)
+        )
+        .reduce(into: [:]) { $0[ConfigPath(key: String(decoding: $1.key, as: UTF8.self))] = $1 }
       } catch let failure as StoreFailure where failure.cause == .permissionDenied {
         return nil
       }
     }
 
     /// Returns the first commit after a revision that changed each key. Encrypting a value again is no change.
-    func firstChanges(of keys: [ConfigPath], after revision: Int64) async throws -> [ConfigPath: CommitID] {
+    func firstChanges(of keys: [ConfigPath], after revision: Int64) async throws -> [ConfigPath:
+      CommitID]
+    {
       var found: [ConfigPath: CommitID] = [:]
       let reader: TimelineReader = timeline()
       _ = keys.isEmpty ? nil : try await reader.state(at: revision)
       for state in reader.timeline.states(after: revision) {
-        let listed = Set(state.keys.listed.map { String(decoding: $0.key, as: UTF8.self) }).subtracting(state.incidentalKeys)
-        for key in keys where !state.keys.isComplete || listed.contains(key.text) { found[key] = state.commit }
+        let listed = Set(state.keys.listed.map { String(decoding: $0.key, as: UTF8.self) })
+          .subtracting(state.incidentalKeys)
+        for key in keys where !state.keys.isComplete || listed.contains(key.text) {
+          found[key] = state.commit
+        }
       }
       return found
     }
 
     /// - Throws: `OperationError` if later commits share a commit's revision, so that the store never had its values.
     func checkIsLast(_ commit: String, in revision: Int64) async throws {
-      let shared: [IncludedCommit] = try await records.entries(at: [revision])[revision]?.applied?.includes ?? []
-      guard shared.contains(where: { $0.fate == nil && $0.facts.commit.text.hasPrefix(commit) }) else { return }
+      let shared: [IncludedCommit] =
+        try await records.entries(at: [revision])[revision]?.applied?.includes ?? []
+      guard shared.contains(where: { $0.fate == nil && $0.facts.commit.text.hasPrefix(commit) })
+      else { return }
       let previous: Int64? = try await timeline().state(at: revision - 1)?.revision
       throw OperationError(
         .refused,
         "that commit went live with later ones in revision \(revision), so the store never had its values alone. "
-          + "Roll back through Git" + (previous.map { ", or return to the revision before it with --to \($0)" } ?? ""))
+          + "Roll back through Git"
+          + (previous.map { ", or return to the revision before it with --to \($0)" } ?? ""))
     }
 
     /// - Throws: `OperationError` if the store's history may lack the latest changes, since it is a backup's.
@@ -108,7 +127,8 @@ extension RollbackPlanner {
       throw OperationError(
         .refused,
         "the store was restored, and lacks the changes since its backup. Run 'configsync resume --source \(status.name) --reason TEXT' first, "
-          + "or return to the backup's values with 'configsync suspend --source \(status.name) --serve-backup --reason TEXT'")
+          + "or return to the backup's values with 'configsync suspend --source \(status.name) --serve-backup --reason TEXT'"
+      )
     }
 
     /// - Throws: `OperationError` if the store would refuse a commit that changes this many keys.
@@ -134,6 +154,7 @@ extension StoredItem {
   /// Returns true if the item has a compiled value, as far as secrets let that be seen.
   func has(_ item: KeySpace.Item?) -> Bool {
     guard let item else { return false }
-    return item.secret != nil || holds(item.value) || secrecy != .plain && plaintext == nil || value.elementsEqual(Plaintext.redacted.utf8) && secrecy == .plain
+    return item.secret != nil || holds(item.value) || secrecy != .plain && plaintext == nil
+      || value.elementsEqual(Plaintext.redacted.utf8) && secrecy == .plain
   }
 }

@@ -54,8 +54,11 @@ package struct RollbackPlanner {
     let inGit: LiveFiles? = live?.committed
     let secrets: SecretHistory = try await secretHistory(for: choice, live: live ?? LiveFiles(tip))
     let rollback: Rollback = try await prepare(
-      goal, onto: tip, after: inGit, wasLive: choice.wasLive, keeping: request.keepsSecrets ? .all : .ciphertexts(secrets.unchanged))
-    if request.isRestore, let result: KeySpace = compileValues(rollback.files, cache: cache).keySpace {
+      goal, onto: tip, after: inGit, wasLive: choice.wasLive,
+      keeping: request.keepsSecrets ? .all : .ciphertexts(secrets.unchanged))
+    if request.isRestore,
+      let result: KeySpace = compileValues(rollback.files, cache: cache).keySpace
+    {
       try decision.preview.note(returning: secrets.returning(in: result), for: request)
       decision.preview.note(kept: request.keepsSecrets ? secrets.replaced : [])
     }
@@ -96,7 +99,8 @@ package struct RollbackPlanner {
   }
 
   private func prepare(
-    _ goal: Rollback.Goal, onto tip: CommitID, after live: LiveFiles?, wasLive: Bool, keeping secrets: EarlierFiles.KeptSecrets
+    _ goal: Rollback.Goal, onto tip: CommitID, after live: LiveFiles?, wasLive: Bool,
+    keeping secrets: EarlierFiles.KeptSecrets
   ) async throws -> Rollback {
     let revertsWaiting: Bool = request.revertsWaiting && !request.isRestore
     if revertsWaiting, live == nil {
@@ -113,7 +117,9 @@ package struct RollbackPlanner {
   }
 
   private func secretHistory(for choice: Choice, live: LiveFiles) async throws -> SecretHistory {
-    guard case .restore(let files) = choice.goal, let earlier: KeySpace = try await history.keys(of: files) else {
+    guard case .restore(let files) = choice.goal,
+      let earlier: KeySpace = try await history.keys(of: files)
+    else {
       return SecretHistory()
     }
     var secrets = try await SecretHistory(from: earlier, to: history.keys(of: live) ?? .empty)

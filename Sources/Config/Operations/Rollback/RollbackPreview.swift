@@ -89,7 +89,8 @@ package struct RollbackPreview: Sendable {
     guard !request.keepsSecrets || replaced.isEmpty else {
       throw OperationError(
         .refused,
-        "the secrets of \(shortList(of: replaced)) can't be kept apart from the other values. Roll back single revisions instead, or omit --keep-secrets")
+        "the secrets of \(shortList(of: replaced)) can't be kept apart from the other values. Roll back single revisions instead, or omit --keep-secrets"
+      )
     }
     warnings += secrets.map { secret in
       "the earlier secret of \(secret.key) returns, which \(secret.commit.map { "commit " + $0.short } ?? "a later commit may have") "

@@ -24,7 +24,9 @@ struct SecretHistory {
   }
 
   /// The keys that have another secret now.
-  var replaced: [String] { differing.filter { isChanged($0) && live[$0]?.secret != nil }.map(\.text) }
+  var replaced: [String] {
+    differing.filter { isChanged($0) && live[$0]?.secret != nil }.map(\.text)
+  }
 
   /// The live ciphertexts that were only encrypted again.
   var unchanged: Set<String> {
@@ -42,7 +44,9 @@ struct SecretHistory {
   private func isChanged(_ key: ConfigPath) -> Bool { changes.map { $0[key] != nil } ?? true }
 
   private func keysWithOtherSecrets(in keys: KeySpace) -> [ConfigPath] {
-    KeySpaceDiff(from: live, to: keys).changes.filter { !Self.ciphertexts(of: $0.new).isSubset(of: Self.ciphertexts(of: $0.old)) }.map(\.key)
+    KeySpaceDiff(from: live, to: keys).changes.filter {
+      !Self.ciphertexts(of: $0.new).isSubset(of: Self.ciphertexts(of: $0.old))
+    }.map(\.key)
   }
 
   private static func ciphertexts(of item: KeySpace.Item?) -> Set<String> {

@@ -59,7 +59,8 @@ struct BranchReader {
     switch inputs.options.history {
     case .head: return [inputs.tip]
     case .full:
-      return try await inputs.source.sinceAdoption(inputs.source.firstParents(from: inputs.tip, until: nil).reversed())
+      return try await inputs.source.sinceAdoption(
+        inputs.source.firstParents(from: inputs.tip, until: nil).reversed())
     case .since(let revision):
       let first = try await inputs.source.resolve(revision)
       let later = try await inputs.source.firstParents(from: inputs.tip, until: first)

@@ -37,11 +37,6 @@ extension ReconcileError {
 }
 
 extension StoreTransaction {
-  package init(fences: [Fence] = [], deletes: [[UInt8]] = [], ranges: [KeySpan] = []) {
-    self.init(fences: fences, puts: [], deletes: deletes)
-    deletedRanges = ranges
-  }
-
   package mutating func put(_ record: some Encodable, at key: String) throws {
     puts.append((Array(key.utf8), try ReservedKeys.encode(record)))
   }

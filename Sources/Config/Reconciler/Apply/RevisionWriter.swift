@@ -48,7 +48,7 @@ struct RevisionWriter {
     var plan: Plan = try await plan(of: publication, writes, application)
     var record: CommitRecord = plan.record(
       facts, at: inputs.now, signedBy: verdict.signer, over: publication.freezeOverride,
-      branch: inputs.source.branch ?? store.actual.branch,
+      branch: inputs.source.branch ?? store.actual.headRecord?.branch,
       prefix: verdict.compilation.settings.prefix,
       access: writes.access)
     record.delegated = verdict.compilation.settings.delegated

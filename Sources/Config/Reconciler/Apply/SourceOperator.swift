@@ -130,8 +130,7 @@ public struct SourceOperator: Sendable {
         var fences = [StoreTransaction.Fence(key: bytes, modRevision: revision)]
         if let absent { fences.append(.init(key: absent, modRevision: 0)) }
         var transaction = StoreTransaction(
-          fences: fences, puts: [(bytes, value), try decision.put(in: name, after: revision)],
-          deletes: [])
+          fences: fences, puts: [(bytes, value), try decision.put(in: name, after: revision)])
         let outcome: CommitOutcome
         do {
           outcome = try await target.commit(transaction)

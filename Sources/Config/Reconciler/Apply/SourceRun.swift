@@ -46,10 +46,7 @@ final class SourceRun {
         "the live commit has changed to \(store.actual.head?.short ?? "none")")
     }
     // The prefix in a new commit counts only once the commit is valid.
-    if let record: CommitRecord = store.actual.headRecord {
-      report.prefix = record.path
-      store.actual.branch = record.branch
-    }
+    report.prefix = store.actual.headRecord?.path ?? report.prefix
     let cache: BacklogCache = (memory.take(\.backlog) ?? BacklogCache()).valid(for: options)
     defer { memory.backlog = cache }
     defer { store.keepTimeline() }

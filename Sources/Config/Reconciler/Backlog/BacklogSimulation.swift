@@ -113,7 +113,8 @@ extension BacklogSimulation {
   ///   - depths: the numbers of commits to follow. The oldest one that compiles counts as live.
   ///   - hasParents: returns false for the first commit of a shallow clone.
   static func liveFiles(
-    by inputs: RunInputs, before next: SourceTree? = nil, depths: [Int], freezes: FreezeRule = .ignored,
+    by inputs: RunInputs, before next: SourceTree? = nil, depths: [Int],
+    freezes: FreezeRule = .ignored,
     hasParents: (CommitFacts) async throws -> Bool
   ) async throws -> LiveFiles? {
     var live: LiveFiles?

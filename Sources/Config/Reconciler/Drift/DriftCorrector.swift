@@ -155,11 +155,10 @@ struct DriftCorrector {
     let newest = max(store.actual.headRevision, store.actual.correctionRevision)
     let name =
       ReservedKeys.corrections(of: store.actual.source) + "\(record.time)-\(newest)-\(head.short)"
-    let recordKey = Array(name.utf8)
-    let transaction = StoreTransaction(
-      fences: [.init(key: recordKey, modRevision: 0)],
-      puts: puts.plain + [(recordKey, try ReservedKeys.encode(record))], deletes: [],
+    var transaction = StoreTransaction(
+      fences: [.init(name, at: 0)], puts: puts.plain, deletes: [],
       access: try correction.access?.edit(of: store.actual.source), secrets: puts.secret)
+    try transaction.put(record, at: name)
     let revision: Int64 = try await store.write(transaction)
     store.actual.correctionRevision = revision
     store.actual.take(puts, revision: revision)

@@ -182,9 +182,12 @@ public struct CommitReview: Sendable {
   /// of the last commits compiles.
   ///
   /// - Parameter isThorough: true to look further back, for a refusal that leaves no error in the later commits.
-  package func liveFiles(at tip: CommitID, before next: SourceTree? = nil, isThorough: Bool = false) async throws -> LiveFiles? {
+  package func liveFiles(at tip: CommitID, before next: SourceTree? = nil, isThorough: Bool = false)
+    async throws -> LiveFiles?
+  {
     try await BacklogSimulation.liveFiles(
-      by: inputs(to: tip), before: next, depths: isThorough ? Self.thoroughDepths : Self.replayDepths
+      by: inputs(to: tip), before: next,
+      depths: isThorough ? Self.thoroughDepths : Self.replayDepths
     ) {
       !cut.contains($0.commit)
     }

@@ -25,8 +25,7 @@ public final class Doorbell: Sendable {
   public func ring(_ reason: Reason) {
     let waiter = state.withLock { state in
       state.rung.insert(reason)
-      defer { state.waiter = nil }
-      return state.waiter
+      return state.waiter.take()
     }
     waiter?.resume()
   }
@@ -45,10 +44,7 @@ public final class Doorbell: Sendable {
       _ = await group.next()
       group.cancelAll()
     }
-    return state.withLock { state in
-      defer { state.rung = [] }
-      return state.rung
-    }
+    return state.withLock { exchange(&$0.rung, with: []) }
   }
 
   private func rung() async {
@@ -62,10 +58,7 @@ public final class Doorbell: Sendable {
         if isOver { continuation.resume() }
       }
     } onCancel: {
-      let waiter = state.withLock { state in
-        defer { state.waiter = nil }
-        return state.waiter
-      }
+      let waiter = state.withLock { $0.waiter.take() }
       waiter?.resume()
     }
   }

@@ -125,20 +125,15 @@ public final class EventJournal: Sendable {
     case .stale(let error):
       // Stored only; the next run reports it.
       state.withLock { $0.staleness = "\(error)" }
-    case .failed, .stalled: noteTrouble(outcome)
-    }
-  }
-
-  private func noteTrouble(_ outcome: ReconcileLoop.Outcome) {
-    guard !state.withLock({ $0.isResting }) else { return }
-    switch outcome {
+    case .failed where isResting, .stalled where isResting: break
     case .failed(let error, _):
       let staleness = state.withLock { $0.staleness }
       note(.failing, staleness.map { "\(error); \($0)" } ?? "\(error)", commit: nil)
     case .stalled(let error, let tip): note(.stopped, "\(error)", commit: tip)
-    default: break
     }
   }
+
+  private var isResting: Bool { state.withLock { $0.isResting } }
 
   private func note(_ report: ReconcileReport) {
     state.withLock { ($0.isResting, $0.isActive) = (false, true) }
@@ -191,10 +186,7 @@ public final class EventJournal: Sendable {
 
   /// Reports each waiting commit that the store has moved past.
   private func releaseHeld(_ head: CommitID?) {
-    let held = state.withLock { state in
-      defer { state.held = [] }
-      return state.held
-    }
+    let held: [CommitID] = state.withLock { exchange(&$0.held, with: []) }
     for commit in held where commit != head {
       tell(
         SourceEvent(

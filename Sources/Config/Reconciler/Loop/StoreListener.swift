@@ -80,14 +80,11 @@ struct StoreListener: Sendable {
     _ isOurs: @escaping @Sendable ([[UInt8]]) -> Bool
   ) async {
     while !Task.isCancelled {
-      do {
-        try await target.watch(under: prefix.inside) { revision, keys in
-          guard isOurs(keys) else { return }
-          changes.add(revision)
-          doorbell.ring(.keys)
-        }
-      } catch {
-        // The store can't be reached, has compacted the missed changes, or was restored.
+      // The watch fails if the store can't be reached, has compacted the missed changes, or was restored.
+      try? await target.watch(under: prefix.inside) { revision, keys in
+        guard isOurs(keys) else { return }
+        changes.add(revision)
+        doorbell.ring(.keys)
       }
       // Changes may have been missed, so the next run compares all keys.
       changes.startOver()

@@ -58,8 +58,7 @@ final class SyncResponder: Sendable {
 
   private func respond(_ describe: (inout SyncRecord.Result) -> Void) async {
     let (served, fetchError): (Request?, String?) = state.withLock { state in
-      defer { state.served = nil }
-      return (state.served, state.fetchError)
+      (state.served.take(), state.fetchError)
     }
     guard var request = served else { return }
     var result: SyncRecord.Result = SyncRecord.Result(

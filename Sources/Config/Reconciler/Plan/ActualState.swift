@@ -24,8 +24,6 @@ public struct ActualState: Sendable {
   /// Commits that were refused since the head was applied, as far as known, and the revisions of their
   /// records.
   public var refusals: [CommitID: Int64] = [:]
-  /// The branch that the source follows; nil if unknown.
-  var branch: String?
   /// Commits that an operator has rejected.
   public var rejections: [CommitID: RejectionRecord] = [:]
   var rejectionRevisions: [CommitID: Int64] = [:]

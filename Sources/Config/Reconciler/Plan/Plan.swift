@@ -147,26 +147,21 @@ extension Plan {
     _ record: CommitRecord, access: AccessPlan?, on actual: ActualState
   ) throws -> StoreTransaction {
     let source = actual.source
-    let head = Array(ReservedKeys.head(of: source).utf8)
-    var allPuts = puts.plain
-    // An amendment writes the head too, which fences all other writers.
-    allPuts.append((head, Array((record.files?.commit ?? commit).text.utf8)))
-    let suffix: String = actual.keepsHead(at: record.files) ? "-\(actual.headRevision)" : ""
-    allPuts.append(
-      (
-        Array((ReservedKeys.commits(of: source) + commit.text + suffix).utf8),
-        try ReservedKeys.encode(record)
-      ))
-    return StoreTransaction(
-      // The commit must not have been rejected meanwhile, and the keys that it deletes must be
-      // unchanged.
-      fences: actual.fences + [
-        .init(ReservedKeys.rejections(of: source) + commit.text, at: 0)
-      ]
-        + deletes.map { path in
-          .init(path.text, at: actual.items[path]?.modRevision ?? 0)
-        }, puts: allPuts, deletes: deletes.map { Array($0.text.utf8) },
+    var transaction = StoreTransaction(
+      fences: actual.fences, puts: puts.plain, deletes: deletes.map { Array($0.text.utf8) },
       access: try access?.edit(of: source), secrets: puts.secret)
+    // The commit must not have been rejected meanwhile, and the keys that it deletes must be
+    // unchanged.
+    transaction.fences.append(.init(ReservedKeys.rejections(of: source) + commit.text, at: 0))
+    for path in deletes {
+      transaction.fences.append(.init(path.text, at: actual.items[path]?.modRevision ?? 0))
+    }
+    // An amendment writes the head too, which fences all other writers.
+    let head: CommitID = record.files?.commit ?? commit
+    transaction.puts.append((Array(ReservedKeys.head(of: source).utf8), Array(head.text.utf8)))
+    let suffix: String = actual.keepsHead(at: record.files) ? "-\(actual.headRevision)" : ""
+    try transaction.put(record, at: ReservedKeys.commits(of: source) + commit.text + suffix)
+    return transaction
   }
 }
 

@@ -40,7 +40,7 @@ extension SourceReconciler {
         _ = try await target.commit(
           StoreTransaction(
             fences: [.init(key: recordKey, modRevision: stored.modRevision)],
-            puts: [(Array("\(prefix)\(number)".utf8), try ReservedKeys.encode(page))], deletes: []))
+            puts: [(Array("\(prefix)\(number)".utf8), try ReservedKeys.encode(page))]))
       }
     }
   }

@@ -20,6 +20,7 @@ struct RestoreTracker {
   /// Suspends the source if the store was restored.
   func suspendIfRestored() async throws {
     store.actual.origin = try await ReconcileError.wrapping { try await store.target.origin() }
+    try await forgetIfRemoved()
     let known: Watermark? = memory.watermark
     let isNew: Bool =
       store.actual.head != nil
@@ -83,6 +84,22 @@ struct RestoreTracker {
     else { return }
     watermarks?.save(watermark, of: store.actual.source, replacing: memory.watermark)
     memory.watermark = watermark
+  }
+
+  private func forgetIfRemoved() async throws {
+    guard store.actual.head == nil, let known: Watermark = memory.watermark else { return }
+    let removals: [StoredItem] = try await ReconcileError.wrapping {
+      do {
+        return try await store.target.items(under: ReservedKeys.removals)
+      } catch let failure as StoreFailure where failure.kind == .refused {
+        return []
+      }
+    }
+    guard removals.contains(where: { known.isErased(by: $0, of: store.actual.source) }) else {
+      return
+    }
+    memory.watermark = nil
+    watermarks?.erase(of: store.actual.source)
   }
 
   /// Returns the files that were live; nil if they can't be rebuilt from this branch.

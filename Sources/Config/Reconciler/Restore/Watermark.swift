@@ -1,5 +1,6 @@
 import ConfigModel
 import RecordModel
+import StoreModel
 
 /// The live files and the open decisions that a reconciler has last seen in the store.
 ///
@@ -50,6 +51,12 @@ struct Watermark: Equatable, Sendable, Codable {
 
   /// True if an operator had suspended the source. An emergency hold alone only looks like a suspension.
   var wasSuspended: Bool { suspension?.isSuspended == true && hold?.release != .onAgreement }
+
+  /// Returns true if a record is the removal of the source that this is the memory of.
+  func isErased(by item: StoredItem, of source: String) -> Bool {
+    item.modRevision > revision
+      && (try? ReservedKeys.decode(RemovalRecord.self, from: item.value))?.source == source
+  }
 
   func lostRejections(in actual: ActualState) -> [Rejection] {
     rejections.filter { actual.rejections[$0.commit] == nil }

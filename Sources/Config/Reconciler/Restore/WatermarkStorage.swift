@@ -24,6 +24,8 @@ package struct WatermarkStorage: Sendable {
       ? saved : nil
   }
 
+  func erase(of source: String) { write(source, []) }
+
   /// Saves a watermark that has changed, and an unchanged one once a day.
   func save(_ watermark: Watermark, of source: String, replacing previous: Watermark?) {
     var unchanged: Watermark? = previous

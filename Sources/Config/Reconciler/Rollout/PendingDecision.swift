@@ -49,7 +49,7 @@ struct PendingDecision: Sendable {
   /// Returns the write of the answer.
   func transaction(of source: String) throws -> StoreTransaction {
     var edits = StoreTransaction(
-      fences: [fence], puts: [(fence.key, try ReservedKeys.encode(decision))], deletes: [])
+      fences: [fence], puts: [(fence.key, try ReservedKeys.encode(decision))])
     if decision.answer == .done {
       edits.puts.append(
         try RolloutEvent(decision).put(

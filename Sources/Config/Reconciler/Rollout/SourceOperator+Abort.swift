@@ -16,7 +16,7 @@ extension SourceOperator {
   {
     let failure: RolloutRecord.Failure = .init(commit: commit, signal: .aborted, by: by)
     let applied: [UInt8] = Array((ReservedKeys.commits(of: name) + commit.text).utf8)
-    do {
+    return try await ReconcileError.wrapping {
       for _ in 0..<SourceOperator.abortAttempts {
         guard let stored = try await StoredRollout.read(of: name, from: target),
           stored.record.phase != .failed,
@@ -34,12 +34,8 @@ extension SourceOperator {
           return true
         }
       }
-    } catch let error as StoreFailure {
-      throw ReconcileError.target(error)
+      throw StoreFailure.unavailable("the rollout keeps changing", cause: .overloaded)
     }
-    throw ReconcileError.target(
-      StoreFailure(
-        kind: .unavailable, cause: .overloaded, description: "the rollout keeps changing"))
   }
 
   /// Ends the trial of a commit whose abort has left canaries selected.

@@ -24,7 +24,7 @@ package struct StoredRollout: Hashable, Sendable {
 
   /// Returns the transaction that replaces the record.
   package func replacing(with next: RolloutRecord) throws -> StoreTransaction {
-    StoreTransaction(fences: fences, puts: [(key, try ReservedKeys.encode(next))], deletes: [])
+    StoreTransaction(fences: fences, puts: [(key, try ReservedKeys.encode(next))])
   }
 
   /// Returns the transaction that withdraws the candidate, rejects the failed commit, and marks the record as

@@ -1,8 +1,20 @@
 /// The decision of a consumer or relay whose copy is from another history than the store's keys.
 package struct RestoreWait: Sendable {
-  package static let reason: String =
-    "the store was restored, and its source has not caught up, so the newer values stay in use; see 'configsync status'"
-  /// The time that a reconciler gets to notice a restore of etcd that has kept its ID. It exceeds the default poll.
+  /// The reason why a copy stays in use.
+  package enum Reason: String, Error, Sendable, CustomStringConvertible {
+    case lagging =
+      "the store was restored, and its source has not caught up, so the newer values stay in use; see 'configsync status'"
+    case noLiveSource =
+      "the store is another cluster or has lost its data, and has no live source, so the previous values stay in use; check the endpoints and 'configsync status'"
+
+    package var description: String { rawValue }
+  }
+
+  /// The cluster and the revision of a copy, or of the latest put among the store's keys.
+  package typealias Position = (cluster: UInt64, revision: Int64)
+
+  /// The time that a reconciler gets to catch up after a restore that the store has no record of, as of etcd or
+  /// of a disk. It exceeds the default poll.
   package static let noticeTime: Duration = .seconds(45)
 
   private var start: Duration?
@@ -10,21 +22,30 @@ package struct RestoreWait: Sendable {
 
   package init() {}
 
-  /// Returns true if the copy must stay in use.
+  /// True once the store was found to differ. A cluster that has kept its ID may later overtake the copy's revision.
+  package var hasDiverged: Bool { start != nil }
+
+  /// Throws while the copy's source lags, or while the store has no live source.
   ///
   /// - Parameters:
-  ///   - cluster: the ID of the cluster that the copy is from.
-  ///   - keys: the keys in which the store differs from it.
+  ///   - keys: the keys in which the store differs from the copy.
   ///   - now: the time on any monotonic clock.
-  package mutating func keepsCopy(
-    from cluster: UInt64, differingIn keys: [[UInt8]], origin: StoreOrigin, at now: Duration
-  ) -> Bool {
+  package mutating func check(
+    _ copy: Position, against store: Position, differingIn keys: [[UInt8]], origin: StoreOrigin,
+    at now: Duration
+  ) throws(Reason) {
+    let isBackupNewer: Bool =
+      copy.revision < store.revision && store.revision <= origin.restoredRevision ?? 0
+    guard !keys.isEmpty, !isBackupNewer else { return }
     let since: Duration = start ?? now
     start = since
     let lags: [Bool] = keys.compactMap { origin.isLagging(at: $0) }
-    hasSeenLag = hasSeenLag || lags.contains(true)
-    return lags.contains(true)
-      || !lags.isEmpty && !hasSeenLag && origin.etcdCluster == cluster
-        && now - since < Self.noticeTime
+    guard !origin.awaitsSource, !lags.contains(true) else {
+      hasSeenLag = true
+      throw origin.awaitsSource ? .noLiveSource : .lagging
+    }
+    if !lags.isEmpty, !hasSeenLag, store.cluster == copy.cluster, now - since < Self.noticeTime {
+      throw .lagging
+    }
   }
 }

@@ -1,3 +1,5 @@
+import ConfigModel
+
 /// The facts that tell a store's history from the one before a restore or a rebuild.
 public struct StoreOrigin: Hashable, Sendable {
   /// The revision at which the store began after a restore; nil if it knows of none.
@@ -11,6 +13,22 @@ public struct StoreOrigin: Hashable, Sendable {
   package var currentPrefixes: [String] = []
 
   package init(restoredRevision: Int64? = nil) { self.restoredRevision = restoredRevision }
+
+  /// True if the store has no live source. A backup that had none is complete without one.
+  package var awaitsSource: Bool {
+    laggingPrefixes.isEmpty && currentPrefixes.isEmpty && restoredRevision == nil
+  }
+
+  /// Returns true for a record that came from the backup.
+  package func predatesRestore(_ modRevision: Int64) -> Bool {
+    modRevision <= restoredRevision ?? -1
+  }
+
+  /// Returns true for a roster entry that came from the backup. A sink's entry ends only when it is retired.
+  package func hasEnded(key: [UInt8], value: [UInt8], modRevision: Int64) -> Bool {
+    predatesRestore(modRevision) && RecentInstance.isKey(key)
+      && (try? ReservedKeys.decode(RecentInstance.self, from: value))?.isPermanent != true
+  }
 
   /// Returns true if the source of a key has not caught up; nil if the key has no source.
   package func isLagging(at key: some Collection<UInt8>) -> Bool? {

@@ -24,11 +24,6 @@ package struct ProgramTag: RawRepresentable, Hashable, Sendable, Codable {
 }
 
 extension String {
-  /// The lowest byte of the FNV-1a hash.
-  var byteHash: UInt8 {
-    UInt8(
-      truncatingIfNeeded: utf8.reduce(0xcbf2_9ce4_8422_2325) {
-        ($0 ^ UInt64($1)) &* 0x100_0000_01b3
-      })
-  }
+  /// The lowest byte of the 64-bit FNV-1a hash. It depends only on the lowest bytes of the constants.
+  var byteHash: UInt8 { utf8.reduce(UInt8(0x25)) { ($0 ^ $1) &* 0xb3 } }
 }

@@ -21,17 +21,8 @@ package struct RecentInstance: Hashable, Sendable, Codable {
     case tried
   }
 
-  /// The start of a process, as the writer of its entries knows it.
-  package struct Start: Hashable, Sendable {
-    /// Seconds since 1970.
-    package let time: Int64
-    package let revision: Int64?
-
-    package init(time: Int64, revision: Int64?) {
-      self.time = time
-      self.revision = revision
-    }
-  }
+  /// The start of a process, as the writer of its entries knows it. The time is in seconds since 1970.
+  package typealias Start = (time: Int64, revision: Int64?)
 
   /// The lease of `running` and `failed` entries. The others have none.
   package static let lifetimeSeconds: Int64 = 3_600

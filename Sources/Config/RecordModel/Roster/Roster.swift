@@ -3,9 +3,7 @@ import ConfigModel
 /// The facts about a prefix's instances that outlast their records, for `status`, `wait` and rollouts alike.
 package struct Roster: Sendable {
   package typealias Item = (key: [UInt8], value: [UInt8], createRevision: Int64, modRevision: Int64)
-  private typealias Entry = (
-    instance: RecentInstance, key: [UInt8], createRevision: Int64, modRevision: Int64
-  )
+  private typealias Entry = (instance: RecentInstance, item: Item)
 
   /// The latest failure of a program on the live keys.
   package struct Failure: Sendable {
@@ -44,7 +42,7 @@ package struct Roster: Sendable {
         let found: RecentInstance = try? ReservedKeys.decode(from: item.value),
         found.isStored(at: item.key)
       else { return nil }
-      return (found, item.key, item.createRevision, item.modRevision)
+      return (found, item)
     }
     guard !entries.isEmpty else { return [] }
     let running: [String: [ConsumerRecord]] = Dictionary(
@@ -70,22 +68,23 @@ package struct Roster: Sendable {
     }
     for entry in entries
     where entry.instance.state == .failed
-      && last(.completed, of: entry.instance.program)?.modRevision ?? 0 < entry.modRevision
+      && last(.completed, of: entry.instance.program)?.modRevision ?? 0 < entry.item.modRevision
     {
       var record = ConsumerRecord(instance: entry.instance.name, prefix: prefix)
       // An entry of 0.12.0 doesn't name its keys.
       record.accepted =
-        entry.instance.position ?? .init(revision: entry.modRevision, keys: 0, since: "")
+        entry.instance.position ?? .init(revision: entry.item.modRevision, keys: 0, since: "")
       failures.append(
         Failure(
-          instance: entry.instance, revision: entry.modRevision,
-          isRepeated: entry.instance.startRevision ?? 0 >= entry.createRevision, record: record))
+          instance: entry.instance, revision: entry.item.modRevision,
+          isRepeated: entry.instance.startRevision ?? 0 >= entry.item.createRevision, record: record
+        ))
     }
   }
 
   /// Returns the key of an entry. Those of 0.12.0 are in other slots than their names have now.
   package func key(of instance: RecentInstance) -> String? {
-    entries.first { $0.instance == instance }.map { String(decoding: $0.key, as: UTF8.self) }
+    entries.first { $0.instance == instance }.map { String(decoding: $0.item.key, as: UTF8.self) }
   }
 
   package var hasRunningInstance: Bool { !running.isEmpty }
@@ -135,9 +134,8 @@ package struct Roster: Sendable {
     entries.map(\.instance).filter { $0.state == state }
   }
 
-  private func last(_ state: RecentInstance.State, of program: ProgramTag?) -> Entry? {
-    entries.filter { $0.instance.state == state && $0.instance.program == program }.max {
-      $0.modRevision < $1.modRevision
-    }
+  private func last(_ state: RecentInstance.State, of program: ProgramTag?) -> Item? {
+    entries.filter { $0.instance.state == state && $0.instance.program == program }.map(\.item)
+      .max { $0.modRevision < $1.modRevision }
   }
 }

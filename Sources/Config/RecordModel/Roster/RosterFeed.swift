@@ -9,6 +9,7 @@ package struct RosterFeed: Sendable {
     var missingSince: Int64?
   }
 
+  package typealias Changes = [String: RecentInstance?]
   private typealias Process = (id: Int64, record: ConsumerRecord)
 
   /// The running and silent instances that have an entry, by its key.
@@ -23,9 +24,7 @@ package struct RosterFeed: Sendable {
   /// Returns the entry for each key that must change, or nil to delete it. Only a few instances of a prefix are entered.
   ///
   /// - Parameter now: the start of the processes that are new in this summary.
-  package mutating func changes(for report: ConsumerReport, now: RecentInstance.Start) -> [String:
-    RecentInstance?]
-  {
+  package mutating func changes(for report: ConsumerReport, now: RecentInstance.Start) -> Changes {
     let summaries: [[Process]] = report.records.map {
       $0.expanded(lease: 0).filter { $0.record.instances == nil }
     }
@@ -33,9 +32,9 @@ package struct RosterFeed: Sendable {
     let isSampled: Bool = report.records.contains {
       $0.groups != nil && $0.expanded(lease: 0).contains { $0.record.instances != nil }
     }
-    var changes: [String: RecentInstance?] = endings(
+    var changes: Changes = endings(
       in: summaries, departures: report.departures ?? [],
-      now: isSampled ? .init(time: now.time, revision: nil) : now)
+      now: isSampled ? (time: now.time, revision: nil) : now)
     let known = Set(tracked.values.map(\.id))
     var present: Set<String> = []
     for summary in summaries {
@@ -62,10 +61,9 @@ package struct RosterFeed: Sendable {
       }
     }
     for (key, old) in tracked where !present.contains(key) {
-      tracked[key]?.missingSince = old.missingSince ?? now.time
-      guard now.time - (old.missingSince ?? now.time) > RecentInstance.lifetimeSeconds else {
-        continue
-      }
+      let since: Int64 = old.missingSince ?? now.time
+      tracked[key]?.missingSince = since
+      guard now.time - since > RecentInstance.lifetimeSeconds else { continue }
       changes[key] = .some(nil)
       tracked[key] = nil
     }
@@ -80,9 +78,7 @@ package struct RosterFeed: Sendable {
 
   private mutating func endings(
     in summaries: [[Process]], departures: [ConsumerReport.Departure], now: RecentInstance.Start
-  )
-    -> [String: RecentInstance?]
-  {
+  ) -> Changes {
     let byID: [Int64: [Tracked]] = Dictionary(grouping: tracked.values, by: \.id)
     var ends: [(process: Process, farewell: ReportTable.Farewell?)] = summaries.joined().filter {
       $0.record.farewell != nil
@@ -91,7 +87,7 @@ package struct RosterFeed: Sendable {
       let records: [ConsumerRecord] = departure.records ?? byID[departure.id]?.map(\.record) ?? []
       ends += records.map { ((departure.id, $0), departure.farewell) }
     }
-    var changes: [String: RecentInstance?] = [:]
+    var changes: Changes = [:]
     for (process, farewell) in ends where !ended.contains(process.id) {
       let start: RecentInstance.Start = byID[process.id]?.first?.start ?? now
       for entry in RecentInstance.entries(

@@ -13,7 +13,8 @@ extension Viewer {
 
   private var history: HistoryReader {
     // The user or the console may have no access to the repository now.
-    HistoryReader(of: records) { files, source in try? await repository(of: source)?.keys(of: files) }
+    HistoryReader(of: records) { files, source in try? await repository(of: source)?.keys(of: files)
+    }
   }
 
   /// Returns the visible keys that a revision changed, and whether those are all.
@@ -61,9 +62,14 @@ extension Viewer {
     return zip(changes, stored ?? []).map { change, item in
       let new: StoredItem.Content =
         item.flatMap { $0.modRevision == revision ? $0.content : nil }
-        ?? content(PastValue.compacted.recovering(change.key, from: keys.after), of: change.key, beside: item)
+        ?? content(
+          PastValue.compacted.recovering(change.key, from: keys.after), of: change.key, beside: item
+        )
       return (
-        change.existed ? content(PastValue.compacted.recovering(change.key, from: keys.before), of: change.key, beside: item) : .absent,
+        change.existed
+          ? content(
+            PastValue.compacted.recovering(change.key, from: keys.before), of: change.key,
+            beside: item) : .absent,
         change.exists ? new : .absent
       )
     }
@@ -86,20 +92,36 @@ extension Viewer {
     let trail: KeyTrail = try await records.trail(
       of: key, before: revision, in: names, limit: limit, scanLimit: ConsoleLimits.scannedEntries)
     let live: StoredItem? = try await items(in: span, at: now, limit: 1).first
-    let versions: [HistoryReader.Version] = try await history.versions(of: key, along: trail, before: revision, readableAt: now) { revision in
-      guard let item: StoredItem = try await unlessCompacted({ try await items(in: span, at: revision, limit: 1) })?.first else { return [] }
-      let bytes: [UInt8] = if case .bytes(let bytes) = item.content { bytes } else { PastValue.redacted }
+    let versions: [HistoryReader.Version] = try await history.versions(
+      of: key, along: trail, before: revision, readableAt: now
+    ) { revision in
+      guard
+        let item: StoredItem = try await unlessCompacted({
+          try await items(in: span, at: revision, limit: 1)
+        })?.first
+      else { return [] }
+      let bytes: [UInt8] =
+        if case .bytes(let bytes) = item.content { bytes } else { PastValue.redacted }
       return [HistoryReader.Version(revision: item.modRevision, value: .stored(bytes))]
     }
     return (
-      versions.map { PastVersion(revision: $0.revision, content: content($0.value, of: key, beside: $0.value.isFromGit ? live : nil)) },
+      versions.map {
+        PastVersion(
+          revision: $0.revision,
+          content: content($0.value, of: key, beside: $0.value.isFromGit ? live : nil))
+      },
       trail
     )
   }
 
   /// - Parameter stored: a version in the store, which tells whether the store encrypts the key.
-  private func content(_ value: PastValue, of key: KeyBytes, beside stored: StoredItem?) -> StoredItem.Content {
+  private func content(_ value: PastValue, of key: KeyBytes, beside stored: StoredItem?)
+    -> StoredItem.Content
+  {
     guard let bytes: [UInt8] = value.bytes else { return value == .absent ? .absent : .compacted }
-    return redacted(bytes == PastValue.redacted ? .sealed : .bytes(bytes), of: key, before: stored?.content ?? .absent).content
+    return redacted(
+      bytes == PastValue.redacted ? .sealed : .bytes(bytes), of: key,
+      before: stored?.content ?? .absent
+    ).content
   }
 }

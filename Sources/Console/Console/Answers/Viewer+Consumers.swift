@@ -61,7 +61,9 @@ extension Viewer {
       readable.contains(key.start) ? try await reader.items(in: key, at: now, limit: 1) : []
     let consumers: [ConsumerRecord] = consumerRecords(in: items)
     let rosters: [Roster] = Roster.all(
-      in: items.lazy.map { ($0.key, $0.content.bytes, $0.createRevision, $0.modRevision) },
+      in: items.filter {
+        !ledger.origin.hasEnded(key: $0.key, value: $0.content.bytes, modRevision: $0.modRevision)
+      }.map { ($0.key, $0.content.bytes, $0.createRevision, $0.modRevision) },
       consumers: consumers
     ).filter { readable.contains(Array($0.prefix.utf8)) }
     return .read(

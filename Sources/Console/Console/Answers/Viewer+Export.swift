@@ -42,18 +42,27 @@ extension Viewer {
   /// Returns the operators' decisions, latest first. They have neither a path nor a commit's result.
   private func decisionRows(matching filters: Query) async throws -> [CommitRow] {
     guard filters["path"] ?? "" == "", filters["result"] == nil else { return [] }
-    let since: String? = try filters.time("since").map { timestamp(secondsSince1970: $0.lowerBound) }
-    let until: String? = try filters.time("until").map { timestamp(secondsSince1970: $0.upperBound) }
+    let since: String? = try filters.time("since").map {
+      timestamp(secondsSince1970: $0.lowerBound)
+    }
+    let until: String? = try filters.time("until").map {
+      timestamp(secondsSince1970: $0.upperBound)
+    }
     let names: [String] = sources.map(\.name).filter { $0 == filters["source"] ?? $0 }
-    return try await records.decisions(of: names, in: 1...max(1, now), limit: ConsoleLimits.exportedPages * ConsoleLimits.rows)
-      .filter { decision in
-        let time: String = decision.record.time
-        return time >= since ?? time && time <= until ?? time && decision.record.by == filters["author"] ?? decision.record.by
-      }
-      .map { decision in
-        CommitRow(
-          result: .decision, subject: decision.record.action.rawValue, revision: decision.revision, commit: decision.record.commit,
-          source: decision.source, author: decision.record.by, time: decision.record.time, body: decision.record.reason)
-      }
+    return try await records.decisions(
+      of: names, in: 1...max(1, now), limit: ConsoleLimits.exportedPages * ConsoleLimits.rows
+    )
+    .filter { decision in
+      let time: String = decision.record.time
+      return time >= since ?? time && time <= until ?? time
+        && decision.record.by == filters["author"] ?? decision.record.by
+    }
+    .map { decision in
+      CommitRow(
+        result: .decision, subject: decision.record.action.rawValue, revision: decision.revision,
+        commit: decision.record.commit,
+        source: decision.source, author: decision.record.by, time: decision.record.time,
+        body: decision.record.reason)
+    }
   }
 }

@@ -55,7 +55,7 @@ struct Ledger: Sendable {
     let changed: Set<String>? = try await changedSources(by: reader)
     if changed?.isEmpty == true { return await checkUnrecordedState(by: reader) }
     var names: [String]? = changed?.sorted()
-    if names == nil { names = try await records.sources() }
+    if names == nil { names = try await records.reportedSources() }
     var updated: [Source] = sources.filter { changed?.contains($0.name) == false }
     origin = try await reader.origin()
     for name in names ?? [] {

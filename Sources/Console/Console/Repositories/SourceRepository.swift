@@ -146,7 +146,9 @@ actor SourceRepository {
       try await clone.push(facts.commit, as: branch)
       do {
         return try await client.openPullRequest(
-          from: branch, into: known.followed, title: oneLine(facts.subject, bytes: 180) + (facts.hasRevertTitle ? " (for \(oneLine(facts.author.name, bytes: 50)))" : ""),
+          from: branch, into: known.followed,
+          title: oneLine(facts.subject, bytes: 180)
+            + (facts.hasRevertTitle ? " (for \(oneLine(facts.author.name, bytes: 50)))" : ""),
           text: proposals[index].description(for: api.kind, branch: branch))
       } catch {
         throw ConsoleError(

@@ -5,7 +5,6 @@ import RecordModel
 import RelayCore
 import Store
 import StoreModel
-import Synchronization
 import TextCoding
 
 /// Keys at one revision, as Consul would send them. All requests for them share it.
@@ -18,11 +17,6 @@ final class ConsulContent: Sendable {
     var form: ConsulRequest.Form
   }
 
-  struct Caller: Hashable, Sendable {
-    let credential: Credential
-    let address: String?
-  }
-
   let revision: Int64
   let lastPut: Int64
   let index: ConsulIndex
@@ -33,8 +27,6 @@ final class ConsulContent: Sendable {
   let emptyRanges: [KeyRange]
   /// A secret of the body that the relay lacks.
   let withheld: Key?
-  /// The revisions of callers that have shown later content, and whose next read may have no index.
-  let callersAhead = Mutex<[Caller: Int64]>([:])
 
   init(of selection: Selection, in replica: Replica) {
     let state: ReplicaState = replica.newest

@@ -3,7 +3,6 @@ import NIOHTTP1
 import RecordModel
 import RelayCore
 import Store
-import Synchronization
 
 /// A read of Consul's KV API, which may block.
 struct ConsulPoll: LongPoll {
@@ -11,6 +10,10 @@ struct ConsulPoll: LongPoll {
     var ranges: [KeyRange]
     var generation: UInt64
     var readsSecrets: Bool = true
+    /// The ranges that the caller may not read, with the error. They only matter if they have keys.
+    var denied: [(range: KeyRange, problem: ConfigProblem)] = []
+    /// True if the read covers more than the relay follows.
+    var isClipped: Bool = false
   }
 
   let resource: ConfigResource
@@ -45,18 +48,11 @@ struct ConsulPoll: LongPoll {
     let content: ConsulContent = try resource.contents.content(
       of: .init(key: Key(request.key), ranges: grant.ranges, form: request.form), in: request.folder
     )
-    guard grant.readsSecrets || !content.hasSecrets else { throw .forbiddenSecrets }
-    // The client expects its whole tree, and would drop the keys that a mistyped --prefix leaves out.
-    if !request.form.isSingleKey, subject != "/", !relay.scope.contains(folder: subject + "/"),
-      let range: KeyRange = resource.contents.firstNeverFilled(
-        of: grant.ranges, empty: content.emptyRanges)
-    {
-      let prefix = String(decoding: range.start.bytes, as: UTF8.self)
-      throw ConfigProblem(
-        .forbidden,
-        "the relay follows only a part of \(oneLine(subject)), and has seen no keys under \(oneLine(prefix)): check its --prefix"
-      )
+    if let denial = grant.denied.first(where: { !content.emptyRanges.contains($0.range) }) {
+      throw denial.problem
     }
+    guard grant.readsSecrets || !content.hasSecrets else { throw .forbiddenSecrets }
+    if grant.isClipped { relay.clientLog.noteClippedRead(of: subject) }
     if let key: Key = content.withheld {
       throw ConfigProblem(.serviceUnavailable, relay.settings.explainWithheldSecret(key))
     }
@@ -68,40 +64,31 @@ struct ConsulPoll: LongPoll {
     {
       return .wait(.success(response(with: content, at: index)))
     }
+    // A 404 would make the client drop its configuration.
+    if content.body == nil, request.index?.revision ?? 0 > content.revision,
+      relay.keeper.origin.awaitsSource
+    {
+      return .wait(
+        .failure(
+          ConfigProblem(.serviceUnavailable, "the store is empty, and older than the client's keys")
+        ))
+    }
     return try deliver(
-      at: content.revision, over: held(beside: content).map { .revision($0) } ?? .nothing,
+      at: content.revision, over: request.index.map { .revision($0.revision) } ?? .nothing,
       with: contact
     ) {
       .respond(response(with: content, at: content.index))
     }
   }
 
-  /// Returns the revision that the client has; nil if it has none.
-  private func held(beside content: ConsulContent) -> Int64? {
-    guard request.forgetsIndex else { return request.index?.revision }
-    let caller = ConsulContent.Caller(credential: credential, address: request.address)
-    return content.callersAhead.withLock { callers in
-      guard let revision: Int64 = request.index?.revision else { return callers[caller] }
-      if revision > content.revision,
-        !relay.keeper.isOnline || relay.keeper.origin.isLagging(under: subject),
-        callers.count < PermitLimits.callers
-      {
-        callers[caller] = revision
-      }
-      return revision
-    }
-  }
-
   /// Clients name a prefix without its final slash, which covers more than a permission for that prefix does.
   private func grant() async throws(ConfigProblem) -> Grant {
     if let granted, granted.generation == relay.authority.generation { return granted }
-    do {
-      return try await grant(for: request.key)
-    } catch {
-      guard error.status == .forbidden, !request.form.isSingleKey, request.folder != request.key
-      else { throw error }
-      return try await grant(for: request.key + "/")
+    let whole: Grant = try await grant(for: request.key)
+    guard !whole.denied.isEmpty, !request.form.isSingleKey, request.folder != request.key else {
+      return whole
     }
+    return try await grant(for: request.key + "/")
   }
 
   private func grant(for key: String) async throws(ConfigProblem) -> Grant {
@@ -110,12 +97,20 @@ struct ConsulPoll: LongPoll {
     guard !grant.ranges.isEmpty else {
       throw ConfigProblem(.forbidden, "the relay does not follow \(oneLine(key)): see its --prefix")
     }
-    do throws(GRPCStatus) {
-      for range in grant.ranges where try await !resource.readsSecrets(in: range, as: credential) {
-        grant.readsSecrets = false
+    grant.isClipped =
+      !request.form.isSingleKey && grant.ranges != [.prefix(Key(key))]
+      && !grant.ranges.contains(.prefix(Key(key + "/")))
+    for range in grant.ranges {
+      do throws(GRPCStatus) {
+        if try await !resource.readsSecrets(in: range, as: credential) {
+          grant.readsSecrets = false
+        }
+      } catch {
+        guard case let problem = ConfigProblem(error), problem.status == .forbidden else {
+          throw ConfigProblem(error)
+        }
+        grant.denied.append((range, problem))
       }
-    } catch {
-      throw ConfigProblem(error)
     }
     return grant
   }
@@ -133,13 +128,16 @@ struct ConsulPoll: LongPoll {
     -> ConfigResource.Response
   {
     let isOnline: Bool = relay.keeper.isOnline
-    let headers: HTTPHeaders = [
+    var headers: HTTPHeaders = [
       "X-Consul-Index": "\(index.rawValue)", "X-Consul-KnownLeader": "\(isOnline)",
       "X-Consul-LastContact": isOnline
         ? "0" : "\(Int64(relay.keeper.staleness / .milliseconds(1)))",
       "content-type": request.form == .raw ? "text/plain; charset=utf-8" : "application/json",
       "vary": "accept-encoding",
     ]
+    if granted?.isClipped == true {
+      headers.add(name: "X-Consul-Results-Filtered-By-ACLs", value: "true")
+    }
     return content.body?.response(with: headers, for: request.caller)
       ?? .init(status: .notFound, headers: headers)
   }

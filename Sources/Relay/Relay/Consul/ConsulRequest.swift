@@ -25,10 +25,7 @@ struct ConsulRequest: Sendable {
   let index: ConsulIndex?
   let wait: Duration
   let isConsistent: Bool
-  /// True for the Go library, whose watches retry without their index after an error.
-  let forgetsIndex: Bool
   let caller: HTTPCaller
-  let address: String?
 
   init(_ request: HTTPRequest) throws(ConfigProblem) {
     let query: [String: String] = Self.parameters(in: request.query)
@@ -55,8 +52,6 @@ struct ConsulRequest: Sendable {
       )
     }
     isConsistent = query["consistent"] != nil
-    address = request.connection?.address
-    forgetsIndex = request.headers.first(name: "user-agent")?.hasPrefix("Go-http-client") == true
     guard !isConsistent || query["stale"] == nil else {
       throw ConfigProblem(.badRequest, "a read can't be both stale and consistent")
     }

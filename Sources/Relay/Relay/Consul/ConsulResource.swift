@@ -12,6 +12,9 @@ struct ConsulResource: Sendable {
     do throws(ConfigProblem) {
       response = try await self.response(to: request)
     } catch {
+      if [.unauthorized, .forbidden].contains(error.status) {
+        shared.relay.clientLog.noteDenial(of: request.path, because: error.message)
+      }
       let hint: String =
         error.status == .unauthorized ? ". Use USER:PASSWORD as the Consul token" : ""
       response = .init(

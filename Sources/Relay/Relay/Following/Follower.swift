@@ -298,14 +298,14 @@ final class Follower: Sendable {
           "the prefixes have more than \(upstream.settings.maxBytes) bytes: raise --max-bytes, or follow fewer prefixes"
       )
     case FollowerState.Failure.lagging:
-      return Upstream.Failure(kind: .lagging, description: RestoreWait.reason)
+      return Upstream.Failure(kind: .lagging, description: RestoreWait.Reason.lagging.description)
     case FollowerState.Failure.historyLost:
       return Upstream.Failure(kind: .historyLost, description: "the upstream has another history")
-    case FollowerState.Failure.foreignCluster:
+    case FollowerState.Failure.noLiveSource:
       return Upstream.Failure(
-        kind: .foreignCluster,
+        kind: .noLiveSource,
         description:
-          "the upstream is another cluster, or has lost its keys: check --endpoints. To follow it anyway, restart the relay with an empty --data-dir"
+          "\(RestoreWait.Reason.noLiveSource). To follow it anyway, restart the relay with an empty --data-dir"
       )
     case let status as RawStatus where status.cause == .compacted: kind = .historyLost
     case let status as RawStatus where [.permissionDenied, .unauthenticated].contains(status.cause):

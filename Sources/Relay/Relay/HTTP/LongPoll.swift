@@ -63,7 +63,7 @@ extension LongPoll {
     case .send: step()
     case .confirm: .confirm
     case .withhold where isLagging:
-      .wait(.failure(ConfigProblem(.serviceUnavailable, RestoreWait.reason)))
+      .wait(.failure(ConfigProblem(.serviceUnavailable, RestoreWait.Reason.lagging.description)))
     case .withhold: throw unavailable("its version may be older than the client's")
     }
   }

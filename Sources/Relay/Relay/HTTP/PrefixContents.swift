@@ -2,7 +2,6 @@ import EtcdAPI
 import NIOHTTP1
 import RecordModel
 import Store
-import Synchronization
 
 /// The cache of the prefixes that clients have asked for over HTTP.
 final class PrefixContents: Sendable {
@@ -11,18 +10,7 @@ final class PrefixContents: Sendable {
   private let prefixes = FolderCache<String, PrefixContent>()
   private let consul = FolderCache<ConsulContent.Selection, ConsulContent>()
 
-  /// The relay's own prefixes in which a wider read has found keys.
-  private let filled = Mutex<Set<KeyRange>>([])
-
   init(relay: RelayParts) { self.relay = relay }
-
-  /// Notes a read of some of the relay's prefixes, and returns one that was empty in this and every earlier read.
-  func firstNeverFilled(of ranges: [KeyRange], empty: [KeyRange]) -> KeyRange? {
-    filled.withLock { filled in
-      filled.formUnion(ranges.filter { !empty.contains($0) })
-      return empty.first { !filled.contains($0) }
-    }
-  }
 
   func content(of folder: String) throws(ConfigProblem) -> PrefixContent {
     let content: PrefixContent? = prefixes.content(named: folder, in: folder) {

@@ -63,7 +63,7 @@ actor SummaryWriter {
       var next: RosterFeed = feed
       let changes: [String: RecentInstance?] = next.changes(
         for: summary.report,
-        now: .init(time: Int64(Date().timeIntervalSince1970), revision: rosterRevision))
+        now: (time: Int64(Date().timeIntervalSince1970), revision: rosterRevision))
       try await enter(changes.filter { $0.value?.state != .running })
       try await replace(with: try encoding(of: summary, lease: id).entries)
       try await enter(changes.filter { $0.value?.state == .running })

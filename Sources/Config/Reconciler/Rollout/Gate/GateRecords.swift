@@ -111,8 +111,7 @@ final class GateRecords {
   /// Returns the edits that replace the current rollout.
   func replacing(with record: RolloutRecord) throws -> StoreTransaction {
     StoreTransaction(
-      fences: [current.fence], puts: [(current.key, try ReservedKeys.encode(record))],
-      deletes: [])
+      fences: [current.fence], puts: [(current.key, try ReservedKeys.encode(record))])
   }
 
   /// Returns the edits that keep a failed rollout's record when the next rollout takes its place.
@@ -280,9 +279,7 @@ final class GateRecords {
     let listed: RolloutRecord.Commit = record.commits.removeFirst()
     record.base = revision.target.commit
     var outcome: RolloutOutcome? = revision.outcome(record.skip == nil ? .passed : .skipped)
-    let approvers: [String] = listed.approvals.map(\.by).reduce(into: []) { names, name in
-      if !names.contains(name) { names.append(name) }
-    }
+    let approvers: [String] = listed.approvals.map(\.by).uniqued(by: \.self)
     outcome?.by = record.skip?.by ?? (approvers.isEmpty ? nil : approvers.joined(separator: ", "))
     outcome?.reason = record.skip?.reason
     let untried: [String] = record.untried?.filter(listed.folders.contains) ?? []

@@ -1,4 +1,5 @@
 import RecordModel
+import Records
 
 /// The signal that fails a rollout.
 struct RolloutFault {
@@ -146,14 +147,11 @@ extension CanaryCensus {
       guard instances.contains(where: \.isSelected) else { return [] }
       let canaries: Set<String> = Set(instances.filter(\.hasAccepted).compactMap(\.profile?.name))
       let baseline: Set<String> = Set(instances.filter { !$0.isSelected }.map(\.name))
-      var seen: Set<String> = []
-      let added: [String] = instances.filter { $0.hasAccepted && $0.isAdded }.map(\.name).filter {
-        seen.insert($0).inserted
-      }
+      let added: [String] = instances.filter { $0.hasAccepted && $0.isAdded }.map(\.name)
       return rollout.settings.checks(for: folder).map { name in
         var request = CheckRequest(
           name: name, folder: folder, canaries: canaries.sorted(), baseline: baseline.sorted())
-        request.added = added
+        request.added = added.uniqued(by: \.self)
         request.startedAt = rollout.startedAt
         request.former = rollout.baselines?[folder] ?? []
         return request

@@ -20,6 +20,7 @@ struct CandidateIndex: Sendable {
 
   /// - Parameter records: the keys of the candidate. Only selections need their values.
   init(_ records: [StoredRecord], of rollout: RolloutRecord) {
+    let slash: UInt8 = UInt8(ascii: "/")
     for record in records {
       switch CandidateKey(record.key) {
       case .change(let key), .folderMark(let key):
@@ -27,7 +28,7 @@ struct CandidateIndex: Sendable {
         let area: Area = Area(
           folder: rollout.settings.stagedFolder(of: key),
           commit: rollout.commit(changing: key)?.commit)
-        for end in 0...key.count where end == 0 || end == key.count || key[end - 1] == .slash {
+        for end in 0...key.count where end == 0 || end == key.count || key[end - 1] == slash {
           areas[Array(key[..<end]), default: []].insert(area)
         }
       case .selection(let prefix):
@@ -52,8 +53,4 @@ struct CandidateIndex: Sendable {
     let inside: Set<Area> = areas[prefix] ?? []
     return includesOwnKey ? inside.union(areas[prefix.dropLast()] ?? []) : inside
   }
-}
-
-extension UInt8 {
-  fileprivate static let slash: UInt8 = UInt8(ascii: "/")
 }

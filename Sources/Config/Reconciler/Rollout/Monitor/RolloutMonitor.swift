@@ -70,8 +70,12 @@ package struct RolloutMonitor: Sendable {
     poll.wakesLoop = hasEnded || record?.phase == .passed || decision != nil && approval == nil
     var transaction: StoreTransaction?
     if let rollout, rollout.record.isMonitored {
-      let seen: RolloutState.Observation = try await observe(rollout, approval, since: start)
-      let step: RolloutState.Step = try state.step(seen)
+      let origin: StoreOrigin = try await target.origin()
+      // The rollout of a backup may since have been aborted.
+      let step: RolloutState.Step =
+        origin.predatesRestore(rollout.revision)
+        ? RolloutState.Step(transaction: rollout.withdrawing())
+        : try state.step(await observe(rollout, approval, in: origin, since: start))
       transaction = step.transaction
       poll.checks = step.queries
       poll.pause = step.pause
@@ -135,7 +139,8 @@ package struct RolloutMonitor: Sendable {
   }
 
   private mutating func observe(
-    _ rollout: StoredRollout, _ approval: PendingDecision?, since start: Duration
+    _ rollout: StoredRollout, _ approval: PendingDecision?, in origin: StoreOrigin,
+    since start: Duration
   ) async throws -> RolloutState.Observation {
     let lease: Int64? = try await lease(for: rollout.record)
     let candidate: CandidateIndex = try await candidate(of: rollout.record)
@@ -145,7 +150,9 @@ package struct RolloutMonitor: Sendable {
     var consumers: [StoredItem] = []
     var denial: String?
     do {
-      consumers = try await target.items(under: rollout.record.consumers)
+      consumers = try await target.items(under: rollout.record.consumers).filter {
+        !origin.hasEnded(key: $0.key, value: $0.value, modRevision: $0.modRevision)
+      }
     } catch let failure as StoreFailure where failure.kind == .refused {
       denial = failure.description
     }
