@@ -47,12 +47,24 @@ struct BootstrapTests {
 
   @Test func aMovedMemberIsUpdatedAndNotRemoved() throws {
     let steps: [String] = try state(hosts: "a=x,b=moved,d=w")
-      .membershipSteps(after: BootstrapHost.list("a=x,b=y,c=z"))
+      .membershipSteps(after: BootstrapHost.list("a=x,b=y,c=z"), root: "/prod")
     #expect(
       steps.map { $0.components(separatedBy: "  #")[0] } == [
-        "configsync member remove c", "configsync member update b --peer-urls 'https://moved:2380'",
-        "configsync member add d --peer-urls 'https://w:2380'",
+        "configsync member update b --peer-urls 'https://moved:2380'",
+        "configsync member add d --peer-urls 'https://w:2380' --learner",
+        "ssh root@w sh < /prod/install/w.sh",
+        "until configsync member promote d; do sleep 2; done", "configsync member remove c",
       ])
+  }
+
+  @Test func theSharedNameStandsForRelaysOnlyIfEveryMemberHasOne() throws {
+    var state: BootstrapState = try state(hosts: "x,y,z")
+    state.sharedName = try BootstrapHost("config.example.com")
+    #expect(state.serviceEndpoints == ["https://config.example.com:2379"])
+    state.relays = try BootstrapHost.list("x,w")
+    #expect(state.relayURLs == ["https://x:2391", "https://w:2391"])
+    state.relays = try BootstrapHost.list("x,y,z,w")
+    #expect(state.relayURLs == ["https://config.example.com:2391", "https://w:2391"])
   }
 
   @Test func theReconcilersFileKeepsAnyText() throws {

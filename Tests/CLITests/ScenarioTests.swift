@@ -177,6 +177,10 @@ struct MainJobScenarioTests {
 
   @Test func restore() async throws { try await run("Recovery/restore") }
 
+  @Test func oneMember() async throws { try await run("Recovery/one-member") }
+
+  @Test func rollbackFromRandomArguments() async throws { try await run("Recovery/rollback-model") }
+
   @Test func survivors() async throws { try await run("Recovery/survivors") }
 
   @Test func rollbackAtAFullQuota() async throws { try await run("Recovery/quota") }
@@ -250,7 +254,7 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
 }
 
 @Suite(.serialized) struct CommandScenarioTests {
-  @Test(arguments: ["Commands/arguments", "Consumers/roster"])
+  @Test(arguments: ["Commands/arguments", "Commands/pipelines", "Consumers/roster"])
   func alone(_ name: String) async throws { try await run(name) }
 
   @Test(.needsNamespaces) func recommendedCommands() async throws {

@@ -32,3 +32,16 @@ echo "freeze: [{cron: '0 $(date -u +%-H) * * *', duration: 3h}]" >>configsync.ya
 configsync rollback --to "$good" >/dev/null
 apply --secret-folder "$work/mounted" >/dev/null
 has /db/password good
+
+# A leaked password returns only with a warning, and not at all with --keep-secrets.
+sed -i /^freeze/d configsync.yaml && commit && apply --secret-folder "$work/mounted" --during-freeze over >/dev/null
+echo 'size: 2' >web.yaml && ship
+before=$(revision_of /web/size)
+seal db.yaml password rotated && ship
+rotation=$(git rev-parse --short=9 HEAD)
+echo 'size: 3' >web.yaml && ship
+says 0 "the earlier secret of /db/password returns, which commit $rotation replaced" configsync rollback --to "$before" --dry-run
+says 0 'stay as they are: /db/password' configsync rollback --to "$before" --keep-secrets
+apply --secret-folder "$work/mounted" >/dev/null
+has /web/size 2
+has /db/password rotated

@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# A member that reconciles reports a repository that it has never fetched, and remembers its source outside its data directory.
+# shellcheck source=Tests/CLITests/scenario.sh
+source "${0%/*}/../scenario.sh"
+member() { serve_plain --repo "$work/remote" "$@"; }
+size() { echo "size: $1" >app.yaml && commit && git push -q "$work/remote" main && eventually has /app/size "$1"; }
+
+member
+eventually says 1 'has never fetched its repository' configsync check
+git init -q --bare -b main "$work/remote"
+size 1
+eventually configsync check
+same "$(configsync status -o json | jq -c '[.sources[].name]')" '["acme"]'
+
+background killed "$program" render --prefix /app/ --instance old --record-ttl 5s --out "$work/old.json"
+rollout /app/ >/dev/null
+says 0 saved configsync snapshot save "$work/backup"
+stop killed
+size 2
+configsync rollback --emergency --reason incident >/dev/null
+eventually grep -qr incident "$work/data.reconciler"
+stop server
+rm -r "$work/data"
+mkdir -p "$work/data/lost+found"
+says 0 restored configsync snapshot restore "$work/backup" --data-dir "$work/data" \
+  --initial-advertise-peer-urls "http://127.0.0.1:${ports[1]}" --initial-cluster-token restored
+member --initial-cluster-token restored
+eventually says 1 'lacks an emergency rollback' configsync status
+says 1 'configsync resume' configsync rollback --emergency --reason 'too early'
+
+# The instance in the backup is not missed.
+eventually says 0 '' eval "! configsync get --prefix /.configsync/consumers/ --keys-only | grep -v @"
+says 1 '' eval "configsync status -o json | grep consumer_missing"
+configsync resume --reason checked >/dev/null
+eventually says 1 'held by an emergency rollback' configsync status
+has /app/size 1
+
+stop server
+serve_plain --initial-cluster-token restored
+configsync source remove acme --reason 'start over' >/dev/null
+stop server
+member --initial-cluster-token restored
+eventually has /app/size 2

@@ -1,0 +1,59 @@
+import RecordModel
+import Testing
+
+struct RestoreWaitTests {
+  private static func origin(
+    current: [String] = [], lagging: [String] = [], restoredAt revision: Int64? = nil
+  ) -> StoreOrigin {
+    var origin = StoreOrigin(restoredRevision: revision)
+    origin.currentPrefixes = current
+    origin.laggingPrefixes = lagging
+    return origin
+  }
+
+  /// Returns the reason why a copy of cluster 1 at revision 10 stays.
+  private static func reason(
+    of wait: inout RestoreWait, against store: RestoreWait.Position, in origin: StoreOrigin,
+    key: String = "/app/size",
+    at now: Duration = .zero
+  ) -> RestoreWait.Reason? {
+    do {
+      try wait.check(
+        (1, 10), against: store, differingIn: [Array(key.utf8)], origin: origin, at: now)
+      return nil
+    } catch {
+      return error
+    }
+  }
+
+  @Test func aCopyStaysUntilItsSourceIsLiveAndCurrent() {
+    var wait = RestoreWait()
+    #expect(Self.reason(of: &wait, against: (1, 0), in: Self.origin()) == .noLiveSource)
+    #expect(
+      Self.reason(of: &wait, against: (1, 3), in: Self.origin(lagging: ["/app/"])) == .lagging)
+    #expect(Self.reason(of: &wait, against: (1, 4), in: Self.origin(current: ["/app/"])) == nil)
+  }
+
+  @Test func keysWithoutASourceHoldNothingUp() {
+    var wait = RestoreWait()
+    #expect(
+      Self.reason(
+        of: &wait, against: (2, 3), in: Self.origin(current: ["/app/"], restoredAt: 3),
+        key: "/overrides/a") == nil)
+    #expect(Self.reason(of: &wait, against: (2, 3), in: Self.origin(restoredAt: 3)) == nil)
+  }
+
+  @Test func aRestoredDiskGetsTimeToCatchUp() {
+    var wait = RestoreWait()
+    let origin: StoreOrigin = Self.origin(current: ["/app/"])
+    #expect(Self.reason(of: &wait, against: (1, 3), in: origin) == .lagging)
+    #expect(Self.reason(of: &wait, against: (1, 3), in: origin, at: RestoreWait.noticeTime) == nil)
+  }
+
+  @Test func aNewerBackupReplacesTheCopy() {
+    var wait = RestoreWait()
+    #expect(
+      Self.reason(of: &wait, against: (2, 12), in: Self.origin(lagging: ["/app/"], restoredAt: 12))
+        == nil)
+  }
+}
