@@ -1,5 +1,6 @@
 import ConfigSyncClient
 import Foundation
+import RecordModel
 
 /// A cluster's users, roles and lockouts at one revision, as in `permissions.json`. It has no passwords.
 struct PermissionCopy: Codable, Equatable, Sendable {
@@ -22,28 +23,51 @@ struct PermissionCopy: Codable, Equatable, Sendable {
     case take(role: String, user: String)
   }
 
-  /// The most predecessors of a cluster that a copy remembers.
-  static let earlierClusterLimit: Int = 100
+  /// The most earlier states that a copy keeps.
+  static let earlierLimit: Int = 50
 
   var version: Int = 1
   let cluster: UInt64
-  /// The revision of the permissions.
+  /// The revision of the permissions. It repeats after a restore or a rebuild.
   let revision: UInt64
-  /// True from the time that the cluster is known to have lost permissions until it has them back.
+  /// True from the time that the cluster is found to lack this copy, without a serial to show that, until it has it.
   var isRestoring: Bool = false
-  /// The clusters that this one was restored or rebuilt from, oldest first.
-  var earlierClusters: [UInt64]?
+  /// A number that grows with each change, and that the store has too; nil in a copy of 0.12.0.
+  var serial: Int?
+  /// The states that this copy has replaced, oldest first.
+  var earlier: [PermissionCopy]?
   var roles: [String: [Grant]] = [:]
   var users: [String: [String]] = [:]
 
-  /// Returns true if a store has no permissions, or was restored from a snapshot that is older than this copy.
+  /// Returns the permissions that a store must get; nil unless it has none, or comes from a snapshot that is older than
+  /// this copy. Only the changes since that snapshot are repeated, so that later ones by others stay.
   ///
-  /// - Parameter history: the cluster whose revisions the store continues; nil if that is unknown.
-  func isNewer(than live: PermissionCopy, from history: UInt64?) -> Bool {
-    if isRestoring || live.roles.isEmpty && !roles.isEmpty { return true }
-    guard let history else { return false }
-    return history == cluster
-      ? live.revision < revision : earlierClusters?.contains(history) == true
+  /// - Parameter live: the store's permissions, with its serial.
+  func target(for live: PermissionCopy, in origin: StoreOrigin) -> PermissionCopy? {
+    guard let known: Int = live.serial else {
+      let isOlderSnapshot: Bool = origin.restoredRevision != nil && live.revision < revision
+      return isRestoring || live.roles.isEmpty && !roles.isEmpty || isOlderSnapshot ? self : nil
+    }
+    guard known < serial ?? 0 else { return nil }
+    guard let base: PermissionCopy = earlier?.last(where: { $0.serial == known }) else {
+      return self
+    }
+    var target: PermissionCopy = live
+    target.adoptChanges(from: base, to: self)
+    return target
+  }
+
+  /// Returns the copy that replaces this one for a store's permissions.
+  func followed(by live: PermissionCopy) -> PermissionCopy {
+    var next: PermissionCopy = live
+    next.earlier = earlier
+    guard serial == nil || live.serial != serial || live.roles != roles || live.users != users
+    else { return next }
+    var previous: PermissionCopy = self
+    previous.earlier = nil
+    next.earlier = ((earlier ?? []) + [previous]).suffix(Self.earlierLimit)
+    next.serial = max(serial ?? 0, live.serial ?? 0) + 1
+    return next
   }
 
   /// Returns the changes that give a cluster these permissions. Users come first, because a lockout would create its
@@ -69,7 +93,7 @@ struct PermissionCopy: Codable, Equatable, Sendable {
     return changes
   }
 
-  /// Takes over what a command has changed in a cluster that still lacks this copy.
+  /// Repeats the changes between two other states.
   mutating func adoptChanges(from before: PermissionCopy, to after: PermissionCopy) {
     roles = Self.merge(into: roles, from: before.roles, to: after.roles)
     users = Self.merge(into: users, from: before.users, to: after.users)

@@ -9,8 +9,8 @@ import StoreModel
 
 /// The copy of a cluster's users, roles and lockouts in its bootstrap directory.
 package struct SavedPermissions: Sendable {
-  /// The key with the cluster that the copy was last saved from. A snapshot carries it into the next cluster.
-  private static let historyKey: [UInt8] = Array((ReservedKeys.prefix + "saved-permissions").utf8)
+  /// The key with the serial of the last copy. In a snapshot, it shows which copies are newer.
+  private static let serialKey: [UInt8] = Array((ReservedKeys.prefix + "saved-permissions").utf8)
 
   private let path: String
   private let terminal: BootstrapTerminal
@@ -36,9 +36,9 @@ package struct SavedPermissions: Sendable {
   /// Gives a restored or rebuilt cluster the permissions that it has lost, and lists each change. It never lifts a lockout.
   package func restoreIfLost(with client: ConfigClient) async throws {
     let live: PermissionCopy = try await read(from: client)
-    guard let saved: PermissionCopy = try await lostCopy(beside: live, in: client) else { return }
+    guard let target: PermissionCopy = try await target(for: live, in: client) else { return }
     terminal.warn("restoring the permissions and lockouts in \(path)")
-    for change in saved.changes(from: live) {
+    for change in target.changes(from: live) {
       switch change {
       case .addUser(let user): try await add(user, with: client)
       case .addRole(let role): try await client.addRole(role)
@@ -52,61 +52,26 @@ package struct SavedPermissions: Sendable {
     try await save(from: client)
   }
 
-  /// Runs a change of permissions, and updates the copy. A failure of the latter is only a warning, since a
-  /// read-only directory must not prevent a lockout.
+  /// Runs a change of permissions, and updates the copy unless the cluster has yet to get it back.
   package func recording<Value>(_ client: ConfigClient, _ body: () async throws -> Value)
     async throws -> Value
   {
-    var start: (live: PermissionCopy, lost: PermissionCopy?)?
+    var maySave: Bool = false
     await warnOfFailure {
-      let live: PermissionCopy = try await read(from: client)
-      start = (live, try await lostCopy(beside: live, in: client))
+      maySave = try await target(for: read(from: client), in: client) == nil
+      if !maySave {
+        terminal.warn(
+          "the cluster has lost permissions that \(path) has. 'configsync bootstrap finish' restores them"
+        )
+      }
     }
     let value: Value = try await body()
-    guard let start else { return value }
-    await warnOfFailure {
-      guard var lost: PermissionCopy = start.lost else { return try await save(from: client) }
-      lost.adoptChanges(from: start.live, to: try await read(from: client))
-      try write(lost)
-      terminal.warn(
-        "the cluster has lost permissions that \(path) has. 'configsync bootstrap finish' restores them"
-      )
-    }
+    if maySave { await warnOfFailure { try await save(from: client) } }
     return value
   }
 
-  /// Replaces the copy with the cluster's permissions.
-  func save(from client: ConfigClient) async throws {
-    var live: PermissionCopy = try await read(from: client)
-    let earlier: [UInt64] = try load().map { ($0.earlierClusters ?? []) + [$0.cluster] } ?? []
-    live.earlierClusters = earlier.filter { $0 != live.cluster }.suffix(
-      PermissionCopy.earlierClusterLimit)
-    try write(live)
-    guard try await markedHistory(of: client) != live.cluster else { return }
-    _ = try await client.put(Self.historyKey, Array(String(live.cluster).utf8))
-  }
-
-  /// Returns the copy if the cluster has lost it. That is noted first, since any change hides the evidence.
-  private func lostCopy(beside live: PermissionCopy, in client: ConfigClient) async throws
-    -> PermissionCopy?
-  {
-    guard var saved: PermissionCopy = try load() else { return nil }
-    var history: UInt64? = try await markedHistory(of: client)
-    // A snapshot of 0.12.0 doesn't name its cluster.
-    if history == nil, try await client.origin().restoredRevision != nil { history = saved.cluster }
-    guard saved.isNewer(than: live, from: history) else { return nil }
-    saved.isRestoring = true
-    try write(saved)
-    return saved
-  }
-
-  private func markedHistory(of client: ConfigClient) async throws -> UInt64? {
-    try await client.range(.key(Self.historyKey)).items.first.flatMap {
-      UInt64(String(decoding: $0.value, as: UTF8.self))
-    }
-  }
-
-  private func warnOfFailure(_ body: () async throws -> Void) async {
+  /// Turns a failure into a warning, since a read-only directory must not prevent a lockout or a resumption.
+  package func warnOfFailure(_ body: () async throws -> Void) async {
     do {
       try await body()
     } catch {
@@ -114,6 +79,28 @@ package struct SavedPermissions: Sendable {
         "the bootstrap directory's permissions are out of sync: \(error). Run 'configsync bootstrap finish'"
       )
     }
+  }
+
+  /// Replaces the copy with the cluster's permissions.
+  func save(from client: ConfigClient) async throws {
+    let live: PermissionCopy = try await read(from: client)
+    let next: PermissionCopy = (try load() ?? PermissionCopy(cluster: live.cluster, revision: 0))
+      .followed(by: live)
+    try write(next)
+    guard let serial: Int = next.serial, serial != live.serial else { return }
+    _ = try await client.put(Self.serialKey, Array(String(serial).utf8))
+  }
+
+  private func target(for live: PermissionCopy, in client: ConfigClient) async throws
+    -> PermissionCopy?
+  {
+    guard var saved: PermissionCopy = try load(),
+      let target = saved.target(for: live, in: try await client.origin())
+    else { return nil }
+    // Without a serial, the next change would hide the evidence.
+    saved.isRestoring = live.serial == nil
+    try write(saved)
+    return target
   }
 
   /// A user without a password could never get one, so a name that no certificate or issuer gives gets a random one.
@@ -128,9 +115,10 @@ package struct SavedPermissions: Sendable {
 
   /// Leaves out the roles of access.yaml, which the reconciler restores.
   private func read(from client: ConfigClient) async throws -> PermissionCopy {
+    let stored: ClientRangeResult = try await client.range(.key(Self.serialKey))
     var content = PermissionCopy(
-      cluster: try await client.range(.key(Self.historyKey)).cluster,
-      revision: try await client.authStatus().revision)
+      cluster: stored.cluster, revision: try await client.authStatus().revision)
+    content.serial = stored.items.first.flatMap { Int(String(decoding: $0.value, as: UTF8.self)) }
     let managed = try await ManagedRoles(of: EtcdConfigTarget(client))
     for role in try await client.roles() where !managed.contains(role) {
       content.roles[role] = try await client.permissions(of: role).map {

@@ -1,37 +1,46 @@
+import RecordModel
 import Testing
 
 @testable import Bootstrap
 
 struct PermissionCopyTests {
-  private func copy(cluster: UInt64 = 2, revision: UInt64, users: [String: [String]] = [:])
+  private func state(serial: Int?, revision: UInt64 = 10, _ users: [String: [String]])
     -> PermissionCopy
   {
     PermissionCopy(
-      cluster: cluster, revision: revision, earlierClusters: [1],
-      roles: ["reader": [], "writer": []], users: users)
+      cluster: 1, revision: revision, serial: serial, roles: ["reader": []], users: users)
   }
 
   @Test func aCopyAppliesOnlyToAnEmptyStoreOrAnOlderSnapshot() {
-    let saved: PermissionCopy = copy(revision: 10)
-    #expect(saved.isNewer(than: PermissionCopy(cluster: 3, revision: 50), from: nil))
-    #expect(saved.isNewer(than: copy(cluster: 3, revision: 9), from: 2))
-    #expect(saved.isNewer(than: copy(cluster: 3, revision: 50), from: 1))
-    #expect(!saved.isNewer(than: copy(cluster: 3, revision: 10), from: 2))
-    #expect(!saved.isNewer(than: copy(cluster: 3, revision: 11), from: 2))
-    // Someone else has rebuilt the cluster since, so its revisions say nothing.
-    #expect(!saved.isNewer(than: copy(cluster: 4, revision: 5), from: 3))
-    #expect(!saved.isNewer(than: copy(cluster: 4, revision: 5), from: nil))
+    let saved: PermissionCopy = state(serial: 5, ["ada": ["reader"]])
+    let restored = StoreOrigin(restoredRevision: 7)
+    #expect(saved.target(for: PermissionCopy(cluster: 2, revision: 50), in: StoreOrigin()) == saved)
+    #expect(saved.target(for: state(serial: 4, revision: 50, [:]), in: restored) == saved)
+    #expect(saved.target(for: state(serial: 5, revision: 3, [:]), in: restored) == nil)
+    #expect(saved.target(for: state(serial: 6, revision: 3, [:]), in: restored) == nil)
+    // Release 0.12.0 has no serial.
+    #expect(saved.target(for: state(serial: nil, revision: 9, [:]), in: restored) == saved)
+    #expect(saved.target(for: state(serial: nil, revision: 11, [:]), in: restored) == nil)
+    #expect(saved.target(for: state(serial: nil, revision: 9, [:]), in: StoreOrigin()) == nil)
   }
 
-  @Test func aChangeBeforeTheCopyIsAppliedSurvivesIt() {
-    var saved: PermissionCopy = copy(
-      revision: 10, users: ["ada": ["reader", "writer"], "bob": ["reader"], "cara": ["reader"]])
-    let restored: PermissionCopy = copy(revision: 5, users: ["ada": ["reader"], "bob": ["reader"]])
-    let changed: PermissionCopy = copy(revision: 7, users: ["ada": []])
-    saved.adoptChanges(from: restored, to: changed)
+  @Test func changesSinceTheRestoreStay() {
+    let backup: PermissionCopy = state(serial: 1, ["ada": ["reader"], "bob": ["reader"]])
+    let saved: PermissionCopy = backup.followed(
+      by: state(serial: 1, ["bob": ["reader"], "cara": ["reader"]]))
+    // Another administrator has deleted Bob and added Dan.
+    let live: PermissionCopy = state(
+      serial: 1, revision: 99, ["ada": ["reader"], "dan": ["reader"]])
     #expect(
-      saved.changes(from: changed) == [
-        .addUser("cara"), .give(role: "writer", user: "ada"), .give(role: "reader", user: "cara"),
-      ])
+      saved.target(for: live, in: StoreOrigin())?.changes(from: live)
+        == [
+          .addUser("cara"), .give(role: "reader", user: "cara"), .take(role: "reader", user: "ada"),
+        ])
+  }
+
+  @Test func theSerialGrowsOnlyWithAChange() {
+    let saved: PermissionCopy = state(serial: 3, ["ada": []])
+    #expect(saved.followed(by: saved).serial == 3)
+    #expect(saved.followed(by: state(serial: 8, ["ada": []])).serial == 9)
   }
 }

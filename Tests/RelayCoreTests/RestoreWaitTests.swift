@@ -41,6 +41,7 @@ struct RestoreWaitTests {
         of: &wait, against: (2, 3), in: Self.origin(current: ["/app/"], restoredAt: 3),
         key: "/overrides/a") == nil)
     #expect(Self.reason(of: &wait, against: (2, 3), in: Self.origin(restoredAt: 3)) == nil)
+    #expect(Self.reason(of: &wait, against: (2, 3), in: Self.origin()) == nil)
   }
 
   @Test func aRestoredDiskGetsTimeToCatchUp() {

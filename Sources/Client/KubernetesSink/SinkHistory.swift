@@ -12,18 +12,15 @@ struct SinkHistory: Sendable {
 
   /// Returns the objects' data at a revision; nil if it is compacted or can't be rendered.
   func data(at revision: Int64) async throws -> [ObjectData]? {
-    guard revision > 0 else { return nil }
-    return try await client.keys(of: settings, at: revision).flatMap {
-      try? sink.render($0.keys).get()
-    }
+    try await client.keys(of: settings, at: revision).flatMap { try? sink.render($0).get() }
   }
 
   /// Returns the latest revision before some keys that renders to some data; nil if a return to it would undo a rollback or
   /// a secret, or if the audit trail can't show that it wouldn't.
   func revision(of data: [ObjectData], before keys: ConfigKeys) async throws -> Int64? {
     let spans: [KeySpan] = settings.scopes.flatMap { scope in
-      [KeySpan(prefix: scope.folder.utf8), scope.key.map { KeySpan(key: Array($0.utf8)) }]
-        .compactMap(\.self)
+      [KeySpan(prefix: scope.folder.utf8)]
+        + (scope.key.map { [KeySpan(key: Array($0.utf8))] } ?? [])
     }
     var trail: AuditCursor = RecordReader(EtcdRecordStore(client, reading: .linearizable)).entries(
       .older, than: keys.revision + 1, of: nil, pageSize: 1)
@@ -34,8 +31,8 @@ struct SinkHistory: Sendable {
         // A correction refreshes a secret, or rolls back a commit or a manual write.
         guard entry.correction == nil, let state = SourceTimeline.State(entry), !state.isRollback,
           !state.isWayBack,
-          let before: ConfigKeys = try await client.keys(of: settings, at: entry.revision - 1)?
-            .keys, before.hasSecrets(of: keys)
+          let before: ConfigKeys = try await client.keys(of: settings, at: entry.revision - 1),
+          before.hasSecrets(of: keys)
         else { return nil }
         if (try? sink.render(before).get()) == data { return entry.revision - 1 }
       }

@@ -32,9 +32,7 @@ extension CommitFacts {
   /// The consents that the title gives, such as `[allow-prune]`. Unlike trailers, it survives every squash.
   package var consentsInTitle: [Trailer] {
     // A revert quotes another commit's title.
-    let own: Substring =
-      ["Revert \"", "Roll back to \""].contains(where: title.contains)
-      ? title.lastIndex(of: "\"").map { title[$0...] } ?? "" : title[...]
+    let own: String = title.replacing(/(?:Revert|Roll back to) "(?:.*"|.*)/, with: "")
     return ["Prune", "Plaintext"].filter { own.lowercased().contains("[allow-\($0.lowercased())]") }
       .map { Trailer(key: "Configsync-Allow-" + $0, value: "true") }
   }

@@ -59,6 +59,8 @@ package struct FollowerState: Sendable {
   private let maxBytes: Int
   private var mayResume: Bool = true
   private var wait = RestoreWait()
+  /// The prefixes of the sources that the replica's keys came from, as of the last connection.
+  private var knownSources: [String] = []
   private var hasFollowed: Bool = false
 
   package init(prefixes: [KeyRange], maxBytes: Int) {
@@ -92,7 +94,16 @@ package struct FollowerState: Sendable {
     of replica: Replica?, against items: [ReplicaItem], at start: ReplicaFeed.Position,
     head: Revision, origin: StoreOrigin, now: Duration
   ) throws(Failure) {
-    guard let replica, mayBeFromAnotherHistory(replica, than: start) else { return }
+    let sources: [String] = origin.currentPrefixes + origin.laggingPrefixes
+    guard let replica, mayBeFromAnotherHistory(replica, than: start) else {
+      knownSources = sources
+      return
+    }
+    // A rebuilt store gets its sources one at a time.
+    var origin: StoreOrigin = origin
+    if !sources.isEmpty {
+      origin.laggingPrefixes += knownSources.filter { origin.isLagging(at: $0.utf8) == nil }
+    }
     let live: [ReplicaItem] = items.filter {
       !ReservedKeys.contains($0.item.key.bytes) && replica.covers(.single($0.item.key))
     }
@@ -115,6 +126,7 @@ package struct FollowerState: Sendable {
     // In another history, the replica's revision may have any old keys.
     if wait.hasDiverged, !differing.isEmpty, start.revision != head { throw .historyLost }
     if let reason { throw reason == .lagging ? .lagging : .noLiveSource }
+    knownSources = sources
   }
 
   /// Compares the replica with all keys of the upstream at the start of a watch.

@@ -191,10 +191,8 @@ extension OperatorOptions {
     try await cluster.withClient { client in
       let source: String = try await source(in: client, isNew: isNew)
       // A user who was locked out after the backup must not get the secrets that the source catches up with.
-      if !isSuspended, let saved: SavedPermissions = cluster.savedPermissions,
-        try await client.origin().restoredRevision != nil
-      {
-        try await saved.restoreIfLost(with: client)
+      if !isSuspended, let saved: SavedPermissions = cluster.savedPermissions {
+        await saved.warnOfFailure { try await saved.restoreIfLost(with: client) }
       }
       let record: SuspensionRecord = try await SourceOperator(
         EtcdConfigTarget(client), clock: .system

@@ -1,5 +1,5 @@
 {{- $named := 0 }}
-{{- $required := omit .Values.auth "relay" "sink" }}
+{{- $required := omit .Values.auth "relay" "sink" "required" }}
 {{- /* The optional components that lack a certificate, each with the value that enables it. */}}
 {{- $optional := dict }}
 {{- if and (.Values.relay).enabled (not (.Values.auth.relay).existingSecret) }}{{ $_ := set $optional "relay" "relay.enabled" }}{{ end }}

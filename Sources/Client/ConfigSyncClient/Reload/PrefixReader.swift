@@ -153,17 +153,12 @@ struct PrefixReader: Sendable {
 
 extension ConfigClient {
   /// Reads the keys that a consumer got at an earlier revision; nil if the store doesn't have it.
-  ///
-  /// - Returns: also the last revision that put one of them.
-  package func keys(of consumer: ConsumerSettings, at revision: Int64) async throws -> (
-    keys: ConfigKeys, lastPut: Int64
-  )? {
+  package func keys(of consumer: ConsumerSettings, at revision: Int64) async throws -> ConfigKeys? {
+    guard revision > 0 else { return nil }
     var settings: ConsumerSettings = consumer
     settings.mayBeCanary = false
     do {
-      let reading: PrefixReader.Reading = try await PrefixReader(client: self, settings: settings)
-        .loadOnce(at: revision)
-      return (reading.keys, reading.lastPut)
+      return try await PrefixReader(client: self, settings: settings).loadOnce(at: revision).keys
     } catch let error as ClientError where error.kind == .refused {
       return nil
     }

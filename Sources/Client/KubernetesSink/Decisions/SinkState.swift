@@ -191,12 +191,13 @@ struct SinkState: Sendable {
     for (index, workload) in snapshot.workloads.enumerated() {
       if workload == nil || plan.workloads.contains(index) { workloads[index].restart() }
       guard let workload, workload.stamp == plan.version.stamp else { continue }
+      let condition: String = workload.condition.map { " (\($0))" } ?? ""
       switch workloads[index].judge(workload, onTrial: holdsCandidate, at: now) {
       case .done: break
       case .updating(let time): times.append(time)
-      case .stuck(let reason): stuck.append(reason + (workload.condition.map { " (\($0))" } ?? ""))
+      case .stuck(let reason): stuck.append(reason + condition)
       case .failing(let failure):
-        stuck.append(failure.reason)
+        stuck.append(failure.reason + condition)
         if failure.persistsAt > now { times.append(failure.persistsAt) }
         if sink.isUsed(by: workload) { failures.append(failure) }
       }
@@ -219,10 +220,8 @@ struct SinkState: Sendable {
     if let conflict: String = drift.conflict {
       plan.verdict = .blocked(conflict)
       return nil
-    } else if let reason: String = harm
-      ?? failures.first(where: { !holdsCandidate && $0.persistsAt <= now })?.reason
-    {
-      plan.verdict = .rejected(ConfigRejection(reason))
+    } else if harm != nil || !holdsCandidate && failures.contains(where: { $0.persistsAt <= now }) {
+      plan.verdict = .rejected(ConfigRejection(harm ?? stuck.joined(separator: "; ")))
     } else if !stuck.isEmpty {
       plan.verdict = .stuck(stuck.joined(separator: "; "))
     } else if times.isEmpty {

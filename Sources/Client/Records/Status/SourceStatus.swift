@@ -198,7 +198,8 @@ package struct SourceStatus: Sendable {
 
   /// True if the source had a reconciler that was not retired, and none is active.
   package var hasLostReconciler: Bool {
-    let expectsOne: Bool = registration != nil || !reconcilers.isEmpty
+    let expectsOne: Bool =
+      registration != nil || !reconcilers.isEmpty && name != PresenceRecord.unnamedSource
     return expectsOne && reconciler == nil && registration?.retirement == nil
   }
 

@@ -44,8 +44,14 @@ struct LostLayers {
     }
     for namespace in settings.layers where !namespace.layers.isEmpty {
       let directory: String = settings.path(ofName: namespace.namespace + "/")
-      guard old.hasFiles(below: directory), !new.hasFiles(below: directory) else { continue }
-      losses += old.files(below: directory).map {
+      let emptied: [SourceTree.Difference] = differences.filter {
+        $0.old != nil && $0.path.utf8.starts(with: directory.utf8)
+          && ($0.new.map(compiler.isEmpty) ?? true)
+      }
+      guard !emptied.isEmpty, new.files(below: directory).allSatisfy(compiler.isEmpty) else {
+        continue
+      }
+      losses += emptied.map {
         Loss(path: $0.path, key: settings.prefix.appending(namespace.namespace))
       }
     }

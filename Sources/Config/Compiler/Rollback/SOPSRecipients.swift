@@ -5,9 +5,12 @@ package import ConfigModel
 package enum SOPSRecipients {
   /// Returns the paths of the SOPS files that have a recipient which an earlier tree has removed.
   package static func filesThatRegainOne(in tree: SourceTree, since old: SourceTree) -> [String] {
-    tree.changes(since: old).filter { change in
+    let changes = tree.changes(since: old)
+    // A file may have been renamed since.
+    let ofDeleted = Set(changes.filter { $0.new == nil }.flatMap { all(of: $0.old) })
+    return changes.filter { change in
       let recipients: Set<String> = all(of: change.new)
-      let before: Set<String> = all(of: change.old)
+      let before: Set<String> = change.old == nil ? ofDeleted : all(of: change.old)
       guard before.isEmpty else { return !recipients.isSubset(of: before) }
       // For a file that was deleted, the rules for new files say who may read it.
       return rules(in: old).map { rules in !recipients.allSatisfy(rules.contains) } ?? false

@@ -32,7 +32,13 @@ package struct PredictedMerge: Sendable {
     var source = GitConfigSource(repository, branch: revision, trusting: signers)
     let facts: CommitFacts = try repository.facts(of: repository.resolve(revision))
     let request: PullRequestFacts = pullRequest.resolved(for: facts)
-    let head: CommitID = request.head ?? facts.commit
+    var head: CommitID = request.head ?? facts.commit
+    // A merge with changes of its own is no trial merge.
+    if head != facts.commit,
+      (try? repository.mergedTree(of: facts.parents[0], and: head)) != facts.tree
+    {
+      head = facts.commit
+    }
     let fork: CommitID = try repository.mergeBase(of: head, and: target) ?? head
     let isMerged: Bool =
       head == facts.commit && request.title == nil && fork == target

@@ -67,6 +67,15 @@ struct PresencePublisher {
       if (try? await process.client.delete(.key(Array(key.utf8)))) != nil { unnamedKey = nil }
     }
     guard let source else { return }
+    // A source that is registered for this repository is reported as having no reconciler.
+    if source == PresenceRecord.unnamedSource, unnamedKey == nil, repository != nil,
+      try await RecordReader(EtcdRecordStore(process.client, reading: .linearizable)).statuses()
+        .contains(where: {
+          $0.registration?.repository == repository && $0.registration?.retirement == nil
+        })
+    {
+      return
+    }
     let lease: Int64 = try await process.lease.id()
     var next: Publication = Publication(
       key: ReservedKeys.presence(of: source, lease: lease), record: state.record)

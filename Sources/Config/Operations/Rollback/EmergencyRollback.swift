@@ -75,13 +75,13 @@ package struct EmergencyRollback: Sendable {
       let manual: [StoredChange] = try await history.manualWrites(
         since: target.restored.revision, of: source)
       preview.note(drifted: manual.filter { !written.contains($0.key) }.map(\.name))
-      try await noteSecrets(since: target.restored.revision, of: source, for: request)
     } else {
       if lost == nil {
         try await checkScope(of: commit, at: planned.revision + 1, in: source.records)
       }
       try await check(keeping: later.dropLast(), in: history, isForced: request.isForced)
     }
+    try await noteSecrets(since: target.restored.revision, of: source, for: request)
     preview.note(history.delegated, in: target.undone == nil ? later : later.suffix(1))
     if changes.isEmpty, marks.isEmpty, status.mode != .overridden {
       // Values that were restored manually still need the hold, or the reconciler would correct them.

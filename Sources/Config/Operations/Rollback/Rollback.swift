@@ -22,6 +22,8 @@ package struct Rollback {
   package private(set) var changesNothing: Bool = false
   /// The files that the undone commits changed, and that the keys don't need.
   package private(set) var untouched: [String] = []
+  /// The SOPS files that would regain a removed recipient.
+  private var widenedFiles: [String] = []
   /// See `RollbackPlan.delegated`.
   private(set) var delegated: [ConfigPath] = []
   private var deviations: [ConfigPath] = []
@@ -92,7 +94,8 @@ package struct Rollback {
     }
     try repository.requireSettings(in: files)
     try await checkDelegation(since: load(LiveFiles(parent)))
-    try await checkRecipients(since: load(LiveFiles(parent)))
+    widenedFiles = try await SOPSRecipients.filesThatRegainOne(
+      in: files, since: load(LiveFiles(parent)))
     tree = try repository.writeTree(files, onto: parent)
     changesNothing = try repository.facts(of: parent).tree == tree
     isUndecided =
@@ -111,13 +114,12 @@ package struct Rollback {
     )
   }
 
-  private func checkRecipients(since branch: SourceTree) throws {
-    let paths: [String] = SOPSRecipients.filesThatRegainOne(in: files, since: branch)
-    guard !paths.isEmpty else { return }
+  func checkRecipients() throws {
+    guard !widenedFiles.isEmpty else { return }
     throw OperationError(
       .refused,
-      "nothing was written, because \(shortList(of: paths)) would be encrypted for a SOPS recipient again that has been removed. "
-        + "Set the earlier values with 'sops set', or restore them with --emergency --reason TEXT. With --to, --keep-secrets leaves the file as it is"
+      "nothing was written, because \(shortList(of: widenedFiles)) would be encrypted for a SOPS recipient again that has been removed. "
+        + "Set the earlier values with 'sops set', or restore them with --emergency --reason TEXT. With --to, --keep-secrets leaves the file as it is. If the removal was the mistake, add --force"
     )
   }
 

@@ -84,7 +84,10 @@ extension RollbackPlanner {
       state.revision]?.applied
     let shared: [IncludedCommit] = record?.includes?.filter { $0.fate == nil } ?? []
     // Returning to a commit inside a revision undoes the later ones of that revision too.
-    if request.isRestore, shared.contains(where: { $0.facts.commit == commit }) { return own }
+    if request.isRestore, shared.contains(where: { $0.facts.commit == commit }) {
+      if !request.isForced { try await checkValuesWereLive(of: commit, in: state, of: source) }
+      return own
+    }
     let reader: TimelineReader = source.timeline(through: state.revision)
     // Before the first record, only Git knows the history.
     guard try await reader.state(age: 1) != nil else { return own }
@@ -116,6 +119,27 @@ extension RollbackPlanner {
       .refused,
       "nothing was written, because undoing only \(commit.short) would give values that were not live before it. "
         + "It went live with other commits: to undo all of them, run 'configsync rollback \(state.revision)'"
+    )
+  }
+
+  /// Refuses a commit inside a revision if it has a value that was live neither before nor with that revision.
+  private func checkValuesWereLive(
+    of commit: CommitID, in state: SourceTimeline.State, of source: Source
+  ) async throws {
+    guard let wanted: KeySpace = try await history.keys(of: LiveFiles(commit)),
+      let after: KeySpace = try await history.keys(of: state.files),
+      let previous: SourceTimeline.State = try await source.timeline().state(
+        at: state.revision - 1),
+      let before: KeySpace = try await history.keys(of: previous.files)
+    else { return }
+    let changed = Set(KeySpaceDiff(from: before, to: wanted).changes.map(\.key))
+    let drafts: [ConfigPath] = KeySpaceDiff(from: after, to: wanted).changes.map(\.key).filter(
+      changed.contains)
+    guard !drafts.isEmpty else { return }
+    throw OperationError(
+      .refused,
+      "nothing was written, because commit \(commit.short) has values that were never live: \(shortList(of: drafts.map(\.text))). "
+        + "It is part of revision \(state.revision). Return to the one before it with --to \(previous.revision), or add --force"
     )
   }
 

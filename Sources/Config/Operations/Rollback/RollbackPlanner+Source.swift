@@ -57,8 +57,9 @@ extension RollbackPlanner {
     /// - Parameter revision: the revision whose record has the rollback's commit.
     package func doubt(about decision: Decision, appliedAt revision: Int64?) async throws -> String?
     {
+      // The rollback may have changed the prefix.
       guard let wanted: KeySpace = decision.keys,
-        let stored: [ConfigPath: StoredItem] = try await items()
+        let stored: [ConfigPath: StoredItem] = try await items(as: records.status(of: status.name))
       else {
         // A record is written with its keys, so it stands in for those that the user may not read.
         let isNew: Bool = revision ?? 0 > status.head?.revision ?? 0
@@ -79,10 +80,10 @@ extension RollbackPlanner {
     }
 
     /// Returns the source's keys; nil if the user may not read them.
-    func items() async throws -> [ConfigPath: StoredItem]? {
+    func items(as current: SourceStatus? = nil) async throws -> [ConfigPath: StoredItem]? {
       do {
         return try await store?.unreservedItems(
-          under: Array((status.headRecord?.path.inside ?? "/").utf8)
+          under: Array(((current ?? status).headRecord?.path.inside ?? "/").utf8)
         )
         .reduce(into: [:]) { $0[ConfigPath(key: String(decoding: $1.key, as: UTF8.self))] = $1 }
       } catch let failure as StoreFailure where failure.cause == .permissionDenied {

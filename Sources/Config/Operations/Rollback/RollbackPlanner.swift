@@ -59,8 +59,13 @@ package struct RollbackPlanner {
     if request.isRestore,
       let result: KeySpace = compileValues(rollback.files, cache: cache).keySpace
     {
-      try decision.preview.note(returning: secrets.returning(in: result), for: request)
-      decision.preview.note(kept: request.keepsSecrets ? secrets.replaced : [])
+      let waiting: [ReturningSecret] = try await waitingSecrets(on: tip, after: live).returning(
+        in: result)
+      try decision.preview.note(
+        returning: waiting
+          + secrets.returning(in: result).filter { !waiting.map(\.key).contains($0.key) },
+        for: request)
+      decision.preview.note(kept: request.keepsSecrets ? secrets.changed : [])
     }
     if !rollback.untouched.isEmpty {
       decision.preview.notes.append(
@@ -112,7 +117,10 @@ package struct RollbackPlanner {
     let rollback = try await Rollback(
       goal, onto: tip, droppingAllAfter: revertsWaiting ? live : nil,
       verifiedOn: wasLive ? live : nil, keeping: secrets, in: repository, cache: cache)
-    if !request.isForced { try checkOutcome(of: rollback) }
+    if !request.isForced {
+      try rollback.checkRecipients()
+      try checkOutcome(of: rollback)
+    }
     return rollback
   }
 
@@ -127,6 +135,16 @@ package struct RollbackPlanner {
       secrets.changes = try await source.firstChanges(of: secrets.differing, after: revision)
     }
     return secrets
+  }
+
+  /// Returns the secrets that the branch has replaced, although that is not live yet.
+  private func waitingSecrets(on tip: CommitID, after live: LiveFiles?) async throws
+    -> SecretHistory
+  {
+    guard let live, let before: KeySpace = try await history.keys(of: live),
+      let latest: KeySpace = try await history.keys(of: LiveFiles(tip))
+    else { return SecretHistory() }
+    return SecretHistory(from: before, to: latest)
   }
 
   /// Returns nil if the live files are unknown, or not part of this branch.

@@ -83,18 +83,20 @@ package struct RollbackPreview: Sendable {
     )
   }
 
-  /// - Throws: `OperationError` if a secret would be replaced that the request wants to keep.
+  /// - Throws: `OperationError` if the request wants to keep the secrets as they are.
   mutating func note(returning secrets: [ReturningSecret], for request: RollbackRequest) throws {
-    let replaced: [String] = secrets.filter(\.isReplaced).map(\.key)
-    guard !request.keepsSecrets || replaced.isEmpty else {
+    // A secret that was removed may have been replaced under another key.
+    guard !request.keepsSecrets || secrets.isEmpty else {
       throw OperationError(
         .refused,
-        "the secrets of \(shortList(of: replaced)) can't be kept apart from the other values. Roll back single revisions instead, or omit --keep-secrets"
+        "the secrets of \(shortList(of: secrets.map(\.key))) can't be kept apart from the other values. Roll back single revisions instead, or omit --keep-secrets"
       )
     }
     warnings += secrets.map { secret in
       "the earlier secret of \(secret.key) returns, which \(secret.commit.map { "commit " + $0.short } ?? "a later commit may have") "
-        + (secret.isReplaced ? "replaced. To leave it as it is, add --keep-secrets" : "removed")
+        + (secret.isReplaced ? "replaced" : "replaced or removed")
+        + (secret.isReplaced && request.isRestore
+          ? ". To leave it as it is, add --keep-secrets" : "")
     }
   }
 

@@ -23,10 +23,8 @@ struct SecretHistory {
     differing = keysWithOtherSecrets(in: earlier)
   }
 
-  /// The keys that have another secret now.
-  var replaced: [String] {
-    differing.filter { isChanged($0) && live[$0]?.secret != nil }.map(\.text)
-  }
+  /// The keys that have another secret now, or none.
+  var changed: [String] { differing.filter(isChanged).map(\.text) }
 
   /// The live ciphertexts that were only encrypted again.
   var unchanged: Set<String> {

@@ -53,7 +53,7 @@ public struct SourceReconciler: Sendable {
       let run = SourceRun(
         self, options, reader, to: opening,
         from: try await reader.read(knowing: memory.take(\.actual)))
-      try await loadWatermark(for: opening)
+      try await loadWatermark(for: opening, in: run.store.actual)
       try await run.restore.suspendIfRestored()
       try await run.restore.prepareRebuild()
       defer {

@@ -25,7 +25,7 @@ package struct RestoreWait: Sendable {
   /// True once the store was found to differ. A cluster that has kept its ID may later overtake the copy's revision.
   package var hasDiverged: Bool { start != nil }
 
-  /// Throws while the copy's source lags, or while the store has no live source.
+  /// Throws while the copy's source lags, or while the store has neither a live source nor keys.
   ///
   /// - Parameters:
   ///   - keys: the keys in which the store differs from the copy.
@@ -40,9 +40,11 @@ package struct RestoreWait: Sendable {
     let since: Duration = start ?? now
     start = since
     let lags: [Bool] = keys.compactMap { origin.isLagging(at: $0) }
-    guard !origin.awaitsSource, !lags.contains(true) else {
+    // A store that has only keys written by hand may never get a source.
+    let isEmpty: Bool = origin.awaitsSource && store.revision == 0
+    guard !isEmpty, !lags.contains(true) else {
       hasSeenLag = true
-      throw origin.awaitsSource ? .noLiveSource : .lagging
+      throw isEmpty ? .noLiveSource : .lagging
     }
     if !lags.isEmpty, !hasSeenLag, store.cluster == copy.cluster, now - since < Self.noticeTime {
       throw .lagging
