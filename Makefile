@@ -32,7 +32,8 @@ build: ## Build .build/debug/configsync.
 	@Scripts/setup.sh --build
 	Scripts/with-debug-settings.sh swift build --product configsync
 
-demo: $(if $(PROGRAM),,build) ## Take changes from pull request to rollback on a local cluster. PROGRAM=BINARY skips the build.
+demo: ## Take changes from pull request to rollback on a local cluster. PROGRAM=BINARY skips the build.
+	@$(if $(PROGRAM),,Scripts/quietly.sh $(MAKE) build)
 	@Scripts/demo.sh "$$PROGRAM"
 
 build-tests: ## Build the program and all tests.
@@ -67,8 +68,9 @@ protos: ## Regenerate the code for Sources/Shared/protos. Needs protoc.
 
 ##@ Releases
 
-release: ## Build the binaries in dist/.
+release: ## Build the binaries in dist/. With OFFICIAL_RELEASE=1, an outdated or unlisted component is an error.
 	@Scripts/setup.sh --build build-essential pkg-config
+	@Packaging/release.sh --check
 	$(RELEASE) --product configsync
 	@Packaging/release.sh
 

@@ -1,13 +1,16 @@
 #!/usr/bin/env python3
 """Writes the SBOM (CycloneDX 1.6) and the notices of all that is linked into a program.
 
-It fails if a Swift package differs from swift-packages.txt, or if a Debian library has an update.
+With --check, it instead reports the Swift packages that differ from swift-packages.txt, and the Debian libraries
+that have an update. They are errors if OFFICIAL_RELEASE is set, and otherwise warnings.
 
 usage: components.py PROGRAM SWIFT_RUNTIME_FOLDER STATIC_LIBRARY...
+       components.py --check STATIC_LIBRARY...
 """
 
 import hashlib
 import json
+import os
 import platform
 import re
 import subprocess
@@ -101,13 +104,43 @@ def objections(components: list[Component]) -> Iterator[str]:
                 yield f"{one.name} has an update to {latest}: run 'apt-get install {one.name}'"
 
 
+def report(reasons: list[str]) -> None:
+    """Prints the objections, and ends an official release if there are any."""
+    is_official = bool(os.environ.get("OFFICIAL_RELEASE"))
+    for reason in reasons:
+        print(f"release: {'error' if is_official else 'warning'}: {reason}", file=sys.stderr)
+    if reasons and is_official:
+        sys.exit(1)
+
+
+def listed_names() -> set[str]:
+    """Returns the names of the Swift packages that have a listed version."""
+    return {line.split()[0] for line in PINNED.read_text().splitlines()}
+
+
+def check(archives: list[str]) -> None:
+    """Reports what is known before the build."""
+    pins = json.loads(Path(".build/workspace-state.json").read_text())["object"]["dependencies"]
+    swift = [
+        Component(pin["subpath"], pin["state"]["checkoutState"]["version"], "pkg:swift/", [])
+        for pin in pins
+        if pin["subpath"] in listed_names()
+    ]
+    debian = [debian_package(file) for file in [*archives, HEADERS]]
+    report(sorted(set(objections(swift + debian))))
+
+
 def main() -> None:
     """Writes both files beside the program."""
+    if sys.argv[1] == "--check":
+        check(sys.argv[2:])
+        return
     program, runtime, *archives = sys.argv[1:]
     found = [*swift_packages(), *swift_runtime(Path(runtime))]
     found = sorted(found + [debian_package(file) for file in [*archives, HEADERS]])
-    if reasons := [f"release: {reason}" for reason in objections(found)]:
-        sys.exit("\n".join(reasons))
+    # Only the linker shows whether a package without any listed version is needed.
+    unlisted = [one for one in found if not one.debian_source and one.name not in listed_names()]
+    report(list(objections(unlisted)))
     about = output(program, "--version")
     digest = hashlib.sha256(Path(program).read_bytes()).hexdigest()
     itself = {

@@ -1,17 +1,30 @@
 #!/usr/bin/env bash
 # Links the objects of a release build into two binaries: one that needs only glibc and libgcc, and a fully static
 # one. Writes them to dist/ with debug symbols, notices, SBOMs and checksums. decisions/0023-release.md has the reasons.
+# usage: release.sh [--check]   (--check only reports outdated and unlisted components, before the build)
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# The order of globs and lists must not depend on the locale.
+export CC=clang LC_ALL=C
+archive_of() { realpath -e "$($CC -print-file-name="lib${1/jemalloc/jemalloc_pic}.a")"; }
+libraries=(nghttp2 yaml sqlite3 z crypt jemalloc)
+has_static_git=false
+if [[ $(pkg-config --modversion libgit2) = 1.5.* ]]; then
+  has_static_git=true
+  libraries+=(jsonnet git2 http_parser pcre2-8 mbedcrypto stdc++)
+fi
+if [ "${1:-}" = --check ]; then
+  $([ "$(id -u)" = 0 ] || echo sudo) apt-get update -qq --error-on=any
+  swift package resolve >/dev/null
+  mapfile -t archives < <(for name in "${libraries[@]}" c gcc; do archive_of "$name"; done)
+  exec Packaging/components.py --check "${archives[@]}"
+fi
+
 work=$PWD/.build/packaging
 rm -rf "$work" dist
 mkdir -p "$work/static" dist
 trap '(($? == 0)) || rm -rf dist' EXIT
-# components.py compares the bundled libraries with these lists.
-$([ "$(id -u)" = 0 ] || echo sudo) apt-get update -qq --error-on=any
 architecture=$(dpkg --print-architecture)
-# The order of globs and lists must not depend on the locale.
-export CC=clang LC_ALL=C
 runtime=$(swiftc -print-target-info -static-stdlib | jq -r '.paths.runtimeLibraryPaths[0]')
 # GNU's objcopy drops the segment that makes lld's relocations read-only.
 objcopy=$runtime/../../../bin/llvm-objcopy
@@ -21,18 +34,16 @@ commit=$(git describe --always --dirty --abbrev=12 --exclude '*')
 printf 'const char configsync_commit[] = "%s";\n' "$commit" | $CC -xc -c -fPIC -o "$work/commit.o" -
 Packaging/icu_data.py "$runtime/lib_FoundationICU.a" "$work/icu.o"
 
-libraries=(nghttp2 yaml sqlite3 z crypt jemalloc)
-if [[ $(pkg-config --modversion libgit2) = 1.5.* ]]; then
+if $has_static_git; then
   $CC -c -fPIC -Wall -Werror -o "$work/offline.o" Packaging/libgit2_offline.c
   parts=$(Packaging/jsonnet-parts.sh)
   cp "$parts"/*.o "$work"
-  libraries+=(jsonnet git2 http_parser pcre2-8 mbedcrypto stdc++)
 else
   echo "release: this is not Debian 12, so the program needs this system's libgit2, libjsonnet and glibc," \
     "and there is no static binary" >&2
 fi
 for name in "${libraries[@]}"; do
-  archive=$(realpath -e "$($CC -print-file-name="lib${name/jemalloc/jemalloc_pic}.a")")
+  archive=$(archive_of "$name")
   ln -s "$archive" "$work/static/lib$name.a"
 done
 # The linker hides the symbols of archives, so the object with `malloc` is linked by itself.

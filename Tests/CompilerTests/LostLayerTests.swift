@@ -18,7 +18,7 @@ struct LostLayerTests {
       (["values-qa.yaml": nil], true), (["values-qa.yaml": "# a: 2"], true),
       (["values-qa.yaml": "{}"], true),
       (["values-qa.yaml": nil, "values.yaml": "{a: 1, b: 2}"], true), (["prod/x.yaml": nil], true),
-      (["values.yaml": ""], true),
+      (["values.yaml": ""], true), (["prod/x.yaml": ""], true),
       (["values-qa.yaml": nil, "values.yaml": "{a: 2, b: 3}"], false),
       (["values-qa.yaml": "b: 2"], false),
       (["values-qa.yaml": nil, "values-qa.json": #"{"a": 3}"#], false),
@@ -34,6 +34,19 @@ struct LostLayerTests {
           .summary
           == (needsConsent && !allowsPrune ? "error compose.removed" : ""))
     }
+  }
+
+  @Test(arguments: [
+    settings + "\nfiles: [{match: '*-qa.yaml', ignore: true}]",
+    settings.replacing("values-{env}.yaml", with: "values_{env}.yaml"),
+  ])
+  func theSettingsCanLoseALayerToo(settings: String) {
+    let old: SourceTree = configuredTree(settings: Self.settings, files: Self.files)
+    let history = CommitHistory(by: ["a@b"]) { $0 == 1 ? old : nil }
+    let found: [Diagnostic] = compile(
+      configuredTree(settings: settings, files: Self.files), after: history
+    ).diagnostics
+    #expect(found.filter { $0.severity == .error }.map(\.code) == [.composeRemoved])
   }
 
   @Test func historyBeginsWithTheSettings() {

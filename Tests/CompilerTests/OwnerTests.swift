@@ -175,7 +175,7 @@ struct OwnerTests {
     struct Missing: Error {}
     let shallow = CommitHistory(by: ["alice@example.com"]) { _ in throw Missing() }
     #expect(compile(tree(base), after: shallow).diagnostics.map(\.code) == [.historyUnknown])
-    let broken = tree(["a.yaml": "a: ["])
+    let broken = tree(["configsync.yaml": "apiVersion: configsync/v1", "a.yaml": "a: ["])
     let endless = CommitHistory(by: ["alice@example.com"]) { _ in broken }
     #expect(compile(tree(base), after: endless).diagnostics.map(\.code) == [.historyUnknown])
     // Without policies and owners, the earlier commits are not needed.

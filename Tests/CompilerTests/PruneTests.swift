@@ -117,7 +117,7 @@ struct PruneTests {
   /// A published commit may not compile with a newer version. That does not stop a repository
   /// without rules.
   @Test func whatIsPublishedIsNotJudgedAgain() throws {
-    let broken = SourceTree(contents: ["a/b.yaml": Array("a: [\n".utf8)])
+    let broken = configuredTree(settings: "", files: ["a/b.yaml": "a: [\n"])
     func found(_ prune: String, _ isPublished: Bool) throws -> [DiagnosticCode] {
       struct Missing: Error {}
       let history = CommitHistory(of: try facts([]), afterPublished: isPublished) { ago in
@@ -133,7 +133,7 @@ struct PruneTests {
 
   @Test func manyRefusedCommitsHideNothing() throws {
     let good = tree("prune: {maxDeletes: 1}\n", keys: 0..<10)
-    let broken = SourceTree(contents: ["a/b.yaml": Array("a: [\n".utf8)])
+    let broken = configuredTree(settings: "", files: ["a/b.yaml": "a: [\n"])
     let history = CommitHistory(of: try facts([])) { $0 <= 51 ? broken : good }
     #expect(compile(tree("", keys: 5..<10), after: history).unknown?.code == .historyUnknown)
   }

@@ -14,6 +14,7 @@ struct SourceRolesTests {
       ClientPermission(.readWrite, prefix("/shop/")),
       ClientPermission(.readWrite, prefix("/.configsync/sources/shop/")),
       ClientPermission(.read, prefix("/.configsync/sources/")),
+      ClientPermission(.read, prefix("/.configsync/removed/")),
       ClientPermission(.readWrite, prefix(".type:/shop/")),
       ClientPermission(.readWrite, prefix(".candidate:/shop/")),
       ClientPermission(.readWrite, prefix("/.configsync/consumers/shop/")),

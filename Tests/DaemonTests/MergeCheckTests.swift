@@ -95,7 +95,9 @@ struct MergeCheckTests {
         == "success: valid if merged with [allow-prune] in the title if squashed")
     try git.commit(["a.yaml": "x: 2\n"], "Change")
     try setAuthor("owner@example.com")
-    #expect(try await status(live: live) == "success: valid if merged but not squashed")
+    #expect(
+      try await status(live: live) == Self.needsOpener
+        + ", with [allow-prune] in the title if squashed")
   }
 
   @Test(arguments: [("x: 7\n", false), ("x: 2\n", true), ("x: 1\ny: 7\n", true)])
@@ -114,7 +116,7 @@ struct MergeCheckTests {
     #expect(try await status(live: live).hasPrefix("failure: a.yaml"))
     try setAuthor("owner@example.com")
     #expect(
-      try await status(live: live) == "success: valid if merged but not squashed, but not rebased")
+      try await status(live: live) == Self.needsOpener + ", but not rebased")
   }
 
   @Test func aMergeCannotHideAnEditBehindAnOwnersCommit() async throws {

@@ -88,7 +88,7 @@ struct SinkStateTests {
     cluster.settle(2)
     cluster.restartProcess()
     cluster.deployments[0]?.hasDatabase = false
-    #expect(cluster.settle(2).hasPrefix("stuck") && cluster.values == [2, 2])
+    #expect(cluster.settle(2).hasPrefix("rejected") && cluster.values == [2, 2])
   }
 
   @Test(arguments: [UInt8(0), 1])

@@ -80,15 +80,16 @@ struct MemberSourceOptions: ParsableArguments {
       return try ReconcilerDaemon(
         DaemonSettings.read(sourceConfig), opener: opener, cache: { _ in .init() }, logger: logger)
     }
-    let opened = try opener.open(
-      url, branch: rev ?? formerRev, directory: path, history: .head, with: GitCredentials(),
-      trusting: TrustedSigners())
     var file = DaemonFile()
     file.sources = [DaemonFile.Source(name: "default", url: url)]
     let followed = FollowedSource(
       name: "default", cache: .init(), options: .init(), interval: file.sources[0].interval,
       logger: logger
-    ) { opened }
+    ) {
+      try opener.open(
+        url, branch: rev ?? formerRev, directory: path, history: .head, with: GitCredentials(),
+        trusting: TrustedSigners())
+    }
     return try ReconcilerDaemon(file, [followed], logger: logger)
   }
 

@@ -48,18 +48,11 @@ extension RollbackCommand {
     let isRestored: Bool =
       status?.emergency != nil && decision.wasLive && decision.preview.changesNothing
       && report.pushed
-    if let status, fate.revision != nil || isRestored {
-      try await verify(decision, in: status, report: &report)
-    }
-    report.isLive = fate.revision != nil
-    if !report.isLive, isRestored {
-      report.isLive = true
-      return try report.finish(
-        "live: the emergency rollback has restored these values"
-          + (fate == .refused
-            ? ", but the source stays suspended: 'configsync status' shows what is refused on its branch"
-            : "; 'configsync status' shows whether the source has resumed")
-      )
+    let isLive: Bool = fate.revision != nil || isRestored
+    if let status, isLive { try await verify(decision, in: status, report: &report) }
+    report.isLive = isLive
+    if fate.revision == nil, isRestored {
+      return try report.finish(Self.summary(ofRestoredValuesWith: fate))
     }
     if status?.mode != .suspended,
       let reason: String = decision.preview.waits.first?.reason,
@@ -73,6 +66,13 @@ extension RollbackCommand {
     // A released script may run in a terminal, and keeps its exit code.
     guard waits, !report.isLive, wait || !namesDelivery else { return }
     throw CommandFailure(isOverdue || status == nil ? .unknown : .no, "")
+  }
+
+  private static func summary(ofRestoredValuesWith fate: CommitFate) -> String {
+    "live: the emergency rollback has restored these values"
+      + (fate == .refused
+        ? ", but the source stays suspended: 'configsync status' shows what is refused on its branch"
+        : "; 'configsync status' shows whether the source has resumed")
   }
 
   /// Ends the command unless the store has the rollback's values.

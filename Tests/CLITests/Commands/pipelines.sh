@@ -2,6 +2,8 @@
 # `init` adds a pipeline only where the repository's provider already looks.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
+# The system may send well-known hosts to a mirror.
+export GIT_CONFIG_NOSYSTEM=1
 pipelines() { # NAME ORIGIN [EXISTING]
   git init -q "$work/$1" && cd "$work/$1" && git remote add origin "$2"
   [ $# = 2 ] || { mkdir -p "$(dirname "$3")" && echo '# Ours' >"$3"; }

@@ -1,3 +1,4 @@
+import RecordModel
 import RelayCore
 import Store
 
@@ -200,6 +201,10 @@ final class SimulatedRelay: RelayUpstream {
     guard let start: ReplicaFeed.Position = link.start,
       let items: [ReplicaItem] = upstream.items(at: start)
     else { throw Failure.historyLost }
+    // The model's store has no sources.
+    try state.checkRestore(
+      of: replica, against: items, at: start, head: start.revision, origin: StoreOrigin(),
+      now: .zero)
     let result = try state.verify(replica, against: items, in: ModelCluster.ranges, at: start)
     count(result == .resume ? "relay resumes" : "relay loads")
     if result != .resume { load(items, at: start) }

@@ -15,7 +15,7 @@ struct LostLayers {
   private let changes: [ConfigPath: SourceTree.Difference]
   private var losses: [Loss] = []
 
-  /// - Parameter settings: those of the new tree. A layer that they don't list is dropped on purpose.
+  /// - Parameter settings: those of the new tree.
   /// - Complexity: O(*m*) in changed files, unless a layer is lost.
   init(in new: SourceTree, since old: SourceTree, settings: Settings, cache: CompileCache) {
     self.settings = settings
@@ -42,6 +42,12 @@ struct LostLayers {
         }
       }
     }
+    if changes[ConfigPath(escaped: Settings.fileName)] != nil,
+      let before: Settings = readSettings(old)
+    {
+      losses += Self.unmapped(
+        in: new, by: settings, since: CompositionPlan(before, in: old), of: before)
+    }
     for namespace in settings.layers where !namespace.layers.isEmpty {
       let directory: String = settings.path(ofName: namespace.namespace + "/")
       let emptied: [SourceTree.Difference] = differences.filter {
@@ -54,6 +60,22 @@ struct LostLayers {
       losses += emptied.map {
         Loss(path: $0.path, key: settings.prefix.appending(namespace.namespace))
       }
+    }
+  }
+
+  /// Returns the layers whose files and documents remain, but that the settings no longer connect.
+  private static func unmapped(
+    in tree: SourceTree, by settings: Settings, since old: CompositionPlan, of before: Settings
+  ) -> [Loss] {
+    let layers: [ConfigPath: [String]] = Dictionary(
+      CompositionPlan(settings, in: tree).documents.map {
+        ($0.path(under: settings.prefix), $0.files.map(settings.path))
+      }, uniquingKeysWith: +)
+    return old.documents.flatMap { document -> [Loss] in
+      let key: ConfigPath = document.path(under: before.prefix)
+      return document.files.map(before.path).filter {
+        layers[key]?.contains($0) == false && tree.file(at: $0) != nil
+      }.map { Loss(path: $0, key: key) }
     }
   }
 
@@ -83,7 +105,7 @@ struct LostLayers {
           .composeRemoved, severity, at: SourceSpan(file: loss.path), key: loss.key,
           "\(verb) this layer changes " + shortList(of: keys, limit: 3),
           hint:
-            "restore the file; if this is intended, add the trailer '\(PruneStage.trailer): true' to the commit message, or '[allow-prune]' to its title"
+            "restore the layer; if this is intended, add the trailer '\(PruneStage.trailer): true' to the commit message, or '[allow-prune]' to its title"
         ))
     }
     return found

@@ -6,7 +6,7 @@ import Jsonnet
 package struct EarlierFiles {
   package enum KeptSecrets: Sendable {
     case all
-    /// Those that are written like this now.
+    /// The secrets that now have one of these ciphertexts.
     case ciphertexts(Set<String>)
   }
 

@@ -148,7 +148,7 @@ struct SchemaStage {
   private static func unchecked(_ name: NamedSchema) -> Diagnostic {
     Diagnostic(
       .schemaUnchecked, .note, at: name.span,
-      "the file is not validated: no schema in the repository has the '$id' '\(name.text)'",
+      "this schema is not applied: no schema in the repository has the '$id' '\(name.text)'",
       hint: "schemas are never downloaded; keep a copy in the repository")
   }
 

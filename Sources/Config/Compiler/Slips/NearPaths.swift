@@ -88,11 +88,13 @@ struct NearPaths {
     let own: PathIndex.Node = index.nodes[node]
     let other: PathIndex.Node = index.nodes[sibling]
     let names: [String] = [own.name, other.name].map { PropertyName.identity(of: $0).description }
-    guard own.isMap == other.isMap else { return false }
+    // The layers that override this file are the ones that differ from it.
+    guard own.isMap == other.isMap,
+      !other.files.allSatisfy({ lowerLayers($0).contains(own.files[0]) })
+    else { return false }
     guard other.files.count == 1 else { return true }
     // One file stands against another. Services may differ in plurals and in style, and a pair gets one warning.
     return names[0] != names[1] && names[0] + "s" != names[1] && names[1] + "s" != names[0]
-      && !lowerLayers(other.files[0]).contains(own.files[0])
       && (own.name.count, sibling) < (other.name.count, node)
   }
 
@@ -104,6 +106,11 @@ struct NearPaths {
     let own: PathIndex.Node = index.nodes[node]
     let others: [Int] = places[own.identity] ?? []
     stepsLeft -= others.count
+    // An empty default, such as `podAnnotations: {}`, has room for anything.
+    let isInEmptyDefault: Bool =
+      own.parent != 0 && isInherited(own.parent, from: lower)
+      && index.nodes[own.parent].children.allSatisfy { index.nodes[$0].files == own.files }
+    guard !isInEmptyDefault else { return nil }
     let maps = Set(others.filter { $0 != node }.map { index.nodes[index.nodes[$0].parent].name })
     let candidates: [Int] = others.filter { other in
       other != node && maps.count <= Self.placeLimit
@@ -152,7 +159,6 @@ struct NearPaths {
     return isContained(node, in: other)
   }
 
-  /// An empty default, such as `resources: {}`, has room for anything.
   private func isContained(_ node: Int, in other: Int) -> Bool {
     index.nodes[other].children.isEmpty
       || index.nodes[node].children.allSatisfy { child in

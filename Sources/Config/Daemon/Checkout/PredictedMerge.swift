@@ -32,13 +32,7 @@ package struct PredictedMerge: Sendable {
     var source = GitConfigSource(repository, branch: revision, trusting: signers)
     let facts: CommitFacts = try repository.facts(of: repository.resolve(revision))
     let request: PullRequestFacts = pullRequest.resolved(for: facts)
-    var head: CommitID = request.head ?? facts.commit
-    // A merge with changes of its own is no trial merge.
-    if head != facts.commit,
-      (try? repository.mergedTree(of: facts.parents[0], and: head)) != facts.tree
-    {
-      head = facts.commit
-    }
+    let head: CommitID = Self.head(of: request, checkedOutAs: facts, in: repository)
     let fork: CommitID = try repository.mergeBase(of: head, and: target) ?? head
     let isMerged: Bool =
       head == facts.commit && request.title == nil && fork == target
@@ -82,6 +76,16 @@ package struct PredictedMerge: Sendable {
           try await source.firstParents(from: self.base, until: nil, limit: depth + 1).count > depth
       }
     }
+  }
+
+  /// Returns the commit to judge. A merge with changes of its own is no trial merge, and stands for itself.
+  private static func head(
+    of request: PullRequestFacts, checkedOutAs facts: CommitFacts, in repository: GitRepository
+  ) -> CommitID {
+    guard let head: CommitID = request.head, head != facts.commit,
+      (try? repository.mergedTree(of: facts.parents[0], and: head)) == facts.tree
+    else { return facts.commit }
+    return head
   }
 
   /// Returns a diagnostic for each merge method after which a valid pull request may be refused.

@@ -38,12 +38,7 @@ package struct EmergencyRollback: Sendable {
   ) async throws {
     status = source.status
     try source.checkIsCaughtUp()
-    var named: Int64?
-    if let point: HistoryPoint = request.point {
-      named = try await HistoryResolver(
-        records: source.records, source: status.name, commitNamed: { try? clone?.resolve($0) }
-      ).sourceRevision(of: point)
-    }
+    let named: Int64? = try await Self.revision(namedBy: request, of: source, in: clone)
     let reader: TimelineReader = source.timeline()
     if named == nil, try await reader.first(where: \.changesKeys)?.origin == .emergency,
       status.mode != .overridden
@@ -175,6 +170,15 @@ package struct EmergencyRollback: Sendable {
     StoredHistory(
       prefixes: Set(states.compactMap(\.prefix) + [status.headRecord?.path].compactMap(\.self)),
       delegated: status.headRecord?.delegated ?? DelegatedPrefixes(), read: read, lost: lost)
+  }
+
+  private static func revision(
+    namedBy request: RollbackRequest, of source: RollbackPlanner.Source, in clone: GitRepository?
+  ) async throws -> Int64? {
+    guard let point: HistoryPoint = request.point else { return nil }
+    return try await HistoryResolver(
+      records: source.records, source: source.status.name, commitNamed: { try? clone?.resolve($0) }
+    ).sourceRevision(of: point)
   }
 
   private static func commit(namedBy request: RollbackRequest, in clone: GitRepository?) -> String?

@@ -63,15 +63,15 @@ package struct Rollback {
         steps.append((before, state, .reverted))
       }
     }
+    func compiles(_ tree: SourceTree) -> Bool { compileValues(tree, cache: cache).keySpace != nil }
     func load(_ files: LiveFiles) async throws -> SourceTree {
       try await Rollback.tree(of: files, in: repository, cache: cache)
     }
-    files = try await load(LiveFiles(parent))
+    let branch: SourceTree = try await load(LiveFiles(parent))
+    files = branch
     for (before, after, rules) in steps {
       var standIn: SourceTree?
-      if let live, waiting == nil, rules == .reverted,
-        compileValues(files, cache: cache).keySpace == nil
-      {
+      if let live, waiting == nil, rules == .reverted, !compiles(files) {
         standIn = try await load(live)
       }
       var target: SourceTree = try await load(before)
@@ -82,25 +82,28 @@ package struct Rollback {
         before: target, after: load(after), current: standIn ?? files, rules: rules,
         cache: cache)
       if let standIn, plan.conflicts.isEmpty { try plan.rebase(from: standIn, onto: files) }
-      guard plan.conflicts.isEmpty else {
-        let paths: [String] = plan.conflicts.map { repository.directory.prefix + $0 }
-        try checkSecrets(in: plan.conflicts, undoing: after.latestCommit, cache: cache)
-        throw GitError.conflicts(commit: after.latestCommit.short, paths: paths)
-      }
+      try check(plan.conflicts, undoing: after.latestCommit, in: repository, cache: cache)
       files = plan.tree
       deviations += plan.deviations
       delegated += plan.delegated
       untouched += plan.untouched.map { repository.directory.prefix + $0 }
     }
     try repository.requireSettings(in: files)
-    try await checkDelegation(since: load(LiveFiles(parent)))
-    widenedFiles = try await SOPSRecipients.filesThatRegainOne(
-      in: files, since: load(LiveFiles(parent)))
+    try checkDelegation(since: branch)
+    widenedFiles = SOPSRecipients.filesThatRegainOne(in: files, since: branch)
     tree = try repository.writeTree(files, onto: parent)
     changesNothing = try repository.facts(of: parent).tree == tree
-    isUndecided =
-      live == nil && changesNothing && !untouched.isEmpty
-      && compileValues(files, cache: cache).keySpace == nil
+    isUndecided = live == nil && changesNothing && !untouched.isEmpty && !compiles(files)
+  }
+
+  private func check(
+    _ conflicts: [String], undoing commit: CommitID, in repository: GitRepository,
+    cache: CompileCache
+  ) throws {
+    guard !conflicts.isEmpty else { return }
+    try checkSecrets(in: conflicts, undoing: commit, cache: cache)
+    throw GitError.conflicts(
+      commit: commit.short, paths: conflicts.map { repository.directory.prefix + $0 })
   }
 
   /// Delegating a prefix again would leave its keys as they are.

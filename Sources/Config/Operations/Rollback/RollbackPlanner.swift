@@ -56,16 +56,8 @@ package struct RollbackPlanner {
     let rollback: Rollback = try await prepare(
       goal, onto: tip, after: inGit, wasLive: choice.wasLive,
       keeping: request.keepsSecrets ? .all : .ciphertexts(secrets.unchanged))
-    if request.isRestore,
-      let result: KeySpace = compileValues(rollback.files, cache: cache).keySpace
-    {
-      let waiting: [ReturningSecret] = try await waitingSecrets(on: tip, after: live).returning(
-        in: result)
-      try decision.preview.note(
-        returning: waiting
-          + secrets.returning(in: result).filter { !waiting.map(\.key).contains($0.key) },
-        for: request)
-      decision.preview.note(kept: request.keepsSecrets ? secrets.changed : [])
+    if request.isRestore {
+      try await note(secrets, in: rollback, after: live, to: &decision.preview)
     }
     if !rollback.untouched.isEmpty {
       decision.preview.notes.append(
@@ -137,14 +129,26 @@ package struct RollbackPlanner {
     return secrets
   }
 
-  /// Returns the secrets that the branch has replaced, although that is not live yet.
-  private func waitingSecrets(on tip: CommitID, after live: LiveFiles?) async throws
-    -> SecretHistory
-  {
-    guard let live, let before: KeySpace = try await history.keys(of: live),
-      let latest: KeySpace = try await history.keys(of: LiveFiles(tip))
-    else { return SecretHistory() }
-    return SecretHistory(from: before, to: latest)
+  /// Names the secrets that return, including those whose replacement is not live yet.
+  private func note(
+    _ secrets: SecretHistory, in rollback: Rollback, after live: LiveFiles?,
+    to preview: inout RollbackPreview
+  ) async throws {
+    guard let result: KeySpace = compileValues(rollback.files, cache: cache).keySpace else {
+      return
+    }
+    var waiting: [ReturningSecret] = []
+    if let live, let before: KeySpace = try await history.keys(of: live),
+      let latest: KeySpace = try await history.keys(of: LiveFiles(rollback.parent))
+    {
+      waiting = SecretHistory(from: before, to: latest).returning(in: result)
+    }
+    let others: [ReturningSecret] = secrets.returning(in: result).filter {
+      !waiting.map(\.key).contains($0.key)
+    }
+    try preview.note(
+      returning: waiting + others, for: request, hint: ". To leave it as it is, add --keep-secrets")
+    preview.note(kept: request.keepsSecrets ? secrets.changed : [])
   }
 
   /// Returns nil if the live files are unknown, or not part of this branch.

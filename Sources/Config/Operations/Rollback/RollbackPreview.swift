@@ -84,19 +84,19 @@ package struct RollbackPreview: Sendable {
   }
 
   /// - Throws: `OperationError` if the request wants to keep the secrets as they are.
-  mutating func note(returning secrets: [ReturningSecret], for request: RollbackRequest) throws {
+  mutating func note(
+    returning secrets: [ReturningSecret], for request: RollbackRequest, hint: String = ""
+  ) throws {
     // A secret that was removed may have been replaced under another key.
     guard !request.keepsSecrets || secrets.isEmpty else {
       throw OperationError(
         .refused,
-        "the secrets of \(shortList(of: secrets.map(\.key))) can't be kept apart from the other values. Roll back single revisions instead, or omit --keep-secrets"
+        "the secrets of \(shortList(of: secrets.map(\.key))) can't be kept apart from the other values. Roll back single revisions instead"
       )
     }
     warnings += secrets.map { secret in
       "the earlier secret of \(secret.key) returns, which \(secret.commit.map { "commit " + $0.short } ?? "a later commit may have") "
-        + (secret.isReplaced ? "replaced" : "replaced or removed")
-        + (secret.isReplaced && request.isRestore
-          ? ". To leave it as it is, add --keep-secrets" : "")
+        + (secret.isReplaced ? "replaced" + hint : "replaced or removed")
     }
   }
 
