@@ -16,7 +16,7 @@ import Testing
     let expected: [String] = [
       "copies from stale relays", "events through relays", "groups with unnamed instances",
       "linearizable reads at relays",
-      "messages on slow links", "relay failures noLiveSource", "relay failures historyLost",
+      "messages on slow links", "relay failures historyLost", "relay failures noLiveSource",
       "relay failures tooLarge", "relay failures unreachable",
       "relay loads", "relay resumes", "restores below relays",
       "versions withheld from HTTP clients",

@@ -3,12 +3,12 @@
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
 member() { serve_plain --repo "$work/remote" "$@"; }
-size() { echo "size: $1" >app.yaml && commit && git push -q "$work/remote" main && eventually has /app/size "$1"; }
 
 member
 eventually says 1 'has never fetched its repository' configsync check
 git init -q --bare -b main "$work/remote"
-size 1
+echo "size: 1" >app.yaml && commit && git push -q "$work/remote" main
+eventually has /app/size 1
 eventually configsync check
 same "$(configsync status -o json | jq -c '[.sources[].name]')" '["acme"]'
 
@@ -16,7 +16,7 @@ background killed "$program" render --prefix /app/ --instance old --record-ttl 5
 rollout /app/ >/dev/null
 says 0 saved configsync snapshot save "$work/backup"
 stop killed
-size 2
+echo "size: 2" >app.yaml && commit && git push -q "$work/remote" main && configsync sync >/dev/null
 configsync rollback --emergency --reason incident >/dev/null
 eventually grep -qr incident "$work/data.reconciler"
 stop server
@@ -32,12 +32,12 @@ says 1 'configsync resume' configsync rollback --emergency --reason 'too early'
 eventually says 0 '' eval "! configsync get --prefix /.configsync/consumers/ --keys-only | grep -v @"
 says 1 '' eval "configsync status -o json | grep consumer_missing"
 configsync resume --reason checked >/dev/null
-eventually says 1 'held by an emergency rollback' configsync status
+eventually says 1 'an emergency rollback is live' eval 'configsync sync; configsync status'
 has /app/size 1
 
 stop server
 serve_plain --initial-cluster-token restored
-configsync source remove acme --reason 'start over' >/dev/null
+eventually configsync source remove acme --reason 'start over'
 stop server
 member --initial-cluster-token restored
 eventually has /app/size 2
