@@ -54,6 +54,8 @@ class Service:
         self.proxy = CountingProxy(relay)
         url = f"http://127.0.0.1:{self.proxy.listener.getsockname()[1]}"
         settings = {"project": ROOT, "work": folder, "READS": "1", "CONFIGSYNC_RELAYS": url}
+        # V8 otherwise grows its young generation to 48 MiB under load, which would hide a leak.
+        settings["NODE_OPTIONS"] = "--max-semi-space-size=1"
         # The first service builds all four.
         build = "build_services -trimpath" if language == LANGUAGES[0] else ":"
         command = ["bash", "-ec", f'. "$0"; {build}; become_service {language} /api/', SERVICES]

@@ -8,6 +8,7 @@ directories and Restart. It applies no sandboxing, ignores dependencies, and nev
 import fcntl
 import os
 import pwd
+import signal
 import subprocess
 import sys
 import time
@@ -36,7 +37,7 @@ def lock(unit: str) -> IO[str] | None:
     return file
 
 
-def run_once(unit: str, settings: dict[str, str]) -> int:
+def run_once(unit: str, settings: dict[str, str], held: IO[str]) -> int:
     """Runs a unit's command, and returns its exit code."""
     user = pwd.getpwnam(settings["User"])
     for key, parent in DIRECTORIES.items():
@@ -59,6 +60,8 @@ def run_once(unit: str, settings: dict[str, str]) -> int:
             group=user.pw_gid,
             extra_groups=[] if user.pw_uid else None,
             stdin=subprocess.DEVNULL,
+            # The unit stays active until its program has ended.
+            pass_fds=[held.fileno()],
             stdout=log,
             stderr=log,
         )
@@ -71,16 +74,25 @@ def start(unit: str) -> int:
     if held is None or unit.endswith(".timer"):
         return 0
     if settings["Type"] == "oneshot":
-        return run_once(unit, settings)
+        return run_once(unit, settings, held)
     if os.fork() == 0:
         os.setsid()
+        Path(f"/run/{unit}.pid").write_text(str(os.getpid()))
         # The caller waits until its output is closed.
         for descriptor in (0, 1, 2):
             os.dup2(os.open(os.devnull, os.O_RDWR), descriptor)
-        while run_once(unit, settings) != 0 and settings["Restart"] == "on-failure":
+        while run_once(unit, settings, held) != 0 and settings["Restart"] == "on-failure":
             time.sleep(int(settings["RestartSec"]))
         os._exit(0)
     return 0
+
+
+def restart(unit: str) -> int:
+    """Stops a running service, and starts it again."""
+    os.killpg(int(Path(f"/run/{unit}.pid").read_text()), signal.SIGTERM)
+    with Path(f"/run/{unit}.lock").open("w") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+    return start(unit)
 
 
 def main() -> int:
@@ -101,6 +113,8 @@ def main() -> int:
             return 0 if lock(units[0]) is None else 3
         case "start":
             return max(start(unit) for unit in units)
+        case "restart":
+            return max(restart(unit) for unit in units)
         case _:
             return 2
     return 0

@@ -12,7 +12,8 @@ bystander=$(set_value web 'a: 2')
 fix=$(set_value api 'a: 30')
 apply >/dev/null
 says 1 'It went live with other commits' configsync rollback "$fix" --dry-run
-says 0 '30 → 300' configsync rollback --to "$bystander" --dry-run
+says 1 'never live: /api/a' configsync rollback --to "$bystander" --dry-run
+says 0 '30 → 300' configsync rollback --to "$bystander" --dry-run --force
 
 bad=$(set_value api 'a: 0')
 apply >/dev/null

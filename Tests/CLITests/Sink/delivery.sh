@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A commit reaches an unchanged Deployment, and a crashing value is taken back. `make scenario NAME='Sink/*'` runs the other scenarios, too.
+# A commit reaches an unchanged Deployment, and `fallback` takes a crashing value back. `make scenario NAME='Sink/*'` runs the other scenarios, too.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnmp --kill-child --mount-proc bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -15,6 +15,7 @@ configure_sinks <<'END'
 sinks:
   - name: api
     namespace: acme
+    fallback: true
     objects:
       - {configMap: api-env, env: {prefix: /production/api/}}
       - {secret: api-files, indirect: true, files: {database.json: {prefix: /production/database/}}}
