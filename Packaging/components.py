@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Writes the SBOM (CycloneDX 1.6) and the notices of all that is linked into a program.
 
-With --check, it instead reports the Swift packages that differ from swift-packages.txt, and the Debian libraries
-that have an update. They are errors if OFFICIAL_RELEASE is set, and otherwise warnings.
+With --check, it instead reports the Swift packages that differ from swift-packages.txt, and the
+Debian libraries that have an update. They are warnings, unless OFFICIAL_RELEASE is set.
 
 usage: components.py PROGRAM SWIFT_RUNTIME_FOLDER STATIC_LIBRARY...
        components.py --check STATIC_LIBRARY...

@@ -40,7 +40,7 @@ package struct RestoreWait: Sendable {
     let since: Duration = start ?? now
     start = since
     let lags: [Bool] = keys.compactMap { origin.isLagging(at: $0) }
-    // A store that has only keys written by hand may never get a source.
+    // A store that has only manually written keys may never get a source.
     let isEmpty: Bool = origin.awaitsSource && store.revision == 0
     guard !isEmpty, !lags.contains(true) else {
       hasSeenLag = true
