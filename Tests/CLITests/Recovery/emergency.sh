@@ -19,7 +19,7 @@ configsync put /api/foreign kept
 
 says 0 'live: revision' emergency
 grep -q 'restores the type of /api/id' "$work/commands.log"
-grep -q 'lack any rotation' "$work/commands.log"
+grep -q 'the earlier secret of /api/password returns' "$work/commands.log"
 has /api/password first-secret
 has /api/foreign kept
 has .type:/api/port string

@@ -90,7 +90,7 @@ package struct RollbackPlanner {
       decision.refusal = nil
     } else {
       try await checkRejections(in: rollback, after: live, decision: decision)
-      try await source?.checkTransaction(of: decision.preview.changes?.count ?? 0)
+      try await source?.checkTransaction(of: decision.ownKeys.count)
     }
     return decision
   }
