@@ -2,11 +2,12 @@ import ConfigModel
 import Testing
 
 struct AuthorshipTests {
-  private func commit(subject: String, body: String? = nil, by name: String = "Ada") throws
+  private func commit(subject: String, body: String? = nil, by email: String = "a@b") throws
     -> CommitFacts
   {
     let id: CommitID = try #require(CommitID(String(repeating: "a", count: 40)))
-    let person = CommitFacts.Person(name: name, email: "a@b", secondsSince1970: 0, offsetMinutes: 0)
+    let person = CommitFacts.Person(
+      name: "Mergebot", email: email, secondsSince1970: 0, offsetMinutes: 0)
     return CommitFacts(
       commit: id, parents: [id], tree: "", author: person, committer: person, subject: subject,
       body: body)
@@ -26,10 +27,10 @@ struct AuthorshipTests {
     #expect(try commit(subject: subject, body: body).title == "It's slow")
   }
 
-  @Test(arguments: [("merge-queue[bot]", "Bo"), ("Prow Robot", "Bo"), ("Talbot", "Talbot")])
-  func aBotsSquashIsByItsCoauthor(name: String, expected: String) throws {
+  @Test(arguments: [("noreply@github.com", "Bo"), ("mergebot@example.com", "Mergebot")])
+  func onlyAProvidersSquashIsByItsCoauthor(email: String, expected: String) throws {
     #expect(
-      try commit(subject: "Change", body: "Co-authored-by: Bo <bo@b>", by: name).changeAuthor.name
+      try commit(subject: "Change", body: "Co-authored-by: Bo <bo@b>", by: email).changeAuthor.name
         == expected)
   }
 

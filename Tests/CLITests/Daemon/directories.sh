@@ -4,7 +4,9 @@
 . "$(dirname "$0")/../scenario.sh"
 git clean -qfdx
 says 0 'created  .github/workflows/configsync-teams-a.yaml' configsync init --path teams/a
-says 0 'kept     .gitlab-ci.yml' configsync init --path teams/b
+includes=$(cat .gitlab-ci.yml)
+says 0 'kept     .ci/configsync.pin' configsync init --path teams/b
+holds .gitlab-ci.yml "$includes"
 grep -qF 'configsync validate --path teams/b --rev HEAD' .gitlab/configsync-teams-b.yml
 grep -qF 'configsync comment --topic teams-b' .gitea/workflows/configsync-teams-b.yaml
 says 0 '3 passed' configsync test --path teams/a

@@ -28,8 +28,9 @@ same "$(AS=root kv '?keys&separator=/')" '["shop/"]'
 same "$(curl -s "$one/v1/kv//shop/api/pool?raw&token=api%3Acanary-api")" 10
 same "$(AS=root kv 'shop/db/password?raw') $(AS=viewer kv 'shop/web/title?raw')" 'hunter2 a'
 
-# Only an absent key is 404.
-same "$(code shop/api/none) $(code shop/web/none) $(code 'shop/?recurse') $(AS=root code other/a)" '404 403 403 403'
+# Only a followed range without keys is 404.
+same "$(code shop/web/title)" 403
+same "$(code shop/api/none) $(code shop/web/none) $(code 'shop/?recurse') $(AS=root code other/a)" '404 404 403 403'
 same "$(AS=nobody code shop/api/pool) $(AS=viewer code 'shop/?recurse')" '403 403'
 same "$(code shop/api/pool -X PUT -d 1) $(code 'shop/api/pool?dc=east') $(code ../session/create -X PUT)" '405 400 501'
 
