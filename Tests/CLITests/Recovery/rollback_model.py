@@ -83,12 +83,9 @@ class Model:
             [[], [revision], [revision], [commit], ["--to", revision], ["--to", commit]]
         )
         source = self.random.choice([[], [], ["--source", self.random.choice(SOURCES)]])
-        is_emergency = self.random.random() < 0.2
-        path = (
-            ["--emergency", "--reason", "model"]
-            if is_emergency
-            else ["--push", "--wait", "--timeout", "60s"]
-        )
+        # A script must name what it undoes through Git.
+        is_emergency = not target or self.random.random() < 0.1
+        path = ["--emergency", "--reason", "model"] if is_emergency else ["--push", "--wait"]
         places = [self.work, *(clone / name for clone in self.clones for name in ("", *SOURCES))]
         return self.random.choice(places), ["rollback", *target, *source, *path, "-o", "json"]
 
@@ -102,6 +99,7 @@ class Model:
         result = self.run(directory, *arguments)
         after = self.values()
         story = f"in {directory}:\n{preview}\n{result}\n{before}\n{after}"
+        assert "Usage:" not in result.stderr, story
         expected = dict(before)
         if result.returncode == 0:
             shown, answer = json.loads(preview.stdout), json.loads(result.stdout)
@@ -126,7 +124,7 @@ def main(program: str, work: str, seed: str, steps: str) -> None:
             model.push()
         model.settle()
         changed += model.roll_back()
-    assert changed > 0, "no rollback has changed a key"
+    assert changed >= int(steps) // 4, f"only {changed} rollbacks have changed a key"
     print(f"{changed} of {steps} rollbacks changed keys")
 
 
