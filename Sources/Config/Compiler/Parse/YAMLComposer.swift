@@ -118,7 +118,9 @@ struct YAMLComposer {
         guard value == nil else {
           if let version, !dialect.accepts(version: version) { throw .version(at: event.start) }
           // A trailing `---` starts an empty document. A malformed one is a second document, too.
-          if case .scalar("", true, nil, nil)? = (try? reader.next())?.kind { continue }
+          if version == nil, case .scalar("", true, nil, nil)? = (try? reader.next())?.kind {
+            continue
+          }
           throw YAMLProblem(
             code: .yamlDocuments, position: event.start,
             message: "a second document starts here, but the file may only contain one",
