@@ -24,7 +24,9 @@ import Foundation
 /// Reads a CRL file as a member does, and updates it as a CA does.
 @Sendable func fuzzCRL(_ bytes: [UInt8]) {
   _ = try? RevocationList(bytes)
-  _ = try? CRLFile(bytes).lists.map { ($0.number.next?.der, $0.serials.map(\.description)) }
+  _ = try? CRLFile(updating: bytes).lists.map {
+    ($0.number.next?.der, $0.serials.map(\.description))
+  }
   let serial = CertificateSerial(bytes: [1])
   guard
     let updated: [UInt8] = try? fuzzedAuthority?.revoke([serial], in: bytes, days: 1, now: Date())

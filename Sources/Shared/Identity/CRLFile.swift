@@ -2,27 +2,39 @@ import Foundation
 import SwiftASN1
 import X509
 
-/// A CRL file that a CA updates: lists in PEM, or one list in DER. Unlike `RevocationList`, it keeps
-/// each entry's bytes, so that dates and reasons that another tool wrote are preserved.
+/// The content of a CRL file, in PEM or DER.
 struct CRLFile {
   private static let label: String = "X509 CRL"
 
   var lists: [SignedCRL] = []
+  /// True if the file also has other PEM blocks, such as certificates.
+  private var hasOtherBlocks: Bool = false
   private let isDER: Bool
 
-  /// - Throws: `TLSSettingsError` if the file holds anything else, which an update would destroy.
-  init(_ bytes: [UInt8]) throws {
-    isDER = bytes.first == 0x30
-    let text: String = String(decoding: bytes, as: UTF8.self)
-    if text.allSatisfy(\.isWhitespace) { return }
-    let problem: TLSSettingsError = TLSSettingsError(
-      "it is corrupt, or contains something other than CRLs")
-    let blocks: [PEMDocument] = (try? PEMDocument.parseMultiple(pemString: text)) ?? []
-    let isWhole: Bool = !blocks.isEmpty && blocks.count == text.ranges(of: "-----BEGIN").count
-    guard isDER || isWhole && blocks.allSatisfy({ $0.discriminator == CRLFile.label }),
-      let parsed: [SignedCRL] = try? (isDER ? [bytes] : blocks.map(\.derBytes)).map(SignedCRL.init)
-    else { throw problem }
-    lists = parsed
+  /// - Throws: if a list is corrupt, or if the file is neither PEM, DER nor blank.
+  init(reading bytes: [UInt8]) throws {
+    let file = PEMFile(bytes)
+    isDER = file.blocks.isEmpty && bytes.first == 0x30
+    if bytes.allSatisfy({ Character(Unicode.Scalar($0)).isWhitespace }) { return }
+    guard file.corruptCount == 0 else { throw MalformedDER() }
+    let blocks: [[UInt8]] = file.blocks.filter { $0.label == Self.label }.map(\.der)
+    hasOtherBlocks = blocks.count < file.blocks.count
+    for block in file.blocks.isEmpty ? [bytes] : blocks {
+      var rest: ArraySlice<UInt8> = block[...]
+      repeat {
+        let node: ASN1Node = try .first(in: rest)
+        lists.append(try SignedCRL(node))
+        rest = rest.dropFirst(node.encodedBytes.count)
+      } while !rest.isEmpty
+    }
+  }
+
+  /// - Throws: `TLSSettingsError` if the file holds anything but lists, which an update would destroy.
+  init(updating bytes: [UInt8]) throws {
+    guard let file = try? CRLFile(reading: bytes), !file.hasOtherBlocks else {
+      throw TLSSettingsError("it is corrupt, or contains something other than CRLs")
+    }
+    self = file
   }
 
   var bytes: [UInt8] {
@@ -33,39 +45,50 @@ struct CRLFile {
   }
 }
 
-/// A CertificateList of RFC 5280, section 5.1.
+/// A CertificateList of RFC 5280, section 5.1. It keeps each entry's bytes, so that an update preserves the dates and
+/// reasons that another tool wrote.
 struct SignedCRL {
   static let numberID: ASN1ObjectIdentifier = [2, 5, 29, 20]
   static let extensionsTag: ASN1Identifier = .init(tagWithNumber: 0, tagClass: .contextSpecific)
   private static let deltaID: ASN1ObjectIdentifier = [2, 5, 29, 27]
 
   let der: [UInt8]
-  let signed: SignedStructure
+  let issuer: X509Name
   let entries: [ASN1Node]
   /// The serial number of each entry.
   let serials: [CertificateSerial]
-  let extensions: [(id: ASN1ObjectIdentifier, node: ASN1Node)]
+  /// The identifiers are in dotted form.
+  let extensions: [(id: String, node: ASN1Node)]
   /// The CRL number; 0 if the list has none.
   let number: CRLNumber
 
-  var isDelta: Bool { extensions.contains { $0.id == SignedCRL.deltaID } }
+  var isDelta: Bool { extensions.contains { $0.id == Self.deltaID.description } }
 
-  init(_ der: [UInt8]) throws {
-    self.der = der
-    signed = try SignedStructure(der)
-    // The algorithm and the issuer come before the first time, and the entries after it.
-    let rest: ArraySlice<ASN1Node> = signed.fields.drop { !$0.isTime }
-    guard !rest.isEmpty else { throw TLSSettingsError("it is not a CRL") }
-    // Some CAs write an empty sequence where the RFC leaves it out.
-    entries = (try? rest.first { $0.identifier == .sequence }?.childNodes()) ?? []
-    serials = try entries.map { CertificateSerial(bytes: try $0.childNodes()[0].primitiveBytes()) }
-    let wrapper: ASN1Node? = rest.first { $0.identifier == SignedCRL.extensionsTag }
-    extensions = try (wrapper?.childNodes()[0].childNodes() ?? []).map {
-      (try ASN1ObjectIdentifier(derEncoded: $0.childNodes()[0]), $0)
+  init(_ list: ASN1Node) throws {
+    der = Array(list.encodedBytes)
+    // version, signature, issuer, thisUpdate, nextUpdate, revokedCertificates, extensions; the
+    // first and the last three may be missing.
+    var fields: [ASN1Node] = try list.children(atLeast: 1)[0].children(atLeast: 3)
+    if fields[0].identifier == .integer { fields.removeFirst() }
+    guard fields.count >= 3 else { throw MalformedDER() }
+    issuer = try X509Name(fields[1])
+    _ = try fields[2].date()
+    let rest: ArraySlice<ASN1Node> = fields.dropFirst(3)
+    entries = try rest.first { $0.identifier == .sequence }?.children() ?? []
+    serials = try entries.map {
+      CertificateSerial(bytes: try $0.children(atLeast: 1)[0].bytes(.integer))
     }
-    let value: ASN1Node? = try extensions.first { $0.id == SignedCRL.numberID }?.node.childNodes()
-      .last
-    number = try value.map { try CRLNumber(der: $0.primitiveBytes()) } ?? .zero
+    let wrapper: ASN1Node? = rest.first { $0.identifier == Self.extensionsTag }
+    extensions = try (wrapper?.children(atLeast: 1)[0].children() ?? []).map {
+      (try $0.children(atLeast: 2)[0].objectID(), $0)
+    }
+    let value: ASN1Node? = try extensions.first { $0.id == Self.numberID.description }?.node
+      .children().last
+    number = try value.map { try CRLNumber(der: $0.bytes()[...]) } ?? .zero
+  }
+
+  func isSigned(by key: Certificate.PublicKey) -> Bool {
+    (try? SignedStructure(der))?.isSigned(by: key) == true
   }
 }
 
@@ -77,11 +100,11 @@ struct SignedStructure {
   private let signature: ArraySlice<UInt8>
 
   init(_ der: [UInt8]) throws {
-    let parts: [ASN1Node] = try DER.parse(der).childNodes()
+    let parts: [ASN1Node] = try DER.parse(der).children()
     guard parts.count == 3 else { throw TLSSettingsError("it is not signed") }
     body = parts[0]
-    fields = try parts[0].childNodes()
-    algorithm = try ASN1ObjectIdentifier(derEncoded: parts[1].childNodes()[0])
+    fields = try parts[0].children()
+    algorithm = try ASN1ObjectIdentifier(derEncoded: parts[1].children(atLeast: 1)[0])
     signature = try ASN1BitString(derEncoded: parts[2]).bytes
   }
 
@@ -151,20 +174,5 @@ extension ASN1Node {
   var isTime: Bool { identifier == .utcTime || identifier == .generalizedTime }
 
   /// True for the pair of times in a certificate.
-  var isValidity: Bool { (try? childNodes())?.allSatisfy(\.isTime) == true }
-
-  /// Returns at least one node.
-  func childNodes() throws -> [ASN1Node] {
-    guard case .constructed(let collection) = content else {
-      throw TLSSettingsError("it is corrupt")
-    }
-    let nodes: [ASN1Node] = Array(collection)
-    guard !nodes.isEmpty else { throw TLSSettingsError("it is corrupt") }
-    return nodes
-  }
-
-  func primitiveBytes() throws -> ArraySlice<UInt8> {
-    guard case .primitive(let bytes) = content else { throw TLSSettingsError("it is corrupt") }
-    return bytes
-  }
+  var isValidity: Bool { (try? children(atLeast: 1))?.allSatisfy(\.isTime) == true }
 }

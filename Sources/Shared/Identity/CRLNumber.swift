@@ -11,9 +11,7 @@ package struct CRLNumber: Comparable, Sendable, Encodable, CustomStringConvertib
   private init(magnitude: [UInt8]) { self.magnitude = Array(magnitude.drop { $0 == 0 }) }
 
   init(der: ArraySlice<UInt8>) throws {
-    let node: ASN1Node = try DER.parse(der)
-    guard node.identifier == .integer else { throw TLSSettingsError("it is corrupt") }
-    self.init(magnitude: Array(try node.primitiveBytes()))
+    self.init(magnitude: try DER.parse(der).bytes(.integer))
   }
 
   var der: [UInt8] {

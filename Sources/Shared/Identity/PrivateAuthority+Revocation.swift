@@ -67,7 +67,7 @@ extension PrivateAuthority {
       throw TLSSettingsError(
         "it is the CA's own certificate; to distrust a CA, remove it from the trusted CA files")
     }
-    return CertificateSerial(bytes: try serial.primitiveBytes())
+    return CertificateSerial(bytes: try serial.bytes())
   }
 
   /// Returns true if this CA's list in a CRL file has the serial number.
@@ -77,12 +77,12 @@ extension PrivateAuthority {
 
   /// Returns the serial numbers in this CA's list in a CRL file.
   package func revokedSerials(in file: [UInt8]) throws -> Set<CertificateSerial> {
-    Set(try CRLFile(file).lists.filter(isOwn).flatMap(\.serials))
+    Set(try CRLFile(updating: file).lists.filter(isOwn).flatMap(\.serials))
   }
 
   /// Returns a CRL file without the lists of other CAs.
   package func ownLists(in file: [UInt8]) throws -> [UInt8] {
-    var content = try CRLFile(file)
+    var content = try CRLFile(updating: file)
     content.lists.removeAll { !isOwn($0) }
     return content.bytes
   }
@@ -100,7 +100,7 @@ extension PrivateAuthority {
     guard try certificate.extensions.keyUsage?.cRLSign != false else {
       throw TLSSettingsError("the CA's certificate lacks the key usage cRLSign")
     }
-    var content: CRLFile = try CRLFile(file)
+    var content: CRLFile = try CRLFile(updating: file)
     let own: [SignedCRL] = content.lists.filter(isOwn)
     var known: Set<CertificateSerial> = []
     var entries: [[UInt8]] = own.flatMap { zip($0.serials, $0.entries) }
@@ -121,7 +121,8 @@ extension PrivateAuthority {
     guard nextUpdate > now else { throw TLSSettingsError("the CA's certificate has expired") }
     let extensions: [[UInt8]] = try crlExtensions(number: next, after: own.last)
     let list: SignedCRL = try SignedCRL(
-      signList(entries: entries, extensions: extensions, now: now, nextUpdate: nextUpdate))
+      DER.parse(
+        signList(entries: entries, extensions: extensions, now: now, nextUpdate: nextUpdate)))
     let position: Int = content.lists.firstIndex(where: isOwn) ?? content.lists.count
     content.lists.removeAll(where: isOwn)
     content.lists.insert(list, at: position)
@@ -131,7 +132,7 @@ extension PrivateAuthority {
 
   /// A CA that replaces another may have the same name, so the signature decides.
   private func isOwn(_ list: SignedCRL) -> Bool {
-    !list.isDelta && list.signed.isSigned(by: certificate.publicKey)
+    !list.isDelta && list.isSigned(by: certificate.publicKey)
   }
 
   private func ownStructure() throws -> SignedStructure {
@@ -147,7 +148,9 @@ extension PrivateAuthority {
     }
     values.append((SignedCRL.numberID, number.der))
     let kept: [[UInt8]] = (previous?.extensions ?? [])
-      .filter { old in !values.contains { $0.id == old.id } }.map { Array($0.node.encodedBytes) }
+      .filter { old in !values.contains { $0.id.description == old.id } }.map {
+        Array($0.node.encodedBytes)
+      }
     return try values.map {
       DERBytes.sequence([try DERBytes.of($0.id), DERBytes.node(.octetString, $0.value)])
     } + kept

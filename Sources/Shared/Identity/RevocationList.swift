@@ -1,6 +1,5 @@
 import Crypto
 import Foundation
-import SwiftASN1
 
 /// The certificates that CAs have revoked (RFC 5280, section 5), by issuer and serial number.
 ///
@@ -15,23 +14,15 @@ struct RevocationList: Sendable {
   ///
   /// - Throws: `TLSSettingsError` if there is no CRL, or a corrupt one.
   init(_ bytes: [UInt8]) throws {
-    let file: PEMFile = PEMFile(bytes)
-    let lists: [[UInt8]] = file.blocks.filter { $0.label == "X509 CRL" }.map(\.der)
-    guard !bytes.isEmpty, file.blocks.isEmpty || !lists.isEmpty else {
-      throw TLSSettingsError("it contains no CRL")
-    }
-    do {
-      guard file.corruptCount == 0 else { throw MalformedDER() }
-      for list in lists.isEmpty ? [bytes] : lists {
-        var rest: ArraySlice<UInt8> = list[...]
-        repeat {
-          let node: ASN1Node = try .first(in: rest)
-          try add(node)
-          rest = rest.dropFirst(node.encodedBytes.count)
-        } while !rest.isEmpty
-      }
-    } catch {
+    guard let file = try? CRLFile(reading: bytes) else {
       throw TLSSettingsError("it is corrupt, or not a CRL in PEM or DER")
+    }
+    guard !file.lists.isEmpty else { throw TLSSettingsError("it contains no CRL") }
+    for list in file.lists {
+      fingerprints.formUnion(
+        list.serials.map {
+          Self.fingerprint(of: Array($0.bytes.drop { $0 == 0 }), from: list.issuer)
+        })
     }
   }
 
@@ -45,21 +36,5 @@ struct RevocationList: Sendable {
   private static func fingerprint(of serial: [UInt8], from issuer: X509Name) -> UInt64 {
     SHA256.hash(data: Array(SHA256.hash(data: issuer.canonicalBytes)) + serial).prefix(8).reduce(0)
     { $0 << 8 | UInt64($1) }
-  }
-
-  private mutating func add(_ list: ASN1Node) throws {
-    // version, signature, issuer, thisUpdate, nextUpdate, revokedCertificates, extensions; the
-    // first and the last three may be missing.
-    var fields: [ASN1Node] = try list.children(atLeast: 1)[0].children(atLeast: 3)
-    if fields[0].identifier == .integer { fields.removeFirst() }
-    guard fields.count >= 3 else { throw MalformedDER() }
-    let issuer: X509Name = try X509Name(fields[1])
-    _ = try fields[2].date()
-    let entries: [ASN1Node] =
-      try fields.dropFirst(3).first { $0.identifier == .sequence }?.children() ?? []
-    let numbers: [[UInt8]] = try entries.map { entry in
-      Array(try entry.children(atLeast: 1)[0].bytes(.integer).drop { $0 == 0 })
-    }
-    fingerprints.formUnion(numbers.map { Self.fingerprint(of: $0, from: issuer) })
   }
 }
