@@ -19,7 +19,15 @@ public func oneLine(_ text: String, bytes limit: Int = 1024) -> String {
 }
 
 /// Returns the first of some names, and the number of the others: "a, b and 3 more".
-package func shortList(of names: [String], limit: Int = 5) -> String {
-  names.prefix(limit).joined(separator: ", ")
-    + (names.count > limit ? " and \(names.count - limit) more" : "")
+///
+/// - Parameter total: the number of all items, if only some of them have a name.
+package func shortList(of names: [String], limit: Int = 5, total: Int? = nil) -> String {
+  let shown: ArraySlice<String> = names.prefix(limit)
+  let others: Int = (total ?? names.count) - shown.count
+  return shown.joined(separator: ", ") + (others > 0 ? " and \(others) more" : "")
+}
+
+/// Returns " (and 2 more)" to follow the description of the first of three items; empty for a single one.
+package func countOfOthers(in items: some Collection) -> String {
+  items.count > 1 ? " (and \(items.count - 1) more)" : ""
 }

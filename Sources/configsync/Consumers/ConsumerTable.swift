@@ -38,7 +38,7 @@ func printConsumers(
     guard let reason = record.reason, record.needsAttention, told.insert(reason).inserted
     else { continue }
     let others = records.filter { $0.reason == reason }.map(\.weight).reduce(0, +) - record.weight
-    let who = printableLine(record.instance) + (others > 0 ? " and \(others) more" : "")
+    let who: String = shortList(of: [printableLine(record.instance)], total: 1 + others)
     print()
     print(
       style.red(

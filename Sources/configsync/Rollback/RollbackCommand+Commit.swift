@@ -112,12 +112,11 @@ extension RollbackCommand {
     guard let refusal: RollbackRefusal = decision.refusal,
       let first: Diagnostic = refusal.errors.first
     else { return decision }
-    let more: String = refusal.errors.count > 1 ? " (and \(refusal.errors.count - 1) more)" : ""
     throw CommandFailure(
       .no,
       "nothing was written, because the reconciler would refuse this rollback: "
         + printableLine(
-          "\(repository.directory.prefix + first.span.file): \(first.message) [\(first.code.rawValue)]\(more). "
+          "\(repository.directory.prefix + first.span.file): \(first.message) [\(first.code.rawValue)]\(countOfOthers(in: refusal.errors)). "
         )
         + refusal.advice(repeating: command(for: decision.target)))
   }

@@ -251,9 +251,8 @@ package struct HealthReport: Sendable {
     let names: [String] = named.prefix(HealthLimits.namedConsumers).map { consumer in
       oneLine(consumer.instance, bytes: HealthLimits.nameBytes)
     }
-    let others: Int = consumers.reduce(0) { $0 + $1.weight } - names.count
-    return (consumers.count == 1 ? "consumer " : "consumers ") + names.joined(separator: ", ")
-      + (others > 0 ? " and \(others) more" : "")
+    return (consumers.count == 1 ? "consumer " : "consumers ")
+      + shortList(of: names, limit: names.count, total: consumers.reduce(0) { $0 + $1.weight })
   }
 }
 

@@ -38,8 +38,7 @@ extension RecordedEvent {
       message = oneLine(record.reason)
     case .correction(let record):
       set(record.isRefresh == true ? "refreshed" : "corrected", record.commit, nil, record.time)
-      let more = record.keys.count > 1 ? " and \(record.keys.count - 1) more" : ""
-      message = oneLine((record.keys.first?.key ?? "") + more)
+      message = oneLine(shortList(of: record.keys.map(\.key), limit: 1))
       if let emergency: EmergencyRecord = record.emergency {
         set("restored", record.commit, emergency.by, record.time)
         message = oneLine(emergency.reason)

@@ -95,8 +95,8 @@ struct MergeCheck: Sendable {
       return CommitStatus(.success, context: context, description: "valid if merged" + terms)
     }
     let place: String = "\(first.span.file):\(first.span.start.line):\(first.span.start.column)"
-    let more: String = errors.count > 1 ? " (and \(errors.count - 1) more)" : ""
     return CommitStatus(
-      .failure, context: context, description: "\(place): \(first.message)\(more)")
+      .failure, context: context,
+      description: "\(place): \(first.message)\(countOfOthers(in: errors))")
   }
 }

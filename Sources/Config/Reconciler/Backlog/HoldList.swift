@@ -74,10 +74,9 @@ struct HoldList {
     guard let hold: Hold = all.first else { return nil }
     let subjects: [MarkSubject] = hold.remaining(in: state)
     let key = String(decoding: subjects[0].liveKey, as: UTF8.self)
-    let more: String = subjects.count > 1 ? " (and \(subjects.count - 1) more)" : ""
     return Diagnostic(
       .rolloutHeld, at: SourceSpan(file: Settings.fileName),
-      "this commit still contains the change to '\(key)'\(more) from the rejected commit \(hold.commit.short)",
+      "this commit still contains the change to '\(key)'\(countOfOthers(in: subjects)) from the rejected commit \(hold.commit.short)",
       hint:
         "revert or fix \(hold.commit.short); for a false alarm, run 'configsync rollout retry --reason TEXT'"
     )

@@ -51,7 +51,7 @@ public final class EventJournal: Sendable {
     case .refused(let findings):
       let errors = findings.filter { $0.severity == .error }
       event = SourceEvent(.refused, errors.first.map(EventJournal.line) ?? "refused")
-      if errors.count > 1 { event.message += " (and \(errors.count - 1) more)" }
+      event.message += countOfOthers(in: errors)
       event.findings = findings
       let message = event.message
       guard state.withLock({ $0.refused.add(facts.commit, message) }) else { return }
