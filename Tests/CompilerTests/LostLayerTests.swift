@@ -49,6 +49,35 @@ struct LostLayerTests {
     #expect(found.filter { $0.severity == .error }.map(\.code) == [.composeRemoved])
   }
 
+  @Test(arguments: [("", "error compose.removed"), ("a: 3", "")])
+  func aLinkedLayerIsLostWithTheContentOfItsTarget(text: String, expected: String) {
+    let target: String = "../shared/qa.txt"
+    let link = SourceTree.File(
+      path: "env/qa.yaml", kind: .symlink, objectID: "link", byteCount: target.utf8.count
+    ) { Array(target.utf8) }
+    func tree(with text: String) -> SourceTree {
+      configuredTree(
+        settings: """
+          compose: [{key: qa, files: [env/base.yaml, env/qa.yaml]}]
+          files: [{match: 'shared/**', ignore: true}]
+          """, files: ["env/base.yaml": "a: 1", "shared/qa.txt": text]
+      ).applying([(link.path, link)])
+    }
+    let old: SourceTree = tree(with: "a: 2")
+    let history = CommitHistory(by: ["a@b"]) { $0 == 1 ? old : nil }
+    #expect(compile(tree(with: text), after: history).diagnostics.summary == expected)
+  }
+
+  @Test func eachFurtherInterpolationIsAnAddedWarning() {
+    let trees: [SourceTree] = ["a: '%{x}'", "a: '%{x}'\nb: '%{y}'"].map {
+      configuredTree(
+        settings: "compose: [{key: a, merge: hiera, files: [a.yaml]}]", files: ["a.yaml": $0])
+    }
+    let added: [Diagnostic] = StandingWarnings(in: [trees[0]], cache: CompileCache()).added(
+      among: compileValues(trees[1]).diagnostics, in: trees[1])
+    #expect(added.map(\.span.start.line) == [2])
+  }
+
   @Test func historyBeginsWithTheSettings() {
     let history = CommitHistory(by: ["a@b"]) { _ in treeWithIDs(["template.yaml": "{{ if }}: ["]) }
     #expect(

@@ -21,13 +21,11 @@ enum HieraData {
         "Hiera's lookup_options are not applied: each name gets the first value found",
         hint: "write the whole value in the highest layer that sets it")
     }
-    let places: [SourceSpan] = interpolations(in: file)
-    if let first: SourceSpan = places.first {
-      found.append(
-        Diagnostic(
-          .composeUnsupported, .warning, at: first,
-          "Hiera's interpolation is not applied: '%{...}' is published as written",
-          hint: "write the value, or a reference such as ${./name} (\(places.count) in this file)"))
+    found += interpolations(in: file).prefix(CompilerLimits.lineWarnings).map { place in
+      Diagnostic(
+        .composeUnsupported, .warning, at: place,
+        "Hiera's interpolation is not applied: '%{...}' is published as written",
+        hint: "write the value, or a reference such as ${./name}")
     }
     return found
   }

@@ -16,7 +16,7 @@ struct LostLayers {
   private var losses: [Loss] = []
 
   /// - Parameter settings: those of the new tree.
-  /// - Complexity: O(*m*) in changed files, unless a layer is lost.
+  /// - Complexity: O(*m*) in changed files, unless one of them publishes nothing.
   init(in new: SourceTree, since old: SourceTree, settings: Settings, cache: CompileCache) {
     self.settings = settings
     let differences: [SourceTree.Difference] = new.differences(from: old)
@@ -24,21 +24,33 @@ struct LostLayers {
       uniqueKeysWithValues: differences.map { (ConfigPath(escaped: $0.path), $0) })
     let compiler = UnitCompiler(new, settings, cache, by: JsonnetDeadline())
     let rules = PublishingRules(settings: settings)
-    let lost: [String] = differences.compactMap { difference in
-      guard difference.old != nil, let name: String = rules.name(ofPath: difference.path),
-        settings.composition(of: name) != nil, difference.new.map(compiler.isEmpty) ?? true
+    func layer(at path: String) -> String? {
+      rules.name(ofPath: path).flatMap { settings.composition(of: $0) == nil ? nil : $0 }
+    }
+    var lost: [(name: String, path: String)] = differences.compactMap { difference in
+      guard difference.old != nil, let name: String = layer(at: difference.path),
+        difference.new.map(compiler.isEmpty) ?? true
       else { return nil }
-      return name
+      return (name, difference.path)
+    }
+    let mayAffectLinks: Bool =
+      !settings.compositions.isEmpty
+      && differences.contains { $0.old != nil && $0.new.map(compiler.publishesNothing) == true }
+    for link in mayAffectLinks ? new.files.filter({ $0.kind == .symlink }) : [] {
+      guard let name: String = layer(at: link.path),
+        let target: SourceTree.File = new.target(of: link),
+        changes[ConfigPath(escaped: target.path)]?.old != nil, compiler.isEmpty(link)
+      else { continue }
+      lost.append((name, target.path))
     }
     if !lost.isEmpty {
       let plan = CompositionPlan(settings, in: old)
-      for name in lost {
+      for (name, path) in lost {
         for document in (plan.users[ExactText(name)] ?? []).map({ plan.documents[$0] })
         where document.files.contains(where: {
           $0 != name && new.file(at: settings.path(ofName: $0)) != nil
         }) {
-          losses.append(
-            Loss(path: settings.path(ofName: name), key: document.path(under: settings.prefix)))
+          losses.append(Loss(path: path, key: document.path(under: settings.prefix)))
         }
       }
     }
@@ -123,6 +135,11 @@ struct LostLayers {
 }
 
 extension UnitCompiler {
+  fileprivate func publishesNothing(_ file: SourceTree.File) -> Bool {
+    var known: [Diagnostic] = []
+    return published(file, &known) == nil || isEmpty(file)
+  }
+
   /// Returns true if a layer's file has no values.
   fileprivate func isEmpty(_ file: SourceTree.File) -> Bool {
     // The compilation has reported these.
