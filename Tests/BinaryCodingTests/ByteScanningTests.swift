@@ -20,6 +20,18 @@ struct ByteScanningTests {
     }
   }
 
+  @Test(arguments: ["a", "ab", "abca"]) func aSequenceIsFoundAnywhereInALongText(word: String) {
+    let sought = Array(word.utf8)
+    let length: Int = 800
+    for offset in 0...length {
+      var text = [UInt8](repeating: UInt8(ascii: "-"), count: length)
+      text.insert(contentsOf: sought, at: offset)
+      #expect(text.withUnsafeBytes { $0.contains(sequence: sought) }, "at \(offset)")
+      text[offset + sought.count / 2] = UInt8(ascii: "-")
+      #expect(text.withUnsafeBytes { !$0.contains(sequence: sought) }, "without, at \(offset)")
+    }
+  }
+
   @Test func theFirstNonASCIIByteIsFoundFromEveryOffset() {
     for middle in Self.sequences(of: [0x7f, 0x80, 0xff], upTo: 2) {
       for padding in 0...17 {

@@ -238,6 +238,12 @@ struct Glob: Hashable, Sendable {
     var later = [Bool](repeating: false, count: text.count + 1)
     later[text.count] = true
     for token in tokens.reversed() {
+      // Most tokens are literals, which need neither a second row nor the folders.
+      if case .literal(let scalar) = token {
+        for place in text.indices { later[place] = text[place] == scalar && later[place + 1] }
+        later[text.count] = false
+        continue
+      }
       var here = [Bool](repeating: false, count: text.count + 1)
       // The next slash from `place` on, and whether a name that begins after `place` is hidden.
       var slash: Int?
@@ -247,8 +253,7 @@ struct Glob: Hashable, Sendable {
         let isStart = place == 0 || text[place - 1] == "/"
         let mayBeAny = place < text.count && text[place] != "/" && !(isStart && text[place] == dot)
         switch token {
-        case .literal(let scalar):
-          here[place] = place < text.count && text[place] == scalar && later[place + 1]
+        case .literal: break
         case .one: here[place] = mayBeAny && later[place + 1]
         case .many: here[place] = later[place] || (mayBeAny && here[place + 1])
         case .set(let ranges, let negated):
