@@ -23,7 +23,7 @@ public struct FindingGuide: Sendable {
     yaml.tag
     A YAML value has a tag that is unknown or doesn't match the value.
     Remove the tag. The supported tags are `!`, `!!str`, `!!int`, `!!float`, `!!bool`, `!!null`, \
-    `!!seq`, `!!map` and `!!merge`.
+    `!!seq`, `!!map` and `!!merge`, and for secrets `!sealed` and `!from`.
     yaml.documents
     A YAML file contains more than one document.
     Put each document in its own file, or set `documents` in the file's rule.
