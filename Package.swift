@@ -172,7 +172,7 @@ targets += module(
   ])
 targets += module(
   "Gateway", in: .member,
-  ["EtcdAPI", "EtcdProtos", "GRPCServer", "MetricsText", nioHTTP1, protobuf])
+  ["EtcdAPI", "EtcdProtos", "GRPCServer", "MetricsText", "TextCoding", nioHTTP1, protobuf])
 targets += module(
   "PeerTransport", in: .member,
   [

@@ -28,7 +28,7 @@ import Testing
     ],
     "Gateway": [
       "EtcdAPI", "EtcdProtos", "Foundation", "GRPCServer", "MetricsText", "NIOHTTP1",
-      "SwiftProtobuf",
+      "SwiftProtobuf", "TextCoding",
     ],
     "EtcdAPI": [
       "OpenID", "HostSystem", "MetricsText", "Logging", "TextCoding", "CCrypt", "Cluster", "Crypto",

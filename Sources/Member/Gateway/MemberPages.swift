@@ -2,24 +2,19 @@ import EtcdAPI
 import Foundation
 import GRPCServer
 import NIOHTTP1
+import TextCoding
 
 /// The parameters of `/health`, `/livez` and `/readyz`, as in `?serializable=true&exclude=NOSPACE`.
 struct HealthQuestion {
   /// True if only this member is checked, not the majority.
-  var isSerializable = false
+  let isSerializable: Bool
   /// The alarms that `/health` ignores, or the checks that `/livez` and `/readyz` skip.
-  var excluded: Set<String> = []
+  let excluded: Set<String>
 
   init(query: String) {
-    for item in query.split(separator: "&") {
-      let parts = item.split(separator: "=", maxSplits: 1)
-      guard parts.count == 2, let value = String(parts[1]).removingPercentEncoding else { continue }
-      switch parts[0] {
-      case "serializable": isSerializable = value == "true"
-      case "exclude": excluded.insert(value)
-      default: break
-      }
-    }
+    let parameters = QueryParameters(query)
+    isSerializable = parameters["serializable"] == "true"
+    excluded = Set(parameters.values(of: "exclude"))
   }
 }
 
@@ -129,7 +124,7 @@ struct MemberPages: Sendable {
         lines += "[-]\(check.name) failed: \(GRPCStatus(error).message)\n"
       }
     }
-    let wantsAll = request.query.split(separator: "&").contains { $0.hasPrefix("verbose") }
+    let wantsAll: Bool = QueryParameters(request.query)["verbose"] != nil
     let text = isWell ? (wantsAll ? lines : "") + "ok\n" : lines
     try await writer.respond(
       isWell ? .ok : .serviceUnavailable, MemberPages.plain, Array(text.utf8))

@@ -6,6 +6,7 @@ import MetricsText
 import NIOHTTP1
 import RecordModel
 import Store
+import TextCoding
 
 /// The health, version and metrics of a relay.
 struct RelayPages: Sendable {
@@ -31,7 +32,7 @@ struct RelayPages: Sendable {
       let obstacle: String? = relay.obstacle
       try await respond(obstacle == nil ? .ok : .serviceUnavailable, (obstacle ?? "ok") + "\n")
     case "/health":
-      let needsCluster: Bool = !request.query.split(separator: "&").contains("serializable=true")
+      let needsCluster: Bool = QueryParameters(request.query)["serializable"] != "true"
       let reason: String? =
         relay.obstacle
         ?? (needsCluster && !relay.keeper.isOnline ? relay.keeper.unreachable.detail : nil)

@@ -3,6 +3,7 @@ import GRPCServer
 import HostProcess
 import Identity
 import NIOHTTP1
+import TextCoding
 
 /// A listener on this machine to which the issuer redirects the browser (RFC 8252, section 7.3).
 struct LoopbackRedirect {
@@ -37,7 +38,7 @@ struct LoopbackRedirect {
     let (queries, feed) = AsyncStream.makeStream(
       of: [String: String].self, bufferingPolicy: .bufferingOldest(1))
     let listener: GRPCListener = try await listen { request, writer in
-      let query: [String: String] = LoopbackRedirect.parameters(of: request.query)
+      let query = Dictionary(QueryParameters(request.query).all.filter { !$0.value.isEmpty }) { $1 }
       // Any local process or web page can send a request, so one without the state changes nothing.
       let isAwaited: Bool = query["state"] == state
       let text: String =
@@ -83,16 +84,6 @@ struct LoopbackRedirect {
         "can't listen on \(host):\(port): \(ListenProblem.text(of: error)). "
           + "Use another --redirect-url, or --device")
     }
-  }
-
-  private static func parameters(of query: String) -> [String: String] {
-    var values: [String: String] = [:]
-    for pair in query.split(separator: "&") {
-      let parts: [Substring] = pair.split(separator: "=", maxSplits: 1)
-      guard parts.count == 2 else { continue }
-      values[String(parts[0])] = parts[1].replacing("+", with: " ").removingPercentEncoding
-    }
-    return values
   }
 
   /// Starts the program in `BROWSER`, or the desktop's browser, and does not wait for it.

@@ -2,6 +2,7 @@ import Foundation
 import GRPCServer
 import NIOHTTP1
 import RecordModel
+import TextCoding
 
 /// A whole answer to a request.
 struct Reply: Sendable {
@@ -44,14 +45,11 @@ struct Query: Sendable {
   private var values: [String: String] = [:]
 
   init(_ query: String) throws {
-    for pair in query.split(separator: "&") {
-      let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-      guard let value = parts.dropFirst().joined().replacing("+", with: " ").removingPercentEncoding
-      else {
-        throw ConsoleError(.malformed, "The URL is not valid UTF-8.")
-      }
-      values[String(parts[0])] = value
+    let parameters = QueryParameters(query)
+    guard parameters.isWellFormed else {
+      throw ConsoleError(.malformed, "The URL is not valid UTF-8.")
     }
+    values = Dictionary(parameters.all) { _, last in last }
   }
 
   init(json body: [UInt8]) throws {

@@ -28,7 +28,7 @@ struct ConsulRequest: Sendable {
   let caller: HTTPCaller
 
   init(_ request: HTTPRequest) throws(ConfigProblem) {
-    let query: [String: String] = Self.parameters(in: request.query)
+    let query = QueryParameters(request.query)
     guard let path: String = String(request.path.dropFirst(Self.root.count)).removingPercentEncoding
     else {
       throw ConfigProblem(.badRequest, "the path is not percent-encoded UTF-8")
@@ -41,7 +41,9 @@ struct ConsulRequest: Sendable {
     guard key != "/" || !form.isSingleKey else {
       throw ConfigProblem(.badRequest, "the key's name is missing")
     }
-    let values: [String: String] = query.filter { !$0.value.isEmpty }
+    let values: [String: String] = Dictionary(query.all) { first, _ in first }.filter {
+      !$0.value.isEmpty
+    }
     let scopes: [String] =
       ["dc", "ns", "partition"].compactMap { values[$0] } + request.headers["x-consul-namespace"]
       + request.headers["x-consul-partition"]
@@ -88,17 +90,5 @@ struct ConsulRequest: Sendable {
       caller.login = Base64.padded.encode(text.utf8)
     }
     return caller
-  }
-
-  private static func parameters(in query: String) -> [String: String] {
-    let pairs: [(String, String)] = query.utf8.split(separator: UInt8(ascii: "&")).map { item in
-      let name: Substring.UTF8View = item.prefix { $0 != UInt8(ascii: "=") }
-      let value = String(
-        decoding: item.dropFirst(name.count + 1).map {
-          $0 == UInt8(ascii: "+") ? UInt8(ascii: " ") : $0
-        }, as: UTF8.self)
-      return (String(decoding: name, as: UTF8.self), value.removingPercentEncoding ?? value)
-    }
-    return Dictionary(pairs) { first, _ in first }
   }
 }

@@ -47,9 +47,7 @@ struct ConfigRequest: Sendable {
     var maxStale: Duration?
 
     init(_ text: String) throws(ConfigProblem) {
-      for item in text.split(separator: "&") {
-        let name: Substring = item.prefix { $0 != "=" }
-        let value = String(item.dropFirst(name.count + 1))
+      for (name, value) in QueryParameters(text).all {
         switch (name, Duration(text: value), Int64(value)) {
         case ("wait", let time?, _) where time >= .zero: wait = RelayLimits.wait(for: time)
         case ("maxStale", let time?, _) where time >= .zero: maxStale = time
