@@ -226,7 +226,7 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
   atPath: repository.path + "/.build-etcd/newest/usr/bin/etcd")
 
 @Suite(.serialized) struct RelayScenarioTests {
-  @Test(arguments: ["permissions", "limits", "history", "missing", "canary-restart"])
+  @Test(arguments: ["permissions", "limits", "history", "missing", "canary-restart", "restored-disk"])
   func alone(_ name: String) async throws { try await run("Relays/" + name) }
 
   @Test(.enabled(if: hasNewestEtcd), arguments: ["restore", "etcd-permissions"])

@@ -47,6 +47,7 @@ final class ReplicaKeeper: Sendable {
     var firstAttempt: ContinuousClock.Instant? = .now
     var term: UInt64 = 0
     var origin = StoreOrigin()
+    var savedCluster: UInt64?
     var rounds: ReadRounds<Reader> = ReadRounds()
     var wake: AsyncStream<Void>.Continuation?
 
@@ -75,6 +76,8 @@ final class ReplicaKeeper: Sendable {
     get { state.withLock { $0.origin } }
     set { state.withLock { $0.origin = newValue } }
   }
+  /// The cluster of the replica that the relay has started from; nil if it had none.
+  var savedCluster: UInt64? { state.withLock { $0.savedCluster } }
   var applied: Revision { state.withLock { $0.applied } }
 
   func contact(since arrival: ContinuousClock.Instant) -> Delivery.Contact {
@@ -162,6 +165,7 @@ final class ReplicaKeeper: Sendable {
       state.applied = served?.replica.revision ?? Revision(0)
       state.floor = Revision(0)
       if let age { state.contact = .now - age }
+      if age != nil, state.served == nil { state.savedCluster = served?.replica.cluster }
       if served == nil || age != nil { state.hasHadContact = false }
       return exchange(&state.served, with: served)
     }

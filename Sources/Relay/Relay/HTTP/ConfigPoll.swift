@@ -54,6 +54,7 @@ struct ConfigPoll: LongPoll {
     if case let generation = relay.authority.generation, generation != granted.generation {
       granted = (try await resource.access(of: credential, to: request), generation)
     }
+    if let step: PollStep = hold(at: content, with: contact) { return step }
     let (result, terms) = try choose(from: content)
     wait = min(wait, terms.longestWait ?? wait)
     let revision: Int64 = max(content.position.revision, request.query.minRevision)
@@ -81,6 +82,21 @@ struct ConfigPoll: LongPoll {
         .respond(response(with: version, headers))
       }
     }
+  }
+
+  /// Returns nil unless the client may have values that the store has lost.
+  private mutating func hold(at content: PrefixContent, with contact: Delivery.Contact) -> PollStep?
+  {
+    guard contact != .offline, let replica: Replica = relay.keeper.served?.replica,
+      resource.restoreGuard.suspects(request, of: content, in: replica)
+    else { return nil }
+    guard contact == .confirmed else { return .confirm }
+    guard
+      let reason: RestoreWait.Reason = resource.restoreGuard.reason(
+        toHold: request, at: content, of: relay.keeper)
+    else { return nil }
+    wait = min(wait, ClientRestoreGuard.retryInterval)
+    return .wait(.failure(ConfigProblem(.serviceUnavailable, reason.description)))
   }
 
   private func choose(from content: PrefixContent) throws(ConfigProblem) -> (

@@ -26,6 +26,7 @@ struct ConfigResource: Sendable {
   let contents: PrefixContents
   let polls: PollBoard
   let logins: BasicLogins
+  let restoreGuard = ClientRestoreGuard()
 
   func answer(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async throws {
     var response: Response

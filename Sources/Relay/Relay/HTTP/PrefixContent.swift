@@ -31,6 +31,8 @@ struct PrefixContent: PollContent, Sendable {
   }
 
   let position: ConsumerRecord.Position
+  /// The revision of the latest put among the keys and their type marks; 0 if there are none.
+  let lastPut: Int64
   let hasSecrets: Bool
   /// False in front of etcd, where any value may be a secret.
   var knowsSecrets: Bool = true
@@ -50,7 +52,9 @@ struct PrefixContent: PollContent, Sendable {
       return replica.covers(range) ? state.items(in: range) : nil
     }
     let values: [ReplicaItem] = items(below: "") ?? []
-    let marks: [ClientItem]? = items(below: TypeMark.prefix)?.map(\.opened)
+    let storedMarks: [ReplicaItem]? = items(below: TypeMark.prefix)
+    let marks: [ClientItem]? = storedMarks?.map(\.opened)
+    lastPut = (values + (storedMarks ?? [])).lazy.map(\.item.modRevision.rawValue).max() ?? 0
     func keys(_ convert: (ReplicaItem) -> ClientItem) -> ConfigKeys {
       ConfigKeys(
         folder: folder, revision: state.revision.rawValue, values: values.map(convert), marks: marks
