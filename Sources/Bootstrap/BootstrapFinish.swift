@@ -97,8 +97,27 @@ package struct BootstrapFinish: Sendable {
     for relay in state.relays ?? [] where !report.relays.map(\.name).contains(relay.name) {
       found.append("the relay \(relay.name) has not reported")
     }
+    if found.isEmpty { found = try await outdatedRevocations() }
     if found.isEmpty {
       report.problems.map { TerminalText.line($0.text) }.forEach(directory.terminal.warn)
+    }
+    return found
+  }
+
+  /// A host's disk may have been restored from before a revocation.
+  private func outdatedRevocations() async throws -> [String] {
+    guard directory.has(CertificateLedger.crlName) else { return [] }
+    let list: Data = try Data(contentsOf: URL(filePath: directory.path(CertificateLedger.crlName)))
+    var found: [String] = []
+    for endpoint in state.endpoints {
+      let isCurrent: Bool = try await withConfigClient(
+        endpoints: [endpoint], tls: directory.tls(of: "admin")
+      ) { try await $0.enforces(revocationsIn: Array(list)) }
+      guard !isCurrent else { continue }
+      found += [
+        "the member \(endpoint) still accepts a certificate that was revoked",
+        "  fix: run 'configsync bootstrap --dir \(directory.root)', and then the host's install script",
+      ]
     }
     return found
   }

@@ -131,7 +131,8 @@ extension ServerOptions {
     if survey.rosters.contains(where: { !$0.peers.isEmpty }) { throw notAMember }
     let reasons: String =
       survey.problems.isEmpty
-      ? "--initial-cluster lists no other running member" : survey.problems.joined(separator: "; ")
+      ? "--initial-cluster lists no other running member. If the only member has lost its data, restore a snapshot, or rebuild the cluster from Git"
+      : survey.problems.joined(separator: "; ")
     throw OptionsError(
       "can't join the existing cluster, because none of its members responded: \(reasons)")
   }

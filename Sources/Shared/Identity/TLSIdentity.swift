@@ -58,6 +58,11 @@ public final class TLSIdentity: Sendable {
     Array(material.withLock { $0.ownRevocations }.prefix(TLSIdentity.sharedRevocationLimit))
   }
 
+  /// Returns the fingerprints that `sharedRevocations` has with a CRL file.
+  package static func revocations(in file: [UInt8]) throws -> Set<UInt64> {
+    try RevocationList(file).fingerprints
+  }
+
   /// Refuses the certificates that another process has revoked, and closes their connections.
   package func inherit(revocations: [UInt64]) {
     material.withLock { $0.inherit(revocations: revocations) }
