@@ -3,7 +3,7 @@
 # usage: demo.sh [CONFIGSYNC]
 set -euo pipefail
 project=$(realpath "$(dirname "$0")/..")
-program=${1:-$project/.build/debug/configsync}
+program=${1:-$(swift build --package-path "$project" --show-bin-path)/configsync}
 # Some shells leave the tilde in `make demo PROGRAM=~/configsync`.
 program=${program/#\~\//"${HOME:-}"/}
 [ -f "$program" ] || program=$(type -P -- "$program" || echo "$program")
@@ -53,13 +53,13 @@ change() { # AUTHOR MESSAGE FILE SCRIPT
   git commit -qam "$2" --author "$1 <${1,,}@example.com>"
 }
 settle() { eventually configsync wait HEAD --consumers /production/checkout/ --at-least 3 --timeout 10s; }
-instances_with() { grep -l "\"replicas\": $1" "$work"/checkout-?."$2" | wc -l; } # REPLICAS EXTENSION
+instances_with() { grep -lx "replicas: $1" "$work"/checkout-?."$2" | wc -l; } # REPLICAS EXTENSION
 
 unset "${!CONFIGSYNC_@}" "${!GIT_@}"
 export CONFIGSYNC_CONTEXTS_FILE=/dev/null GIT_CONFIG_GLOBAL=/dev/null
 read -ra ports < <(python3 -c '
 import socket
-sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(6)]
+sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(8)]
 print(*(each.getsockname()[1] for each in sockets))')
 urls=("${ports[@]/#/http://127.0.0.1:}")
 export CONFIGSYNC_ENDPOINTS=${urls[0]},${urls[1]},${urls[2]}
@@ -79,17 +79,15 @@ git config user.email ada@example.com
 git add -A
 git commit -qm "First configuration"
 
-step "Three members, a reconciler that follows main, and three instances of a service are running"
+step "Three members, a reconciler that follows main, a relay and three instances of a Python service are running"
 for index in 0 1 2; do start_member $index; done
 start reconciler run --interval 500ms
 eventually configsync get /production/checkout/replicas
-cat >"$work/check" <<'END'
-cat "$CONFIGSYNC_FILE" >>"$1"
-grep -q '"replicas": [1-7]\b' "$CONFIGSYNC_FILE" || { echo "too many database connections"; exit 1; }
-END
+start relay relay --prefix /production/ --listen-client-urls "${urls[6]}" --listen-http "${urls[7]}"
 for name in checkout-{1..3}; do
-  start "$name" render --prefix /production/checkout/ --instance "$name" --out "$work/$name.json" \
-    --check "sh '$work/check' '$work/$name.seen'"
+  env -C "$work" CONFIGSYNC_RELAYS="${urls[7]}" PYTHONPATH="$project/Clients/python/src" \
+    python3 -B "$project/Scripts/demo_service.py" "$name" >>"$work/$name.log" 2>&1 &
+  pids[$name]=$!
 done
 settle
 show 0 'configsync check'
@@ -112,7 +110,7 @@ show 0 'git merge -q --no-ff sale -m "Prepare for the sale (#1)"'
 merge=$(git rev-parse --short HEAD)
 show 0 'configsync wait HEAD --consumers production/checkout --at-least 3'
 show 0 'configsync show'
-(($(instances_with 5 json) == 3)) || fail "the merge did not reach all instances"
+(($(instances_with 5 now) == 3)) || fail "the merge did not reach all instances"
 start_member "${leader#m}"
 
 step "Who set this value?"
@@ -124,18 +122,18 @@ broken=$(git rev-parse HEAD)
 show 1 'configsync wait HEAD'
 show 0 "git revert --no-edit -m 1 $merge >/dev/null"
 show 0 'configsync wait HEAD --consumers production/checkout --at-least 3'
-show 0 'grep replicas ../checkout-1.json'
-(($(instances_with 3 json) == 3)) || fail "the revert did not reach all instances"
+show 0 'grep replicas ../checkout-1.now'
+(($(instances_with 3 now) == 3)) || fail "the revert did not reach all instances"
 git revert --no-edit "$broken" >/dev/null
 
 step "With staged rollouts, a valid but harmful commit stops at one canary"
 show 0 "echo 'rollout: {folders: [/production/checkout/], steps: [{percent: 10, bake: 1m}]}' >>configsync.yaml"
 git commit -qam "Stage changes to checkout"
 settle
-show 0 "sed -i 's/replicas: 3/replicas: 8/' $file && git commit -qam 'Eight replicas'"
+show 0 "configsync set production/checkout/replicas 8 && git commit -qam 'Eight replicas'"
 show 1 'configsync wait HEAD'
-show 0 'grep replicas ../checkout-?.json'
-(($(instances_with 8 seen) == 1 && $(instances_with 3 json) == 3)) || fail "the commit did not stop at one canary"
+show 0 'grep replicas ../checkout-?.now'
+(($(instances_with 8 seen) == 1 && $(instances_with 3 now) == 3)) || fail "the commit did not stop at one canary"
 
 step "To explore the console, start a cluster of your own, and open http://127.0.0.1:2385"
 printf -v command %q "${program#"$project"/}"
