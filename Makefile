@@ -3,11 +3,12 @@ SHELL := /bin/bash
 SWIFT_FILES = $(shell git ls-files -co --exclude-standard '*.swift' | grep -v '^Sources/Shared/EtcdProtos/')
 # Swift's own libraries are linked in: the program runs where there is no Swift, and calls to them take no detour.
 # With a section for each function, and with none kept for being public, the linker can drop those that nothing calls.
-RELEASE_FLAGS := -c release --static-swift-stdlib \
-	-Xcc -ffunction-sections -Xcc -fdata-sections \
-	-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link
+RELEASE_FLAGS = -c release --static-swift-stdlib -Xcc -ffunction-sections -Xcc -fdata-sections \
+	$(shell Scripts/is-tested-swift.sh && printf -- '-Xswiftc -Xfrontend -Xswiftc %s ' -function-sections -internalize-at-link)
 # Scripts/with-debug-settings.sh says why the hashing is fixed.
-RELEASE := SWIFT_DETERMINISTIC_HASHING=1 swift build $(RELEASE_FLAGS)
+RELEASE = SWIFT_DETERMINISTIC_HASHING=1 swift build $(RELEASE_FLAGS)
+DEBUG_BINARY = "$$(swift build --show-bin-path)/configsync"
+SIMULATE = "$$(swift build -c release --show-bin-path)/simulate"
 # Clang writes no index for editors, which takes a quarter of its time for BoringSSL. SwiftPM's own switch for that
 # breaks the discovery of tests.
 export CCC_OVERRIDE_OPTIONS := \#X-index-store-path
@@ -28,7 +29,7 @@ endif
 help: ## List the targets.
 	@awk -F ':.*## ' '/^##@/ { print "\n" substr($$0, 5) } /^[a-z0-9-]+:.*## / { printf "  %-16s%s\n", $$1, $$2 }' Makefile
 
-build: ## Build .build/debug/configsync.
+build: ## Build the debug binary.
 	@Scripts/setup.sh --build
 	Scripts/with-debug-settings.sh swift build --product configsync
 
@@ -91,7 +92,7 @@ installs: setup package image ## Test the package, the image and the static bina
 
 production: setup build ## Run the production guides, from bootstrap to restore, on hosts that boot systemd. Needs root.
 	@Scripts/setup.sh --build systemd-container dbus
-	@Tests/Installs/production.sh .build/debug/configsync
+	@Tests/Installs/production.sh $(DEBUG_BINARY)
 
 debian: ## Build and test on another Debian release: RELEASE_NAME=trixie. Needs root.
 	@Scripts/debian.sh $(or $(RELEASE_NAME),trixie)
@@ -120,13 +121,13 @@ SEEDS ?= 200
 FIRST ?= 1
 simulate: setup ## Run simulated clusters under faults: SEEDS=2000 FIRST=1 WITH=wipes.
 	$(RELEASE) --product simulate
-	.build/release/simulate --first $(FIRST) --seeds $(SEEDS) --with "$(WITH)"
+	$(SIMULATE) --first $(FIRST) --seeds $(SEEDS) --with "$(WITH)"
 
 search: setup ## Visit every state of a small cluster, within bounds.
 	$(RELEASE) --product simulate
-	.build/release/simulate search --terms 2 --proposals 1 --crashes 1 --messages 1 --disks immediate
-	.build/release/simulate search --terms 2 --proposals 1 --crashes 0 --changes 1 --messages 1 --disks immediate
-	.build/release/simulate search --terms 3 --proposals 2 --crashes 1 --changes 1 --messages 2 --disks slow --states 2000000
+	$(SIMULATE) search --terms 2 --proposals 1 --crashes 1 --messages 1 --disks immediate
+	$(SIMULATE) search --terms 2 --proposals 1 --crashes 0 --changes 1 --messages 1 --disks immediate
+	$(SIMULATE) search --terms 3 --proposals 2 --crashes 1 --changes 1 --messages 2 --disks slow --states 2000000
 
 mutants: setup ## Plant known bugs one at a time. The simulator or a model test must find each.
 	@Scripts/mutants.py
@@ -141,30 +142,30 @@ coverage: setup ## Fail if the tests of Raft and RaftLog cover less than 95 % of
 ##@ Long forms of integration tests
 
 daemon-history: setup ## Kill and race reconcilers over 500 real commits.
-	LONG_HISTORY=1 Scripts/with-debug-settings.sh swift test --filter DaemonProcessTests
+	INTEGRATION=1 LONG_HISTORY=1 Scripts/with-debug-settings.sh swift test --filter DaemonProcessTests
 
 models: ## Run the seeded models with SEEDS seeds, or only one: NAME=FleetModelTests.
 	@Scripts/setup.sh --test
-	MODEL_SEEDS=$(SEEDS) Scripts/with-debug-settings.sh swift test \
+	INTEGRATION=1 MODEL_SEEDS=$(SEEDS) Scripts/with-debug-settings.sh swift test \
 		--filter '$(or $(NAME),SourceModelTests|WorkingTreeModelTests|FleetModelTests|SinkIncidentTests)'
 
 chaos: setup build ## Run the whole product under kills, pauses, partitions and wiped disks. See FLAGS=--help.
-	@Tests/Chaos/chaos.py .build/debug/configsync $(FLAGS)
+	@Tests/Chaos/chaos.py $(DEBUG_BINARY) $(FLAGS)
 
 readers: setup release ## Run 32 library clients under the thread sanitizer while leaders are killed.
 	swift build --sanitize thread --scratch-path .build-threads --product reload-bench
-	@Tests/Benchmarks/reload.py --kill-leaders 60 --clients-program .build-threads/debug/reload-bench
+	@Tests/Benchmarks/reload.py --kill-leaders 60 --clients-program "$$(swift build --scratch-path .build-threads --show-bin-path)/reload-bench"
 
 failures: setup build ## Inject failures, and time how soon each is reported.
-	@Tests/Monitoring/failures.py .build/debug/configsync
+	@Tests/Monitoring/failures.py $(DEBUG_BINARY)
 
 kubernetes: setup build ## Run the chart under a real control plane. FORMER=BINARY is the release to upgrade from.
 	@FROM=$(FROM) FORMER='$(abspath $(FORMER))' Scripts/scenario.sh Install/control-plane
-	@CONTROL_PLANE=1 Scripts/manual.py .build/debug/configsync Documentation/kubernetes.md
-	@CONTROL_PLANE=1 Scripts/manual.py .build/debug/configsync Documentation/configmaps.md
+	@CONTROL_PLANE=1 Scripts/manual.py $(DEBUG_BINARY) Documentation/kubernetes.md
+	@CONTROL_PLANE=1 Scripts/manual.py $(DEBUG_BINARY) Documentation/configmaps.md
 
 certificates: setup build ## Compare the verdicts of etcd and configsync on generated certificates.
-	@.build-etcd/clients/secrets/bin/python -B Tests/Certificates/differential.py .build/debug/configsync "$$(Scripts/newest-etcd.sh)" $(SETUPS)
+	@.build-etcd/clients/secrets/bin/python -B Tests/Certificates/differential.py $(DEBUG_BINARY) "$$(Scripts/newest-etcd.sh)" $(SETUPS)
 
 ##@ Benchmarks
 

@@ -2,15 +2,16 @@
 import Foundation
 import PackageDescription
 
-/// Settings of every hand-written Swift target.
-let strict: [SwiftSetting] = [
-  .swiftLanguageMode(.v6),
-  .enableUpcomingFeature("ExistentialAny"),
-  .enableUpcomingFeature("InternalImportsByDefault"),
-  .enableUpcomingFeature("MemberImportVisibility"),
-  .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
-  .treatAllWarnings(as: .error),
-]
+/// Settings of every hand-written Swift target. Warnings are errors only in CI, so that a new one in a later Swift
+/// stops nobody's build.
+let strict: [SwiftSetting] =
+  [
+    .swiftLanguageMode(.v6),
+    .enableUpcomingFeature("ExistentialAny"),
+    .enableUpcomingFeature("InternalImportsByDefault"),
+    .enableUpcomingFeature("MemberImportVisibility"),
+    .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
+  ] + (Context.environment["CI"] == "true" ? [.treatAllWarnings(as: .error)] : [])
 
 /// The directory that holds a target. Documentation/internals/ARCHITECTURE.md describes each.
 enum Group: String {
@@ -101,8 +102,10 @@ var targets: [Target] = [
   .target(name: "CSearch", path: "Sources/Shared/C/CSearch"),
   .target(name: "CWebFiles", path: "Sources/Shared/C/CWebFiles"),
   .target(name: "CBuildID", path: "Sources/Shared/C/CBuildID"),
+  .target(name: "CTestEnvironment", path: "Tests/CTestEnvironment", publicHeadersPath: "."),
   .target(
-    name: "TestSupport", dependencies: ["HostProcess"], path: "Tests/TestSupport",
+    name: "TestSupport", dependencies: ["CTestEnvironment", "HostProcess"],
+    path: "Tests/TestSupport",
     exclude: [
       "Remotes/fault_proxy.py", "Remotes/forge.py", "Remotes/server_process.py",
     ],

@@ -4,7 +4,7 @@
 With --check, it instead reports the Swift packages that differ from swift-packages.txt, and the
 Debian libraries that have an update. They are warnings, unless OFFICIAL_RELEASE is set.
 
-usage: components.py PROGRAM SWIFT_RUNTIME_FOLDER STATIC_LIBRARY...
+usage: LINKED_OBJECTS=FILE components.py PROGRAM SWIFT_RUNTIME_FOLDER STATIC_LIBRARY...
        components.py --check STATIC_LIBRARY...
 """
 
@@ -43,7 +43,7 @@ def output(*command: str) -> str:
 
 def swift_packages() -> Iterator[Component]:
     """Yields the packages of which a target is linked, and their copies of BoringSSL."""
-    objects = Path(".build/release/configsync.product/Objects.LinkFileList").read_text()
+    objects = Path(os.environ["LINKED_OBJECTS"]).read_text()
     targets = set(re.findall(r"/([\w-]+)\.build/", objects))
     state = json.loads(Path(".build/workspace-state.json").read_text())
     for package in state["object"]["dependencies"]:

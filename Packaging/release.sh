@@ -49,7 +49,9 @@ done
 # The linker hides the symbols of archives, so the object with `malloc` is linked by itself.
 (cd "$work" && ar x static/libjemalloc.a jemalloc.pic.o)
 
-sort .build/release/configsync.product/Objects.LinkFileList | xargs ar qcD "$work/whole.a"
+export LINKED_OBJECTS
+LINKED_OBJECTS=$(swift build -c release --show-bin-path)/configsync.product/Objects.LinkFileList
+sort "$LINKED_OBJECTS" | xargs ar qcD "$work/whole.a"
 swift-autolink-extract "$work/whole.a" -o "$work/autolink"
 
 linker=(--defsym=main=configsync_main --gc-sections --no-export-dynamic --icf=safe -O2 --as-needed --build-id=sha1

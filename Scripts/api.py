@@ -3,8 +3,8 @@
 
 usage: api.py [--update] [BUILD_DIRECTORY]
 
-swift-api-digester compares the modules of a debug build (default: .build/debug) with the baselines
-in Tests/API. With --update, the baselines are rewritten from that build instead.
+swift-api-digester compares the modules of a debug build, by default this checkout's, with the
+baselines in Tests/API. With --update, the baselines are rewritten from that build instead.
 """
 
 import argparse
@@ -16,7 +16,8 @@ import tempfile
 from pathlib import Path
 from typing import Any, TypeAlias
 
-ROOT = Path(__file__).resolve().parent.parent
+from products import ROOT, products
+
 BASELINES = ROOT / "Tests/API"
 PRODUCTS = ["ConfigSyncClient", "ConfigSyncProvider"]
 # Modules that the products import publicly. Only the types that the products' API refers to count.
@@ -112,19 +113,20 @@ def main() -> int:
     """Checks or updates every baseline, and returns 1 if there is a breaking change."""
     parser = argparse.ArgumentParser(description="Checks the library's API for breaking changes.")
     parser.add_argument("--update", action="store_true", help="rewrite the baselines")
-    parser.add_argument("build", nargs="?", type=Path, default=ROOT / ".build/debug")
+    parser.add_argument("build", nargs="?", type=Path)
     options = parser.parse_args()
+    build: Path = options.build or products()
     with tempfile.TemporaryDirectory() as name:
         scratch = Path(name)
         if options.update:
-            update(options.build, scratch)
+            update(build, scratch)
             return 0
         changes: list[str] = []
         for module in PRODUCTS + DEPENDENCIES:
             baseline = BASELINES / f"{module}.json.gz"
             if module in PRODUCTS or baseline.exists():
                 released = json.loads(gzip.decompress(baseline.read_bytes()))
-                found = breaking_changes(released, dump(options.build, module, scratch), scratch)
+                found = breaking_changes(released, dump(build, module, scratch), scratch)
                 changes += [f"{module}: {line}" for line in found]
     for change in changes:
         print(f"error: {change}")

@@ -31,9 +31,10 @@ awk '/^```/ { isCode = /swift/; next } isCode' "$catalog/ConfigSyncClient.md" >S
 mkdir graphs own
 swift build -Xswiftc -emit-symbol-graph -Xswiftc -emit-symbol-graph-dir -Xswiftc "$PWD/graphs"
 
+products=$(swift build --show-bin-path)
 built=$(for folder in "$project"/Sources/*/*/; do
   name=$(basename "$folder")
-  [ ! -e ".build/debug/Modules/$name.swiftmodule" ] || grep -q "$PWD/Sources" ".build/debug/$name.build/sources" \
+  [ ! -e "$products/Modules/$name.swiftmodule" ] || grep -q "$PWD/Sources" "$products/$name.build/sources" \
     || echo "$name"
 done | LC_ALL=C sort | xargs)
 echo "library: of this project the package has built $built"

@@ -21,12 +21,14 @@ import time
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from products import products
+
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 TREE = os.path.join(ROOT, ".build-mutants", "tree")
 SCRATCH = os.path.join(ROOT, ".build-mutants", "build")
 REPORT = os.path.join(ROOT, ".build-mutants", "found.md")
 # The tests with all bugs. It is a copy, so that the next build of the checkout leaves it alone.
-MODELS = Path(ROOT, ".build", "debug", "mutants.xctest")
+MODELS = products() / "mutants.xctest"
 # Paths that the simulator is built from.
 BUILT = ("Package.swift", "Sources/", "Tests/Simulator/", "Tests/simulate/")
 # Limit for the search for one bug. A seed takes a fraction of a second, so a longer run hangs.
@@ -263,6 +265,7 @@ def first_issue(test: str, number: int) -> str | None:
     flags = ["--testing-library", "swift-testing", "--no-parallel", "--filter", test]
     command = [str(MODELS), *flags]
     switches = {"CONFIGSYNC_MUTANT": str(number), "MODEL_SEEDS": str(MODEL_SEEDS[test])}
+    switches["INTEGRATION"] = "1"
     with subprocess.Popen(
         command, stderr=subprocess.PIPE, text=True, env={**os.environ, **switches}
     ) as process:

@@ -3,13 +3,13 @@
 #
 # usage: scenario.sh NAME [CONFIGSYNC [PORT...]]      e.g. Scripts/scenario.sh Consumers/exec
 #
-# CONFIGSYNC defaults to $TESTED_PROGRAM, then to .build/debug/configsync. Without ports, eight free ones are picked.
+# CONFIGSYNC defaults to $TESTED_PROGRAM, then to the debug build. Without ports, eight free ones are picked.
 # PATIENCE=20 makes a failing scenario give up after 20 seconds instead of 240.
 set -euo pipefail
 project=$(realpath "$(dirname "$0")/..")
 name=${1:-}
 name=${name%.sh}
-program=${2:-${TESTED_PROGRAM:-$project/.build/debug/configsync}}
+program=${2:-${TESTED_PROGRAM:-$(swift build --package-path "$project" --show-bin-path)/configsync}}
 ports=("${@:3}")
 
 # Files that scenarios only source have no shebang.

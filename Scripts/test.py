@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs one tier of the tests, which must be built, and stops a run that hangs.
 
-Tests/integration.txt lists the integration tier. Every other test is in the quick tier, so the two
-tiers together run each test exactly once.
+The trait `.integration` marks the integration tier. Every other test is in the quick tier, so the
+two tiers together run each test exactly once.
 """
 
 import argparse
@@ -16,18 +16,24 @@ import sys
 import time
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
+from products import ROOT, products
+
 # A run in which no test starts or ends for this long is killed. It exceeds the time limit of a
 # test's programs (ExecutionLimits), whose failure is more informative.
 STALL_SECONDS = 1000
 # This runs directly, because `swift test` would plan the whole build again.
-TEST_PROGRAM = ROOT / ".build/debug/configsyncPackageTests.xctest"
+TEST_PROGRAM = "configsyncPackageTests.xctest"
+# The trait, and the suite or function that it belongs to.
+MARKED = re.compile(r"@(?:Suite|Test)\(\s*\.integration\b.*?\b(struct|func) (\w+)", re.DOTALL)
 
 
 def selection(tier: str) -> list[str]:
     """Returns the arguments with which the test program runs only this tier."""
-    lines = (ROOT / "Tests/integration.txt").read_text().splitlines()
-    names = [re.escape(line) for line in lines if line and not line.startswith("#")]
+    names = [
+        file.relative_to(ROOT).parts[1] + (r"\." if kind == "struct" else r"\.\w+/") + name
+        for file in sorted(ROOT.glob("Tests/*Tests/**/*.swift"))
+        for kind, name in MARKED.findall(file.read_text())
+    ]
     return ["--filter" if tier == "integration" else "--skip", f"^({'|'.join(names)})([/(]|$)"]
 
 
@@ -69,16 +75,15 @@ def main() -> int:
     """Runs the tier, and returns 0 if it passed."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("tier", choices=["quick", "integration"])
-    parser.add_argument("--program", type=Path, default=TEST_PROGRAM)
+    parser.add_argument("--program", type=Path)
     parser.add_argument("--events", type=Path, default=ROOT / ".build/test-events.jsonl")
     parser.add_argument("--stall-seconds", type=float, default=STALL_SECONDS)
     options = parser.parse_args()
     events: Path = options.events
     events.write_bytes(b"")
-    # By default all tests start at once, and their servers then wait minutes for a processor.
-    width = 3 * len(os.sched_getaffinity(0))
-    os.environ.setdefault("SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH", str(width))
-    command = [options.program.resolve(), "--testing-library", "swift-testing"]
+    os.environ["INTEGRATION"] = "1" if options.tier == "integration" else "0"
+    program: Path = options.program or products() / TEST_PROGRAM
+    command: list[Path | str] = [program.resolve(), "--testing-library", "swift-testing"]
     command += selection(options.tier)
     for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
         signal.signal(number, lambda received, _: sys.exit(128 + received))

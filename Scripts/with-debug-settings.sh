@@ -4,6 +4,8 @@
 # usage: with-debug-settings.sh swift build|test [ARGUMENT...]
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# They rely on the toolchain's internals, so other versions get plain SwiftPM.
+Scripts/is-tested-swift.sh || exec "$@"
 
 target=$(swiftc -print-target-info)
 resources=$(jq -r .paths.runtimeResourcePath <<<"$target")
@@ -17,11 +19,12 @@ export ADDITIONAL_SWIFT_DRIVER_FLAGS="-resource-dir $resources"
 # Whole modules compile faster, but not incrementally, which a first build has no use for.
 product=configsync
 if [[ " $* " =~ \ (test|--build-tests)\  ]]; then product=configsyncPackageTests.xctest; fi
-if [ ! -e ".build/debug/$product" ]; then
+products=$(swift build --show-bin-path)
+if [ ! -e "$products/$product" ]; then
   # SwiftPM expects an object per file, which takes -num-threads.
   ADDITIONAL_SWIFT_DRIVER_FLAGS+=" -whole-module-optimization -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo"
   # A later incremental build must not take these objects for its own.
-  rm -f .build/debug/*.build/*.priors
+  rm -f "$products"/*.build/*.priors
 fi
 # Tests must not inherit these.
 if [ "$2" = build ]; then

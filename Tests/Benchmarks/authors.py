@@ -8,7 +8,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from cluster import ROOT
+from cluster import PROGRAM
 from runs import Run
 
 NAMESPACES = ["base", "development", "staging", "production"]
@@ -61,7 +61,7 @@ def save_latencies(program: str, root: Path, rounds: int) -> list[float]:
 def main() -> None:
     """Prints the figures."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--program", default=f"{ROOT}/.build/release/configsync")
+    parser.add_argument("--program", default=PROGRAM)
     parser.add_argument("--files", type=int, default=2000)
     parser.add_argument("--rounds", type=int, default=11)
     options = parser.parse_args()

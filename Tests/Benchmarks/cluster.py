@@ -11,10 +11,16 @@ import time
 from typing import Any
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+
+def release_product(name: str, package: str = ROOT) -> str:
+    """Returns the path that a program has in a package's release build."""
+    command = ["swift", "build", "-c", "release", "--show-bin-path"]
+    return os.path.join(subprocess.check_output(command, cwd=package, text=True).strip(), name)
+
+
 # CONFIGSYNC_PROGRAM names another build, to be compared with the current one.
-PROGRAM = os.environ.get("CONFIGSYNC_PROGRAM") or os.path.join(
-    ROOT, ".build", "release", "configsync"
-)
+PROGRAM = os.environ.get("CONFIGSYNC_PROGRAM") or release_product("configsync")
 
 
 def free_ports(count: int) -> list[int]:

@@ -23,7 +23,8 @@ import urllib.request
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+from cluster import PROGRAM, ROOT
+
 PORT = 8500
 URL = f"http://127.0.0.1:{PORT}/v1"
 ROUNDS = 7
@@ -129,7 +130,7 @@ def measure(name: str, ids: list[int], write: Writer, queries: int) -> None:
 def main() -> None:
     """Prints the table, from a network namespace of its own."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--program", type=Path, default=ROOT / ".build/release/configsync")
+    parser.add_argument("--program", type=Path, default=PROGRAM)
     parser.add_argument("--queries", type=int, default=5000)
     options = parser.parse_args()
     if "HAS_NETWORK" not in os.environ:
@@ -142,7 +143,7 @@ def main() -> None:
     agent = "agent -server -bootstrap -data-dir data -bind 127.0.0.1"
     agent += " -hcl disable_update_check=true"
     agent += f" -hcl limits{{http_max_conns_per_client={2 * options.queries}}}"
-    with running(ROOT / ".build-etcd/consul/bin/consul", agent) as ids:
+    with running(Path(ROOT, ".build-etcd/consul/bin/consul"), agent) as ids:
         measure("Consul", ids, write_consul, options.queries)
     relay = f"relay --prefix /app/ --listen-http http://127.0.0.1:{PORT}"
     relay += " --listen-client-urls http://127.0.0.1:2389"

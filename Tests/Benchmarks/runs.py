@@ -8,7 +8,7 @@ import tempfile
 import time
 from typing import Any, NoReturn
 
-from cluster import ROOT
+from cluster import release_product
 
 # A proxy at which no server listens, so that no program fetches anything while it is measured.
 OFFLINE = {
@@ -66,7 +66,7 @@ class Run:
 
 def built_program(name: str) -> str:
     """Returns the path of a program of this project, which must be built."""
-    path = os.path.join(ROOT, ".build", "release", name)
+    path = release_product(name)
     if not os.path.exists(path):
         sys.exit(f"compile: {name} is not built; 'make bench NAME=compile' does that")
     return path

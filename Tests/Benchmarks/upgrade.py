@@ -21,7 +21,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from cluster import PROGRAM, ROOT, Cluster
+from cluster import PROGRAM, ROOT, Cluster, release_product
 
 WRITERS = 8
 # Writes between two steps: more than the log keeps, so that an absent member needs a snapshot.
@@ -37,7 +37,7 @@ def build_former(release: str) -> str:
         subprocess.run(["git", "clone", "-q", ROOT, tree], check=True)
     subprocess.run(["git", "checkout", "-q", release], cwd=tree, check=True)
     subprocess.run(["make", "release"], cwd=tree, check=True)
-    return str(tree / ".build/release/configsync")
+    return release_product("configsync", package=str(tree))
 
 
 def wait_for(what: str, holds: Callable[[], bool]) -> None:

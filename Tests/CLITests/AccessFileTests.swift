@@ -55,7 +55,9 @@ import Testing
     try check(cluster.client("a"))
   }
 
-  @Test(.enabled(if: DaemonProcessTests.etcd != nil)) func rolesOfAnEtcdComeFromGit() throws {
+  @Test(.integration, .enabled(if: DaemonProcessTests.etcd != nil)) func rolesOfAnEtcdComeFromGit()
+    throws
+  {
     let folder = try TemporaryFolder()
     let ports = try freePorts(2)
     let urls = ports.map { "http://127.0.0.1:\($0)" }

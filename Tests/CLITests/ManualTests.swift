@@ -23,7 +23,7 @@ struct ManualTests {
   }
 
   /// Runs the examples of each page in order, as `Scripts/manual.py` describes.
-  @Test(.needsNamespaces, arguments: try pages())
+  @Test(.integration, .needsNamespaces, arguments: try pages())
   func everyExampleWorks(page: String) async throws {
     let (status, output) = try await executeOnThread(
       "python3",

@@ -39,7 +39,7 @@ struct MainJobScenarioTests {
   @Test func withdrawal() async throws { try await run("Rollouts/02-rejection") }
 }
 
-@Suite(.serialized) struct SecretScenarioTests {
+@Suite(.integration, .serialized) struct SecretScenarioTests {
   @Test(arguments: ["git", "plaintext", "reconcile", "store", "backup"])
   func alone(_ name: String) async throws { try await run("Secrets/" + name) }
 
@@ -53,24 +53,24 @@ struct MainJobScenarioTests {
   func withVault(_ name: String) async throws { try await run("Secrets/" + name) }
 }
 
-@Suite(.serialized) struct MistakeScenarioTests {
+@Suite(.integration, .serialized) struct MistakeScenarioTests {
   @Test(arguments: ["file-flags", "ignored", "revoke", "denials"])
   func alone(_ name: String) async throws { try await run("Secrets/" + name) }
 }
 
-@Suite(.serialized) struct ConsumerScenarioTests {
+@Suite(.integration, .serialized) struct ConsumerScenarioTests {
   @Test(arguments: ["render", "scripts", "cache", "outages", "examples", "lock", "labels"])
   func alone(_ name: String) async throws { try await run("Consumers/" + name) }
 }
 
-@Suite(.serialized) struct FormatScenarioTests {
+@Suite(.integration, .serialized) struct FormatScenarioTests {
   @Test(
     .enabled(if: pythonOfClient("consumers") != nil),
     arguments: ["formats", "round-trip", "flags", "python", "etcd"])
   func withPackagesOfPyPI(_ name: String) async throws { try await run("Consumers/" + name) }
 }
 
-@Suite(.serialized) struct SidecarScenarioTests {
+@Suite(.integration, .serialized) struct SidecarScenarioTests {
   @Test func outputs() async throws { try await run("Consumers/outputs") }
 
   @Test(.needsNamespaces) func mounts() async throws { try await run("Consumers/mounts") }
@@ -87,7 +87,7 @@ struct MainJobScenarioTests {
   }
 }
 
-@Suite(.serialized) struct TypeScenarioTests {
+@Suite(.integration, .serialized) struct TypeScenarioTests {
   @Test(arguments: ["Consumers/types", "Console/types"])
   func alone(_ name: String) async throws { try await run(name) }
 
@@ -96,14 +96,14 @@ struct MainJobScenarioTests {
   }
 }
 
-@Suite(.serialized) struct FailoverScenarioTests {
+@Suite(.integration, .serialized) struct FailoverScenarioTests {
   @Test func refusals() async throws { try await run("Failover/refusals") }
 
   @Test(.needsNamespaces, arguments: ["addresses", "silence", "one-name"])
   func withThreeMembers(_ name: String) async throws { try await run("Failover/" + name) }
 }
 
-@Suite(.serialized) struct DaemonScenarioTests {
+@Suite(.integration, .serialized) struct DaemonScenarioTests {
   @Test(arguments: ["stall", "descriptors", "soak", "directories"])
   func alone(_ name: String) async throws { try await run("Daemon/" + name) }
 
@@ -114,7 +114,7 @@ struct MainJobScenarioTests {
   }
 }
 
-@Suite(.serialized) struct HealthScenarioTests {
+@Suite(.integration, .serialized) struct HealthScenarioTests {
   @Test(arguments: ["members", "records", "certificates", "backups", "team", "instances"])
   func alone(_ name: String) async throws { try await run("Health/" + name) }
 
@@ -125,7 +125,7 @@ struct MainJobScenarioTests {
   func monitoring() async throws { try await run("Health/monitoring") }
 }
 
-@Suite(.serialized) struct CertificateScenarioTests {
+@Suite(.integration, .serialized) struct CertificateScenarioTests {
   private static let etcd: String = repository.path + "/.build-etcd/newest/usr/bin/etcd"
 
   @Test func revocation() async throws { try await run("Health/revocation") }
@@ -140,7 +140,7 @@ struct MainJobScenarioTests {
   }
 }
 
-@Suite(.serialized) struct AuditScenarioTests {
+@Suite(.integration, .serialized) struct AuditScenarioTests {
   @Test func questions() async throws { try await run("Audit/questions") }
 
   @Test func decisions() async throws { try await run("Audit/decisions") }
@@ -158,7 +158,7 @@ struct MainJobScenarioTests {
   }
 }
 
-@Suite(.serialized) struct RecoveryScenarioTests {
+@Suite(.integration, .serialized) struct RecoveryScenarioTests {
   @Test func rollbackInATeam() async throws { try await run("Recovery/team-rollback") }
 
   @Test func rollbackInATerminal() async throws { try await run("Recovery/terminal") }
@@ -192,12 +192,12 @@ struct MainJobScenarioTests {
   @Test func costOfAccessChanges() async throws { try await run("Health/access") }
 }
 
-@Suite(.serialized) struct AccessScenarioTests {
+@Suite(.integration, .serialized) struct AccessScenarioTests {
   @Test(arguments: ["lockout", "secrets"])
   func alone(_ name: String) async throws { try await run("Access/" + name) }
 }
 
-@Suite(.serialized) struct MemberScenarioTests {
+@Suite(.integration, .serialized) struct MemberScenarioTests {
   @Test(arguments: [
     "lost-disk", "second-bootstrap", "auto-join", "issuers", "connections", "snapshots",
     "initial-admin",
@@ -205,18 +205,18 @@ struct MainJobScenarioTests {
   func alone(_ name: String) async throws { try await run("Members/" + name) }
 }
 
-struct NetworkScenarioTests {
+@Suite(.integration) struct NetworkScenarioTests {
   @Test(.needsNamespaces, .enabled(if: isInstalled("traefik")))
   func behindAReverseProxy() async throws { try await run("Install/reverse-proxy") }
 }
 
-struct RequiredCheckScenarioTests {
+@Suite(.integration) struct RequiredCheckScenarioTests {
   @Test(.enabled(if: isInstalled("gitea"))) func withGitea() async throws {
     try await run("Forges/required-check")
   }
 }
 
-struct RolloutCommandScenarioTests {
+@Suite(.integration) struct RolloutCommandScenarioTests {
   @Test func inEachPhase() async throws { try await run("Rollouts/commands") }
   @Test func jobsAndPrograms() async throws { try await run("Rollouts/jobs") }
   @Test func besideADaemon() async throws { try await run("Rollouts/apply-beside-daemon") }
@@ -225,8 +225,10 @@ struct RolloutCommandScenarioTests {
 private let hasNewestEtcd: Bool = FileManager.default.fileExists(
   atPath: repository.path + "/.build-etcd/newest/usr/bin/etcd")
 
-@Suite(.serialized) struct RelayScenarioTests {
-  @Test(arguments: ["permissions", "limits", "history", "missing", "canary-restart", "restored-disk"])
+@Suite(.integration, .serialized) struct RelayScenarioTests {
+  @Test(arguments: [
+    "permissions", "limits", "history", "missing", "canary-restart", "restored-disk",
+  ])
   func alone(_ name: String) async throws { try await run("Relays/" + name) }
 
   @Test(.enabled(if: hasNewestEtcd), arguments: ["restore", "etcd-permissions"])
@@ -237,7 +239,7 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
   }
 }
 
-@Suite(.serialized) struct RelayedServiceScenarioTests {
+@Suite(.integration, .serialized) struct RelayedServiceScenarioTests {
   @Test(arguments: ["http", "languages", "python-rejects", "consul"])
   func overHTTP(_ name: String) async throws { try await run("Relays/" + name) }
 
@@ -253,7 +255,7 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
   func consulClients() async throws { try await run("Relays/consul-clients") }
 }
 
-@Suite(.serialized) struct CommandScenarioTests {
+@Suite(.integration, .serialized) struct CommandScenarioTests {
   @Test(arguments: ["Commands/arguments", "Commands/pipelines", "Consumers/roster"])
   func alone(_ name: String) async throws { try await run(name) }
 
@@ -262,7 +264,7 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
   }
 }
 
-@Suite(.serialized) struct AuthorScenarioTests {
+@Suite(.integration, .serialized) struct AuthorScenarioTests {
   @Test(arguments: ["set-push", "local", "same-as-cluster"])
   func alone(_ name: String) async throws { try await run("Authors/" + name) }
 
@@ -275,7 +277,7 @@ private let hasNewestEtcd: Bool = FileManager.default.fileExists(
   func withGiteaAndChromium() async throws { try await run("Authors/pull-requests") }
 }
 
-struct ImportScenarioTests {
+@Suite(.integration) struct ImportScenarioTests {
   @Test func fromFilesAndAMember() async throws { try await run("Import/files") }
 
   @Test func yamlSpellings() async throws { try await run("Import/spellings") }
@@ -290,7 +292,7 @@ struct ImportScenarioTests {
 }
 
 /// `make scenario NAME='Sink/*'` runs the other scenarios of the Kubernetes sink.
-struct SinkScenarioTests {
+@Suite(.integration) struct SinkScenarioTests {
   @Test(
     .enabled(
       if: isInstalled("helm")
@@ -301,7 +303,7 @@ struct SinkScenarioTests {
   func aCommitRestartsAndACrashFallsBack() async throws { try await run("Sink/delivery") }
 }
 
-@Suite(.serialized) struct InstallScenarioTests {
+@Suite(.integration, .serialized) struct InstallScenarioTests {
   @Test(arguments: ["bootstrap", "bugreport", "migration"])
   func alone(_ name: String) async throws { try await run("Install/" + name) }
 
@@ -330,7 +332,7 @@ struct SinkScenarioTests {
   func fromEtcdAndBack() async throws { try await run("Install/etcd") }
 }
 
-@Suite(.serialized) struct ConsoleScenarioTests {
+@Suite(.integration, .serialized) struct ConsoleScenarioTests {
   @Test(
     .enabled(if: pythonOfClient("browser") != nil),
     arguments: ["cluster", "signin", "etcd", "sources", "service"])
@@ -341,7 +343,7 @@ struct SinkScenarioTests {
   @Test func behindAProxy() async throws { try await run("Console/proxy") }
 }
 
-@Suite(.serialized) struct LoginScenarioTests {
+@Suite(.integration, .serialized) struct LoginScenarioTests {
   @Test(.enabled(if: pythonOfClient("browser") != nil)) func withAStrictIssuer() async throws {
     try await run("Console/login")
   }
@@ -351,6 +353,6 @@ struct SinkScenarioTests {
   }
 }
 
-struct ContextScenarioTests {
+@Suite(.integration) struct ContextScenarioTests {
   @Test func contextsAndCompletion() async throws { try await run("Install/contexts") }
 }

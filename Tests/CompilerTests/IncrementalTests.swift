@@ -165,7 +165,7 @@ import Testing
     ],
   ]
 
-  @Test(arguments: 0..<3)
+  @Test(.integration, arguments: 0..<3)
   func aCacheKnowsWhatDependsOnWhat(seed: UInt64) {
     var random = SeededRandomNumbers(seed: seed)
     let cache = CompileCache()

@@ -151,7 +151,7 @@ struct GitMirrorTests {
     #expect(try first.tip() == nil)
   }
 
-  @Test func httpsAsksForWhatItWasToldTo() async throws {
+  @Test(.integration) func httpsAsksForWhatItWasToldTo() async throws {
     let origin = try Origin()
     let scratch = origin.scratch.path
     let remote = try GitServers.secure(
@@ -208,7 +208,7 @@ struct GitMirrorTests {
     }
   }
 
-  @Test func sshTrustsOnlyHostsThatItKnows() async throws {
+  @Test(.integration) func sshTrustsOnlyHostsThatItKnows() async throws {
     let origin = try Origin()
     let remote = try GitServers.shell(origin.folder.path, scratch: origin.scratch.path)
     let tip = try origin.push(["a.yaml": "x: 2\n"])

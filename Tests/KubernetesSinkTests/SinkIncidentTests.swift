@@ -9,7 +9,7 @@ import Testing
 struct SinkIncidentTests {
   /// Invariants: a rollback stays, only a harmful value is taken back, an acceptance is true of every pod, and the
   /// last good commit arrives once the workloads are healthy.
-  @Test func noIncidentUndoesARollbackOrLosesAGoodCommit() {
+  @Test(.integration) func noIncidentUndoesARollbackOrLosesAGoodCommit() {
     let harmful: [UInt8] = [ModelDeployment.crashingValue, ModelDeployment.hangingValue]
     let seeds: UInt64 =
       ProcessInfo.processInfo.environment["MODEL_SEEDS"].flatMap { UInt64($0) } ?? 300

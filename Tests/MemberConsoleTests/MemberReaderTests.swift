@@ -10,7 +10,9 @@ import Testing
 
 @Suite(.onSeparateThreads) struct MemberReaderTests {
   /// Each revision of a random history is compared with a dictionary, for a user who may read a part.
-  @Test(arguments: 1...3 as ClosedRange<UInt64>) func aViewerSeesWhatAModelHas(seed: UInt64)
+  @Test(.integration, arguments: 1...3 as ClosedRange<UInt64>) func aViewerSeesWhatAModelHas(
+    seed: UInt64
+  )
     async throws
   {
     let folder = FileManager.default.temporaryDirectory.path + "/" + UUID().uuidString

@@ -170,7 +170,7 @@ import Testing
 
   /// The disk writes either the marker or the records of a batch to a wrong block, over the data
   /// there. It completes the two writes in either order.
-  @Test(arguments: [40, 3_000, 12_000], [1, 2, 3])
+  @Test(.integration, arguments: [40, 3_000, 12_000], [1, 2, 3])
   func aWriteInTheWrongPlaceIsRestoredOrReported(bytes: Int, count: Int) throws {
     let folder = try TemporaryFolder()
     let large = SegmentLimits(segmentBytes: 1 << 20, zeroedAheadBytes: 64 << 10)

@@ -1,8 +1,9 @@
 import RecordModel
+import TestSupport
 import Testing
 
 /// Tests of every way in which an owner can merge a pull request of the console, and of the repairs.
-struct MergeMatrixTests {
+@Suite(.integration) struct MergeMatrixTests {
   private typealias Person = MergeHistory.Person
 
   enum Method: CaseIterable {

@@ -55,7 +55,9 @@ import TextCoding
   }
 
   /// An attacker can mend the checksum, so these values have a right one.
-  @Test(arguments: SealingAlgorithm.allCases) func noForgedValueOpens(_ algorithm: SealingAlgorithm)
+  @Test(.integration, arguments: SealingAlgorithm.allCases) func noForgedValueOpens(
+    _ algorithm: SealingAlgorithm
+  )
     throws
   {
     let keys = [try key(algorithm), try PrivateSealingKey(.x25519)]

@@ -98,7 +98,7 @@ struct CertifiedUsersTests {
   }
 
   /// aetcd has no setting for TLS, and takes another channel.
-  @Test(.enabled(if: hasPythonClients), arguments: ["etcd3", "etcd3gw", "aetcd"])
+  @Test(.integration, .enabled(if: hasPythonClients), arguments: ["etcd3", "etcd3gw", "aetcd"])
   func clientsOfPythonWorkOverTLS(client: String) async throws {
     let python = try #require(pythonOfClient(client))
     let user = try issue(.user, "alice")

@@ -54,7 +54,7 @@ struct ClusterEndToEndTests {
     }
   }
 
-  @Test func nothingAcknowledgedIsLostWhileMembersComeAndGo() async throws {
+  @Test(.integration) func nothingAcknowledgedIsLostWhileMembersComeAndGo() async throws {
     try await ClusterFixture().run { cluster in
       try await withConfigClient(endpoints: cluster.fixture.endpoints, timeout: .patience) {
         client in
@@ -90,7 +90,7 @@ struct ClusterEndToEndTests {
   /// Bundle with the history of a real organisation.
   private static let bundle = ExternalSuite.kubernetesHistory.url.path
 
-  @Test(.needs(.kubernetesHistory))
+  @Test(.integration, .needs(.kubernetesHistory))
   func aRealHistoryEndsEqualOnEveryMember() async throws {
     let folder = try TemporaryFolder()
     let clone = folder.path + "/clone"
@@ -147,7 +147,7 @@ struct ClusterEndToEndTests {
     }
   }
 
-  @Test func etcdctlWorksUnchanged() async throws {
+  @Test(.integration) func etcdctlWorksUnchanged() async throws {
     let programs = ["etcdctl", Self.etcdctl35].compactMap { $0 }.filter { program in
       (try? execute(program, ["version"], environment: ["ETCDCTL_API": "3"]).status) == 0
     }

@@ -33,19 +33,19 @@ struct HTTPAndClientsTests {
   }
 
   /// Uses the official gRPC client for Python.
-  @Test(.enabled(if: pythonOfClient("grpcio") != nil))
+  @Test(.integration, .enabled(if: pythonOfClient("grpcio") != nil))
   func whatCanBeCalledIsDiscovered() async throws {
     let python = try #require(pythonOfClient("grpcio"))
     try await run(python, "discovery", separatingPort: false)
   }
 
-  @Test(.enabled(if: hasPythonClients), arguments: ["etcd3", "aetcd"])
+  @Test(.integration, .enabled(if: hasPythonClients), arguments: ["etcd3", "aetcd"])
   func clientsOfPythonLogIn(client: String) async throws {
     let python = try #require(pythonOfClient(client))
     try await run(python, "auth", first: [client], separatingPort: true)
   }
 
-  @Test(.enabled(if: hasPythonClients), arguments: ["etcd3", "etcd3gw", "aetcd"])
+  @Test(.integration, .enabled(if: hasPythonClients), arguments: ["etcd3", "etcd3gw", "aetcd"])
   func clientsOfPythonWorkUnchanged(client: String) async throws {
     let python = try #require(pythonOfClient(client))
     try await run(python, "\(client)_client", separatingPort: true)

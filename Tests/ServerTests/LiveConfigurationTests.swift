@@ -107,7 +107,9 @@ import Testing
     }
   }
 
-  @Test func snapshotsAreWholeAndInOrderWhileMembersFailAndHistoryIsCompacted() async throws {
+  @Test(.integration) func snapshotsAreWholeAndInOrderWhileMembersFailAndHistoryIsCompacted()
+    async throws
+  {
     try await run(members: 3) { cluster, client, settings in
       let live = try await Live(settings)
       async let _ = live.run()

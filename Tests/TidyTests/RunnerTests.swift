@@ -2,7 +2,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// Tests of `Scripts/test.py` and of the list that divides the tests into tiers.
+/// Tests of `Scripts/test.py`.
 @Suite(.onSeparateThreads) struct RunnerTests {
   /// Runs a tier with a shell script in place of the test program.
   private func run(script: String, flags: [String] = []) throws -> (
@@ -37,19 +37,12 @@ import Testing
     #expect(output.hasSuffix("Unfinished:\nA.B/hangs()\n"))
   }
 
-  /// A renamed test would otherwise move to the quick tier unnoticed.
-  @Test func everyIntegrationTestExists() throws {
-    let tests: String = repository.path + "/Tests"
-    let list = try String(contentsOfFile: tests + "/integration.txt", encoding: .utf8)
-    for line in list.split(separator: "\n") where !line.hasPrefix("#") {
-      let names: [Substring] = line.split { $0 == "." || $0 == "/" }
-      let declarations: [String] =
-        ["struct \(names[1]) "] + names.dropFirst(2).map { "func \($0)(" }
-      for declaration in declarations {
-        let status: Int32 = try execute("grep", ["-rqF", declaration, "\(tests)/\(names[0])"])
-          .status
-        #expect(status == 0, "\(line)")
-      }
-    }
+  @Test func theQuickTierLeavesOutTheMarkedSuitesAndFunctions() throws {
+    let output: String = try run(script: #"[ "$3" = --skip ] && printf %s "$4""#).output
+    let pattern: Regex<AnyRegexOutput> = try Regex(output)
+    #expect("CLITests.PatroniTests/patroniFailsOver(overTLS:)".contains(pattern))
+    #expect("CLITests.ManualTests/everyExampleWorks(page:)".contains(pattern))
+    #expect(!"CLITests.ManualTests/anotherTest()".contains(pattern))
+    #expect(!"TidyTests.RunnerTests/aRunThatHangsIsStoppedAndNamesItsTest()".contains(pattern))
   }
 }

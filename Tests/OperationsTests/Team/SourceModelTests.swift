@@ -39,7 +39,9 @@ import Testing
     #expect(team.values()["/doc/list"]?.contains(later.new) == true)
   }
 
-  @Test(arguments: first..<(first + seeds)) func theInvariantsHold(seed: Int) async throws {
+  @Test(.integration, arguments: first..<(first + seeds)) func theInvariantsHold(seed: Int)
+    async throws
+  {
     let team = try Team(seed: seed)
     do {
       try await team.reconcile()

@@ -8,7 +8,7 @@ import Testing
 /// Sends the same random requests to this server and to a real etcd, and compares the answers.
 ///
 /// `DIFFERENTIAL_REQUESTS` sets their number, `DIFFERENTIAL_SEED` the seed.
-@Suite(.serialized)
+@Suite(.integration, .serialized)
 struct EtcdDifferentialTests {
   static func setting(_ name: String) -> Int? {
     ProcessInfo.processInfo.environment[name].flatMap(Int.init)
