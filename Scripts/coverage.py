@@ -23,7 +23,7 @@ File: TypeAlias = dict[str, Any]
 
 def measure(target: str) -> list[File]:
     """Runs the tests of a target, and returns the report about its files."""
-    environment = {**os.environ, "ONLY": target}
+    environment = {**os.environ, "ONLY": target, "INTEGRATION": "1"}
     scratch = ["--scratch-path", SCRATCH]
     result = subprocess.run(
         ["swift", "test", "--enable-code-coverage", *scratch],

@@ -106,7 +106,9 @@ class Follower:
     def reset_after_fork(self) -> None:
         """Continues as a new instance. A candidate's ETag names the process that got it."""
         seen, using = (re.sub(r"-p\d+", "", tag) for tag in (self._last.seen, self._last.using))
-        self._last = replace(self._last, seen=seen, using=using)
+        # With a revision, the relay would take a withdrawn candidate for values that it has lost.
+        revision = self._last.revision if seen == self._last.seen else None
+        self._last = replace(self._last, seen=seen, using=using, revision=revision)
         self._must_move = False
         self._closed = threading.Event()
         self._sending = threading.Lock()

@@ -9,17 +9,22 @@ final class ClientRestoreGuard: Sendable {
   /// The longest wait of a request that is held. No change announces the end of the hold.
   static let retryInterval: Duration = .seconds(5)
 
-  private let wait = Mutex(ClientRestoreWait())
+  private let waits = Mutex(ClientRestoreWaits())
 
   /// Returns true if a client's version may be from another history than the replica.
   func suspects(_ request: ConfigRequest, of content: PrefixContent, in replica: Replica) -> Bool {
-    // A canary's version is not the live one of any revision.
-    guard case .revision(let theirs) = request.held, request.process == nil,
-      (try? content.live.get()).map({ request.knownVersions.contains($0.tag) }) != true
+    let current: [String] = [content.live, content.candidate].compactMap { try? $0?.get().tag }
+    guard case .revision(let theirs) = request.held,
+      !request.knownVersions.contains(where: current.contains)
     else { return false }
-    if theirs > replica.revision.rawValue { return true }
-    if wait.withLock({ $0.isOpen(at: ContinuousClock.now.uptime) }) { return true }
-    guard !request.knownVersions.isEmpty, content.lastPut <= theirs,
+    let version: ClientRestoreWaits.Version = Self.version(of: request, at: theirs)
+    if theirs > replica.revision.rawValue
+      || waits.withLock({ $0.isWaiting(for: version, at: ContinuousClock.now.uptime) })
+    {
+      return true
+    }
+    // A canary's version is not the live one of any revision.
+    guard request.process == nil, !request.knownVersions.isEmpty, content.lastPut <= theirs,
       let earlier: ReplicaState = replica.state(at: Revision(theirs))
     else { return false }
     // No put explains the difference, so only a deletion could.
@@ -37,13 +42,16 @@ final class ClientRestoreGuard: Sendable {
     else { return nil }
     let client: RestoreWait.Position = (keeper.savedCluster ?? 0, theirs)
     let origin: StoreOrigin = keeper.origin
-    // A prefix may be wider than its sources.
-    let key: String =
-      origin.currentPrefixes.first { $0.utf8.starts(with: request.subject.utf8) } ?? request.subject
-    return wait.withLock {
+    return waits.withLock {
       $0.reason(
-        toHold: client, against: (cluster, content.lastPut), at: key, origin: origin,
-        now: ContinuousClock.now.uptime)
+        toKeep: Self.version(of: request, at: theirs), at: client,
+        against: (cluster, content.lastPut), origin: origin, now: ContinuousClock.now.uptime)
     }
+  }
+
+  private static func version(of request: ConfigRequest, at revision: Int64)
+    -> ClientRestoreWaits.Version
+  {
+    .init(of: request.subject, name: request.knownVersions.first ?? String(revision))
   }
 }

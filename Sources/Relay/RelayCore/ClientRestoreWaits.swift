@@ -1,0 +1,54 @@
+package import RecordModel
+
+/// Applies `RestoreWait` to the versions that HTTP clients have. A relay whose disk was restored together with a
+/// member's agrees with the store, so only its clients show that both have gone back.
+///
+/// Each version has its own wait, so that no client can hold up those with other values.
+package struct ClientRestoreWaits: Sendable {
+  /// A client's copy of a prefix or key.
+  package struct Version: Hashable, Sendable {
+    let subject: String
+    /// The hash in its ETag, or its revision if it has none.
+    let name: String
+
+    package init(of subject: String, name: String) {
+      self.subject = subject
+      self.name = name
+    }
+  }
+
+  /// The most versions that are remembered. Beyond it, all are forgotten, and their waits start again.
+  private static let limit: Int = 10_000
+
+  private var waits: [Version: (wait: RestoreWait, start: Duration)] = [:]
+
+  package init() {}
+
+  /// Returns true while the reconciler may be replaying the commits that led to a lost version. Their new revisions
+  /// can overtake the client's.
+  package func isWaiting(for version: Version, at now: Duration) -> Bool {
+    waits[version].map { now - $0.start < RestoreWait.noticeTime } ?? false
+  }
+
+  /// Returns the reason why a version from another history stays in use; nil if the store's replaces it.
+  ///
+  /// - Parameter client: the client's revision, with the cluster of the relay's saved replica.
+  package mutating func reason(
+    toKeep version: Version, at client: RestoreWait.Position, against store: RestoreWait.Position,
+    origin: StoreOrigin, now: Duration
+  ) -> RestoreWait.Reason? {
+    // A prefix may be wider than its sources.
+    let key: String =
+      origin.currentPrefixes.first { $0.utf8.starts(with: version.subject.utf8) } ?? version.subject
+    var entry: (wait: RestoreWait, start: Duration) = waits[version] ?? (RestoreWait(), now)
+    do {
+      try entry.wait.check(
+        client, against: store, differingIn: [Array(key.utf8)], origin: origin, at: now)
+      return nil
+    } catch {
+      if waits[version] == nil, waits.count == Self.limit { waits = [:] }
+      waits[version] = entry
+      return error
+    }
+  }
+}
