@@ -1,6 +1,9 @@
+import RecordModel
 import RelayCore
-import Store
+import Synchronization
 import Testing
+
+@testable import Store
 
 struct FollowerStateTests {
   private var state = FollowerState(prefixes: [.prefix("/app/")], maxBytes: 1_000)
@@ -17,6 +20,34 @@ struct FollowerStateTests {
     _ = try state.verify(
       nil, against: [], in: [.prefix("/app/")], at: .init(cluster: 1, revision: Revision(1)))
     #expect(state.react(to: .denied).copy == .erase)
+  }
+
+  @Test(arguments: [(UInt64(7), true), (0, true), (8, false)])
+  mutating func onlyAStoreThatMayBeARestoredDiskGetsTimeToCatchUp(epoch: UInt64, waits: Bool) {
+    func items(at revision: Int64) -> [ReplicaItem] {
+      [
+        ReplicaItem(
+          KeyValue(
+            key: "/app/size", value: Array("\(revision)".utf8), createRevision: Revision(2),
+            modRevision: Revision(revision), version: 1, lease: 0))
+      ]
+    }
+    let replica = Replica(
+      of: [.prefix("/app/")], cluster: 1, revision: Revision(10), items: items(at: 10),
+      historyBytes: 1_000)
+    replica.secretsEpoch.store(7, ordering: .releasing)
+    var origin = StoreOrigin()
+    origin.currentPrefixes = ["/app/"]
+    origin.secretsEpoch = epoch
+    var failure: FollowerState.Failure?
+    do {
+      try state.checkRestore(
+        of: replica, against: items(at: 3), at: .init(cluster: 1, revision: Revision(3)),
+        head: Revision(3), origin: origin, now: .zero)
+    } catch {
+      failure = error
+    }
+    #expect(failure == (waits ? .lagging : nil))
   }
 
   @Test mutating func aHistoryThatStaysLostIsNotRetriedInALoop() {

@@ -1,5 +1,6 @@
 package import RecordModel
 package import Store
+import Synchronization
 
 /// The decisions of a relay about its upstream: where to continue, which keys may replace the replica, and
 /// what to do after a failure. The last good copy is given up only if its permission is gone.
@@ -115,10 +116,14 @@ package struct FollowerState: Sendable {
       !present.contains($0.item.key) && !ReservedKeys.contains($0.item.key.bytes)
     }
     let differing: [[UInt8]] = (changed + removed).map(\.item.key.bytes)
+    // A rebuilt cluster may have the same ID, but has another keyring.
+    let epochs: [UInt64] = [replica.secretsEpoch.load(ordering: .acquiring), origin.secretsEpoch]
+    let known: [UInt64] = epochs.contains(0) ? [0, 0] : epochs
     var reason: RestoreWait.Reason?
     do {
       try wait.check(
-        (replica.cluster, replica.revision.rawValue), against: (start.cluster, lastPut.rawValue),
+        (replica.cluster ^ known[0], replica.revision.rawValue),
+        against: (start.cluster ^ known[1], lastPut.rawValue),
         differingIn: differing, origin: origin, at: now)
     } catch {
       reason = error

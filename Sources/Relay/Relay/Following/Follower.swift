@@ -135,6 +135,8 @@ final class Follower: Sendable {
     guard result != .resume || epoch != 0 && epoch != origin.secretsEpoch else {
       return supply(secretsOf: items)
     }
+    // The relay has waited for the source on behalf of its HTTP clients.
+    if result == .restore { keeper.savedCluster = nil }
     load(items, of: ranges, at: start)
     if result == .restore { changed(.restore) }
   }

@@ -76,8 +76,11 @@ final class ReplicaKeeper: Sendable {
     get { state.withLock { $0.origin } }
     set { state.withLock { $0.origin = newValue } }
   }
-  /// The cluster of the replica that the relay has started from; nil if it had none.
-  var savedCluster: UInt64? { state.withLock { $0.savedCluster } }
+  /// The cluster of the replica that the relay has started from; nil if it had none, or has since found another history.
+  var savedCluster: UInt64? {
+    get { state.withLock { $0.savedCluster } }
+    set { state.withLock { $0.savedCluster = newValue } }
+  }
   var applied: Revision { state.withLock { $0.applied } }
 
   func contact(since arrival: ContinuousClock.Instant) -> Delivery.Contact {
