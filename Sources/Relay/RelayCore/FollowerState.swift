@@ -115,7 +115,11 @@ package struct FollowerState: Sendable {
     let removed: [ReplicaItem] = prefixes.flatMap { own.items(in: $0) }.filter {
       !present.contains($0.item.key) && !ReservedKeys.contains($0.item.key.bytes)
     }
-    let differing: [[UInt8]] = (changed + removed).map(\.item.key.bytes)
+    // Holding equal values would only keep canaries from the rollout that ends the lag.
+    let replaced: [ReplicaItem] = changed.filter {
+      $0.value == nil || own.item($0.item.key)?.value != $0.value
+    }
+    let differing: [[UInt8]] = (replaced + removed).map(\.item.key.bytes)
     // A rebuilt cluster may have the same ID, but has another keyring.
     let epochs: [UInt64] = [replica.secretsEpoch.load(ordering: .acquiring), origin.secretsEpoch]
     let known: [UInt64] = epochs.contains(0) ? [0, 0] : epochs
@@ -129,7 +133,9 @@ package struct FollowerState: Sendable {
       reason = error
     }
     // In another history, the replica's revision may have any old keys.
-    if wait.hasDiverged, !differing.isEmpty, start.revision != head { throw .historyLost }
+    if start.revision != head, differing.isEmpty ? !changed.isEmpty : wait.hasDiverged {
+      throw .historyLost
+    }
     if let reason { throw reason == .lagging ? .lagging : .noLiveSource }
     knownSources = sources
   }
