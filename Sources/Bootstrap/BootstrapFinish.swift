@@ -107,7 +107,7 @@ package struct BootstrapFinish: Sendable {
   /// A host's disk may have been restored from before a revocation.
   private func outdatedRevocations() async throws -> [String] {
     guard directory.has(CertificateLedger.crlName) else { return [] }
-    let list: Data = try Data(contentsOf: URL(filePath: directory.path(CertificateLedger.crlName)))
+    let list = try Data(contentsOf: URL(filePath: directory.path(CertificateLedger.crlName)))
     var found: [String] = []
     for endpoint in state.endpoints {
       let isCurrent: Bool = try await withConfigClient(

@@ -100,7 +100,7 @@ extension PrivateAuthority {
     guard try certificate.extensions.keyUsage?.cRLSign != false else {
       throw TLSSettingsError("the CA's certificate lacks the key usage cRLSign")
     }
-    var content: CRLFile = try CRLFile(updating: file)
+    var content = try CRLFile(updating: file)
     let own: [SignedCRL] = content.lists.filter(isOwn)
     var known: Set<CertificateSerial> = []
     var entries: [[UInt8]] = own.flatMap { zip($0.serials, $0.entries) }
