@@ -31,7 +31,7 @@ struct MarkTests {
   }
 
   private func missingGrant() async throws -> String? {
-    try await RecordReader(TargetRecords(target: target)).status(of: "default")?.markDenial?.prefix
+    try await RecordReader(target).status(of: "default")?.markDenial?.prefix
   }
 
   @Test func marksChangeInTheTransactionOfTheirCommit() async throws {
@@ -43,7 +43,7 @@ struct MarkTests {
     #expect(
       try revision(of: "/a/v") == 3 && revision(of: "/a/n") == 3,
       "a new type is a change of the key")
-    let entry: AuditEntry? = try await RecordReader(TargetRecords(target: target)).entries(at: [3])[
+    let entry: AuditEntry? = try await RecordReader(target).entries(at: [3])[
       3]
     #expect(entry?.applied?.counts == CommitRecord.Counts(keys: 4, puts: 3, deletes: 2))
     #expect(entry?.typeChange(of: Array("/a/n".utf8))?.text == "number → string")

@@ -10,7 +10,7 @@ struct ProvenanceTests {
 
   private func authors(of keys: [String], after source: ScriptedSource) async throws -> [String?] {
     _ = try await reconciler(source, target).run(ReconcileOptions())
-    let records = RecordReader(TargetRecords(target: target))
+    let records = RecordReader(target)
     let versions: [KeyVersion] = try keys.map {
       KeyVersion(
         key: Array($0.utf8), revision: try #require(try target.item(Array($0.utf8))).modRevision)
@@ -82,7 +82,7 @@ struct ProvenanceTests {
     ]
     let repair: CommitID = commit("b.yaml", "y: 2", by: "ann@b")
     #expect(try await authors(of: ["/a/admins"], after: source) == ["cy@b"])
-    let records = RecordReader(TargetRecords(target: target))
+    let records = RecordReader(target)
     let applied: AppliedCommit = try #require(await records.commit(repair, of: "default"))
     let included: [IncludedCommit] = try #require(applied.record.includes)
     #expect(included.map(\.facts.commit) == waiting)

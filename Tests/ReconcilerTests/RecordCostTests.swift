@@ -59,7 +59,7 @@ struct RecordCostTests {
   }
 
   private let target: NotingTarget = NotingTarget()
-  private var records: RecordReader { RecordReader(TargetRecords(target: target)) }
+  private var records: RecordReader { RecordReader(target) }
 
   private func start(_ source: ScriptedSource) -> SourceReconciler {
     SourceReconciler(source: source, target: target, clock: fixedClock())

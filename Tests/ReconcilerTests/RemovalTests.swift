@@ -22,7 +22,7 @@ struct RemovalTests {
       .remove("old", keepingKeys: false, by: "ada", reason: "moved")
     #expect(deleted == 2)
     #expect(target.content == ["/new/b/z": "1", "/old/by-hand": "3"])
-    let records = RecordReader(TargetRecords(target: target)) { Issue.record("\($0) is damaged") }
+    let records = RecordReader(target) { Issue.record("\($0) is damaged") }
     #expect(try await records.sources() == ["new"])
     let removals = try target.items(under: Array(ReservedKeys.removals.utf8))
     let record: RemovalRecord = try ReservedKeys.decode(from: #require(removals.first).value)
@@ -47,7 +47,7 @@ struct RemovalTests {
         fences: [], puts: [], deletes: [Array(ReservedKeys.lease(of: "big").utf8)]))
     #expect(
       try await sourceOperator.remove("big", keepingKeys: false, by: "ada", reason: "typo") == 0)
-    let records = RecordReader(TargetRecords(target: target))
+    let records = RecordReader(target)
     #expect(try await records.sources().isEmpty)
   }
 }

@@ -45,14 +45,12 @@ public protocol ConfigSource: Sendable {
 }
 
 /// A store that receives configuration: any that speaks the etcd API.
-public protocol ConfigTarget: Sendable {
+public protocol ConfigTarget: RecordStore {
   /// Returns every key under a prefix, all as of one revision.
   func items(under prefix: [UInt8]) async throws -> [StoredItem]
   func item(_ key: [UInt8]) async throws -> StoredItem?
   /// Returns the keys under a prefix without the reserved ones. The default reads those too.
   func unreservedItems(under prefix: [UInt8]) async throws -> [StoredItem]
-  /// Returns some of the records of sources. The default reads their whole range.
-  func records(matching query: RecordQuery) async throws -> RecordPage
   func commit(_ transaction: StoreTransaction) async throws -> CommitOutcome
   /// Grants a lease for `StoreTransaction.leasedPuts`, and returns its id. The default refuses.
   func grantLease(seconds: Int64) async throws -> Int64
@@ -65,8 +63,6 @@ public protocol ConfigTarget: Sendable {
   func access(ofRoles roles: [String], users: [ExactText]) async throws -> StoredAccess
   /// Returns true unless every client is known to have access to every key. The default is false.
   func restrictsAccess() async -> Bool
-  /// Returns the authenticated user who wrote a key at a revision; nil if the store doesn't know.
-  func author(of key: [UInt8], at revision: Int64) async throws -> String?
   /// Returns the facts that show a restore. The default knows of none.
   func origin() async throws -> StoreOrigin
   /// Reports the revision and the keys of each change under a prefix, until the watch fails or is

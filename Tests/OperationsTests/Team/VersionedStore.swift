@@ -4,7 +4,7 @@ import Records
 import Synchronization
 
 /// A store in memory that keeps every revision.
-final class VersionedStore: ConfigTarget, RecordStore {
+final class VersionedStore: ConfigTarget {
   private let revisions = Mutex<[[[UInt8]: StoredItem]]>([[:]])
 
   private let restored = Mutex<Int64?>(nil)

@@ -2,7 +2,7 @@ import RecordModel
 package import StoreModel
 
 /// A store from which records are read.
-package protocol RecordStore: Sendable {
+public protocol RecordStore: Sendable {
   func records(matching query: RecordQuery) async throws -> RecordPage
   /// Returns the authenticated user who wrote a key at a revision; nil if the store doesn't know.
   func author(of key: [UInt8], at revision: Int64) async throws -> String?

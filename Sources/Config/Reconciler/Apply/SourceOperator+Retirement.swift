@@ -9,8 +9,7 @@ extension SourceOperator {
     let decision = DecisionRecord(.retire, by: by, reason: reason, time: now)
     // A reconciler that takes over after this read writes the record, which fences the transaction.
     try await write(decision, of: name, to: ReservedKeys.registration(of: name)) { _ in
-      let status: SourceStatus? = try await StateReader(target: target, source: name).records
-        .status(of: name)
+      let status: SourceStatus? = try await RecordReader(target).status(of: name)
       if let active: String = status?.reconciler {
         throw ReconcileError.reconciled(source: name, by: active)
       }

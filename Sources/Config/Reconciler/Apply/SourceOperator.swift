@@ -32,8 +32,8 @@ public struct SourceOperator: Sendable {
     var record = SuspensionRecord(isSuspended: isSuspended, by: by, reason: reason, time: now)
 
     if catchUp == .byReplay, !isSuspended { record.isReplay = true }
-    let status: SourceStatus? = try await StateReader(target: target, source: name).records.status(
-      of: name)?.afterRestore(in: try await target.origin(), now: clock.now())
+    let status: SourceStatus? = try await RecordReader(target).status(of: name)?
+      .afterRestore(in: try await target.origin(), now: clock.now())
     record = status?.carryingRestore(into: record) ?? record
     guard !servesBackup || status?.restore != nil else {
       throw ReconcileError.target(.refused("the source is not waiting after a restore"))
@@ -92,8 +92,7 @@ public struct SourceOperator: Sendable {
   ) async throws -> Bool {
     if try await abort(commit, of: name, by: by, reason: reason) { return true }
     let applied = Array((ReservedKeys.commits(of: name) + commit.text).utf8)
-    let records: RecordReader = StateReader(target: target, source: name).records
-    if let carrier: CommitRecord = try await records.entry(
+    if let carrier: CommitRecord = try await RecordReader(target).entry(
       carrying: commit.text, of: name, limit: BacklogLimits.batch)?.applied,
       carrier.files != nil || carrier.validCommits.contains(where: { $0.commit == commit })
     {

@@ -88,9 +88,7 @@ extension SourceReconciler {
   func kinship(_ opening: Opening, isFresh: Bool) async throws -> Kinship {
     // An earlier run has found out already.
     if memory.name == opening.name { return .ours }
-    guard let head = try await StateReader(target: target, source: opening.name).head() else {
-      return .ours
-    }
+    guard let head = try await RecordReader(target).head(of: opening.name) else { return .ours }
     if !isFresh, try await !source.hasFetched(head.commit) { return .unknown }
     return try await source.isAncestor(head.commit, of: opening.tip) ? .ours : .anothers
   }
@@ -110,7 +108,7 @@ extension SourceReconciler {
     if let name = options.name { return name }
     guard declared == Settings().name else { return declared }
     if let known = memory.name { return known }
-    let records: RecordReader = StateReader(target: target, source: declared).records
+    let records = RecordReader(target)
     guard try await records.head(of: declared) == nil else { return declared }
     let sources: [String] = try await records.sources()
     guard sources.count == 1, let head = try await records.head(of: sources[0]),

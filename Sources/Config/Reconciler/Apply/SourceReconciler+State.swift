@@ -22,11 +22,6 @@ extension SourceReconciler {
     }
   }
 
-  /// Returns true if a commit of the source was applied.
-  func exists(_ name: String) async throws -> Bool {
-    try await StateReader(target: target, source: name).head() != nil
-  }
-
   var now: String { timestamp(secondsSince1970: clock.now()) }
 
   /// Records the state of the source if it has changed. A missing record means `running`.

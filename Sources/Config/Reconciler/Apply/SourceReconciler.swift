@@ -1,5 +1,6 @@
 public import Compiler
 public import RecordModel
+import Records
 
 /// A reconciler of one source: it applies the commits to a target in first-parent order, each as one
 /// transaction.
@@ -89,7 +90,7 @@ public struct SourceReconciler: Sendable {
       guard !isDoubted, let known = options.name ?? memory.name else { throw error }
       // A single run tells its caller, and leaves no trace of a source that it could not create.
       var mustNote = options.isRepeated
-      if !mustNote { mustNote = (try? await exists(known)) == true }
+      if !mustNote { mustNote = (try? await RecordReader(target).head(of: known)) != nil }
       if mustNote { try? await note((.stopped, "\(error)"), of: known) }
       throw error
     }

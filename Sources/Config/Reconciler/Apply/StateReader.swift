@@ -8,7 +8,7 @@ struct StateReader {
   /// Returns the keys of an applied commit; nil if they are unavailable. They only save lookups.
   var keySpace: @Sendable (CommitID) async -> KeySpace? = { _ in nil }
 
-  var records: RecordReader { RecordReader(TargetRecords(target: target)) }
+  var records: RecordReader { RecordReader(target) }
 
   /// Reads the state of the source. If the head has not moved since an earlier run, most of that
   /// run's state is used again.

@@ -1,19 +1,6 @@
 import RecordModel
 public import Records
 
-/// The records in a reconciler's target.
-struct TargetRecords: RecordStore {
-  let target: any ConfigTarget
-
-  func author(of key: [UInt8], at revision: Int64) async throws -> String? {
-    try await target.author(of: key, at: revision)
-  }
-
-  func records(matching query: RecordQuery) async throws -> RecordPage {
-    try await target.records(matching: query)
-  }
-}
-
 extension ConfigTarget {
   public func unreservedItems(under prefix: [UInt8]) async throws -> [StoredItem] {
     try await items(under: prefix).filter { !ReservedKeys.contains($0.key) }
