@@ -37,14 +37,14 @@ public struct SourceReconciler: Sendable {
   /// - Throws: `ReconcileError`, or the source's error. Commits that were applied before stay applied.
   public func run(
     _ options: ReconcileOptions, began: (Int) -> Void = { _ in },
-    finished: (CommitFacts, CommitResult) -> Void = { _, _ in }
+    finished: @escaping (CommitFacts, CommitResult) -> Void = { _, _ in }
   ) async throws -> ReconcileReport {
     try await run(options, from: try await open(options), began: began, finished: finished)
   }
 
   func run(
     _ options: ReconcileOptions, from opening: Opening, began: (Int) -> Void = { _ in },
-    finished: (CommitFacts, CommitResult) -> Void
+    finished: @escaping (CommitFacts, CommitResult) -> Void
   ) async throws -> ReconcileReport {
     try await recordingStops(options) {
       let reader = StateReader(target: target, source: opening.name) { [source, cache] commit in

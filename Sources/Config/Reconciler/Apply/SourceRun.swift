@@ -6,8 +6,6 @@ import Records
 /// A run of a reconciler: it applies the commits that the store lacks, then restores the keys that
 /// other clients have changed.
 final class SourceRun {
-  typealias Observer = (CommitFacts, CommitResult) -> Void
-
   let store: SourceStore
   let secrets: SecretSync
   let restore: RestoreTracker
@@ -39,7 +37,9 @@ final class SourceRun {
   /// - Parameters:
   ///   - began: gets the number of commits to validate.
   ///   - finished: gets each commit and its result, in order.
-  func complete(began: (Int) -> Void, finished: Observer) async throws {
+  func complete(began: (Int) -> Void, finished: @escaping (CommitFacts, CommitResult) -> Void)
+    async throws
+  {
     let options: ReconcileOptions = inputs.options
     if let expected = options.expectedHeadRevision, expected != store.actual.headRevision {
       throw ReconcileError.stale(
@@ -51,13 +51,12 @@ final class SourceRun {
     defer { memory.backlog = cache }
     defer { store.keepTimeline() }
     let runner = StepRunner(
-      writer: RevisionWriter(
-        inputs: inputs, store: store, secrets: secrets, marks: marks), restore: restore,
-      cache: cache, memory: memory, report: report)
+      writer: RevisionWriter(inputs: inputs, store: store, secrets: secrets, marks: marks),
+      restore: restore, cache: cache, memory: memory, report: report, finished: finished)
     // An emergency rollback changes keys without writing the head.
     if store.actual.hold != nil { store.actual.forgetItems() }
     guard store.actual.mode != .suspended || options.plansAhead else {
-      report = try await runner.run(reporting: finished)
+      report = try await runner.run()
       return describeStore()
     }
     let isFirstRead: Bool = !store.actual.prefixes.contains(report.prefix)
@@ -74,7 +73,7 @@ final class SourceRun {
       }
     }
     try options.checkItems(store.actual)
-    report = try await runner.run(reporting: finished)
+    report = try await runner.run()
     describeStore()
     if looksForDrift || marks.hasUnfinishedMarks { try await restoreKeys(runner.observer) }
     await marks.recordMarkPermission()

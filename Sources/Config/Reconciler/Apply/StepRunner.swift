@@ -11,6 +11,8 @@ final class StepRunner {
   private let validator: StoreValidator
   private let records: GateRecords
   private let candidates: CandidateWriter
+  /// Gets each commit and its result, in order.
+  private let finished: (CommitFacts, CommitResult) -> Void
   private var report: ReconcileReport
   /// The refused commits that the run has reported.
   private var reported: Set<CommitID> = []
@@ -19,8 +21,9 @@ final class StepRunner {
 
   init(
     writer: RevisionWriter, restore: RestoreTracker, cache: BacklogCache, memory: ReconcilerMemory,
-    report: ReconcileReport
+    report: ReconcileReport, finished: @escaping (CommitFacts, CommitResult) -> Void
   ) {
+    self.finished = finished
     self.writer = writer
     self.report = report
     inputs = writer.inputs
@@ -37,14 +40,13 @@ final class StepRunner {
       restore: restore)
   }
 
-  /// - Parameter finished: gets each commit and its result, in order.
-  func run(reporting finished: SourceRun.Observer) async throws -> ReconcileReport {
+  func run() async throws -> ReconcileReport {
     while true {
       try Task.checkCancellation()
       Watchdog.noteProgress()
       do {
         let backlog: Backlog = try await observer.observe()
-        if try await !perform(backlog.next(), in: backlog, finished) { break }
+        if try await !perform(backlog.next(), in: backlog) { break }
       } catch {
         try await recover(from: error)
       }
@@ -56,29 +58,27 @@ final class StepRunner {
   }
 
   /// - Returns: false if there is nothing more to do.
-  private func perform(_ step: Step, in backlog: Backlog, _ finished: SourceRun.Observer)
-    async throws -> Bool
-  {
+  private func perform(_ step: Step, in backlog: Backlog) async throws -> Bool {
     switch step {
     case .apply(let revisions):
       let fences: [StoreTransaction.Fence] =
         records.isRead && backlog.staging != nil ? [records.current.fence] : []
-      try await apply(revisions, in: backlog, finished) {
+      try await apply(revisions, in: backlog) {
         ($0.outcome(.reverted), StoreTransaction(fences: fences))
       }
     case .promote(let revisions):
-      try await apply(revisions, in: backlog, finished) {
+      try await apply(revisions, in: backlog) {
         try records.promoting($0, inAttempt: backlog.rollout.record?.attempt)
       }
-    case .rollBackFirst(let revert): try await rollBack(with: revert, in: backlog, finished)
-    case .restore(let catchUp): return try await restore(catchUp, finished)
+    case .rollBackFirst(let revert): try await rollBack(with: revert, in: backlog)
+    case .restore(let catchUp): return try await restore(catchUp)
     case .endRestore:
       try await store.write(
         SuspensionRecord(
           isSuspended: false, by: "configsync",
           reason: "the restored store lacks no commit that was live", time: inputs.now))
     case .cancelOverride:
-      try await reportRefusals(among: backlog.commits[...], to: finished)
+      try await reportRefusals(among: backlog.commits[...])
       try await cancelOverride()
     case .refuse(let revision, let error):
       observer.reader.refuse(revision, for: [error], given: [.retry(at: .zero)])
@@ -86,19 +86,17 @@ final class StepRunner {
       try await store.write(
         suspension(
           isHeld, because: "\(isHeld ? "no" : "a") valid commit includes the emergency rollback"))
-    case .rollout(let action): try await perform(action, in: backlog, finished)
+    case .rollout(let action): try await perform(action, in: backlog)
     case .wait(let reason):
-      try await wait(for: reason, in: backlog, finished)
+      try await wait(for: reason, in: backlog)
       return false
     }
     return true
   }
 
-  private func perform(_ action: RolloutAction, in backlog: Backlog, _ finished: SourceRun.Observer)
-    async throws
-  {
+  private func perform(_ action: RolloutAction, in backlog: Backlog) async throws {
     switch action {
-    case .start(let revisions): try await start(revisions, in: backlog, finished)
+    case .start(let revisions): try await start(revisions, in: backlog)
     case .withdraw: try await records.write(records.removal(of: records.current))
     case .close(let reason): try await records.write(records.closing(because: reason))
     case .forget(let record): try await records.write(records.forgetting { $0 == record })
@@ -138,7 +136,7 @@ final class StepRunner {
   ///
   /// - Parameter passage: returns a revision's rollout outcome and the edits that go with it; nil to stop.
   private func apply(
-    _ revisions: [PendingRevision], in backlog: Backlog, _ finished: SourceRun.Observer,
+    _ revisions: [PendingRevision], in backlog: Backlog,
     passage: (PendingRevision) throws -> (outcome: RolloutOutcome?, edits: StoreTransaction)?
   ) async throws {
     var rest: ArraySlice<WaitingCommit> = backlog.commits[...]
@@ -158,9 +156,9 @@ final class StepRunner {
       }
       let earlier: ArraySlice<WaitingCommit> = rest.prefix { $0.id != commit }
       publication.carriedSecrets = earlier.flatMap(\.changedSecrets)
-      try await reportRefusals(among: earlier, to: finished)
+      try await reportRefusals(among: earlier)
       rest = rest.dropFirst(earlier.count)
-      if let refusal = try await publish(publication, finished) {
+      if let refusal = try await publish(publication) {
         return observer.reader.refuse(revision, for: refusal.errors, given: refusal.premises)
       }
       let isRollback: Bool = revision.members.count == 1 && rest.first?.rollback != nil
@@ -171,9 +169,7 @@ final class StepRunner {
     }
   }
 
-  private func rollBack(
-    with revert: IsolatedRevert, in backlog: Backlog, _ finished: SourceRun.Observer
-  ) async throws {
+  private func rollBack(with revert: IsolatedRevert, in backlog: Backlog) async throws {
     let facts: CommitFacts = try await observer.reader.facts(
       of: revert.claim.facts.commit, after: store.actual.head)
     var publication = Publication(
@@ -196,9 +192,9 @@ final class StepRunner {
         folders: folders, before: revert.files.commit, result: .reverted)
     }
     do {
-      guard let refusal = try await publish(publication, finished) else { return }
+      guard let refusal = try await publish(publication) else { return }
       observer.reader.discard(revert, given: refusal.premises)
-      try await refuse(facts, for: refusal.errors, to: finished)
+      try await refuse(facts, for: refusal.errors)
     } catch ReconcileError.target(let failure) where failure.kind == .refused {
       // A smaller rollback after it may still fit into a transaction.
       observer.reader.discard(revert, given: [.retry(at: .zero)])
@@ -207,7 +203,7 @@ final class StepRunner {
   }
 
   /// - Returns: false if the files can't be written.
-  private func restore(_ catchUp: CatchUp, _ finished: SourceRun.Observer) async throws -> Bool {
+  private func restore(_ catchUp: CatchUp) async throws -> Bool {
     let files: LiveFiles = catchUp.files
     let keepsHead: Bool = files.commit == store.actual.head
     let named: CommitID = keepsHead ? files.rollbacks.last?.commit ?? files.commit : files.commit
@@ -219,9 +215,9 @@ final class StepRunner {
       carriedSecrets: catchUp.commits.flatMap(\.changedSecrets),
       files: files.isAhead || keepsHead ? files : nil, holdsConsumers: catchUp.mayLag,
       freezeOverride: observer.freezeOverride)
-    try await reportRefusals(among: catchUp.commits.filter { $0.id != named }[...], to: finished)
-    if let refusal = try await publish(publication, finished) {
-      try await refuse(publication.facts, for: refusal.errors, to: finished)
+    try await reportRefusals(among: catchUp.commits.filter { $0.id != named }[...])
+    if let refusal = try await publish(publication) {
+      try await refuse(publication.facts, for: refusal.errors)
       report.waitReason = .refused
       guard store.actual.mode == .overridden else { return try await observer.abandon(catchUp) }
       try await cancelOverride()
@@ -256,7 +252,7 @@ final class StepRunner {
   /// Checks a revision against the store as it is now, and writes it.
   ///
   /// - Returns: nil on success, and otherwise the reason why it is refused.
-  private func publish(_ publication: Publication, _ finished: SourceRun.Observer) async throws
+  private func publish(_ publication: Publication) async throws
     -> (errors: [Diagnostic], premises: [Premise])?
   {
     let start: Duration = inputs.clock.uptime()
@@ -294,9 +290,7 @@ final class StepRunner {
     return nil
   }
 
-  private func start(
-    _ revisions: [PendingRevision], in backlog: Backlog, _ finished: SourceRun.Observer
-  ) async throws {
+  private func start(_ revisions: [PendingRevision], in backlog: Backlog) async throws {
     guard let staging: Staging = backlog.staging else {
       preconditionFailure("only a staged source has rollouts")
     }
@@ -311,25 +305,23 @@ final class StepRunner {
     report.plannedRollouts.append(
       PlannedRollout(
         commits: batch, settings: staging.settings.resolved(for: batch.flatMap(\.folders))))
-    try await apply(Array(revisions.prefix(batch.count)), in: backlog, finished) {
+    try await apply(Array(revisions.prefix(batch.count)), in: backlog) {
       ($0.outcome(.passed), StoreTransaction())
     }
   }
 
   // MARK: - Waiting
 
-  private func wait(for reason: WaitReason, in backlog: Backlog, _ finished: SourceRun.Observer)
-    async throws
-  {
+  private func wait(for reason: WaitReason, in backlog: Backlog) async throws {
     report.waitReason = reason
     let revisions: [PendingRevision] = backlog.staging == nil ? [] : backlog.revisions()
     if backlog.staging != nil { try await records.deleteRefusals(of: revisions) }
-    try await reportRefusals(among: backlog.commits[...], to: finished)
+    try await reportRefusals(among: backlog.commits[...])
     // Their authors expect these rollbacks to pass the freeze, in which nothing else is validated.
     if case .frozen = reason, backlog.baseline.policy == .always {
       for commit in backlog.commits {
         if let errors: [Diagnostic] = commit.denial {
-          try await refuse(commit.facts, for: errors, to: finished)
+          try await refuse(commit.facts, for: errors)
         }
       }
     }
@@ -340,9 +332,7 @@ final class StepRunner {
     }
   }
 
-  private func reportRefusals(
-    among commits: ArraySlice<WaitingCommit>, to finished: SourceRun.Observer
-  ) async throws {
+  private func reportRefusals(among commits: ArraySlice<WaitingCommit>) async throws {
     let refused = Set(commits.filter { $0.errors != nil }.map(\.id))
     for commit in commits {
       // A rollback that went first does not answer for the errors of the commits that it passed.
@@ -350,13 +340,11 @@ final class StepRunner {
       guard let errors: [Diagnostic] = commit.errors,
         !wentFirst || refused.isDisjoint(with: commit.facts.parents)
       else { continue }
-      try await refuse(commit.facts, for: errors, to: finished)
+      try await refuse(commit.facts, for: errors)
     }
   }
 
-  private func refuse(
-    _ facts: CommitFacts, for errors: [Diagnostic], to finished: SourceRun.Observer
-  ) async throws {
+  private func refuse(_ facts: CommitFacts, for errors: [Diagnostic]) async throws {
     guard !reported.contains(facts.commit) else { return }
     try await store.recordRefusal(errors, of: facts)
     reported.insert(facts.commit)

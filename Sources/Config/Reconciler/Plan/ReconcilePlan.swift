@@ -196,7 +196,7 @@ extension SourceReconciler {
   /// - Throws: `ReconcileError.stale` if a plan made now would differ.
   public func apply(
     _ plan: ReconcilePlan, _ options: ReconcileOptions, began: (Int) -> Void = { _ in },
-    finished: (CommitFacts, CommitResult) -> Void = { _, _ in }
+    finished: @escaping (CommitFacts, CommitResult) -> Void = { _, _ in }
   ) async throws -> ReconcileReport {
     var options = options
     options.name = plan.source

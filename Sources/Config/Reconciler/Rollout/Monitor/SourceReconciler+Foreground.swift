@@ -15,7 +15,8 @@ extension SourceReconciler {
   /// - Returns: the report of all runs together.
   package func finishRollouts(
     after first: ReconcileReport, _ options: ReconcileOptions, on clock: some Clock<Duration>,
-    progress: (String, RolloutRecord) -> Void, finished: (CommitFacts, CommitResult) -> Void
+    progress: (String, RolloutRecord) -> Void,
+    finished: @escaping (CommitFacts, CommitResult) -> Void
   ) async throws -> ReconcileReport {
     guard first.isRollingOut else { return first }
     var options: ReconcileOptions = options
