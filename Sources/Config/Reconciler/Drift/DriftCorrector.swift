@@ -3,6 +3,9 @@ import RecordModel
 
 /// Restores the keys, marks and roles that other clients have changed.
 struct DriftCorrector {
+  /// Limit of the corrections of one key within an hour. At the limit, the key is left as it is.
+  static let mostAnHour: Int = 5
+
   let inputs: RunInputs
   let store: SourceStore
   let secrets: SecretSync
@@ -36,7 +39,7 @@ struct DriftCorrector {
     var report = DriftReport()
     report.refreshed = found.outdated.map(\.path)
     report.refreshes = try await putBack(
-      all: found.outdated, Correction(keys: desired, secrets: opened, isRefresh: true), of: head)
+      found.outdated, Correction(keys: desired, secrets: opened, isRefresh: true), of: head)
     guard freeze == nil else { return report }
     try await correctKeys(Correction(keys: desired, secrets: opened), found, of: head, &report)
     try await correctAccess(compilation.settings.access, of: head, &report)
@@ -48,21 +51,45 @@ struct DriftCorrector {
     _ report: inout DriftReport
   ) async throws {
     let desired: KeySpace = correction.keys
-    let drift = (DriftCorrection.drift(of: store.actual, from: desired) + secrets.changed).sorted {
-      $0.path < $1.path
-    }
+    let drift = (driftedKeys(of: desired) + secrets.changed).sorted { $0.path < $1.path }
     report.reported = (secrets.stuck + (inputs.options.drift == .report ? drift : [])).sorted {
       $0.path < $1.path
     }
     if inputs.options.drift == .correct, !drift.isEmpty {
-      let hourAgo = timestamp(secondsSince1970: inputs.clock.now() - 3600)
-      let recent: [CorrectionRecord] = try await store.reader.corrections(since: hourAgo)
-      let contested = DriftCorrection.contested(drift, recent, since: hourAgo)
+      let contested: Set<ConfigPath> = try await contestedKeys()
       report.contested = drift.filter { contested.contains($0.path) }
       report.corrected = drift.filter { !contested.contains($0.path) }
-      report.revisions = try await putBack(all: report.corrected, correction, of: head)
+      report.revisions = try await putBack(report.corrected, correction, of: head)
     }
-    if report.openMessage == nil { store.actual.noteWhole(desired) }
+    // The store has the commit's keys, and the source owns no others.
+    if report.openMessage == nil,
+      store.actual.items.values.count(where: store.actual.isOwned) == desired.count
+    {
+      store.actual.published = desired
+    }
+  }
+
+  /// Returns the keys that are missing, have a wrong value, or were created anew by another client,
+  /// in order. Keys with secrets are left to `SecretSync.secretDrift`.
+  ///
+  /// - Complexity: O(*n* log *n*) in keys.
+  private func driftedKeys(of desired: KeySpace) -> [DriftedKey] {
+    desired.items.compactMap { path, item in
+      item.secret != nil || store.actual.owns(path, with: item.value)
+        ? nil : DriftedKey(path: path, revision: store.actual.items[path]?.modRevision)
+    }
+  }
+
+  /// Returns the keys that were restored `mostAnHour` times within the last hour.
+  private func contestedKeys() async throws -> Set<ConfigPath> {
+    let hourAgo: String = timestamp(secondsSince1970: inputs.clock.now() - 3600)
+    var counts: [ConfigPath: Int] = [:]
+    // All times have one format and are in UTC, so their texts sort like the times.
+    for record in try await store.reader.corrections(since: hourAgo)
+    where record.isRefresh != true && record.time >= hourAgo {
+      for key in record.keys { counts[ConfigPath(key: key.key), default: 0] += 1 }
+    }
+    return Set(counts.filter { $0.value >= Self.mostAnHour }.keys)
   }
 
   /// Compares the users and roles with the access.yaml of the store's commit, and restores them if the
@@ -103,7 +130,7 @@ struct DriftCorrector {
     if !store.hasApplied { try inputs.options.checkAccess(stored) }
     // Rights are put back each time, however often somebody changes them: else a few changes would keep
     // a later one in force.
-    report.revisions.append(try await putBack(drift, Correction(access: plan), of: head))
+    report.revisions.append(try await write(drift, Correction(access: plan), of: head))
     report.corrected += drift
     report.restoredAccess = plan.changes.map(\.text)
     store.actual.appliedAccess = try await store.reader.appliedAccess(after: plan)
@@ -120,20 +147,19 @@ struct DriftCorrector {
   }
 
   /// Restores keys in as many transactions as their records need, and returns the revisions.
-  private func putBack(
-    all keys: [DriftedKey], _ correction: Correction, of head: CommitID
-  ) async throws -> [Int64] {
+  private func putBack(_ keys: [DriftedKey], _ correction: Correction, of head: CommitID)
+    async throws -> [Int64]
+  {
     var revisions: [Int64] = []
     for start in stride(from: 0, to: keys.count, by: CorrectionRecord.limit) {
-      revisions.append(
-        try await putBack(
-          Array(keys[start...].prefix(CorrectionRecord.limit)), correction, of: head))
+      let batch = Array(keys[start...].prefix(CorrectionRecord.limit))
+      revisions.append(try await write(batch, correction, of: head))
     }
     return revisions
   }
 
   /// Writes keys with the values of the store's commit, and a record of that.
-  private func putBack(_ keys: [DriftedKey], _ correction: Correction, of head: CommitID)
+  private func write(_ keys: [DriftedKey], _ correction: Correction, of head: CommitID)
     async throws -> Int64
   {
     let secrets = correction.secrets.values
@@ -163,13 +189,5 @@ struct DriftCorrector {
     store.actual.correctionRevision = revision
     store.actual.take(puts, revision: revision)
     return revision
-  }
-}
-
-extension ActualState {
-  /// Sets `published` to a commit's keys, which the store has, if the source owns no other keys.
-  fileprivate mutating func noteWhole(_ desired: KeySpace) {
-    let owned = items.count { isOwned($0.value) }
-    if owned == desired.count { published = desired }
   }
 }

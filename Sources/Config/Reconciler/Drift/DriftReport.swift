@@ -15,11 +15,6 @@ public struct DriftedKey: Hashable, Sendable {
     if path.isReserved { return "users and roles differ from access.yaml" }
     return revision.map { "changed at revision \($0)" } ?? "deleted"
   }
-
-  public init(path: ConfigPath, revision: Int64?) {
-    self.path = path
-    self.revision = revision
-  }
 }
 
 /// Keys that other clients had changed, by the reconciler's reaction.
@@ -41,13 +36,11 @@ public struct DriftReport: Hashable, Sendable {
   /// The changes of users and roles that the reconciler has made to that end, for people.
   public var restoredAccess: [String] = []
 
-  public init() {}
-
   /// A description of the keys that still differ; nil if there are none.
   var openMessage: String? {
     if !contested.isEmpty {
       return
-        "\(DriftReport.list(contested)): changed again after \(DriftCorrection.mostAnHour) "
+        "\(DriftReport.list(contested)): changed again after \(DriftCorrector.mostAnHour) "
         + "drift corrections within an hour; correction is paused until an hour after the "
         + "first one"
     }

@@ -90,6 +90,11 @@ public struct ActualState: Sendable {
   public func isOwned(_ item: StoredItem) -> Bool {
     !ownership.foreign.contains(item.key) && !delegated.contains(key: item.key)
   }
+
+  /// Returns true if the source owns a key, and the key has this value.
+  func owns(_ path: ConfigPath, with value: [UInt8]) -> Bool {
+    items[path].map { $0.holds(value) && isOwned($0) } ?? false
+  }
 }
 
 extension ActualState {

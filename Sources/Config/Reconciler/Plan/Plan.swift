@@ -46,11 +46,8 @@ public func plan(
   }
   var puts: [Plan.Put] = []
   for (path, item) in desired.items where item.secret == nil {
-    let current = actual.items[path]
-    if let current, !isAppliedAgain, current.holds(item.value), actual.isOwned(current) {
-      continue
-    }
-    puts.append(Plan.Put(path: path, value: item.value, isNew: current == nil))
+    guard isAppliedAgain || !actual.owns(path, with: item.value) else { continue }
+    puts.append(Plan.Put(path: path, value: item.value, isNew: actual.items[path] == nil))
   }
   let deletes = actual.items.filter { path, item in
     desired.items[path] == nil
