@@ -64,7 +64,7 @@ struct RevisionWriter {
       try await addAudit(of: plan, publishing: desired, in: publication, application, to: &record)
     }
     plan.formerlyRefused = (record.includes ?? []).filter {
-      $0.fate == .kept && store.actual.refusals[$0.facts.commit] != nil
+      $0.fate == .kept && store.actual.refusals.contains($0.facts.commit)
     }
     .suffix(BacklogLimits.batch).map(\.facts)
     func send() async throws -> (revision: Int64, rest: [MarkEdit]) {

@@ -98,7 +98,7 @@ final class SourceRun {
     try await checkForForeignGate()
     // Another reconciler may have written or deleted refusals in between.
     if inputs.options.looksForDrift { memory.unrefused = [] }
-    if isStaged, looksForDrift { store.actual.refusals = [:] }
+    if isStaged, looksForDrift { store.actual.refusals = [] }
   }
 
   /// Keeps a run from bypassing the rollout settings of a daemon's config file, even while that daemon is down.

@@ -155,11 +155,11 @@ final class SourceStore {
 
   /// Records that a commit was refused: once, and again if another commit was applied since.
   func recordRefusal(_ findings: [Diagnostic], of facts: CommitFacts) async throws {
-    guard actual.refusals[facts.commit] == nil else { return }
+    guard !actual.refusals.contains(facts.commit) else { return }
     let key: String = ReservedKeys.refusals(of: actual.source) + facts.commit.text
     let former: Int64 = try await target.item(key)?.modRevision ?? 0
     guard former <= actual.appliedRevision else {
-      actual.refusals[facts.commit] = former
+      actual.refusals.insert(facts.commit)
       return
     }
     // An operator may reject a commit because its files can't be read.
@@ -173,9 +173,7 @@ final class SourceStore {
     // The fence lets only one reconciler write the record.
     var transaction = StoreTransaction(fences: [.init(key, at: former)])
     try transaction.put(record, at: key)
-    switch try await target.send(transaction) {
-    case .applied(let revision): actual.refusals[facts.commit] = revision
-    case .fenced: actual.refusals[facts.commit] = actual.headRevision + 1
-    }
+    _ = try await target.send(transaction)
+    actual.refusals.insert(facts.commit)
   }
 }

@@ -21,9 +21,8 @@ public struct ActualState: Sendable {
   var correctionRevision: Int64 = 0
   var origin = StoreOrigin()
   var ownership: Ownership = Ownership()
-  /// Commits that were refused since the head was applied, as far as known, and the revisions of their
-  /// records.
-  public var refusals: [CommitID: Int64] = [:]
+  /// Commits that were refused since the head was applied, as far as known.
+  var refusals: Set<CommitID> = []
   /// Commits that an operator has rejected.
   public var rejections: [CommitID: RejectionRecord] = [:]
   var rejectionRevisions: [CommitID: Int64] = [:]
@@ -120,7 +119,7 @@ extension ActualState {
     headRevision = revision
     amendment = record.files == nil ? nil : record
     guard !keepsHead(at: record.files) else { return }
-    refusals = [:]
+    refusals = []
     head = plan.commit
     headRecord = record
     appliedRevision = revision

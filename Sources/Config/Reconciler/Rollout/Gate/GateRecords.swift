@@ -240,7 +240,7 @@ final class GateRecords {
       $0.errors?.first?.code == .rolloutHeld || $0.id == start && lifted.contains(start)
     }.prefix(BacklogLimits.batch).map(\.id)
     edits.deletes += released.map(refusalKey)
-    for commit in released { store.actual.refusals[commit] = nil }
+    for commit in released { store.actual.refusals.remove(commit) }
     return edits
   }
 
@@ -318,7 +318,7 @@ final class GateRecords {
           StoreTransaction(
             fences: [.init(item), store.actual.rejectionFence(of: commit)], deletes: [item.key]))
       }
-      store.actual.refusals[commit] = nil
+      store.actual.refusals.remove(commit)
     }
     memory.unrefused = Set(commits)
   }
