@@ -26,12 +26,17 @@ extension BacklogReader {
   ) async throws {
     let baseline: Baseline = backlog.baseline
     let facts: CommitFacts = try await facts(of: id, after: baseline.files?.commit)
-    var commit: WaitingCommit =
-      index < backlog.commits.count ? backlog.commits[index] : WaitingCommit(facts: facts)
+    // A replay has not listed its commits.
+    if index == backlog.commits.count { backlog.commits.append(WaitingCommit(facts: facts)) }
+    var commit: WaitingCommit = backlog.commits[index]
     commit.facts = facts
     backlog.holds.reach(id)
     if let rejection: RejectionRecord = baseline.rejections[id] {
-      commit.standing = .rejected(rejection)
+      let error = Diagnostic(
+        .commitRejected, at: SourceSpan(file: Settings.fileName),
+        "\(rejection.by) rejected commit \(id.short): \(rejection.reason)",
+        hint: "later commits include its changes unless they revert them")
+      commit.standing = .refused([error])
       // An operator may reject a commit because its files can't be read. It then holds nothing.
       if let settings: RolloutSettings = baseline.staging,
         var state = try? await state(of: LiveFiles(id))
@@ -58,11 +63,7 @@ extension BacklogReader {
         if commit.revision != nil { chain.missing = lacking }
       }
     }
-    if index < backlog.commits.count {
-      backlog.commits[index] = commit
-    } else {
-      backlog.commits.append(commit)
-    }
+    backlog.commits[index] = commit
     guard let revision: PendingRevision = commit.revision else { return }
     chain.base = id
     chain.isAtStart = false

@@ -6,9 +6,8 @@ struct WaitingCommit {
   enum Standing {
     /// The payload is the revision that the commit would get after the valid commits before it.
     case valid(PendingRevision)
-    /// The commit failed validation, or carries the change of a failed rollout.
+    /// The commit failed validation, was rejected, or carries the change of a failed rollout.
     case refused([Diagnostic])
-    case rejected(RejectionRecord)
     /// The commit was not validated, because of a freeze, a limit or an outage.
     case unexamined
   }
@@ -44,19 +43,7 @@ struct WaitingCommit {
   }
 
   /// Nil unless the commit is refused or rejected.
-  var errors: [Diagnostic]? {
-    switch standing {
-    case .refused(let diagnostics): diagnostics
-    case .rejected(let rejection):
-      [
-        Diagnostic(
-          .commitRejected, at: SourceSpan(file: Settings.fileName),
-          "\(rejection.by) rejected commit \(id.short): \(rejection.reason)",
-          hint: "later commits include its changes unless they revert them")
-      ]
-    case .valid, .unexamined: nil
-    }
-  }
+  var errors: [Diagnostic]? { if case .refused(let errors) = standing { errors } else { nil } }
 }
 
 /// Valid commits that would go live together.
