@@ -61,7 +61,8 @@ struct AccessTests {
       "a.yaml": "x: 1\n",
       "access.yaml": payments.replacing("alice, ", with: "").replacing("read", with: "write"),
     ])
-    let plan = try await reconciler(source, ModelTarget()).plan(ReconcileOptions(), after: base)
+    let plan = try await reconciler(source, ModelTarget()).plan(
+      ReconcileOptions(), after: LiveFiles(base))
     #expect(texts(plan.access) == ["alice loses /pay/ (read)", "bob: /pay/ read → write"])
     #expect(plan.changes.isEmpty && !plan.isEmpty)
   }

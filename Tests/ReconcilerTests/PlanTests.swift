@@ -143,12 +143,14 @@ struct PlanTests {
     ])
     _ = source.commit(["a.yaml": "x: 2\ny: 2\n"])
     let tip = source.commit(["a.yaml": "x: 2\ny: 2\nz: 3\n"])
-    let plan = try await reconciler(source, ModelTarget()).plan(ReconcileOptions(), after: base)
+    let plan = try await reconciler(source, ModelTarget()).plan(
+      ReconcileOptions(), after: LiveFiles(base))
     #expect(plan.changes == [change("/a/x", "1", "2"), change("/a/z", nil, "3")])
     #expect(plan.head == base && plan.tip == tip && plan.commits.count == 2)
     source.head = base
     _ = source.commit(["a.yaml": "x: 1\n"])
-    let refused = try await reconciler(source, ModelTarget()).plan(ReconcileOptions(), after: base)
+    let refused = try await reconciler(source, ModelTarget()).plan(
+      ReconcileOptions(), after: LiveFiles(base))
     #expect(
       refused.changes.isEmpty && refused.commits[0].findings.map(\.code) == ["prune.protected"])
   }

@@ -156,7 +156,7 @@ struct ApplyCommand: AsyncParsableCommand {
       throw CommandFailure(
         .no, printableLine(RolloutStatus(source: report.source, record: rollout).description()))
     }
-    if let impasse: String = report.impasse, !report.isTipLive {
+    if let impasse: String = report.waitReason.impasse, !report.isTipLive {
       throw CommandFailure(.no, impasse)
     }
     let isOpen = !report.drift.reported.isEmpty || !report.drift.contested.isEmpty

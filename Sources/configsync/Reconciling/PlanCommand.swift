@@ -197,7 +197,7 @@ struct PlanCommand: AsyncParsableCommand {
             secrets: secrets.access(beside: nil))
           reconciler.rollout = rollout
           guard let merge else {
-            return try await reconciler.plan(options, after: source.resolve(base))
+            return try await reconciler.plan(options, after: LiveFiles(source.resolve(base)))
           }
           return try await reconciler.plan(options, after: merge.live, mergingInto: merge.base)
         }

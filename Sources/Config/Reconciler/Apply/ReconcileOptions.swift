@@ -139,9 +139,6 @@ public struct ReconcileReport: Sendable {
   package var files: LiveFiles?
   package var waitReason: WaitReason = .upToDate
 
-  /// The reason why commits wait for an operator, although none was refused.
-  package var impasse: String? { waitReason.impasse }
-
   /// True if the changes of the latest commit are live, even if earlier commits still wait.
   package var isTipLive: Bool {
     files?.isAhead == true ? files?.rollbacks.last?.commit == tip : head == tip

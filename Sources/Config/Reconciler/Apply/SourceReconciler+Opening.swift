@@ -49,9 +49,7 @@ extension SourceReconciler {
   private func tip(_ options: ReconcileOptions) async throws -> CommitID {
     do {
       return try await source.tip()
-    } catch let error as CancellationError {
-      throw error
-    } catch {
+    } catch let error where !(error is CancellationError) {
       // The source's error is reported, even if it can't be recorded.
       if let name = options.name ?? memory.name {
         try? await note((.stale, "\(error)"), of: name)

@@ -2,9 +2,6 @@ import RecordModel
 import Records
 
 extension SourceReconciler {
-  /// Fetches new commits of the source.
-  public func refresh() async throws { try await source.refresh() }
-
   /// Asks the active reconciler of a source to fetch it, by a write to the store.
   func ring(_ name: String) async throws {
     var request = StoreTransaction()
@@ -58,14 +55,12 @@ extension SourceReconciler {
     guard last.kind == state.kind else { return false }
     switch state.kind {
     case .stale: return true
-    // The message names the revision of each change, which is no news.
     case .drifted:
-      return withoutRevisions(last.message) == withoutRevisions(state.message)
+      // The message names the revision of each change, which is no news.
+      let revision: Regex<Substring> = /\(revision [0-9]+\)/
+      return last.message.replacing(revision, with: "")
+        == state.message.replacing(revision, with: "")
     default: return last.message == state.message
     }
-  }
-
-  private func withoutRevisions(_ message: String) -> String {
-    message.replacing(/\(revision [0-9]+\)/, with: "")
   }
 }

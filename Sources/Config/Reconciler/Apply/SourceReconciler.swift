@@ -103,7 +103,7 @@ extension ReconcileReport {
     if let suspension { return (.suspended, "by \(suspension.by): \(suspension.reason)") }
     if let freeze { return (.frozen, "until \(freeze.endText) (freeze window '\(freeze.window)')") }
     if let staleness { return (.stale, staleness) }
-    if let impasse { return (.stopped, impasse) }
+    if let impasse = waitReason.impasse { return (.stopped, impasse) }
     if let message = drift.openMessage { return (.drifted, message) }
     if let secretProblem { return (.stale, secretProblem) }
     return (.running, "")

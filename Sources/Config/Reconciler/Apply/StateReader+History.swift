@@ -17,7 +17,7 @@ extension StateReader {
     let revisions: Set<Int64> = Set(open.flatMap { [$0.createRevision, $0.modRevision] })
     let own: Set<Int64> = try await ownRevisions(among: revisions, in: &actual)
     for item in open where !own.contains(item.createRevision) && !own.contains(item.modRevision) {
-      actual.ownership.markForeign(item.key)
+      actual.ownership.foreign.insert(item.key)
     }
   }
 

@@ -64,7 +64,7 @@ package enum WaitReason: Equatable, Sendable {
   case rejectedCommit
 
   /// The message for operators, unless a refusal, a suspension or a rollout shows the reason.
-  var impasse: String? {
+  package var impasse: String? {
     switch self {
     case .missingRollback(let revert):
       "\(revert.map { "the rollback " + $0.short } ?? "an emergency rollback") is live, but is not on the branch. \(revert == nil ? "Revert that change in Git" : "Push it"), or discard it with 'configsync resume --force --reason TEXT'"

@@ -45,7 +45,7 @@ struct LoopWorker {
   private func fetch() async -> LoopState.Event? {
     let start = reconciler.clock.uptime()
     do {
-      try await reconciler.refresh()
+      try await reconciler.source.refresh()
       return .fetched(reconciler.clock.uptime() - start, failure: nil)
     } catch is CancellationError {
       return nil

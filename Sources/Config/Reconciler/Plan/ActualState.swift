@@ -104,7 +104,7 @@ extension ActualState {
         key: key, value: put.value,
         createRevision: items[put.path]?.createRevision ?? revision, modRevision: revision,
         put.secret.map { .encrypted($0) } ?? .plain)
-      ownership.markOwned(key)
+      ownership.foreign.remove(key)
     }
   }
 
@@ -113,7 +113,7 @@ extension ActualState {
     take(plan.puts, revision: revision)
     for path in plan.deletes {
       items[path] = nil
-      ownership.markOwned(Array(path.text.utf8))
+      ownership.foreign.remove(Array(path.text.utf8))
     }
     ownership.add(commitAt: revision, keeping: items.values)
     headRevision = revision

@@ -12,7 +12,7 @@ struct Ownership: Sendable {
 
   /// The revision of the head when the reconciler first read it. Later changes are always looked up.
   var baseline: Int64 = 0
-  private(set) var foreign: Set<[UInt8]> = []
+  var foreign: Set<[UInt8]> = []
   /// The foreign keys that another source has handed over. The next commit writes or deletes each of them.
   var inherited: Set<ConfigPath> = []
   /// For each cached revision, whether the source made it. None is later than the head: after a restore from
@@ -43,10 +43,6 @@ struct Ownership: Sendable {
   mutating func learn(_ own: Set<Int64>, among revisions: Set<Int64>, head: Int64) {
     for revision in revisions where revision <= head { verdicts[revision] = own.contains(revision) }
   }
-
-  mutating func markForeign(_ key: [UInt8]) { foreign.insert(key) }
-
-  mutating func markOwned(_ key: [UInt8]) { foreign.remove(key) }
 
   /// Caches the revision of a commit that was just applied.
   ///

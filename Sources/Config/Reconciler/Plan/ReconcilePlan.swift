@@ -72,16 +72,12 @@ extension SourceReconciler {
     try await plan(options, on: PlanningTarget(over: target))
   }
 
-  /// Finds out what a run would change in a store that holds the keys of `base` alone. The real
+  /// Finds out what a run would change in a store that holds only the keys of `files`. The real
   /// store is not read.
   ///
-  /// - Throws: `ReconcileError.uncompiled` if `base` does not compile.
-  public func plan(_ options: ReconcileOptions, after base: CommitID) async throws -> ReconcilePlan
-  {
-    try await plan(options, on: LiveFiles(base))
-  }
-
-  private func plan(_ options: ReconcileOptions, on files: LiveFiles) async throws -> ReconcilePlan
+  /// - Throws: `ReconcileError.uncompiled` if they don't compile.
+  package func plan(_ options: ReconcileOptions, after files: LiveFiles) async throws
+    -> ReconcilePlan
   {
     let base: CommitID = files.commit
     let store = PlanningTarget(over: nil)
@@ -136,7 +132,7 @@ extension SourceReconciler {
     var options: ReconcileOptions = options
     options.takesUnchecked = true
     guard let live else { return try await plan(options, on: PlanningTarget(over: nil)) }
-    var plan: ReconcilePlan = try await plan(options, on: live)
+    var plan: ReconcilePlan = try await plan(options, after: live)
     var own: [ReconcilePlan.Commit] = []
     for commit in plan.commits where try await !source.isAncestor(commit.facts.commit, of: base) {
       own.append(commit)
