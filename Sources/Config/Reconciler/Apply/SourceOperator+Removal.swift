@@ -28,8 +28,8 @@ extension SourceOperator {
       try await reader.readItems(prefix, into: &actual)
       if try await reader.readMarks(under: [prefix], into: &actual.marks) == nil {
         marks = actual.marks.edits(
-          toward: DesiredMarks(noneUnder: prefix, except: actual.delegated), from: nil,
-          isForeign: actual.isForeign)
+          toward: DesiredMarks(keys: .empty, prefix: prefix, delegated: actual.delegated),
+          from: nil, isForeign: actual.isForeign)
       }
     }
     let owned = actual.items.values.filter(actual.isOwned)

@@ -79,7 +79,9 @@ final class SourceRun {
     await marks.recordMarkPermission()
     report.revisions = store.revisions + report.drift.revisions + report.drift.refreshes
     report.secretProblem = secrets.problem
-    report.deniedMarks = marks.deniedPrefix
+    if store.actual.head != nil, case .missing(let prefix) = store.actual.marks.permission {
+      report.deniedMarks = prefix
+    }
   }
 
   private func isDriftCheckDue() async throws -> Bool {

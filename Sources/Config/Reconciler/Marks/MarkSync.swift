@@ -23,17 +23,14 @@ final class MarkSync {
   private let store: SourceStore
   /// True if a commit is live, and writing the rest of its marks has failed.
   private(set) var hasUnfinishedMarks: Bool = false
-  /// See `ReconcileReport.deniedMarks`.
-  private(set) var deniedPrefix: String?
 
   init(_ inputs: RunInputs, store: SourceStore) {
     self.inputs = inputs
     self.store = store
   }
 
-  /// Compares the marks of a valid commit with those in the store. A plan leaves marks out.
+  /// Compares the marks of a valid commit with those in the store.
   func planMarks(of keys: KeySpace, _ settings: Settings) async throws -> MarkPlan {
-    guard !inputs.options.plansAhead else { return MarkPlan() }
     let desired: DesiredMarks = DesiredMarks(of: keys, settings)
     guard let edits = try await markEdits(toward: desired, settings) else { return MarkPlan() }
     var plan: MarkPlan = MarkPlan(desired: desired, edits: edits)
@@ -97,7 +94,6 @@ final class MarkSync {
 
   /// Makes the store's marks those of its commit: after a change by another client, and after an upgrade.
   func restoreMarks(of keys: KeySpace, _ settings: Settings) async throws {
-    guard !inputs.options.plansAhead else { return }
     let desired: DesiredMarks = DesiredMarks(of: keys, settings)
     guard let edits = try await markEdits(toward: desired, settings) else { return }
     try await completeMarks(edits, toward: desired)
@@ -105,9 +101,9 @@ final class MarkSync {
 
   /// Writes or deletes the record from which `status` learns of a missing permission.
   func recordMarkPermission() async {
-    guard let permission = store.actual.marks.permission, store.actual.head != nil else { return }
-    if case .missing(let prefix) = permission { deniedPrefix = prefix }
-    guard permission != store.actual.marks.recordedPermission else { return }
+    guard let permission = store.actual.marks.permission, store.actual.head != nil,
+      permission != store.actual.marks.recordedPermission
+    else { return }
     // The record only informs, so a failure must not fail the run. The next run retries.
     if (try? await record(permission)) == true {
       store.actual.marks.recordedPermission = permission
@@ -115,28 +111,27 @@ final class MarkSync {
   }
 
   private func record(_ permission: StoredMarks.Permission) async throws -> Bool {
-    let key: [UInt8] = Array(MarkDenialRecord.key(of: store.actual.source).utf8)
+    let key: String = MarkDenialRecord.key(of: store.actual.source)
     let stored: StoredItem? = try await store.target.item(key)
     var transaction = StoreTransaction(fences: store.actual.fences)
     switch permission {
     case .sufficient:
-      guard stored != nil else { return true }
-      transaction.deletes = [key]
+      guard let stored else { return true }
+      transaction.deletes = [stored.key]
     case .missing(let prefix):
       // A corrupt record is replaced.
       let known: MarkDenialRecord? = stored.flatMap { try? ReservedKeys.decode(from: $0.value) }
       guard known?.prefix != prefix else { return true }
-      transaction.puts = [
-        (key, try ReservedKeys.encode(MarkDenialRecord(prefix: prefix, since: inputs.now)))
-      ]
+      try transaction.put(MarkDenialRecord(prefix: prefix, since: inputs.now), at: key)
     }
     return try await store.target.commit(transaction) != .fenced
   }
 
-  /// Returns the edits toward some marks; nil if the user may not read the store's.
+  /// Returns the edits toward some marks; nil if the user may not read the store's. A plan leaves marks out.
   private func markEdits(
     toward desired: DesiredMarks, _ settings: Settings
   ) async throws -> [MarkEdit]? {
+    guard !inputs.options.plansAhead else { return nil }
     let previous: ConfigPath? = store.actual.headRecord?.path
     let prefixes: [ConfigPath] = [desired.prefix] + (previous.map { [$0] } ?? [])
     if let denied = try await store.reader.readMarks(under: prefixes, into: &store.actual.marks) {

@@ -43,8 +43,7 @@ extension StateReader {
   {
     for prefix in prefixes where !marks.prefixes.contains(prefix) {
       do {
-        let range: [UInt8] = Array(StoredMarks.range(of: prefix).utf8)
-        marks.add(try await target.items(under: range), under: prefix)
+        marks.add(try await target.items(under: StoredMarks.range(of: prefix)), under: prefix)
       } catch let failure as StoreFailure where failure.cause == .permissionDenied {
         return prefix
       }

@@ -7,14 +7,9 @@ struct DesiredMarks: Sendable {
   var keys: KeySpace
   var prefix: ConfigPath
   var delegated: DelegatedPrefixes
+}
 
-  /// No marks under a prefix.
-  init(noneUnder prefix: ConfigPath, except delegated: DelegatedPrefixes) {
-    self.delegated = delegated
-    keys = .empty
-    self.prefix = prefix
-  }
-
+extension DesiredMarks {
   init(of keys: KeySpace, _ settings: Settings) {
     self.keys = settings.publishesTypes ? keys : .empty
     prefix = settings.prefix
