@@ -1,4 +1,5 @@
 import RecordModel
+import Records
 
 /// The access.yaml that the store follows, as its two records describe it.
 ///
@@ -33,11 +34,11 @@ struct AppliedAccess: Sendable {
   /// - Throws: `ReconcileError.record` if a record is corrupt.
   init(whole: StoredItem?, changes: StoredItem?) throws(ReconcileError) {
     guard let whole else { return }
-    var current: AccessPolicy = try AppliedAccess.decode(whole)
+    var current: AccessPolicy = try StoredRecord(whole).decodedValue()
     base = current
     // Earlier releases only write the whole policy, which then supersedes the changes.
     if let changes, changes.modRevision >= whole.modRevision {
-      let found: Changes = try AppliedAccess.decode(changes)
+      let found: Changes = try StoredRecord(changes).decodedValue()
       for role in found.removed + found.replaced.roles.keys {
         current.roles[role] = found.replaced.roles[role]
         current.members[role] = found.replaced.members[role]
@@ -95,15 +96,6 @@ struct AppliedAccess: Sendable {
     }
     update.puts.append((keys.changes, try ReservedKeys.encode(changes)))
     return update
-  }
-
-  private static func decode<Record: Decodable>(_ item: StoredItem) throws(ReconcileError) -> Record
-  {
-    do {
-      return try ReservedKeys.decode(from: item.value)
-    } catch {
-      throw .record(key: String(decoding: item.key, as: UTF8.self))
-    }
   }
 }
 

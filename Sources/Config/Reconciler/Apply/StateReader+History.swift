@@ -51,15 +51,13 @@ extension StateReader {
     let prefix: String = ReservedKeys.corrections(of: source)
     var query: RecordQuery = RecordQuery(prefix: prefix)
     query.advance(to: Array((prefix + time).utf8))
-    return try await records.all(matching: query).filter { $0.name != nil }.compactMap { record in
-      guard case .correction(let found) = try StateReader.content(of: record) else { return nil }
-      return found
-    }
+    return try await records.all(matching: query).filter { $0.name != nil }
+      .map { try $0.decodedValue() }
   }
 
   /// Returns the record of a commit's earlier applications; nil if it was never applied.
-  func applications(of commit: CommitID) async throws -> StoredRecord? {
-    try await target.item(ReservedKeys.commits(of: source) + commit.text)
+  func applications(of commit: CommitID, in other: String? = nil) async throws -> StoredRecord? {
+    try await target.item(ReservedKeys.commits(of: other ?? source) + commit.text)
       .map(StoredRecord.init)
   }
 }

@@ -33,17 +33,15 @@ struct StateReader {
     var actual = ActualState(source: source)
     // A corrupt head is tolerated, since an error would block all later commits.
     if let item = try await target.item(ReservedKeys.head(of: source)),
-      case .head(let commit)? = try? Self.content(of: StoredRecord(item))
+      case .head(let commit)? = try? StoredRecord(item).decoded().content
     {
       actual.head = commit
       actual.headRevision = item.modRevision
     }
     actual.appliedAccess = try await appliedAccess(of: source)
     actual.appliedRevision = actual.headRevision
-    if let head = actual.head, let stored: StoredRecord = try await applications(of: head),
-      case .commit(let record) = try StateReader.content(of: stored)
-    {
-      actual.headRecord = record
+    if let head = actual.head, let stored: StoredRecord = try await applications(of: head) {
+      actual.headRecord = try stored.decodedValue() as CommitRecord
       actual.appliedRevision = min(stored.modRevision, actual.headRevision)
     }
     if actual.appliedRevision < actual.headRevision {
@@ -62,33 +60,19 @@ struct StateReader {
     actual.rejections = [:]
     actual.rejectionRevisions = [:]
     actual.correctionRevision = try await latestCorrection()
-    for stored in try await records.all(matching: RecordQuery(rejectionsOf: source))
-    where stored.name.flatMap({ CommitID($0.item) }) != nil {
-      guard case .rejection(let commit, let rejection) = try Self.content(of: stored) else {
-        continue
-      }
-      actual.rejections[commit] = rejection
+    for stored in try await records.all(matching: RecordQuery(rejectionsOf: source)) {
+      guard let commit = stored.name.flatMap({ CommitID($0.item) }) else { continue }
+      actual.rejections[commit] = try stored.decodedValue() as RejectionRecord
       actual.rejectionRevisions[commit] = stored.modRevision
     }
-    guard
-      let stored = try await target.item(ReservedKeys.suspension(of: source)).map(
-        StoredRecord.init),
-      case .suspension(var suspension) = try Self.content(of: stored)
-    else { return }
+    guard let item = try await target.item(ReservedKeys.suspension(of: source)) else { return }
+    let stored = StoredRecord(item)
+    var suspension: SuspensionRecord = try stored.decodedValue()
     if suspension.isSuspended {
       suspension.by = try await records.signer(of: stored, claiming: suspension.by).name
     }
     actual.suspension = suspension
     actual.suspensionRevision = stored.modRevision
-  }
-
-  /// - Throws: `ReconcileError.record` if the record is corrupt.
-  static func content(of record: StoredRecord) throws -> SourceRecord.Content {
-    do {
-      return try record.decoded().content
-    } catch {
-      throw ReconcileError.record(key: error.key)
-    }
   }
 
   /// Adds the keys under `prefix`, and under the prefix of the commit that the store holds.
@@ -122,10 +106,7 @@ struct StateReader {
 
   /// Returns the record of a commit of this source or another; nil if it was not applied.
   func record(of commit: CommitID, in other: String? = nil) async throws -> CommitRecord? {
-    guard let item = try await target.item(ReservedKeys.commits(of: other ?? source) + commit.text),
-      case .commit(let record) = try Self.content(of: StoredRecord(item))
-    else { return nil }
-    return record
+    try await applications(of: commit, in: other)?.decodedValue()
   }
 
   private func readItems(under prefix: ConfigPath, into actual: inout ActualState) async throws {

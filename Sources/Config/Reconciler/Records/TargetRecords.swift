@@ -18,6 +18,15 @@ extension StoredRecord {
       key: item.key, value: item.value, createRevision: item.createRevision,
       modRevision: item.modRevision)
   }
+
+  /// - Throws: `ReconcileError.record` if the record is corrupt.
+  func decodedValue<Value: Decodable>() throws(ReconcileError) -> Value {
+    do {
+      return try ReservedKeys.decode(from: value)
+    } catch {
+      throw .record(key: String(decoding: key, as: UTF8.self))
+    }
+  }
 }
 
 extension RecordQuery {
