@@ -95,9 +95,7 @@ struct AccessPlan {
 
   /// Returns the finding that refuses the policy, because it takes something from a role that the
   /// source has not made; nil if there is none. Another source or an administrator may rely on it.
-  func takeover(after former: AccessPolicy?, at place: (_ role: String) -> SourceSpan)
-    -> Diagnostic?
-  {
+  func takeover(at place: (_ role: String) -> SourceSpan) -> Diagnostic? {
     // The loss of keys says more than that of their marks.
     for change in changes.filter({ !$0.concernsMirrors }) + changes.filter(\.concernsMirrors) {
       let (role, loss): (String, String)
@@ -111,7 +109,7 @@ struct AccessPlan {
         (role, loss) = (name, "the \(old.rawValue) permission on '\(range.text)'")
       default: continue
       }
-      guard former?.roles[role] == nil else { continue }
+      guard applied.policy?.roles[role] == nil else { continue }
       return Diagnostic(
         .configInvalid, at: place(role),
         "the role '\(role)' was not created by this file, and would lose \(loss)",

@@ -18,7 +18,7 @@ struct AccessSync {
       if let part = try await store.reader.access(
         concerning: changed, from: store.actual.appliedAccess, to: wanted)
       {
-        if !store.hasApplied { try inputs.options.checkAccess(part) }
+        try checkRevision(of: part)
         return AccessPlan(
           from: part, after: store.actual.appliedAccess, to: desired, roles: changed)
       }
@@ -29,7 +29,7 @@ struct AccessSync {
       // A plan can be made by a user who may not see the others, as in CI.
       stored = StoredAccess(following: store.actual.access)
     }
-    if !store.hasApplied { try inputs.options.checkAccess(stored) }
+    try checkRevision(of: stored)
     return AccessPlan(from: stored, after: store.actual.appliedAccess, to: desired)
   }
 
@@ -42,7 +42,7 @@ struct AccessSync {
   {
     let new = Set((plan.policy ?? AccessPolicy()).roles.keys)
       .subtracting((store.actual.access ?? AccessPolicy()).roles.keys)
-    var finding = plan.takeover(after: store.actual.access, at: place)
+    var finding = plan.takeover(at: place)
     if let (role, other) = try await store.reader.owner(ofOneOf: new) {
       finding = Diagnostic(
         .configInvalid, at: place(role),
@@ -78,14 +78,14 @@ struct AccessSync {
       return false
     }
   }
-}
 
-extension ReconcileOptions {
   /// Compares the revision of the permissions with that of the plan which is applied.
   ///
   /// - Throws: `ReconcileError.stale` if users or roles have changed since the plan was made.
-  func checkAccess(_ stored: StoredAccess) throws(ReconcileError) {
-    guard let expectedAccess, expectedAccess != stored.revision else { return }
+  func checkRevision(of stored: StoredAccess) throws(ReconcileError) {
+    guard !store.hasApplied, let expected = inputs.options.expectedAccess,
+      expected != stored.revision
+    else { return }
     throw .stale("users or roles have changed since it was created")
   }
 }

@@ -127,7 +127,7 @@ struct DriftCorrector {
       store.actual.soundAccess = stored.revision
       return
     }
-    if !store.hasApplied { try inputs.options.checkAccess(stored) }
+    try access.checkRevision(of: stored)
     // Rights are put back each time, however often somebody changes them: else a few changes would keep
     // a later one in force.
     report.revisions.append(try await write(drift, Correction(access: plan), of: head))

@@ -68,29 +68,25 @@ final class PlanningTarget: ConfigTarget {
     for fence in transaction.fences {
       guard try await item(fence.key)?.modRevision ?? 0 == fence.modRevision else { return .fenced }
     }
-    var deletes: [[UInt8]] = transaction.deletes
+    let whole: StoreTransaction = transaction.withAccessRecord
+    var deletes: [[UInt8]] = whole.deletes
     for span in transaction.deletedRanges {
       deletes += try await records(matching: RecordQuery(keysIn: span)).records.map(\.key)
     }
     let leased: [(key: [UInt8], value: [UInt8])] = transaction.leasedPuts.map { ($0.key, $0.value) }
     return state.withLock { state in
       state.revision += 1
-      let edit = transaction.access
-      for change in edit?.changes ?? [] { state.access?.planned.apply(change) }
-      for key in deletes + (edit?.deletes ?? []) {
-        state.written.updateValue(nil, forKey: key)
-      }
-      var puts = (transaction.puts + leased + (edit?.puts ?? [])).map {
+      for change in transaction.access?.changes ?? [] { state.access?.planned.apply(change) }
+      for key in deletes { state.written.updateValue(nil, forKey: key) }
+      var puts = (whole.puts + leased).map {
         (key: $0, value: $1, secrecy: StoredItem.Secrecy.plain)
       }
       puts += transaction.secrets.map { ($0, [], $1 == .unknown ? .locked : .encrypted($1)) }
       for put in puts {
         let before = state.written[put.key] ?? state.original[put.key]
-        state.written.updateValue(
-          StoredItem(
-            key: put.key, value: put.value,
-            createRevision: before?.createRevision ?? state.revision,
-            modRevision: state.revision, put.secrecy), forKey: put.key)
+        state.written[put.key] = StoredItem(
+          key: put.key, value: put.value, createRevision: before?.createRevision ?? state.revision,
+          modRevision: state.revision, put.secrecy)
       }
       return .applied(revision: state.revision)
     }
@@ -151,8 +147,7 @@ final class PlanningTarget: ConfigTarget {
   var revisions: [ConfigPath: Int64] {
     state.withLock { state in
       var revisions: [ConfigPath: Int64] = [:]
-      let reserved = Array(ReservedKeys.prefix.utf8)
-      for (key, item) in state.original where !key.starts(with: reserved) {
+      for (key, item) in state.original where !key.starts(with: ReservedKeys.prefix.utf8) {
         guard let text = String(validating: key, as: UTF8.self) else { continue }
         revisions[ConfigPath(key: text)] = item.modRevision
       }
@@ -164,10 +159,9 @@ final class PlanningTarget: ConfigTarget {
   /// the bytes of the key.
   func changes(_ redaction: PlanRedaction) -> [ReconcilePlan.Change] {
     state.withLock { state in
-      let reserved = Array(ReservedKeys.prefix.utf8)
       let writes: [PlanRedaction.Write] = state.written.compactMap { key, item in
         let old = state.original[key]
-        guard !key.starts(with: reserved), old != item else { return nil }
+        guard !key.starts(with: ReservedKeys.prefix.utf8), old != item else { return nil }
         return (String(decoding: key, as: UTF8.self), old, item)
       }
       return redaction.changes(of: writes).sorted {
