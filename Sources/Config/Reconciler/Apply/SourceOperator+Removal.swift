@@ -40,7 +40,7 @@ extension SourceOperator {
     if !keepsKeys, actual.access != nil {
       let stored = try await reader.access() ?? StoredAccess()
       let plan = AccessPlan(from: stored, after: actual.appliedAccess, to: nil)
-      try await commit([], deletes: [], headRevision: actual.headRevision, of: name, plan)
+      try await commit(StoreTransaction(access: plan.edit(of: name)), after: actual)
     }
     // The head goes last, with the record of the removal: until then the source exists, and the
     // records still tell which keys belong to it.
@@ -49,14 +49,15 @@ extension SourceOperator {
     let all = owned + records
     for start in stride(from: 0, to: all.count, by: Self.deletesAtOnce) {
       let some = Array(all[start...].prefix(Self.deletesAtOnce))
-      try await commit([], deletes: some, headRevision: actual.headRevision, of: name)
+      try await commit(
+        StoreTransaction(fences: some.map(StoreTransaction.Fence.init), deletes: some.map(\.key)),
+        after: actual)
     }
     try await delete(marks, headRevision: actual.headRevision, of: name)
     let record = RemovalRecord(source: name, by: by, reason: reason, time: now, keys: owned.count)
-    try await commit(
-      [(Array((ReservedKeys.removals + "\(now)-\(name)").utf8), try ReservedKeys.encode(record))],
-      deletes: try await target.item(head).map { [$0] } ?? [], headRevision: actual.headRevision,
-      of: name)
+    var last = StoreTransaction(deletes: try await target.item(head) == nil ? [] : [head])
+    try last.put(record, at: ReservedKeys.removals + "\(now)-\(name)")
+    try await commit(last, after: actual)
     return owned.count
   }
 
@@ -81,20 +82,13 @@ extension SourceOperator {
     }
   }
 
-  /// Deletes keys, unless another client has changed one of them, the head has moved, or a reconciler
-  /// has taken the source's lease.
-  private func commit(
-    _ puts: [(key: [UInt8], value: [UInt8])], deletes: [StoredItem], headRevision: Int64,
-    of name: String, _ access: AccessPlan? = nil
-  ) async throws {
-    let head = Array(ReservedKeys.head(of: name).utf8)
-    var transaction = StoreTransaction(
-      fences: deletes.filter { $0.key != head }.map(StoreTransaction.Fence.init), puts: puts,
-      deletes: deletes.map(\.key),
-      access: try access?.edit(of: name))
+  /// Commits some edits, unless the head has moved, or a reconciler has taken the source's lease.
+  private func commit(_ edits: StoreTransaction, after actual: ActualState) async throws {
+    var transaction: StoreTransaction = edits
     transaction.fences += [
-      .init(key: head, modRevision: headRevision), .init(ReservedKeys.lease(of: name), at: 0),
+      .init(ReservedKeys.head(of: actual.source), at: actual.headRevision),
+      .init(ReservedKeys.lease(of: actual.source), at: 0),
     ]
-    try await target.write(transaction, of: name)
+    try await target.write(transaction, of: actual.source)
   }
 }

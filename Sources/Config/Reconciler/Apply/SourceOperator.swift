@@ -91,7 +91,7 @@ public struct SourceOperator: Sendable {
     _ commit: CommitID, of name: String, by: String, reason: String
   ) async throws -> Bool {
     if try await abort(commit, of: name, by: by, reason: reason) { return true }
-    let applied = Array((ReservedKeys.commits(of: name) + commit.text).utf8)
+    let applied = ReservedKeys.commits(of: name) + commit.text
     if let carrier: CommitRecord = try await RecordReader(target).entry(
       carrying: commit.text, of: name, limit: BacklogLimits.batch)?.applied,
       carrier.files != nil || carrier.validCommits.contains(where: { $0.commit == commit })
@@ -117,7 +117,7 @@ public struct SourceOperator: Sendable {
   /// - Returns: false if `absent` exists.
   @discardableResult
   func write(
-    _ decision: DecisionRecord, of name: String, to key: String, unless absent: [UInt8]? = nil,
+    _ decision: DecisionRecord, of name: String, to key: String, unless absent: String? = nil,
     record: (_ stored: StoredItem?) async throws -> some Encodable
   ) async throws -> Bool {
     let bytes = Array(key.utf8)
@@ -127,7 +127,7 @@ public struct SourceOperator: Sendable {
         let revision: Int64 = stored?.modRevision ?? 0
         let value: [UInt8] = try await ReservedKeys.encode(record(stored))
         var fences = [StoreTransaction.Fence(key: bytes, modRevision: revision)]
-        if let absent { fences.append(.init(key: absent, modRevision: 0)) }
+        if let absent { fences.append(.init(absent, at: 0)) }
         var transaction = StoreTransaction(
           fences: fences, puts: [(bytes, value), try decision.put(in: name, after: revision)])
         let outcome: CommitOutcome
