@@ -108,7 +108,7 @@ struct FreezeTests {
     let base: CommitID = source.commit(["configsync.yaml": settings, "a.yaml": "x: 2\n"])
     _ = source.commit(["configsync.yaml": settings, "a.yaml": "x: 1\n"], title)
     let plan: ReconcilePlan = try await reconciler(source, ModelTarget(), at: 60).plan(
-      ReconcileOptions(), after: base)
+      ReconcileOptions(), after: LiveFiles(base))
     #expect((plan.waiting != nil) == (title == "Change"))
   }
 

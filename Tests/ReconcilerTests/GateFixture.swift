@@ -77,7 +77,7 @@ final class GateFixture {
     refused = [:]
     return try await reconciler.run(
       options,
-      finished: { facts, result in
+      finished: { [self] facts, result in
         if case .refused(let diagnostics) = result {
           refused[facts.commit] = diagnostics.map(\.code)
         }

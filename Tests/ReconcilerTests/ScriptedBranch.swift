@@ -136,7 +136,7 @@ final class ScriptedBranch {
     var values: [String: String] = target.content
     let report: ReconcileReport = try await reconciler.run(
       options,
-      finished: { facts, result in
+      finished: { [self] facts, result in
         switch result {
         case .refused(let errors):
           lines.append(
