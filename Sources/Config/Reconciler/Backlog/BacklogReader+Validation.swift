@@ -174,7 +174,3 @@ extension PendingRevision {
     }
   }
 }
-
-extension CommitJudge.Verdict {
-  var premises: [Premise] { signatures.map { .signature($0.commit, $0.verdict) } }
-}

@@ -13,7 +13,7 @@ struct CommitJudge {
     /// The trusted signer; nil if signatures are not required or the commit has none.
     var signer: Signer?
     /// The signatures that the verdict depends on.
-    var signatures: [(commit: CommitID, verdict: SignatureVerdict)]
+    var premises: [Premise]
     /// Nil unless the commit claims to be a revert.
     var revert: RevertClaim?
     /// Returns the trailers of the commit, and of those that it merges.
@@ -43,7 +43,7 @@ struct CommitJudge {
     let base = try await base(of: facts, head)
     let pending: PendingCommits = try await PendingCommits(
       upTo: facts, after: head, base: base, in: source)
-    let checked: SignatureCheck.Answer? = try await signatures(of: pending, after: head)
+    let checked: SignatureCheck? = try await signatures(of: pending, after: head)
 
     let carried: [CarriedCommit] = try await carried(by: pending, after: head, checked)
     let tree = try await source.tree(of: facts.commit)
@@ -66,7 +66,7 @@ struct CommitJudge {
       pending.steps.contains(where: { $0.facts.parents.count > 1 })
     {
       authorship = try await MergeAuthors(source: source, cache: cache).authorship(
-        of: pending, since: base, signatures: checked?.byCommit)
+        of: pending, since: base, signatures: checked?.verdicts)
       compilation = try await compile(facts)
     }
     // A merge has the trailers of its commits. Listing those can deepen a clone, so it comes last.
@@ -95,7 +95,7 @@ struct CommitJudge {
     let facts: CommitFacts = try await source.facts(of: live.commit)
     let pending = try await PendingCommits(
       upTo: facts, after: nil, base: facts.parents.first, in: source)
-    let checked: SignatureCheck.Answer? =
+    let checked: SignatureCheck? =
       head == live.commit ? nil : try await signatures(of: pending, after: nil)
     // Only a first sync has no earlier rules by which the commit was accepted.
     var verdict = try Verdict(of: files.compile(tree), signatures: head == nil ? checked : nil)
@@ -106,11 +106,11 @@ struct CommitJudge {
 
   /// Returns the refused commits between `head` and this one, latest first.
   private func carried(
-    by pending: PendingCommits, after head: CommitID?, _ checked: SignatureCheck.Answer?
+    by pending: PendingCommits, after head: CommitID?, _ checked: SignatureCheck?
   ) async throws -> [CarriedCommit] {
     guard let head, !pending.refused.isEmpty else { return [] }
     return try await pending.carried(
-      signatures: checked?.byCommit,
+      signatures: checked?.verdicts,
       hasOwners: readSettings(try await source.tree(of: head))?.hasOwners ?? true)
   }
 
@@ -137,14 +137,14 @@ struct CommitJudge {
   /// - Returns: nil if signatures are not required.
   func signatures(
     of pending: PendingCommits, after head: CommitID?
-  ) async throws -> SignatureCheck.Answer? {
+  ) async throws -> SignatureCheck? {
     let isRequired =
       if inputs.options.requiresSignatures { true } else {
         try await ruling(on: pending.latest.facts, after: head)?.requiresSignatures ?? false
       }
     guard isRequired else { return nil }
     // A first sync does not check the signatures of earlier commits.
-    let answer = try await SignatureCheck(of: source).check(pending)
+    let answer = try await SignatureCheck(of: pending)
     let isUnchecked = answer.findings.contains { $0.code == .signatureUnchecked }
     guard !isUnchecked || inputs.options.takesUnchecked else {
       throw ReconcileError.noSigners
@@ -208,9 +208,10 @@ extension CommitJudge.Verdict {
 
   /// - Throws: `ReconcileError.uncompiled` if the compiler reached no result. That is not the
   ///   commit's fault, and a later run may succeed.
-  init(of result: Compilation, signatures checked: SignatureCheck.Answer?) throws {
+  init(of result: Compilation, signatures checked: SignatureCheck?) throws {
     if let finding: Diagnostic = result.unknown { throw ReconcileError.uncompiled(finding.message) }
-    self.init(compilation: result, signer: checked?.signer, signatures: checked?.verdicts ?? [])
+    let premises: [Premise] = checked?.verdicts.map { .signature($0.key, $0.value) } ?? []
+    self.init(compilation: result, signer: checked?.signer, premises: premises)
     let findings: [Diagnostic] = checked?.findings ?? []
     compilation.diagnostics = (result.diagnostics + findings).sortedByPlace()
     if findings.hasErrors { compilation.keySpace = nil }

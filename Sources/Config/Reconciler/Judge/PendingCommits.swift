@@ -29,7 +29,7 @@ struct PendingCommits {
   let refused: [Step]
   /// The commit that is validated.
   let latest: Step
-  private let source: any ConfigSource
+  let source: any ConfigSource
 
   var steps: [Step] { refused + [latest] }
 

@@ -6,18 +6,6 @@ import RecordModel
 /// The commit itself needs a trusted signature. Every other new commit needs one too, unless a trusted commit
 /// approves it by its ID, or its change has been undone. Decision 0048 has the reasons.
 struct SignatureCheck: Sendable {
-  struct Answer: Sendable {
-    /// The trusted signer of the change itself; nil if it has none.
-    var signer: Signer?
-    var findings: [Diagnostic]
-    /// The verdict on each commit that was checked.
-    var verdicts: [(commit: CommitID, verdict: SignatureVerdict)] = []
-
-    var byCommit: [CommitID: SignatureVerdict] {
-      Dictionary(verdicts.map { ($0, $1) }) { first, _ in first }
-    }
-  }
-
   /// A step of the branch, with the commits in it that lack a trusted signature and an approval.
   private struct Entry {
     var step: PendingCommits.Step
@@ -25,17 +13,23 @@ struct SignatureCheck: Sendable {
     var unvouched: [SignedCommit] = []
   }
 
+  /// The trusted signer of the change itself; nil if it has none.
+  private(set) var signer: Signer?
+  private(set) var findings: [Diagnostic] = []
+  /// The verdict on each commit that was checked.
+  private(set) var verdicts: [CommitID: SignatureVerdict] = [:]
   private let source: any ConfigSource
 
-  init(of source: any ConfigSource) { self.source = source }
-
   /// - Throws: the source's error, if a signature can't be checked.
-  func check(_ pending: PendingCommits) async throws -> Answer {
+  init(of pending: PendingCommits) async throws {
+    source = pending.source
     var entries: [Entry] = []
     for step in pending.steps {
       var commits: [SignedCommit] = []
       for facts in try await pending.commits(of: step) {
-        commits.append(SignedCommit(facts, try await source.signature(of: facts.commit)))
+        let verdict: SignatureVerdict = try await source.signature(of: facts.commit)
+        verdicts[facts.commit] = verdict
+        commits.append(SignedCommit(facts, verdict))
       }
       entries.append(Entry(step: step, commits: commits))
     }
@@ -48,7 +42,6 @@ struct SignatureCheck: Sendable {
       }
     }
     let undone: Set<Int> = try await undoneSteps(among: entries)
-    var findings: [Diagnostic] = []
     for (index, entry) in entries.enumerated() where !undone.contains(index) {
       let repair: String = self.repair(of: pending.stepToRepair(entry.step))
       findings += entry.unvouched.prefix(CompilerLimits.signatureFindings).compactMap {
@@ -58,15 +51,8 @@ struct SignatureCheck: Sendable {
     findings += all.lazy.filter { $0.verdict == .unchecked }
       .prefix(CompilerLimits.signatureFindings)
       .compactMap { $0.diagnostic(repair: "") }
-    var answer: Answer = Answer(
-      findings: Array(findings.prefix(CompilerLimits.signatureFindings)),
-      verdicts: all.map { ($0.facts.commit, $0.verdict) })
-    if let own = all.last(where: { $0.facts.commit == pending.latest.facts.commit }),
-      case .trusted(let signer) = own.verdict
-    {
-      answer.signer = signer
-    }
-    return answer
+    findings = Array(findings.prefix(CompilerLimits.signatureFindings))
+    if case .trusted(let own) = verdicts[pending.latest.facts.commit] { signer = own }
   }
 
   private func repair(of step: PendingCommits.Step) -> String {

@@ -54,7 +54,7 @@ extension CommitJudge {
     else { return nil }
     let pending = try await PendingCommits(
       upTo: claim.facts, after: nil, base: claim.parent, in: source)
-    let checked: SignatureCheck.Answer? = try await signatures(of: pending, after: base.commit)
+    let checked: SignatureCheck? = try await signatures(of: pending, after: base.commit)
     var facts: CommitFacts = claim.facts
     facts.trailers = claim.trailers
     var history = CommitHistory(of: facts, signedBy: checked?.signer, afterPublished: true) {
@@ -64,7 +64,7 @@ extension CommitJudge {
     if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
     if facts.parents.count > 1, readSettings(before)?.hasOwners == true {
       history.authorship = try await MergeAuthors(source: source, cache: cache).authorship(
-        of: pending, since: claim.parent, signatures: checked?.byCommit)
+        of: pending, since: claim.parent, signatures: checked?.verdicts)
     }
     history.restoresLiveValues = true
     history.isConfirmedRevert = !undoing.undoesRollback
