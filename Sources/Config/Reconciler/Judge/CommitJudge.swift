@@ -45,16 +45,18 @@ struct CommitJudge {
       upTo: facts, after: head, base: base, in: source)
     let checked: SignatureCheck? = try await signatures(of: pending, after: head)
 
-    let carried: [CarriedCommit] = try await carried(by: pending, after: head, checked)
+    let carried: [CarriedCommit] = try await pending.carried(signatures: checked?.verdicts)
     let tree = try await source.tree(of: facts.commit)
     // Before the first sync there are no records, and the latest commit may well be a rollback.
     let live: LiveHistory = head == nil ? LiveHistory(assumingAncestorsOf: base) : live
     var revert: RevertClaim?
     if let head, head == base { revert = try await RevertClaim(facts, after: head, of: source) }
+    let earlier = try await trees(before: facts, from: base, head: head, rolledBack: rolledBack)
     var authorship = Authorship()
     func compile(_ facts: CommitFacts) async throws -> Compilation {
-      var history = try await history(
-        of: facts, checked?.signer, head, base, carried, rolledBack: rolledBack)
+      var history = CommitHistory(
+        of: facts, signedBy: checked?.signer, isFirst: head == nil,
+        afterPublished: head != nil && head == base, carrying: carried, earlier)
       if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
       history.authorship = authorship
       if isFirstSync { history.allowsPlaintext = true }
@@ -102,16 +104,6 @@ struct CommitJudge {
     verdict.signer = checked?.signer
     verdict.trailers = { try await pending.commits(of: pending.latest).flatMap(\.trailers) }
     return verdict
-  }
-
-  /// Returns the refused commits between `head` and this one, latest first.
-  private func carried(
-    by pending: PendingCommits, after head: CommitID?, _ checked: SignatureCheck?
-  ) async throws -> [CarriedCommit] {
-    guard let head, !pending.refused.isEmpty else { return [] }
-    return try await pending.carried(
-      signatures: checked?.verdicts,
-      hasOwners: readSettings(try await source.tree(of: head))?.hasOwners ?? true)
   }
 
   /// Returns the settings that decide who may change what, and when.
@@ -171,13 +163,11 @@ struct CommitJudge {
     return try await source.holds(head) ? head : facts.parents.first
   }
 
-  private func history(
-    of facts: CommitFacts, _ signer: Signer?, _ head: CommitID?, _ base: CommitID?,
-    _ carried: [CarriedCommit], rolledBack: SourceTree?
-  ) async throws -> CommitHistory {
-    guard let base else {
-      return CommitHistory(of: facts, signedBy: signer, isFirst: head == nil) { _ in nil }
-    }
+  /// Returns the function that gives `CommitHistory` the files of earlier commits.
+  private func trees(
+    before facts: CommitFacts, from base: CommitID?, head: CommitID?, rolledBack: SourceTree?
+  ) async throws -> (_ ago: Int) throws -> SourceTree? {
+    guard let base else { return { _ in nil } }
     // The store's commit compiles; on a first sync, the parent may not.
     let ids =
       head == base
@@ -186,12 +176,9 @@ struct CommitJudge {
     var trees: [SourceTree] = []
     for id in ids { trees.append(try await source.tree(of: id)) }
     if let rolledBack, head == base { trees = [rolledBack] }
-    let (known, isWhole) = (trees, head != base && ids.count < CommitJudge.historySearch)
-    return CommitHistory(
-      of: facts, signedBy: signer, isFirst: head == nil, afterPublished: head == base,
-      carrying: head == base ? carried : []
-    ) { ago in
-      if known.indices.contains(ago - 1) { return known[ago - 1] }
+    let isWhole: Bool = head != base && ids.count < CommitJudge.historySearch
+    return { ago in
+      if trees.indices.contains(ago - 1) { return trees[ago - 1] }
       if isWhole { return nil }
       throw ReconcileError.uncompiled("the commits before \(facts.commit.short) don't compile")
     }

@@ -98,13 +98,11 @@ struct PendingCommits {
   /// Returns the refused commits with their authors and approvers, latest first.
   ///
   /// - Parameter signatures: nil unless signatures are required. Then an unverified address counts for nothing.
-  func carried(signatures: [CommitID: SignatureVerdict]?, hasOwners: Bool) async throws
-    -> [CarriedCommit]
-  {
-
+  func carried(signatures: [CommitID: SignatureVerdict]?) async throws -> [CarriedCommit] {
+    guard let live: CommitID = refused.first?.base else { return [] }
+    let hasOwners: Bool = readSettings(try await source.tree(of: live))?.hasOwners ?? true
     // Listing merged commits can deepen a shallow clone, so it is skipped if no approval can matter.
-    let approvers: [Approval: [String]] =
-      hasOwners && !refused.isEmpty ? try await approvers(given: signatures) : [:]
+    let approvers: [Approval: [String]] = hasOwners ? try await approvers(given: signatures) : [:]
     var carried: [CarriedCommit] = []
     for step in refused {
       let author: CarriedCommit.Author =
