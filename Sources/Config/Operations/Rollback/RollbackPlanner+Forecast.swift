@@ -45,10 +45,12 @@ extension RollbackPlanner {
     let known: LiveFiles? = try liveFiles(below: parent)
     let live: LiveFiles =
       if let known { known } else { try await review.liveFiles(at: parent) ?? LiveFiles(parent) }
-    let settings: Settings = try await git.settings(of: live.commit)
+    let settings: Settings = readSettings(try await git.tree(of: live.commit)) ?? Settings()
     decision.isStaged =
       settings.rollout != nil || source?.status.registration?.hasOwnRollout == true
-    try await preview(&decision, on: known ?? LiveFiles(parent), parent: parent)
+    let start: LiveFiles = known ?? LiveFiles(parent)
+    let before: Compilation? = try await compilation(of: start)
+    if let before { try await preview(&decision, on: start, compiledAs: before, parent: parent) }
     decision.hasLiveCommit = known != nil
     try await noteDrift(in: &decision, from: known)
     try await noteRotations(in: &decision)
@@ -63,9 +65,9 @@ extension RollbackPlanner {
       decision.preview.warnings.append(RollbackPreview.returningValues)
     }
     if let result: Compilation = alone?.result, result.keySpace != nil, known == live.committed,
-      !request.isRestore, let before: SourceTree = try await history.tree(of: live)
+      !request.isRestore, let before
     {
-      preview(&decision, goingFirst: result, after: compileValues(before, cache: cache))
+      preview(&decision, goingFirst: result, after: before)
     }
     // Without the store, it is unknown which values were live recently.
     let forecast: CommitReview.Forecast = try await review.forecast(
@@ -74,8 +76,8 @@ extension RollbackPlanner {
       known == nil ? nil : source?.status.rollout?.record.settings ?? $0
     }
     decision.isIsolated = forecast.isIsolated
-    if decision.isNew, known != nil, forecast.isAppliedInOrder {
-      try await previewReleased(by: &decision, after: live)
+    if decision.isNew, known != nil, forecast.isAppliedInOrder, let before {
+      try previewReleased(by: &decision, after: before)
     }
     decision.preview.note(
       waits: (source?.status.mode == .suspended ? [.suspended] : []) + forecast.waits,
@@ -92,32 +94,33 @@ extension RollbackPlanner {
   }
 
   /// Compares the live keys with those that have the rollback, and none of the commits that wait.
-  private func preview(_ decision: inout Decision, on live: LiveFiles, parent: CommitID)
-    async throws
-  {
-    guard let before: SourceTree = try await history.tree(of: live) else { return }
-    var after: SourceTree = try await GitConfigSource(repository).tree(of: decision.commit)
+  private func preview(
+    _ decision: inout Decision, on live: LiveFiles, compiledAs before: Compilation, parent: CommitID
+  ) async throws {
+    let tree: SourceTree = try await GitConfigSource(repository).tree(of: decision.commit)
+    var after: Compilation = compileValues(tree, cache: cache)
     if decision.isNew {
-      let rights: [AccessRights] = [try repository.tree(of: parent), after].map {
-        AccessRights(compileValues($0, cache: cache).settings.access)
-      }
-      decision.preview.access = rights[1].differences(from: rights[0])
+      let old: Compilation = compileValues(try repository.tree(of: parent), cache: cache)
+      decision.preview.access = AccessRights(after.settings.access).differences(
+        from: AccessRights(old.settings.access))
     }
     if let change: LiveFiles.Rollback = decision.change,
-      let alone: SourceTree = try await history.tree(of: live.adding(change)),
-      compileValues(alone, cache: cache).keySpace != nil
+      let alone: Compilation = try await compilation(of: live.adding(change)), alone.keySpace != nil
     {
       after = alone
     }
-    decision.aim(at: compileValues(after, cache: cache), from: compileValues(before, cache: cache))
+    decision.aim(at: after, from: before)
+  }
+
+  private func compilation(of files: LiveFiles) async throws -> Compilation? {
+    try await history.tree(of: files).map { compileValues($0, cache: cache) }
   }
 
   /// Adds the changes of the waiting commits that go live with the rollback.
-  private func previewReleased(by decision: inout Decision, after live: LiveFiles) async throws {
-    guard let before: SourceTree = try await history.tree(of: live) else { return }
+  private func previewReleased(by decision: inout Decision, after live: Compilation) throws {
     let own = Set(decision.preview.changes ?? [])
     let result: Compilation = compileValues(try repository.tree(of: decision.commit), cache: cache)
-    decision.preview.compare(compileValues(before, cache: cache), with: result)
+    decision.preview.compare(live, with: result)
     decision.keys = result.keySpace
     let others: [String] = (decision.preview.changes ?? []).filter { !own.contains($0) }.map(\.key)
     guard !others.isEmpty else { return }
@@ -156,11 +159,5 @@ extension RollbackPlanner {
       item.secret == nil && live[key].hasValue(of: item) && stored[key]?.has(item) != true
     }.map(\.key.text)
     decision.preview.note(drifted: drifted)
-  }
-}
-
-extension GitConfigSource {
-  fileprivate func settings(of commit: CommitID) async throws -> Settings {
-    readSettings(try await tree(of: commit)) ?? Settings()
   }
 }
