@@ -30,6 +30,8 @@ package struct Rollback {
   /// True if no file changes only because an invalid branch hides which ones the keys need.
   private var isUndecided: Bool = false
   private(set) var files: SourceTree
+  private let repository: GitRepository
+  private let cache: CompileCache
 
   /// Prepares the rollback as a child of `parent`. No branch or working tree changes.
   ///
@@ -43,6 +45,8 @@ package struct Rollback {
     in repository: GitRepository, cache: CompileCache = CompileCache()
   ) async throws {
     self.parent = parent
+    self.repository = repository
+    self.cache = cache
     var steps: [(before: LiveFiles, after: LiveFiles, rules: RollbackPlan.Rules)] = []
     switch goal {
     case .restore(let state):
@@ -82,7 +86,7 @@ package struct Rollback {
         before: target, after: load(after), current: standIn ?? files, rules: rules,
         cache: cache)
       if let standIn, plan.conflicts.isEmpty { try plan.rebase(from: standIn, onto: files) }
-      try check(plan.conflicts, undoing: after.latestCommit, in: repository, cache: cache)
+      try check(plan.conflicts, undoing: after.latestCommit)
       files = plan.tree
       deviations += plan.deviations
       delegated += plan.delegated
@@ -96,14 +100,20 @@ package struct Rollback {
     isUndecided = live == nil && changesNothing && !untouched.isEmpty && !compiles(files)
   }
 
-  private func check(
-    _ conflicts: [String], undoing commit: CommitID, in repository: GitRepository,
-    cache: CompileCache
-  ) throws {
+  private func check(_ conflicts: [String], undoing commit: CommitID) throws {
     guard !conflicts.isEmpty else { return }
-    try checkSecrets(in: conflicts, undoing: commit, cache: cache)
-    throw GitError.conflicts(
-      commit: commit.short, paths: conflicts.map { repository.directory.prefix + $0 })
+    let keys: KeySpace = compileValues(files, cache: cache).keySpace ?? .empty
+    let encrypted = Set(keys.items.filter { $0.value.secret != nil }.map(\.value.origin.file))
+    guard encrypted.isSuperset(of: conflicts) else {
+      throw GitError.conflicts(
+        commit: commit.short, paths: conflicts.map { repository.directory.prefix + $0 })
+    }
+    // A key rotation or a SOPS checksum conflicts although no value does, and merging them takes a private key.
+    throw OperationError(
+      .refused,
+      "reverting \(commit.short) conflicts with later changes to \(shortList(of: conflicts)), whose secrets can't be merged without a key. "
+        + "Set the earlier values with 'configsync secret seal' or 'sops set'. To restore them at once, add --emergency --reason TEXT"
+    )
   }
 
   /// Delegating a prefix again would leave its keys as they are.
@@ -126,20 +136,6 @@ package struct Rollback {
     )
   }
 
-  /// A key rotation or a SOPS checksum conflicts although no value does, and merging them takes a private key.
-  private func checkSecrets(in conflicts: [String], undoing commit: CommitID, cache: CompileCache)
-    throws
-  {
-    let keys: KeySpace = compileValues(files, cache: cache).keySpace ?? .empty
-    let encrypted = Set(keys.items.filter { $0.value.secret != nil }.map(\.value.origin.file))
-    guard encrypted.isSuperset(of: conflicts) else { return }
-    throw OperationError(
-      .refused,
-      "reverting \(commit.short) conflicts with later changes to \(shortList(of: conflicts)), whose secrets can't be merged without a key. "
-        + "Set the earlier values with 'configsync secret seal' or 'sops set'. To restore them at once, add --emergency --reason TEXT"
-    )
-  }
-
   /// The reason why the commit would not have the intended outcome; nil if it would.
   package var mismatch: String? {
     if isUndecided {
@@ -153,10 +149,7 @@ package struct Rollback {
   }
 
   /// Returns a rejected commit after `live` with a change that this rollback would make live.
-  package func carried(
-    of rejected: Set<CommitID>, after live: CommitID, in repository: GitRepository,
-    cache: CompileCache
-  ) throws -> CommitID? {
+  func carried(of rejected: Set<CommitID>, after live: CommitID) throws -> CommitID? {
     func keys(of commit: CommitID) throws -> KeySpace? {
       compileValues(try repository.tree(of: commit), cache: cache).keySpace
     }

@@ -66,8 +66,8 @@ package struct RollbackPlanner {
     decision.preview.note(delegated: rollback.delegated.map(\.text))
     var approvals: [Approval] = []
     if rollback.changesNothing {
-      try await checkHadEffect(choice)
       if case .revert = goal {
+        try await checkHadEffect(choice, reverting: goal)
         decision.change = LiveFiles.Rollback(
           commit: tip, undoing: choice.commit,
           since: choice.wasLive ? rollback.earlier : choice.commit)
@@ -249,13 +249,9 @@ package struct RollbackPlanner {
   }
 
   /// Undoing a commit of code must not pass for the rollback of the change before it.
-  private func checkHadEffect(_ choice: Choice) async throws {
-    guard let source, case .revert(let after, let previous) = choice.goal,
-      let before: LiveFiles = try previous
-        ?? repository.facts(of: choice.commit).parents.first.map({ LiveFiles($0) }),
-      try await Rollback(
-        .revert(after, previous: before), onto: choice.commit, in: repository, cache: cache
-      ).changesNothing
+  private func checkHadEffect(_ choice: Choice, reverting goal: Rollback.Goal) async throws {
+    guard let source,
+      try await Rollback(goal, onto: choice.commit, in: repository, cache: cache).changesNothing
     else { return }
     let latest: Int64? = try await source.timeline().first(where: \.changesKeys)?.revision
     throw OperationError(
@@ -273,7 +269,7 @@ package struct RollbackPlanner {
       let status: SourceStatus = source?.status,
       let rejected: CommitID = try await rollback.carried(
         of: Set(rejections().keys).filter { $0 != status.rollout?.record.failure?.commit },
-        after: live.commit, in: repository, cache: cache)
+        after: live.commit)
     else { return }
     throw OperationError(
       .refused,
