@@ -3,18 +3,6 @@ package import RecordModel
 
 /// The reason why the reconciler would refuse a rollback commit, and the way around it.
 package struct RollbackRefusal: Sendable {
-  private enum Remedy {
-    case allowPrune
-    case allowPlaintext
-    /// Only rules about the change object, and the repository does not exempt rollbacks from them.
-    case exemptRollbacks
-    /// Only `protect` or other commits are in the way.
-    case alwaysRollBack
-    case restoreRecentValues
-    case askOwner
-    case fixErrors
-  }
-
   static let emergencyAdvice: String =
     "To restore the values now, add --emergency --reason TEXT, without --push or --pull-request"
   static let accessAdvice: String =
@@ -25,7 +13,8 @@ package struct RollbackRefusal: Sendable {
 
   /// Not empty.
   package let errors: [Diagnostic]
-  private let remedy: Remedy
+  /// Nil if only rules about the change object, and the repository does not exempt rollbacks from them.
+  private var remedy: String?
 
   /// - Parameter alone: the result without the waiting commits; nil if the commit can't go first.
   /// - Returns: nil if the commit is valid, apart from the trust in its signature.
@@ -37,47 +26,40 @@ package struct RollbackRefusal: Sendable {
     history.isExemptRollback = true
     let policy: RollbackPolicy = readSettings(live)?.rollbacks ?? .checked
     if codes.contains(.secretDeclassified) {
-      remedy = .allowPlaintext
+      remedy = "To publish the value in plaintext again, add --allow-plaintext"
     } else if policy != .always,
       alone?.diagnostics.errorsBesideTrust.allSatisfy({ $0.code == .pruneProtected }) == true
     {
-      remedy = .alwaysRollBack
+      // Only `protect` or other commits are in the way.
+      remedy =
+        (errors[0].code == .pruneProtected
+          ? "" : "If a waiting commit causes this, --with-waiting reverts it too. ")
+        + Self.alwaysAdvice
     } else if codes == [.ownerDenied] {
-      remedy = .askOwner
+      remedy =
+        "Only owners and the people in 'onCall' may roll back keys, and only owners may roll back "
+        + "permissions (--to leaves those as they are). " + Self.emergencyAdvice
     } else if codes.isSubset(of: [.pruneLimit, .pruneEmpty]) {
-      remedy = .allowPrune
+      remedy = "To delete these keys, add --allow-prune"
     } else if !errors.allSatisfy(\.mayBeWaivedForRollback)
       || compile(files, after: history).keySpace == nil
     {
-      remedy = .fixErrors
-    } else {
-      remedy = policy == .checked ? .exemptRollbacks : .restoreRecentValues
+      remedy =
+        "Rollbacks are never exempt from this check. If a waiting commit causes the error, add --with-waiting. "
+        + "Otherwise, fix it in a commit of your own. " + Self.emergencyAdvice
+    } else if policy != .checked {
+      remedy =
+        "The 'rollbacks' setting only covers values that were live in the last \(RollbackSearch.depth) changes. "
+        + "Make the change in smaller steps, or change the policy in the same commit"
     }
   }
 
   /// - Parameter command: the command line that repeats the rollback.
   package func advice(repeating command: String) -> String {
-    switch remedy {
-    case .allowPrune: "To delete these keys, add --allow-prune"
-    case .allowPlaintext: "To publish the value in plaintext again, add --allow-plaintext"
-    case .exemptRollbacks:
-      "This rule limits the change, not its result. To exempt rollbacks from such rules, commit and push "
-        + "'rollbacks: exempt' or 'rollbacks: always' to configsync.yaml, then run '\(command)'. "
-        + Self.emergencyAdvice
-    case .alwaysRollBack:
-      (errors[0].code == .pruneProtected
-        ? "" : "If a waiting commit causes this, --with-waiting reverts it too. ")
-        + Self.alwaysAdvice
-    case .restoreRecentValues:
-      "The 'rollbacks' setting only covers values that were live in the last \(RollbackSearch.depth) changes. "
-        + "Make the change in smaller steps, or change the policy in the same commit"
-    case .askOwner:
-      "Only owners and the people in 'onCall' may roll back keys, and only owners may roll back "
-        + "permissions (--to leaves those as they are). " + Self.emergencyAdvice
-    case .fixErrors:
-      "Rollbacks are never exempt from this check. If a waiting commit causes the error, add --with-waiting. "
-        + "Otherwise, fix it in a commit of your own. " + Self.emergencyAdvice
-    }
+    remedy
+      ?? "This rule limits the change, not its result. To exempt rollbacks from such rules, commit and push "
+      + "'rollbacks: exempt' or 'rollbacks: always' to configsync.yaml, then run '\(command)'. "
+      + Self.emergencyAdvice
   }
 }
 
