@@ -38,7 +38,7 @@ package struct EmergencyRollback: Sendable {
   ) async throws {
     status = source.status
     try source.checkIsCaughtUp()
-    let named: Int64? = try await Self.revision(namedBy: request, of: source, in: clone)
+    let named: Int64? = try await source.revision(namedBy: request, in: clone)
     let reader: TimelineReader = source.timeline()
     if named == nil, try await reader.first(where: \.changesKeys)?.origin == .emergency,
       status.mode != .overridden
@@ -170,15 +170,6 @@ package struct EmergencyRollback: Sendable {
     StoredHistory(
       prefixes: Set(states.compactMap(\.prefix) + [status.headRecord?.path].compactMap(\.self)),
       delegated: status.headRecord?.delegated ?? DelegatedPrefixes(), read: read, lost: lost)
-  }
-
-  private static func revision(
-    namedBy request: RollbackRequest, of source: RollbackPlanner.Source, in clone: GitRepository?
-  ) async throws -> Int64? {
-    guard let point: HistoryPoint = request.point else { return nil }
-    return try await HistoryResolver(
-      records: source.records, source: source.status.name, commitNamed: { try? clone?.resolve($0) }
-    ).sourceRevision(of: point)
   }
 
   private static func commit(namedBy request: RollbackRequest, in clone: GitRepository?) -> String?

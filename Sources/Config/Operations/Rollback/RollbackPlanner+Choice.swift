@@ -42,11 +42,7 @@ extension RollbackPlanner {
           .unknown, "the store has no source for this repository; pass its name with --source")
       }
       if request.point == nil { try source.checkIsCaughtUp() }
-      var revision: Int64?
-      if let point: HistoryPoint = request.point {
-        revision = try await HistoryResolver(records: source.records, source: source.status.name)
-          .sourceRevision(of: point)
-      }
+      let revision: Int64? = try await source.revision(namedBy: request, in: nil)
       let target = try await RollbackTarget(
         of: request, at: revision, in: source.timeline(through: revision))
       // A mistyped number must not pass for the live state.

@@ -1,5 +1,6 @@
 import Compiler
 import Daemon
+import GitSource
 package import Reconciler
 import RecordModel
 package import Records
@@ -25,6 +26,15 @@ extension RollbackPlanner {
 
     func timeline(through revision: Int64? = nil) -> TimelineReader {
       TimelineReader(of: status.name, in: records, through: revision ?? .max)
+    }
+
+    /// Returns the revision that a request names; nil if it names none.
+    func revision(namedBy request: RollbackRequest, in clone: GitRepository?) async throws -> Int64?
+    {
+      guard let point: HistoryPoint = request.point else { return nil }
+      return try await HistoryResolver(records: records, source: status.name) {
+        try? clone?.resolve($0)
+      }.sourceRevision(of: point)
     }
 
     /// Returns true if the reconciler has refused a commit for its author or signature.
@@ -57,12 +67,12 @@ extension RollbackPlanner {
     /// - Parameter revision: the revision whose record has the rollback's commit.
     package func doubt(about decision: Decision, appliedAt revision: Int64?) async throws -> String?
     {
+      let isNew: Bool = revision ?? 0 > status.head?.revision ?? 0
       // The rollback may have changed the prefix.
       guard let wanted: KeySpace = decision.keys,
         let stored: [ConfigPath: StoredItem] = try await items(as: records.status(of: status.name))
       else {
         // A record is written with its keys, so it stands in for those that the user may not read.
-        let isNew: Bool = revision ?? 0 > status.head?.revision ?? 0
         return isNew || decision.hasLiveCommit
           ? nil : "the branch lacks the live commit, and the keys can't be compared"
       }
@@ -75,8 +85,7 @@ extension RollbackPlanner {
         return "the store has other values for " + shortList(of: differing.map(\.text))
       }
       // Secrets and removed keys can't be compared without the live files.
-      return decision.hasLiveCommit || revision ?? 0 > status.head?.revision ?? 0
-        ? nil : "the branch lacks the live commit"
+      return isNew || decision.hasLiveCommit ? nil : "the branch lacks the live commit"
     }
 
     /// Returns the source's keys; nil if the user may not read them.
