@@ -62,9 +62,9 @@ package struct EmergencyRollback: Sendable {
     }
     let planned: EmergencyHold = try makeHold(for: target, later: later, lost: lost)
     let history: StoredHistory = history(of: later + [target.restored], lost: lost, reading: read)
-    (changes, marks) = try await history.changes(
-      undoing: target.undone == nil ? later : later.suffix(1),
-      keeping: target.undone == nil ? [] : later.dropLast())
+    let undone: [SourceTimeline.State] = target.undone == nil ? later : later.suffix(1)
+    let kept: [SourceTimeline.State] = later.dropLast(undone.count)
+    (changes, marks) = try await history.changes(undoing: undone, keeping: kept)
     if target.undone == nil {
       let written = Set(changes.map(\.key))
       let manual: [StoredChange] = try await history.manualWrites(
@@ -74,10 +74,10 @@ package struct EmergencyRollback: Sendable {
       if lost == nil {
         try await checkScope(of: commit, at: planned.revision + 1, in: source.records)
       }
-      try await check(keeping: later.dropLast(), in: history, isForced: request.isForced)
+      try await check(keeping: kept, in: history, isForced: request.isForced)
     }
     try await noteSecrets(since: target.restored.revision, of: source, for: request)
-    preview.note(history.delegated, in: target.undone == nil ? later : later.suffix(1))
+    preview.note(history.delegated, in: undone)
     if changes.isEmpty, marks.isEmpty, status.mode != .overridden {
       // Values that were restored manually still need the hold, or the reconciler would correct them.
       guard planned.undoes != status.emergency?.undoes,
@@ -136,12 +136,10 @@ package struct EmergencyRollback: Sendable {
     guard let first: SourceTimeline.State = try await reader.first(where: \.changesKeys),
       first.revision == revision ?? first.revision,
       try await reader.state(at: first.revision - 1) == nil, let head = status.head,
-      let record: CommitRecord = status.headRecord,
-      first.keys.listed.contains(where: { $0.kind != .added })
+      status.headRecord != nil, first.keys.listed.contains(where: { $0.kind != .added })
     else { return false }
-    (changes, marks) = try await StoredHistory(
-      prefixes: [record.path], delegated: record.delegated, read: read
-    ).changes(undoing: [first], keeping: [])
+    (changes, marks) = try await history(of: [], reading: read).changes(
+      undoing: [first], keeping: [])
     guard !changes.isEmpty else { return true }
     hold = EmergencyHold(
       commit: head.commit, revision: first.revision - 1, headRevision: head.revision,
@@ -165,7 +163,7 @@ package struct EmergencyRollback: Sendable {
   }
 
   private func history(
-    of states: [SourceTimeline.State], lost: LostState?, reading read: @escaping Reader
+    of states: [SourceTimeline.State], lost: LostState? = nil, reading read: @escaping Reader
   ) -> StoredHistory {
     StoredHistory(
       prefixes: Set(states.compactMap(\.prefix) + [status.headRecord?.path].compactMap(\.self)),
