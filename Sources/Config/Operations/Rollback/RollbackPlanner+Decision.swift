@@ -24,17 +24,12 @@ extension RollbackPlanner {
     /// True if the branch contains the live commit, so that the preview starts from the live keys.
     var hasLiveCommit: Bool = false
     /// The changes of the rollback itself, without those of the waiting commits that it releases.
-    private var ownChanges: [RollbackPreview.Change] = []
+    private(set) var ownChanges: [RollbackPreview.Change] = []
     /// The change to the live files; nil if they become those of `commit`.
     var change: LiveFiles.Rollback?
     /// The revision whose values `--to` asks for.
     var restoredRevision: Int64?
     var undoes: [SourceTimeline.State] = []
-
-    init(commit: CommitID, target: CommitID) {
-      self.commit = commit
-      self.target = target
-    }
 
     var ownKeys: [ConfigPath] { ownChanges.map { ConfigPath(key: $0.key) } }
 

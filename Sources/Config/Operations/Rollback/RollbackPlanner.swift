@@ -39,8 +39,7 @@ package struct RollbackPlanner {
     onto tip: CommitID, write: (_ tree: String, _ message: String) async throws -> CommitID
   ) async throws -> Decision {
     let choice: Choice = try await choose(below: tip)
-    var decision = Decision(commit: tip, target: choice.commit)
-    decision.wasLive = choice.wasLive
+    var decision = Decision(commit: tip, target: choice.commit, wasLive: choice.wasLive)
     decision.preview.notes = choice.notes
     decision.restoredRevision = choice.restoredRevision
     guard let goal: Rollback.Goal = choice.goal else {

@@ -10,22 +10,9 @@ struct ValueProbe {
   struct Snapshot {
     let tree: SourceTree
     let keys: KeySpace
-    let isComplete: Bool
+    private(set) var isComplete: Bool = true
     /// The keys of an invalid commit without its faulty lines; nil if it has errors even then.
-    fileprivate var repaired: KeySpace?
-
-    init(tree: SourceTree, keys: KeySpace) {
-      self.tree = tree
-      self.keys = keys
-      isComplete = true
-    }
-
-    init(compiling tree: SourceTree, cache: CompileCache) {
-      let compilation: Compilation = compileValues(tree, cache: cache)
-      self.tree = tree
-      keys = compilation.knownKeys ?? .empty
-      isComplete = compilation.keySpace != nil
-    }
+    fileprivate(set) var repaired: KeySpace?
 
     func hides(_ key: ConfigPath) -> Bool { !isComplete && keys[key] == nil }
 
@@ -81,5 +68,13 @@ struct ValueProbe {
       return versions.isEmpty ? nil : valid[text(of: line)]?.removeFirst()
     }.flatMap { $0 + "\n".utf8 }
     return kept.isEmpty ? nil : SourceTree.File(path: path, byteCount: kept.count) { kept }
+  }
+}
+
+extension ValueProbe.Snapshot {
+  init(compiling tree: SourceTree, cache: CompileCache) {
+    let compilation: Compilation = compileValues(tree, cache: cache)
+    self.init(tree: tree, keys: compilation.knownKeys ?? .empty)
+    isComplete = compilation.keySpace != nil
   }
 }
