@@ -102,7 +102,7 @@ extension SourceReconciler {
       $0[$1.path] = (try? $1.value.get()) ?? Plaintext.unknown
     }
     var first = Reconciler.plan(keySpace, for: base, on: actual)
-    first.add(SecretWrites(values: values, record: opened.record { _ in true }), on: actual)
+    first.add(SecretWrites(values: values, opened: opened), on: actual)
     var record: CommitRecord = first.record(
       facts, signedBy: nil, prefix: compilation.settings.prefix)
     record.directory = source.directory

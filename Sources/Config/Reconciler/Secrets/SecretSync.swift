@@ -4,10 +4,11 @@ package import RecordModel
 /// The secrets that a transaction writes.
 struct SecretWrites {
   var values: [ConfigPath: Plaintext] = [:]
-  var record: SecretsRecord?
-  var opened = OpenedKeys()
+  let opened: OpenedKeys
   /// Reasons to refuse the commit.
   var findings: [Diagnostic] = []
+
+  var record: SecretsRecord? { opened.record { values[$0] != nil } }
 }
 
 extension Plaintext {
@@ -57,7 +58,7 @@ final class SecretSync {
       needsHead ? compilation.deferredChecks.filter { !passed.contains($0.identity) } : []
     let needed = Set(checks.flatMap(\.value.secrets).map(\.secret))
     try await assumeLocked(hold: before)
-    var writes = SecretWrites()
+    var writes = SecretWrites(opened: opened)
     for key in opened.keys {
       let isUnchanged = before[key.path]?.secret.map(key.template.opensLike) ?? false
       switch key.value {
@@ -77,8 +78,6 @@ final class SecretSync {
       }
     }
     writes.findings = Set(writes.findings).sortedByPlace()
-    writes.record = opened.record { writes.values[$0] != nil }
-    writes.opened = opened
     return writes
   }
 
