@@ -85,8 +85,7 @@ package struct CommitTracker: Sendable {
   private func fateOfUnrelatedCommit(searching limit: Int?) async throws -> CommitFate {
     var revisions: [Int64] = []
     for status in clone == nil ? [] : try await statuses() {
-      guard let last: CommitID = lastCommit(for: status), !isOwn(last) else { return .pending }
-      guard
+      guard let last: CommitID = lastCommit(for: status), !isOwn(last),
         let revision: Int64 = try await records.fate(
           ofCommit: last.text, in: status.name, searching: limit
         ).revision
@@ -94,8 +93,10 @@ package struct CommitTracker: Sendable {
       revisions.append(revision)
     }
     // The commit may add a source that the store doesn't know yet.
-    guard !revisions.isEmpty, source != nil || !changesAnySource else { return .pending }
-    return revisions.max().map { .live(revision: $0) } ?? .pending
+    guard let latest: Int64 = revisions.max(), source != nil || !changesAnySource else {
+      return .pending
+    }
+    return .live(revision: latest)
   }
 
   private var changesAnySource: Bool {

@@ -16,8 +16,6 @@ package struct RollbackPreview: Sendable {
     package var hasSecret: Bool { new?.bytes.elementsEqual(Plaintext.redacted.utf8) == true }
   }
 
-  static let rotationAdvice: String =
-    "To undo a secret refresh, restore the secret in Vault or in its file"
   static let returningValues: String =
     "this undoes a rollback: the values that were rolled back would return"
 
@@ -108,7 +106,7 @@ package struct RollbackPreview: Sendable {
 
   mutating func note(rotated keys: [String]) {
     guard !keys.isEmpty else { return }
-    manualStep = Self.rotationAdvice
+    manualStep = "To undo a secret refresh, restore the secret in Vault or in its file"
     warnings.append(
       "the secrets of \(shortList(of: keys)) have since been rotated outside Git, and are not rolled back"
     )

@@ -35,11 +35,9 @@ package struct FileHistory: Sendable {
     // An emergency rollback works on keys, so it has a result even if its files conflict.
     guard let last: LiveFiles.Rollback = files.rollbacks.last, last.commit == nil,
       let undone: KeySpace = try await keys(of: last.from),
-      let restored: KeySpace = try await keys(of: last.to)
+      let restored: KeySpace = try await keys(of: last.to),
+      let current: KeySpace = try await keys(of: files.stages[files.rollbacks.count - 1])
     else { return nil }
-    guard let current: KeySpace = try await keys(of: files.stages[files.rollbacks.count - 1]) else {
-      return nil
-    }
     let changes: [KeySpaceDiff.Change] = KeySpaceDiff(from: restored, to: undone).changes
     // It compared plaintexts, so it has also undone the secrets whose ciphertext had changed since.
     let secrets: [KeySpaceDiff.Change] = changes.filter {

@@ -1,8 +1,6 @@
 import Compiler
-import ConfigModel
 import RecordModel
 import Records
-import StoreModel
 
 /// A plain value that the store's history keeps. It must be hidden once it turns out to be a secret.
 struct FormerValue {
