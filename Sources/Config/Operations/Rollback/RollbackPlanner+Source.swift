@@ -32,9 +32,9 @@ extension RollbackPlanner {
     func revision(namedBy request: RollbackRequest, in clone: GitRepository?) async throws -> Int64?
     {
       guard let point: HistoryPoint = request.point else { return nil }
-      return try await HistoryResolver(records: records, source: status.name) {
-        try? clone?.resolve($0)
-      }.sourceRevision(of: point)
+      return try await HistoryResolver(
+        records: records, source: status.name, commitNamed: { try? clone?.resolve($0) }
+      ).sourceRevision(of: point)
     }
 
     /// Returns true if the reconciler has refused a commit for its author or signature.

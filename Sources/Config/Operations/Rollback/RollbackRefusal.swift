@@ -13,7 +13,7 @@ package struct RollbackRefusal: Sendable {
 
   /// Not empty.
   package let errors: [Diagnostic]
-  /// Nil if only rules about the change object, and the repository does not exempt rollbacks from them.
+  /// Nil if exempting rollbacks would help, after which the command has to be repeated.
   private var remedy: String?
 
   /// - Parameter alone: the result without the waiting commits; nil if the commit can't go first.
