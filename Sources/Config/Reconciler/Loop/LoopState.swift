@@ -88,7 +88,7 @@ struct LoopState {
   /// Error of the last fetch; nil if it succeeded.
   private var staleness: String?
   private var nextFetch = Duration.zero
-  /// Intervals since all keys were compared.
+  /// Intervals so far.
   private var polls = 0
   /// True if all keys are to be compared: at first, and after a failure.
   private var isLookDue = true
@@ -110,26 +110,24 @@ struct LoopState {
 
   mutating func step(_ event: Event, at moment: Moment) -> Step {
     switch event {
-    case .started: return fetch(moment)
+    case .started: return Step(action: fetch(moment))
     case .fetched(let duration, let failure):
       staleness = failure.map { "\($0)" }
       turn.fetchTime += duration
-      var step = turn.hasWon ? run() : elect(moment)
+      var step = turn.hasWon ? Step(action: run) : elect(moment)
       step.outcomes.insert(failure.map { .stale($0) } ?? .fetched(duration), at: 0)
       return step
     case .elected(let answer, let tip):
       self.tip = tip ?? self.tip
       return follow(answer, moment)
-    case .passedOn: return wait(nil, moment)
+    case .passedOn: return Step(action: wait(nil, moment))
     case .ran(let report): return finish(report, moment)
     case .failed(let error, let tip):
       self.tip = tip ?? self.tip
       return fail(error, moment)
     case .resigned:
       candidacy?.noteResignation(at: moment.now)
-      var step = wait(nil, moment)
-      step.outcomes = [.resting(nil)]
-      return step
+      return Step(outcomes: [.resting(nil)], action: wait(nil, moment))
     case .woke(let reasons, let keysHaveChanged): return wake(reasons, keysHaveChanged, moment)
     }
   }
@@ -140,17 +138,17 @@ struct LoopState {
     fetches: Bool, after pause: Duration = .zero, _ moment: Moment
   ) -> Step {
     turn = Turn()
-    return fetches ? fetch(after: pause, moment) : elect(moment)
+    return fetches ? Step(action: fetch(after: pause, moment)) : elect(moment)
   }
 
-  private mutating func fetch(after pause: Duration = .zero, _ moment: Moment) -> Step {
+  private mutating func fetch(after pause: Duration = .zero, _ moment: Moment) -> Action {
     turn.hasFetched = true
     nextFetch = moment.now + pause + interval * moment.spread
-    return Step(action: .fetch(after: pause))
+    return .fetch(after: pause)
   }
 
   private mutating func elect(_ moment: Moment) -> Step {
-    guard let candidacy else { return run() }
+    guard let candidacy else { return Step(action: run) }
     return candidacy.abstains(at: moment.now)
       ? rest(behind: nil, moment) : Step(action: .elect(isFresh: turn.hasFetched))
   }
@@ -159,17 +157,14 @@ struct LoopState {
     let wasResting = isResting
     candidacy?.noteAnswer(answer)
     switch answer {
-    case .needsNews: return fetch(moment)
+    case .needsNews: return Step(action: fetch(moment))
     case .rests(let holder): return rest(behind: holder, moment)
     case .works(_, let opening):
       turn.hasWon = true
-      turn.opening = opening
-      guard wasResting else { return run() }
       // The reconciler before may have applied commits that this one has not fetched yet.
-      if !turn.hasFetched { turn.opening = nil }
-      var step = turn.hasFetched ? run() : fetch(moment)
-      step.outcomes = [.alone]
-      return step
+      if wasResting, !turn.hasFetched { return Step(outcomes: [.alone], action: fetch(moment)) }
+      turn.opening = opening
+      return Step(outcomes: wasResting ? [.alone] : [], action: run)
     }
   }
 
@@ -177,21 +172,18 @@ struct LoopState {
   private mutating func rest(behind holder: String?, _ moment: Moment) -> Step {
     isLookDue = true
     backoff.reset()
-    var step = wait(nil, moment)
-    if hasRingToPass, moment.now >= nextPassing {
-      (hasRingToPass, nextPassing) = (false, moment.now + LoopState.betweenPassing)
-      step.action = .passOn
+    guard hasRingToPass, moment.now >= nextPassing else {
+      return Step(outcomes: [.resting(holder)], action: wait(nil, moment))
     }
-    step.outcomes = [.resting(holder)]
-    return step
+    (hasRingToPass, nextPassing) = (false, moment.now + LoopState.betweenPassing)
+    return Step(outcomes: [.resting(holder)], action: .passOn)
   }
 
-  private func run() -> Step {
-    Step(
-      action: .run(
-        Run(
-          opening: turn.opening, looksForDrift: isLookDue, staleness: staleness,
-          confirmedHead: staleness == nil ? suspect : nil)))
+  private var run: Action {
+    .run(
+      Run(
+        opening: turn.opening, looksForDrift: isLookDue, staleness: staleness,
+        confirmedHead: staleness == nil ? suspect : nil))
   }
 
   private mutating func finish(_ report: ReconcileReport, _ moment: Moment) -> Step {
@@ -201,7 +193,7 @@ struct LoopState {
     suspect = nil
     if report.lookedForDrift { isLookDue = false }
     candidacy?.noteTurn(hasFailed: staleness != nil, at: moment.now)
-    return endTurn([.finished(report)], retryAfter: nil, moment)
+    return Step(outcomes: [.finished(report)], action: endTurn(retryAfter: nil, moment))
   }
 
   private mutating func fail(_ error: any Error, _ moment: Moment) -> Step {
@@ -217,27 +209,23 @@ struct LoopState {
     // As long as the source can't be fetched, a missing commit may be a new one.
     let isUnsure = known?.unknownHead != nil && staleness != nil
     if let known, known.needsDecision, !isUnsure {
-      return endTurn([.stalled(known, tip: tip)], retryAfter: nil, moment)
+      return Step(outcomes: [.stalled(known, tip: tip)], action: endTurn(retryAfter: nil, moment))
     }
     let retry: Duration = backoff.next(jitter: moment.spread)
     var outcomes: [ReconcileLoop.Outcome] = [.failed(error, retryAfter: retry)]
     if candidacy?.noteSilence(at: moment.now) == true { outcomes.insert(.alone, at: 0) }
-    return endTurn(outcomes, retryAfter: retry, moment)
+    return Step(outcomes: outcomes, action: endTurn(retryAfter: retry, moment))
   }
 
-  private mutating func endTurn(
-    _ outcomes: [ReconcileLoop.Outcome], retryAfter retry: Duration?, _ moment: Moment
-  ) -> Step {
-    var step = wait(retry, moment)
-    if let time = candidacy?.resignationTime, moment.now >= time { step.action = .resign }
-    step.outcomes = outcomes
-    return step
+  private mutating func endTurn(retryAfter retry: Duration?, _ moment: Moment) -> Action {
+    if let time = candidacy?.resignationTime, moment.now >= time { return .resign }
+    return wait(retry, moment)
   }
 
   // MARK: Between two turns
 
   /// Waits until the next fetch or the end of `retry`, or until the lease is to be asked for or released.
-  private mutating func wait(_ retry: Duration?, _ moment: Moment) -> Step {
+  private mutating func wait(_ retry: Duration?, _ moment: Moment) -> Action {
     let now = moment.now
     isSettlingKeys = false
     if let candidacy, candidacy.isResting {
@@ -247,7 +235,7 @@ struct LoopState {
       waitEnd = retry.map { now + $0 } ?? nextFetch
       if let time = candidacy?.resignationTime { waitEnd = min(waitEnd, max(now, time)) }
     }
-    return Step(action: .wait(until: waitEnd))
+    return .wait(until: waitEnd)
   }
 
   private mutating func wake(
@@ -281,8 +269,6 @@ struct LoopState {
   /// Counts an interval, and requests a comparison of all keys after every twentieth.
   private mutating func countPoll() {
     polls += 1
-    guard polls == LoopState.pollsBetweenLooks else { return }
-    polls = 0
-    isLookDue = true
+    if polls.isMultiple(of: LoopState.pollsBetweenLooks) { isLookDue = true }
   }
 }
