@@ -7,17 +7,11 @@ import Synchronization
 /// A request is served only by a fetch that began after it was read, so the result covers every commit
 /// that was pushed before the request.
 final class SyncResponder: Sendable {
-  private struct Request {
-    var key: [UInt8]
-    var revision: Int64
-    var record: SyncRecord
-  }
-
   private struct State {
     /// The latest request without a result.
-    var pending: Request?
+    var pending: StoredItem?
     /// The request that was pending when the current turn began to fetch.
-    var served: Request?
+    var served: StoredItem?
     var fetchError: String?
   }
 
@@ -31,10 +25,9 @@ final class SyncResponder: Sendable {
   /// - Returns: true if one is pending.
   func readRequest(of source: String) async throws -> Bool {
     let item: StoredItem? = try await reconciler.target.item(ReservedKeys.ring(of: source))
-    let request: Request? = item.map {
-      Request(key: $0.key, revision: $0.modRevision, record: SyncRecord(stored: $0.value))
+    let pending: StoredItem? = item.flatMap {
+      SyncRecord(stored: $0.value).result == nil ? $0 : nil
     }
-    let pending: Request? = request?.record.result == nil ? request : nil
     state.withLock { $0.pending = pending }
     return pending != nil
   }
@@ -57,20 +50,19 @@ final class SyncResponder: Sendable {
   }
 
   private func respond(_ describe: (inout SyncRecord.Result) -> Void) async {
-    let (served, fetchError): (Request?, String?) = state.withLock { state in
+    let (served, fetchError): (StoredItem?, String?) = state.withLock { state in
       (state.served.take(), state.fetchError)
     }
-    guard var request = served else { return }
+    guard let served else { return }
     var result: SyncRecord.Result = SyncRecord.Result(
-      request: request.revision, finishedAt: reconciler.now, outcome: .failed)
+      request: served.modRevision, finishedAt: reconciler.now, outcome: .failed)
     if let fetchError { result.reason = oneLine(fetchError) } else { describe(&result) }
-    request.record.result = result
+    var record = SyncRecord(stored: served.value)
+    record.result = result
     // The fence keeps a newer request. If the write fails, the request stays pending, and the next
     // poll serves it.
     _ = try? await reconciler.target.commit(
-      StoreTransaction(
-        fences: [StoreTransaction.Fence(key: request.key, modRevision: request.revision)],
-        puts: [(request.key, ReservedKeys.encode(request.record))], deletes: []))
+      StoreTransaction(fences: [.init(served)], puts: [(served.key, ReservedKeys.encode(record))]))
   }
 }
 
