@@ -164,6 +164,7 @@ public final class EventJournal: Sendable {
       }
       return state.drift
     }
+    let waiting: CommitID? = report.isTipLive ? nil : report.tip
     switch now.kind {
     case .running, .drifted:
       if report.rollout == nil { releaseHeld(report.head) }
@@ -177,10 +178,10 @@ public final class EventJournal: Sendable {
       note(
         .running, isTold ? message : "in the store", commit: isTold ? nil : report.head,
         rollout: rollout)
-    default:
-      note(
-        SourceEvent.Kind(now.kind), now.message,
-        commit: report.isTipLive ? nil : report.tip)
+    case .suspended: note(.suspended, now.message, commit: waiting)
+    case .frozen: note(.frozen, now.message, commit: waiting)
+    case .stale: note(.stale, now.message, commit: waiting)
+    case .stopped: note(.stopped, now.message, commit: waiting)
     }
   }
 

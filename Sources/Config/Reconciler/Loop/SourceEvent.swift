@@ -69,16 +69,3 @@ public struct SourceEvent: Sendable {
     self.commit = commit
   }
 }
-
-extension SourceEvent.Kind {
-  init(_ state: StateRecord.Kind) {
-    switch state {
-    case .running: self = .running
-    case .suspended: self = .suspended
-    case .frozen: self = .frozen
-    case .stale: self = .stale
-    case .stopped: self = .stopped
-    case .drifted: self = .drifted
-    }
-  }
-}
