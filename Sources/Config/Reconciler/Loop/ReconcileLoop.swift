@@ -70,7 +70,7 @@ public struct ReconcileLoop: Sendable {
     let monitor: StallMonitor? = watchdog.map {
       StallMonitor(watchdog: $0, lease: lease, source: options.name)
     }
-    let rollouts: RolloutSupervisor = RolloutSupervisor(reconciler, ringing: doorbell)
+    let rollouts = RolloutSupervisor(reconciler: reconciler, doorbell: doorbell)
     var worker = LoopWorker(
       reconciler: reconciler, options: options, doorbell: doorbell, listener: listener,
       monitor: monitor, rollouts: rollouts, willRun: willRun,

@@ -11,16 +11,12 @@ struct StoreListener: Sendable {
   private static let markRetry: Duration = .seconds(15)
 
   let changes = ForeignChanges(limit: StoreListener.rememberedRevisions)
-  private let target: any ConfigTarget
-  private let doorbell: Doorbell
+  let target: any ConfigTarget
+  let doorbell: Doorbell
   private let prefixes = AsyncStream.makeStream(
     of: ConfigPath.self, bufferingPolicy: .bufferingNewest(1))
   private let names = AsyncStream.makeStream(
     of: String.self, bufferingPolicy: .bufferingNewest(1))
-
-  init(target: any ConfigTarget, doorbell: Doorbell) {
-    (self.target, self.doorbell) = (target, doorbell)
-  }
 
   func follow(prefix: ConfigPath) { prefixes.continuation.yield(prefix) }
 

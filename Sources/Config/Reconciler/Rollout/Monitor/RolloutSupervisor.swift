@@ -9,15 +9,10 @@ struct RolloutSupervisor: Sendable {
     let readings: Mutex<[(reading: CheckReading, query: CheckQuery)]> = Mutex([])
   }
 
-  private let reconciler: SourceReconciler
+  let reconciler: SourceReconciler
   /// The doorbell of the loop.
-  private let doorbell: Doorbell
+  let doorbell: Doorbell
   private let names = AsyncStream.makeStream(of: String?.self, bufferingPolicy: .bufferingNewest(1))
-
-  init(_ reconciler: SourceReconciler, ringing doorbell: Doorbell) {
-    self.reconciler = reconciler
-    self.doorbell = doorbell
-  }
 
   /// Sets the source that this reconciler works for; nil while it is a standby.
   func follow(source: String?) { names.continuation.yield(source) }

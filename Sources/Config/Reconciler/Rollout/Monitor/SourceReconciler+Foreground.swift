@@ -23,7 +23,7 @@ extension SourceReconciler {
     options.name = first.source
     options.looksForDrift = false
     let doorbell: Doorbell = Doorbell()
-    let supervisor: RolloutSupervisor = RolloutSupervisor(self, ringing: doorbell)
+    let supervisor = RolloutSupervisor(reconciler: self, doorbell: doorbell)
     // The reads below report an outage, but not a store that refuses the monitor's writes.
     let refusal: MonitorRefusal = MonitorRefusal()
     async let _: Void = supervisor.run(on: clock) { refusal.note($0) }
