@@ -4,11 +4,6 @@ import Synchronization
 /// A task beside a reconcile loop that drives a `RolloutMonitor`, so that a withdrawal never waits for a fetch
 /// or a compilation. It polls when the store changes, and evaluates the checks.
 struct RolloutSupervisor: Sendable {
-  /// The results of checks that the monitor has not taken yet. The monitor limits their number.
-  private final class Inbox: Sendable {
-    let readings: Mutex<[(reading: CheckReading, query: CheckQuery)]> = Mutex([])
-  }
-
   let reconciler: SourceReconciler
   /// The doorbell of the loop.
   let doorbell: Doorbell
@@ -30,7 +25,8 @@ struct RolloutSupervisor: Sendable {
     _ source: String, on clock: some Clock<Duration>, failed: (any Error) -> Void
   ) async {
     let changes: Doorbell = Doorbell()
-    let inbox: Inbox = Inbox()
+    // The results of checks that the monitor has not taken yet. The monitor limits their number.
+    let inbox: Mutex<[(reading: CheckReading, query: CheckQuery)]> = Mutex([])
     let consumers = AsyncStream.makeStream(of: String?.self, bufferingPolicy: .bufferingNewest(1))
     await withDiscardingTaskGroup { group in
       for key in [ReservedKeys.rollout(of: source), ReservedKeys.decision(of: source)] {
@@ -47,7 +43,7 @@ struct RolloutSupervisor: Sendable {
       var monitor: RolloutMonitor = RolloutMonitor(reconciler, source: source)
       var isFailing: Bool = false
       while !Task.isCancelled {
-        for result in inbox.readings.withLock({ exchange(&$0, with: []) }) {
+        for result in inbox.withLock({ exchange(&$0, with: []) }) {
           monitor.take(result.reading, for: result.query)
         }
         let start: Duration = reconciler.clock.uptime()
@@ -58,12 +54,12 @@ struct RolloutSupervisor: Sendable {
         if poll.wakesLoop { doorbell.ring(.rollout) }
         consumers.continuation.yield(isRunning ? monitor.record?.consumers : nil)
         for query in poll.checks {
-          group.addTask {
+          group.addTask { @Sendable in
             guard let check: RolloutCheck = reconciler.rollout.checks[query.request.name] else {
               return
             }
             let reading: CheckReading = await check.evaluate(query.request)
-            inbox.readings.withLock { $0.append((reading, query)) }
+            inbox.withLock { $0.append((reading, query)) }
             changes.ring(.rollout)
           }
         }

@@ -25,8 +25,13 @@ extension SourceReconciler {
     let doorbell: Doorbell = Doorbell()
     let supervisor = RolloutSupervisor(reconciler: self, doorbell: doorbell)
     // The reads below report an outage, but not a store that refuses the monitor's writes.
-    let refusal: MonitorRefusal = MonitorRefusal()
-    async let _: Void = supervisor.run(on: clock) { refusal.note($0) }
+    let refusal: Mutex<StoreFailure?> = Mutex(nil)
+    async let _: Void = supervisor.run(on: clock) { error in
+      // After an expired lease, the rollout starts again. No further poll overcomes other refusals.
+      if let found = error as? StoreFailure, found.kind == .refused, found.cause != .leaseNotFound {
+        refusal.withLock { $0 = found }
+      }
+    }
     var report: ReconcileReport = first
     var failures: Int = 0
     var lastRun: Duration = self.clock.uptime()
@@ -57,7 +62,7 @@ extension SourceReconciler {
       }
       isRung = await !doorbell.wait(atMost: MonitorLimits.retryPause, on: clock).isEmpty
       try Task.checkCancellation()
-      try refusal.check()
+      if let found: StoreFailure = refusal.withLock({ $0 }) { throw ReconcileError.target(found) }
     }
   }
 
@@ -78,22 +83,6 @@ extension SourceReconciler {
     case .target(let failure): failure.kind != .refused
     default: (error as? StoreFailure).map { $0.kind != .refused } ?? false
     }
-  }
-}
-
-/// A refusal by the store that no further poll of the monitor can overcome.
-private final class MonitorRefusal: Sendable {
-  private let failure: Mutex<StoreFailure?> = Mutex(nil)
-
-  func note(_ error: any Error) {
-    // After an expired lease, the rollout starts again.
-    guard let found = error as? StoreFailure, found.kind == .refused, found.cause != .leaseNotFound
-    else { return }
-    failure.withLock { $0 = found }
-  }
-
-  func check() throws {
-    if let found: StoreFailure = failure.withLock({ $0 }) { throw ReconcileError.target(found) }
   }
 }
 
