@@ -122,7 +122,8 @@ final class StepRunner {
     case .fenced where records.isRead && conflicts < SourceStore.attempts:
       // The monitor and operators write the rollout records too.
       conflicts += 1
-      try await records.reread()
+      try await records.read()
+      try await store.rereadRejections()
     case .uncompiled where observer.outage == nil: observer.outage = error
     case .target(let failure) where observer.outage == nil && failure.kind == .refused:
       observer.outage = error

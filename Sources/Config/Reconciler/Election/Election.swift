@@ -73,12 +73,7 @@ struct Election: Sendable {
   /// Tells the working reconciler that the source may have new commits. If this fails, that reconciler
   /// finds them at its next fetch.
   func passOn() async {
-    guard let name = try? await name() else { return }
-    try? await reconciler.ring(name)
-  }
-
-  private func name() async throws -> String {
-    if let source { return source }
-    return try await reconciler.open(options).name
+    let name: String? = if let source { source } else { try? await reconciler.open(options).name }
+    if let name { try? await reconciler.ring(name) }
   }
 }

@@ -79,14 +79,6 @@ final class GateRecords {
     }
   }
 
-  /// Reads everything again that can fence a write.
-  ///
-  /// - Throws: `ReconcileError.fenced` if the head or the suspension has changed.
-  func reread() async throws {
-    try await read()
-    try await store.rereadRejections()
-  }
-
   /// Commits a change of the records, and reads them again.
   ///
   /// - Returns: the store's revision.
