@@ -88,7 +88,7 @@ struct CandidateWriter {
     }
     guard rollout.skip == nil else { return true }
     var revisions: [Int64] = []
-    for span in records.candidateRanges(of: rollout) {
+    for span in rollout.candidateSpans {
       for stored in try await store.reader.records.all(matching: RecordQuery(keysIn: span)) {
         if case .selection? = CandidateKey(stored.key) { continue }
         revisions.append(stored.modRevision)

@@ -92,12 +92,8 @@ final class GateRecords {
 
   /// Returns the edits that delete a record, and the candidate if it is that of the current rollout.
   func removal(of stored: Stored<RolloutRecord>) -> StoreTransaction {
-    var edits = StoreTransaction(fences: [stored.fence], deletes: [stored.key])
-    // A rollout that was skipped before its start has no candidate, and needs no permission for one.
-    if stored.key == current.key, stored.content?.candidateKeys != 0 {
-      edits.deletedRanges = candidateRanges(of: stored.content)
-    }
-    return edits
+    let ranges: [KeySpan] = stored.key == current.key ? candidateRanges : []
+    return StoreTransaction(fences: [stored.fence], deletes: [stored.key], ranges: ranges)
   }
 
   /// Returns the edits that replace the current rollout.
@@ -125,9 +121,11 @@ final class GateRecords {
     ).transaction(of: store.actual.source)
   }
 
-  /// Returns the ranges of a rollout's candidate; for a corrupt record, those of the live commit's prefix.
-  func candidateRanges(of rollout: RolloutRecord?) -> [KeySpan] {
-    rollout?.candidateSpans ?? store.actual.headRecord.map {
+  /// The ranges of the current rollout's candidate; for a corrupt record, those of the live commit's prefix.
+  private var candidateRanges: [KeySpan] {
+    // A rollout that was skipped before its start has no candidate, and needs no permission for one.
+    guard current.content?.candidateKeys != 0 else { return [] }
+    return current.content?.candidateSpans ?? store.actual.headRecord.map {
       CandidateKeys.spans(of: $0.path, except: $0.delegated)
     } ?? []
   }
@@ -187,9 +185,7 @@ final class GateRecords {
     var edits: StoreTransaction = try replacing(with: record).merging(keepingFailure())
     edits.fences.append(decision.fence)
     // An operator who aborts a rollout may lack the permission to delete its candidate.
-    if rollout == nil, current.exists {
-      edits.deletedRanges = removal(of: current).deletedRanges
-    }
+    if rollout == nil, current.exists { edits.deletedRanges = candidateRanges }
     return edits
   }
 
@@ -280,7 +276,7 @@ final class GateRecords {
     if record.skip != nil { record.candidateKeys = 0 }
     var edits: StoreTransaction =
       record.commits.isEmpty ? removal(of: current) : try replacing(with: record)
-    if record.skip != nil { edits.deletedRanges = removal(of: current).deletedRanges }
+    if record.skip != nil { edits.deletedRanges = candidateRanges }
     if record.commits.isEmpty, record.skip != nil, record.skip == request {
       edits = edits.merging(try answering(.done))
     }
