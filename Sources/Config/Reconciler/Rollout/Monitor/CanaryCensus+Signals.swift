@@ -121,12 +121,12 @@ extension CanaryCensus {
   }
 
   /// Returns the reasons why the step can't end although its bake is over.
-  func doubtsAfterBake(by rollCall: RollCall) -> [RolloutDoubt] {
+  func doubtsAfterBake(rollCall: Int?) -> [RolloutDoubt] {
     let grace: Duration = .seconds(leaseSeconds) + MonitorLimits.responseGrace
     return groups.compactMap { group in
       let canaries: [Instance] = group.instances.filter { $0.isSelected && !$0.hasRejected }
       let alive: [Instance] = canaries.filter {
-        $0.hasAccepted && (rollout.bakeSeconds == 0 || rollCall.hasOutlivedBake($0))
+        $0.hasAccepted && (rollout.bakeSeconds == 0 || $0.repeats(rollCall))
       }
       guard canaries.count - alive.count > allowance(of: group) else { return nil }
       return RolloutDoubt(
@@ -220,5 +220,12 @@ extension CanaryCensus.Instance {
 
   var leaseSeconds: Int {
     min(MonitorLimits.longestLeaseSeconds, max(1, profile?.leaseSeconds ?? 1))
+  }
+
+  /// Returns true if the canary was alive after a roll call was written. Its record doesn't show that: it outlasts
+  /// a crash by a lease, and a new leader extends every lease.
+  func repeats(_ rollCall: Int?) -> Bool {
+    guard let rollCall, let repeated: Int = report?.rollCall else { return false }
+    return repeated >= rollCall
   }
 }

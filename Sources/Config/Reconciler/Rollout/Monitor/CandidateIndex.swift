@@ -40,7 +40,7 @@ struct CandidateIndex: Sendable {
     }
   }
 
-  /// The highest number of a `RollCall` in the selections.
+  /// The highest number of a roll call in the selections.
   var rollCall: Int { selections.values.compactMap(\.rollCall).max() ?? 0 }
 
   /// The lifetime that the selections were first written with; nil if there are none.

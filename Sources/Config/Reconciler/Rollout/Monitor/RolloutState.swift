@@ -53,7 +53,10 @@ struct RolloutState: Sendable {
   private var stalled: Stopwatch = Stopwatch()
   /// The time at which the bake was first seen to be over.
   private var bakedAt: Duration?
-  private var rollCall: RollCall = RollCall()
+  /// The number for the selections, which canaries repeat; 0 before the first call. See `Selection.rollCall`.
+  private var rollCall: Int = 0
+  /// The first number that was written after the bake; nil during the bake.
+  private var callAfterBake: Int?
   private var exits = ExitTally()
   private var setbacks = SetbackTally()
   private var onceHealthy: Set<Int64> = []
@@ -87,7 +90,7 @@ struct RolloutState: Sendable {
     let census: CanaryCensus = seen.census(of: stored, by: evidence, onceHealthy: onceHealthy)
     onceHealthy = census.healthySoFar
     checks.expect(census.checkRequests)
-    rollCall.observe(stored: seen.candidate.rollCall)
+    rollCall = seen.candidate.rollCall
     var next: RolloutRecord = stored
     next.checks = checks.readings
     next.untried = census.untried(by: evidence)
@@ -147,7 +150,6 @@ struct RolloutState: Sendable {
       isBaked: record.lease != nil && record.bakeSeconds > 0)
     if current.attempt != stage?.attempt {
       changes = candidate.changes
-      rollCall = RollCall()
       exits = ExitTally(of: record, at: now)
       setbacks = SetbackTally(of: record, at: now)
     }
@@ -161,7 +163,7 @@ struct RolloutState: Sendable {
     stalled = Stopwatch(total: .seconds(record.stalledSeconds))
     heldUp = Stopwatch()
     bakedAt = nil
-    rollCall.noteBake(isOver: false)
+    callAfterBake = nil
     checks.restart(from: record.checks)
   }
 
@@ -176,7 +178,7 @@ struct RolloutState: Sendable {
       + checks.doubts(about: record, healthy: healthy.total, at: seen.end)
     if doubts.isEmpty { healthy.run(from: seen.start, to: seen.end) } else { healthy.stop() }
     bakedAt = healthy.total >= .seconds(record.bakeSeconds) ? bakedAt ?? seen.end : nil
-    rollCall.noteBake(isOver: bakedAt != nil && record.bakeSeconds > 0)
+    callAfterBake = bakedAt != nil && record.bakeSeconds > 0 ? callAfterBake ?? rollCall &+ 1 : nil
     evidence.observe(
       census, healthy: healthy.total, bake: .seconds(record.bakeSeconds),
       rollCall: seen.candidate.rollCall, at: seen.end)
@@ -206,9 +208,9 @@ struct RolloutState: Sendable {
     -> [RolloutDoubt]
   {
     var doubts: [RolloutDoubt] =
-      census.doubtsAfterBake(by: rollCall) + checks.doubtsAfterBake(about: record)
+      census.doubtsAfterBake(rollCall: callAfterBake) + checks.doubtsAfterBake(about: record)
     if doubts.isEmpty { evidence.conclude(census, exits: exits, isMeasured: checks.hasReadings) }
-    rollCall.call(atLeast: evidence.latestEnd?.rollCall ?? 0)
+    rollCall = max(rollCall, callAfterBake ?? 0, evidence.latestEnd?.rollCall ?? 0)
     guard
       healthy.total - evidence.restartedAt
         >= .seconds(record.bakeSeconds * MonitorLimits.bakeAttempts),
@@ -361,8 +363,7 @@ struct RolloutState: Sendable {
     guard let lease: Int64 = seen.lease else { return [] }
     // Reconcilers whose settings differ must not rewrite each other's selections.
     let outdated = census.selections(
-      ttlSeconds: seen.candidate.ttlSeconds ?? Int(ttl.components.seconds),
-      rollCall: rollCall.number
+      ttlSeconds: seen.candidate.ttlSeconds ?? Int(ttl.components.seconds), rollCall: rollCall
     )
     .filter { seen.candidate.selections[Array($0.prefix.utf8)] != $0.selection }
     .sorted { $0.selection.entries.count < $1.selection.entries.count }
