@@ -100,17 +100,16 @@ struct CanaryCensus {
   private let onceHealthy: Set<Int64>
 
   /// - Parameters:
-  ///   - items: the consumer records and markers of the source's prefix, all of one revision.
-  ///   - seniority: the time since which each canary has run the candidate, by its lease.
+  ///   - evidence: has the time since which each canary has run the candidate.
   ///   - onceHealthy: the `healthySoFar` of the previous census.
   init(
-    of rollout: RolloutRecord, source: String, candidate: CandidateIndex, items: [StoredItem],
-    seniority: [Int64: Duration] = [:], onceHealthy: Set<Int64> = []
+    of rollout: RolloutRecord, in seen: RolloutState.Observation, by evidence: BakeEvidence,
+    onceHealthy: Set<Int64>
   ) {
     self.onceHealthy = onceHealthy
     self.rollout = rollout
-    self.source = source
-    let fleet = FleetReading(of: items, during: rollout, source: source)
+    source = seen.rollout.source
+    let fleet = FleetReading(of: seen.consumers, during: rollout, source: source)
     hasLostBystanders = fleet.rosters.values.contains {
       $0.silent.contains { $0.attempt != rollout.attempt }
     }
@@ -122,15 +121,11 @@ struct CanaryCensus {
     let consumers: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = fleet.consumers
     let services: [Int64: Service] = fleet.services(under: rollout.settings)
     var commits: [Int64: CommitID] = [:]
-    for prefix in fleet.prefixes.union(candidate.selections.keys).sorted(by: {
+    for prefix in fleet.prefixes.union(seen.candidate.selections.keys).sorted(by: {
       $0.lexicographicallyPrecedes($1)
     }) {
-      guard var group: Group = group(of: prefix, consumers[prefix] ?? [], candidate) else {
-        continue
-      }
-      for index in group.instances.indices {
-        group.instances[index].service = services[group.instances[index].lease] ?? Service()
-      }
+      guard var group: Group = group(of: prefix, consumers[prefix] ?? [], services, seen.candidate)
+      else { continue }
       group.lost = fleet.crashed[prefix, default: []].sorted()
       group.silent = fleet.silent[prefix, default: []].sorted()
       group.roster = fleet.rosters[prefix]
@@ -140,7 +135,9 @@ struct CanaryCensus {
       }
       // A canary in a crash loop has a record for each start. It counts once, as failed.
       group.instances.removeAll { fleet.crashed[prefix]?.contains($0.record.instance) == true }
-      let starts: [Duration] = group.instances.map { seniority[$0.lease] ?? .seconds(Int32.max) }
+      let starts: [Duration] = group.instances.map {
+        evidence.starts[$0.lease] ?? .seconds(Int32.max)
+      }
       group.instances = starts.indices.sorted { starts[$0] < starts[$1] }.map {
         group.instances[$0]
       }
@@ -153,7 +150,7 @@ struct CanaryCensus {
         if group.commit == nil || other != nil && other != group.commit { torn.insert(consumer.id) }
       }
     }
-    select(after: candidate.selections)
+    select(after: seen.candidate.selections)
     knowsLabels = consumers.values.joined().contains {
       $0.record.canary?.has(labels: step.labels) == true
     }
@@ -188,7 +185,7 @@ struct CanaryCensus {
   /// Returns nil if the prefix is outside the source, or if the batch does not change it.
   private func group(
     of prefix: [UInt8], _ consumers: [(id: Int64, record: ConsumerRecord)],
-    _ candidate: CandidateIndex
+    _ services: [Int64: Service], _ candidate: CandidateIndex
   ) -> Group? {
     let key: [UInt8] = Array(CandidateKeys.prefix.utf8) + prefix
     guard CandidateKey(key) == .selection(folder: prefix),
@@ -227,7 +224,8 @@ struct CanaryCensus {
         Instance(
           lease: lease, record: excerpt, folders: seen.folders,
           profile: record.canary, report: isCurrent ? record.candidate : nil,
-          wasHealthy: excerpt.isHealthy || onceHealthy.contains(lease)))
+          wasHealthy: excerpt.isHealthy || onceHealthy.contains(lease),
+          service: services[lease] ?? Service()))
     }
     return group
   }

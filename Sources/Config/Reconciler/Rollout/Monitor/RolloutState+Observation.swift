@@ -1,14 +1,6 @@
 import RecordModel
 
 extension RolloutState.Observation {
-  func census(
-    of record: RolloutRecord, by evidence: BakeEvidence, onceHealthy: Set<Int64>
-  ) -> CanaryCensus {
-    CanaryCensus(
-      of: record, source: rollout.source, candidate: candidate, items: consumers,
-      seniority: evidence.starts, onceHealthy: onceHealthy)
-  }
-
   /// The reasons why the observation is incomplete. `withoutConsumers: pass` does not excuse them.
   var doubts: [RolloutDoubt] {
     if let denial { return [RolloutDoubt(reason: "can't read the consumer records: \(denial)")] }

@@ -83,11 +83,11 @@ struct RolloutState: Sendable {
   /// Decides about a rollout that has neither passed nor failed.
   mutating func step(_ seen: Observation) throws -> Step {
     let stored: RolloutRecord = seen.rollout.record
-    adopt(stored, seen.candidate, at: seen.end)
+    adopt(stored, seen)
     guard seen.lease != nil, !seen.rollout.isSuspended, seen.rollout.head == stored.base,
       seen.candidate.changes == changes
     else { return Step(transaction: seen.rollout.withdrawing()) }
-    let census: CanaryCensus = seen.census(of: stored, by: evidence, onceHealthy: onceHealthy)
+    let census = CanaryCensus(of: stored, in: seen, by: evidence, onceHealthy: onceHealthy)
     onceHealthy = census.healthySoFar
     checks.expect(census.checkRequests)
     rollCall = seen.candidate.rollCall
@@ -121,7 +121,7 @@ struct RolloutState: Sendable {
       let commit: CommitID = doubt.commit ?? stored.commits[0].commit
       return try fail(next, because: RolloutFault(.inconclusive, of: commit, reason), seen)
     }
-    let selections: [StoreTransaction.LeasedPut] = try outdatedSelections(next, census, seen)
+    let selections: [StoreTransaction.LeasedPut] = try outdatedSelections(census, seen)
     guard doubt == nil, selections.isEmpty, !census.groups.contains(where: evidence.needsProof),
       let bakedAt, checks.hasReadings(since: bakedAt)
     else {
@@ -142,16 +142,14 @@ struct RolloutState: Sendable {
 
   /// Continues from the record. Saved time and this monitor's own count are both lower bounds of the true healthy
   /// time, so the greater one holds. They are never added.
-  private mutating func adopt(
-    _ record: RolloutRecord, _ candidate: CandidateIndex, at now: Duration
-  ) {
+  private mutating func adopt(_ record: RolloutRecord, _ seen: Observation) {
     let current: Stage = Stage(
       attempt: record.attempt, step: record.step,
       isBaked: record.lease != nil && record.bakeSeconds > 0)
     if current.attempt != stage?.attempt {
-      changes = candidate.changes
-      exits = ExitTally(of: record, at: now)
-      setbacks = SetbackTally(of: record, at: now)
+      changes = seen.candidate.changes
+      exits = ExitTally(of: record, at: seen.end)
+      setbacks = SetbackTally(of: record, at: seen.end)
     }
     let saved: Duration = .seconds(record.elapsedSeconds ?? record.healthySeconds)
     if current != stage || saved > healthy.total {
@@ -279,8 +277,8 @@ struct RolloutState: Sendable {
       fault.failure, reason: oneLine(fault.reason), time: seen.time, continuingWith: rest)
     if let rest {
       stalled = Stopwatch()
-      let census: CanaryCensus = seen.census(of: rest, by: evidence, onceHealthy: onceHealthy)
-      transaction.leasedPuts = try outdatedSelections(rest, census, seen)
+      let census = CanaryCensus(of: rest, in: seen, by: evidence, onceHealthy: onceHealthy)
+      transaction.leasedPuts = try outdatedSelections(census, seen)
     }
     return Step(transaction: transaction)
   }
@@ -298,7 +296,7 @@ struct RolloutState: Sendable {
     next.elapsedSeconds = 0
     next.stalledSeconds = 0
     next.bakeSeconds = 0
-    let census: CanaryCensus = seen.census(of: next, by: evidence, onceHealthy: onceHealthy)
+    let census = CanaryCensus(of: next, in: seen, by: evidence, onceHealthy: onceHealthy)
     next.prefixes = counts(of: census).map { prefix in
       var unproven: RolloutRecord.Prefix = prefix
       unproven.canaries = nil
@@ -312,7 +310,7 @@ struct RolloutState: Sendable {
         CheckReading(name: $0.name, folder: $0.folder, result: .waiting)
       }
     }
-    return Step(transaction: try write(next, outdatedSelections(next, census, seen), answer, seen))
+    return Step(transaction: try write(next, outdatedSelections(census, seen), answer, seen))
   }
 
   /// Stays in the step, and saves the record if that is due.
@@ -358,7 +356,7 @@ struct RolloutState: Sendable {
   /// Returns the selections that differ from the stored ones. Empty ones come first, since an instance needs
   /// those of all its prefixes.
   private func outdatedSelections(
-    _ record: RolloutRecord, _ census: CanaryCensus, _ seen: Observation
+    _ census: CanaryCensus, _ seen: Observation
   ) throws -> [StoreTransaction.LeasedPut] {
     guard let lease: Int64 = seen.lease else { return [] }
     // Reconcilers whose settings differ must not rewrite each other's selections.
