@@ -99,7 +99,7 @@ struct RolloutState: Sendable {
       census.faults(readBy: seen.readers) + exits.observe(census, at: seen.end)
       + checks.faults(of: stored)
       + setbacks.observe(census, evidence: &evidence, at: seen.end)
-    next.prefixes = counts(of: census)
+    next.prefixes = counts(of: census, provenBy: evidence)
     for commit in stored.commits {
       if let fault = faults.first(where: { $0.failure.commit == commit.commit }) {
         return try fail(next, because: fault, seen)
@@ -181,7 +181,7 @@ struct RolloutState: Sendable {
       census, healthy: healthy.total, bake: .seconds(record.bakeSeconds),
       rollCall: seen.candidate.rollCall, at: seen.end)
     if bakedAt != nil, doubts.isEmpty { doubts = doubtsAfterBake(of: record, census) }
-    record.prefixes = counts(of: census)
+    record.prefixes = counts(of: census, provenBy: evidence)
     record.untried = census.untried(by: evidence)
     let doubt: RolloutDoubt? = doubts.min { $0.grace < $1.grace }
     if doubt == nil { stalled = Stopwatch() } else { stalled.run(from: seen.start, to: seen.end) }
@@ -225,7 +225,9 @@ struct RolloutState: Sendable {
     return doubts
   }
 
-  private func counts(of census: CanaryCensus) -> [RolloutRecord.Prefix] {
+  private func counts(of census: CanaryCensus, provenBy evidence: BakeEvidence)
+    -> [RolloutRecord.Prefix]
+  {
     let limit: Int = min(
       MonitorLimits.namedCanaries, 1 + MonitorLimits.allNamedCanaries / max(1, census.groups.count))
     return census.groups.compactMap { group in
@@ -297,13 +299,7 @@ struct RolloutState: Sendable {
     next.stalledSeconds = 0
     next.bakeSeconds = 0
     let census = CanaryCensus(of: next, in: seen, by: evidence, onceHealthy: onceHealthy)
-    next.prefixes = counts(of: census).map { prefix in
-      var unproven: RolloutRecord.Prefix = prefix
-      unproven.canaries = nil
-      unproven.programs = nil
-      unproven.provenBy = nil
-      return unproven
-    }
+    next.prefixes = counts(of: census, provenBy: BakeEvidence())
     if census.needsBake {
       next.bakeSeconds = max(1, next.settings.steps[step - 1].bakeSeconds, census.leaseSeconds)
       next.checks = census.checkRequests.map {
