@@ -137,9 +137,7 @@ extension CanaryCensus.Group {
     if instances.contains(where: \.isAdded) {
       return instances.filter { $0.isAdded && $0.hasAccepted }
     }
-    let own: [CanaryCensus.Instance] = instances.filter {
-      $0.profile.flatMap { entries.last?.entry.selects($0) } == true
-    }
+    let own: [CanaryCensus.Instance] = instances.filter { $0.isSelected(by: entries.last) }
     return (own.isEmpty ? instances : own).filter(\.hasAccepted)
   }
 }

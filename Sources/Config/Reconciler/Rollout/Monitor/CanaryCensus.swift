@@ -50,6 +50,10 @@ struct CanaryCensus {
 
     /// False for an instance that also rejects the live keys, which says nothing about the candidate.
     var hasRejected: Bool { report?.verdict == .rejected && record.isHealthy }
+
+    func isSelected(by entry: Selection.Entry?) -> Bool {
+      profile.flatMap { entry?.selects($0) } == true
+    }
   }
 
   /// A followed prefix that the batch changes.
@@ -72,7 +76,7 @@ struct CanaryCensus {
     /// See `CanaryChoice.sharedName`.
     var sharedName: String?
     /// The entry of each step so far that applies to the prefix.
-    var entries: [(step: Int, entry: Selection.Entry)] = []
+    var entries: [Selection.Entry] = []
 
     /// True if the prefix has had consumers, and none is running or silent now.
     var isVacant: Bool {
@@ -83,8 +87,6 @@ struct CanaryCensus {
 
   /// The groups, sorted by prefix.
   private(set) var groups: [Group] = []
-  /// True if a prefix to which the current step applies has a canary, of this step or an earlier one.
-  private(set) var hasCanary: Bool = false
   /// The instances that would see several commits, and are therefore never selected.
   private(set) var torn: Set<Int64> = []
   /// The instances that some step of the rollout can select.
@@ -160,6 +162,11 @@ struct CanaryCensus {
 
   func isInStep(_ group: Group) -> Bool { group.isStaged && step.applies(to: group.prefix) }
 
+  /// True if a prefix to which the current step applies has a canary, of this step or an earlier one.
+  var hasCanary: Bool {
+    groups.contains { isInStep($0) && $0.instances.contains(where: \.isSelected) }
+  }
+
   /// The leases of the running instances that have accepted the live keys at some time.
   var healthySoFar: Set<Int64> {
     Set(groups.lazy.flatMap(\.instances).filter(\.wasHealthy).map(\.lease))
@@ -173,8 +180,7 @@ struct CanaryCensus {
     groups.map { group in
       var selection: Selection = Selection(
         source: source, attempt: rollout.attempt, commit: group.commit ?? rollout.base,
-        step: rollout.step, entries: group.entries.map(\.entry),
-        ttlSeconds: ttlSeconds)
+        step: rollout.step, entries: group.entries, ttlSeconds: ttlSeconds)
       selection.rollCall = rollCall == 0 ? nil : rollCall
       return (group.prefix, selection)
     }
@@ -202,27 +208,23 @@ struct CanaryCensus {
       commit: commits.count == 1 ? commits.first ?? nil : nil,
       isStaged: changed.contains { $0.folder != nil })
     group.folders = Set(changed.compactMap(\.folder))
-    var areas: [Bool: (isChanged: Bool, folders: Set<String>)] = [:]
+    // A consumer that doesn't follow the prefix's own key sees only these changes.
+    let inside = candidate.changedAreas(under: prefix, includesOwnKey: false)
+    let foldersInside: Set<String> = Set(inside.compactMap(\.folder))
     group.instances.reserveCapacity(consumers.count)
     for (lease, record) in consumers {
-      let hasKey: Bool = record.key != nil
-      if areas[hasKey] == nil {
-        let seen: Set<CandidateIndex.Area> = candidate.changedAreas(
-          under: prefix, includesOwnKey: hasKey)
-        areas[hasKey] = (!seen.isEmpty, Set(seen.compactMap(\.folder)))
-      }
       guard record.instances == nil else {
         group.terseRelay = record.relay
         continue
       }
-      guard let seen = areas[hasKey], seen.isChanged else { continue }
+      guard record.key != nil || !inside.isEmpty else { continue }
       let excerpt = Excerpt(of: record)
       let isCurrent: Bool =
         record.candidate?.source == source && record.candidate?.attempt == rollout.attempt
         && record.candidate?.commit == group.commit
       group.instances.append(
         Instance(
-          lease: lease, record: excerpt, folders: seen.folders,
+          lease: lease, record: excerpt, folders: record.key == nil ? foldersInside : group.folders,
           profile: record.canary, report: isCurrent ? record.candidate : nil,
           wasHealthy: excerpt.isHealthy || onceHealthy.contains(lease),
           service: services[lease] ?? Service()))
@@ -265,11 +267,9 @@ struct CanaryCensus {
           entry.threshold = min(entry.threshold, previous.threshold)
           entry.representatives = previous.representatives
         }
-        groups[index].entries.append((number, entry))
+        groups[index].entries.append(entry)
         groups[index].sharedName = choice.sharedName
-        let selected: [Int64] = matching.compactMap {
-          $0.profile.map(entry.selects) == true ? $0.lease : nil
-        }
+        let selected: [Int64] = matching.filter { $0.isSelected(by: entry) }.map(\.lease)
         if number == rollout.step {
           current.formUnion(selected)
         } else {
@@ -279,9 +279,6 @@ struct CanaryCensus {
     }
 
     let selected: Set<Int64> = earlier.union(current)
-    hasCanary = groups.contains {
-      isInStep($0) && $0.instances.contains { selected.contains($0.lease) }
-    }
     for index in groups.indices {
       for position in groups[index].instances.indices {
         let lease: Int64 = groups[index].instances[position].lease

@@ -16,8 +16,7 @@ struct CanaryChoice {
     entry = Selection.Entry(labels: step.labels, threshold: previous?.threshold ?? Draw(0))
     // An instance that fails only after its selection is not replaced: the candidate may be the cause.
     let unhealthy: [CanaryCensus.Instance] = matching.filter { instance in
-      instance.record.rejectsLive
-        && (!instance.wasHealthy || instance.profile.flatMap { previous?.selects($0) } != true)
+      instance.record.rejectsLive && (!instance.wasHealthy || !instance.isSelected(by: previous))
     }
     // If all are unhealthy, the candidate may be their fix.
     let excluded: Set<Draw> =
@@ -33,9 +32,7 @@ struct CanaryChoice {
         after: previous)
     }
     entry.excluded = Self.list(excluded.filter { $0 <= entry.threshold })
-    let selected: [CanaryCensus.Instance] = matching.filter {
-      $0.profile.map(entry.selects) == true
-    }
+    let selected: [CanaryCensus.Instance] = matching.filter { $0.isSelected(by: entry) }
     guard selected.count > 2 * CanaryCensus.share(step.percent, of: matching.count, rounded: .up),
       let name: String = Dictionary(grouping: selected, by: \.identity).values.filter({
         $0.count > 2
@@ -55,7 +52,7 @@ struct CanaryChoice {
     let chosen: [Draw] = services.compactMap { instances in
       let eligible: [Draw] = instances.filter { $0.profile?.readsLists == true }.draws.filter(
         draws.contains)
-      let hasCanary: Bool = instances.compactMap(\.profile).contains(where: entry.selects)
+      let hasCanary: Bool = instances.contains { $0.isSelected(by: entry) }
       return previous?.representatives?.first(where: eligible.contains)
         ?? (hasCanary ? nil : eligible.min())
     }
