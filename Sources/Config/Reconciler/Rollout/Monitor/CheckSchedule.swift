@@ -19,7 +19,8 @@ struct CheckSchedule: Sendable {
   private let checks: [String: RolloutCheck]
   /// The probes by the check's name and the folder.
   private var probes: [[String]: Probe] = [:]
-  private var requests: [CheckRequest] = []
+  /// The checks and folders that apply now.
+  var requests: [CheckRequest] = []
   private var lastSerial: Int = 0
 
   init(_ checks: [String: RolloutCheck]) { self.checks = checks }
@@ -31,9 +32,6 @@ struct CheckSchedule: Sendable {
   mutating func restart(from saved: [CheckReading]) {
     probes = Dictionary(saved.map { ([$0.name, $0.folder], Probe(reading: $0)) }) { $1 }
   }
-
-  /// Sets the checks and folders that apply now.
-  mutating func expect(_ requests: [CheckRequest]) { self.requests = requests }
 
   mutating func take(_ result: CheckReading, for query: CheckQuery) {
     let key: [String] = [query.request.name, query.request.folder]

@@ -27,8 +27,8 @@ package struct RolloutMonitor: Sendable {
   private var sweeper: MarkerSweeper
   /// The lease of the selections. It serves the following rollouts too, and expires after the last.
   private var lease: (id: Int64, renewedAt: Duration?)?
-  /// The candidate, and the listing of keys that it was read for.
-  private var cached: (listing: [[UInt8]: Int64], attempt: Int64, index: CandidateIndex)?
+  /// The candidate, and the listing of keys that it was read for; nil once its attempt has ended.
+  private var cached: (listing: [[UInt8]: Int64], index: CandidateIndex)?
   private var readers: (attempt: Int64, value: RolloutState.Readers)?
 
   package init(_ reconciler: SourceReconciler, source: String) {
@@ -169,15 +169,13 @@ package struct RolloutMonitor: Sendable {
       keys += try await target.records(matching: RecordQuery(keysIn: span)).records
     }
     let listing: [[UInt8]: Int64] = Dictionary(keys.map { ($0.key, $0.modRevision) }) { $1 }
-    if let cached, cached.attempt == record.attempt, cached.listing == listing {
-      return cached.index
-    }
+    if let cached, cached.listing == listing { return cached.index }
     for index in keys.indices {
       guard case .selection? = CandidateKey(keys[index].key) else { continue }
       keys[index].value = try await target.item(keys[index].key)?.value ?? []
     }
     let index: CandidateIndex = CandidateIndex(keys, of: record)
-    cached = (listing, record.attempt, index)
+    cached = (listing, index)
     return index
   }
 

@@ -89,7 +89,7 @@ struct RolloutState: Sendable {
     else { return Step(transaction: seen.rollout.withdrawing()) }
     let census = CanaryCensus(of: stored, in: seen, by: evidence, onceHealthy: onceHealthy)
     onceHealthy = census.healthySoFar
-    checks.expect(census.checkRequests)
+    checks.requests = census.checkRequests
     rollCall = seen.candidate.rollCall
     var next: RolloutRecord = stored
     next.checks = checks.readings
