@@ -110,10 +110,15 @@ package struct BootstrapFinish: Sendable {
     let list = try Data(contentsOf: URL(filePath: directory.path(CertificateLedger.crlName)))
     var found: [String] = []
     for endpoint in state.endpoints {
-      let isCurrent: Bool = try await withConfigClient(
+      let isCurrent: Bool? = try await withConfigClient(
         endpoints: [endpoint], tls: directory.tls(of: "admin")
       ) { try await $0.enforces(revocationsIn: Array(list)) }
-      guard !isCurrent else { continue }
+      if isCurrent == nil {
+        directory.terminal.warn(
+          "the member \(endpoint) has too many revocations to list, so it is unknown whether it has the latest"
+        )
+      }
+      guard isCurrent == false else { continue }
       found += [
         "the member \(endpoint) still accepts a certificate that was revoked",
         "  fix: run 'configsync bootstrap --dir \(directory.root)', and then the host's install script",
