@@ -77,7 +77,8 @@ class Author:
         self._product.git("add", "--all")
         self._product.git("commit", "--message", f"Change {serial} ({quality})")
         keys = flattened({**documents, "db/password": password})
-        self._history.commits.append(Commit(time.time(), serial, quality, keys))
+        head = self._product.git("rev-parse", "HEAD").strip()
+        self._history.commits.append(Commit(time.time(), serial, quality, keys, head))
         return self._history.commits[-1]
 
     def harm(self) -> Iterator[None]:

@@ -22,6 +22,7 @@ class Commit:
     serial: int
     quality: Quality
     keys: dict[str, str]
+    id: str = ""
 
     @property
     def staged(self) -> str:

@@ -1,4 +1,4 @@
-"""The operator, whose only repairs are `rollout retry` and `member recover`."""
+"""The operator, whose only repairs are the commands that `status` names."""
 
 import json
 import subprocess
@@ -22,15 +22,22 @@ class OnCall:
         self._history = history
 
     def watch_status(self) -> None:
-        """Records the verdicts of `status`, and retries a rollout that a fault has failed."""
+        """Records the verdicts of `status`, and frees a rollout that a fault has held up."""
         while not self.is_over.wait(PAUSE_SECONDS):
             start = time.time()
             done = self._run("status", "--output", "json")
             problems = json.loads(done.stdout or "{}").get("health", {}).get("issues", [])
             causes = tuple(problem["cause"] for problem in problems)
             self._history.probes.append(Probe(start, time.time(), done.returncode == 0, causes))
-            if "rollout_failed" in causes and self._history.commits[-1].quality is Quality.GOOD:
+            latest = self._history.commits[-1]
+            if latest.quality is not Quality.GOOD:
+                continue
+            if "rollout_failed" in causes:
                 self._run("rollout", "retry", "--reason", "A fault", "--timeout", "5s")
+            elif {"source_restored", "rollout_stalled"} <= set(causes):
+                # Consumers that keep newer values can't be canaries.
+                skip = ("--skip", "--with-earlier", "--reason", "Rebuilt", "--timeout", "5s")
+                self._run("rollout", "promote", latest.id, *skip)
 
     def recover_members(self) -> None:
         """Recovers each wiped member. Once the command has succeeded, the member must rejoin."""
