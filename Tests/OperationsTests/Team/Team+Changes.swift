@@ -17,7 +17,8 @@ extension Team {
     if chance(oneIn: 3) { try edit("api") { $0 + Self.typo } }
     // Dan owns nothing, so a key passes only if an owner changes it after him.
     let opener: String = pick(["ann", "ann", "bo", "dan"])
-    try commit("Start" + (chance(oneIn: 3) ? " [allow-prune]" : ""), by: opener)
+    let title: String = "Start" + (chance(oneIn: 3) ? " [allow-prune]" : "")
+    try commit(title, by: opener)
     try changeKey(in: pick(["api", "db"]))
     if !chance(oneIn: 5) { try edit("api") { $0.replacing(Self.typo, with: "") } }
     if chance(oneIn: 3) {
@@ -30,7 +31,10 @@ extension Team {
       try git.commit(["src/main.c": "\(number)\n"], "Meanwhile")
       try await reconcile()
     }
-    let (predicted, warnings) = try await prediction()
+    // Without these facts, the checks would only say what a squash depends on.
+    var request = PullRequestFacts(title: title)
+    request.opener = opener + "@example.com"
+    let (predicted, warnings) = try await prediction(for: request)
     let method: String = pick(
       ["merge"] + ["squash", "rebase"].filter { !warnings.contains("it is " + $0) })
     // Only a merge commit has the verdict of a failed check, and only if the merger owns nothing.
@@ -46,10 +50,13 @@ extension Team {
   }
 
   /// Returns the live keys with the plan's changes; nil if the checks fail.
-  private func prediction() async throws -> (values: [String: String]?, warnings: String) {
+  private func prediction(for request: PullRequestFacts) async throws -> (
+    values: [String: String]?, warnings: String
+  ) {
     let cache = CompileCache()
     let merge = try await PredictedMerge(
-      of: "topic", into: "main", in: repository(), trusting: TrustedSigners(), cache: cache)
+      of: "topic", into: "main", in: repository(), trusting: TrustedSigners(), pullRequest: request,
+      cache: cache)
     let plan: ReconcilePlan = try await SourceReconciler(
       source: merge.source, target: VersionedStore(), clock: clock, cache: cache
     )
