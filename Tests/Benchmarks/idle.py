@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Measures what idle consumers cost three members with TLS.
 
-Each consumer is a process of `render` that knows all endpoints. With --former, the consumers of
-that program are measured too, against new members of the current one.
+Each consumer is a process of `render` that knows all endpoints. With --former, the members and
+consumers of that program are measured too.
 """
 
 import argparse
@@ -70,19 +70,19 @@ def start_consumers(command: list[str], count: int, folder: str, stack: ExitStac
             time.sleep(0.1)
 
 
-def measure(consumer: str, count: int, seconds: int) -> str:
-    """Returns the figures for one program's consumers."""
+def measure(program: str, count: int, seconds: int) -> str:
+    """Returns the figures for one program's members and consumers."""
     with ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory())
         trust = ["--cacert", f"{folder}/ca.pem"]
-        cluster = Cluster("idle", [PROGRAM, "server", *certificate(folder)], 3, folder, trust)
+        cluster = Cluster("idle", [program, "server", *certificate(folder)], 3, folder, trust)
         stack.callback(cluster.stop)
         cluster.leader()
         flags = ["--endpoints", ",".join(map(cluster.url, cluster.endpoints)), *trust]
-        put = [PROGRAM, "put", *flags, "/bench/key", "1"]
+        put = [program, "put", *flags, "/bench/key", "1"]
         subprocess.run(put, check=True, stdout=subprocess.DEVNULL)
         empty = sample(cluster, folder)
-        command = [consumer, "render", *flags, "--prefix", "/bench/", "--format", "json"]
+        command = [program, "render", *flags, "--prefix", "/bench/", "--format", "json"]
         start_consumers(command, count, folder, stack)
         time.sleep(SETTLE_TIME)
         first = sample(cluster, folder)
