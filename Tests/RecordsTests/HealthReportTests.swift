@@ -60,6 +60,25 @@ struct HealthReportTests {
     #expect(try await store.reader.events(atMost: 1).map(\.event) == ["retired"])
   }
 
+  @Test func consumersLearnWhetherASourceCanCatchUp() async throws {
+    func stalePrefixes() async throws -> [String] {
+      StoreOrigin().listing(try await store.reader.statuses()).stalePrefixes
+    }
+    try store.apply(1)
+    #expect(try await stalePrefixes() == [], "a source may only be applied manually")
+    try register()
+    #expect(try await stalePrefixes() == ["/app/"], "its reconciler is lost")
+    try run()
+    try run(lease: 2, isActive: false) { $0.failure = failure(.fetch) }
+    #expect(try await stalePrefixes() == [], "only a standby lacks Git")
+    try run { $0.failure = failure(.fetch) }
+    #expect(try await stalePrefixes() == ["/app/"])
+    try store.put(
+      SuspensionRecord(isSuspended: true, by: "Ada", reason: "why", time: "now"),
+      at: ReservedKeys.suspension(of: "app"))
+    #expect(try await stalePrefixes() == [])
+  }
+
   @Test func aBackupClearsOnlyItsOwnHostsFailure() {
     var record = BackupRecord(expectedWithin: .seconds(100), now: 0)
     func add(on host: String, hasFailed: Bool, at now: Int64) -> String? {

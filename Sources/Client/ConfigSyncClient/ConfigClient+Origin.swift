@@ -38,6 +38,7 @@ extension ConfigClient {
           restoredRevision: response.restoredRevision == 0 ? nil : response.restoredRevision)
         origin.laggingPrefixes = response.laggingPrefixes
         origin.currentPrefixes = response.currentPrefixes
+        origin.stalePrefixes = response.stalePrefixes
         origin.secretsEpoch = response.secretsEpoch
         return origin
       } catch let error as RPCError where [.unimplemented, .permissionDenied].contains(error.code) {

@@ -1,6 +1,6 @@
 import Cluster
 package import Console
-import EtcdAPI
+package import EtcdAPI
 import GRPCServer
 import Raft
 import RecordModel
@@ -41,11 +41,10 @@ extension MemberStore {
     await offEventLoop { await metrics.text(cluster: localHealth, store: self) }
   }
 
-  package func sourcePrefixes(from metrics: HealthMetrics) async throws -> (
-    lagging: [String], current: [String]
-  ) {
+  package func sourcePrefixes(from metrics: HealthMetrics) async throws -> SourcePrefixes {
     let origin: StoreOrigin = try await offEventLoop { try await metrics.origin(of: self) }
-    return (origin.laggingPrefixes, origin.currentPrefixes)
+    return SourcePrefixes(
+      lagging: origin.laggingPrefixes, current: origin.currentPrefixes, stale: origin.stalePrefixes)
   }
 
   /// The health of the members as far as this one knows it without a request: a peer is up while it

@@ -42,12 +42,13 @@ struct ConfigurationService: Sendable {
     try await base.member.readBarrier()
     _ = try await session.rights()
     let restored: Revision? = try base.member.store.restoredRevision()
-    let prefixes: (lagging: [String], current: [String]) =
-      request.listsSources ? try await base.options.sourcePrefixes() : ([], [])
+    let prefixes: SourcePrefixes =
+      request.listsSources ? try await base.options.sourcePrefixes() : SourcePrefixes()
     return .with { response in
       response.restoredRevision = restored?.rawValue ?? 0
       response.laggingPrefixes = prefixes.lagging
       response.currentPrefixes = prefixes.current
+      response.stalePrefixes = prefixes.stale
       response.secretsEpoch = base.member.store.keyring.flatMap(Keyring.epoch) ?? 0
     }
   }

@@ -26,8 +26,8 @@ package struct ServiceOptions: Sendable {
   /// Returns the fingerprints of the revoked client certificates, for relays.
   package var revocations: @Sendable () -> [UInt64] = { [] }
   /// Returns the prefixes of the sources that have, or have not, caught up since a restore.
-  package var sourcePrefixes: @Sendable () async throws -> (lagging: [String], current: [String]) =
-    { ([], []) }
+  package var sourcePrefixes: @Sendable () async throws -> SourcePrefixes =
+    { SourcePrefixes() }
   /// The log of administrative and refused requests; nil for none.
   package var audit: AuditLog?
   package var userLimits = UserLimits()

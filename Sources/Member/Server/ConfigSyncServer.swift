@@ -1,6 +1,6 @@
 import Cluster
 import Encryption
-import EtcdAPI
+package import EtcdAPI
 import GRPCServer
 import Gateway
 import HostSystem
@@ -13,10 +13,10 @@ import Synchronization
 
 /// A cluster member with its listeners.
 package struct ConfigSyncServer: Sendable {
-  package typealias SourcePrefixes =
-    @Sendable (RunningMember) async throws -> (lagging: [String], current: [String])
+  package typealias PrefixReader =
+    @Sendable (RunningMember) async throws -> SourcePrefixes
 
-  private let sourcePrefixes: SourcePrefixes
+  private let sourcePrefixes: PrefixReader
   private let options: ServerOptions
   private let logger: Logger
   private let failStop: @Sendable (any Error) -> Void
@@ -35,7 +35,7 @@ package struct ConfigSyncServer: Sendable {
     started: @escaping @Sendable ([Int]) -> Void = { _ in },
     ready: @escaping @Sendable () -> Void = {},
     moreMetrics: @escaping @Sendable (RunningMember) async -> String = { _ in "" },
-    sourcePrefixes: @escaping SourcePrefixes = { _ in ([], []) }
+    sourcePrefixes: @escaping PrefixReader = { _ in SourcePrefixes() }
   ) {
     self.sourcePrefixes = sourcePrefixes
     self.moreMetrics = moreMetrics

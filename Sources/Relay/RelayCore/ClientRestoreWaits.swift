@@ -17,17 +17,17 @@ package struct ClientRestoreWaits: Sendable {
     }
   }
 
-  /// The most versions that are remembered. Beyond it, all are forgotten, and their waits start again.
-  private static let limit: Int = 10_000
+  /// The most versions that are remembered. A further one stays in use until another wait has ended.
+  package static let limit: Int = 10_000
 
-  private var waits: [Version: (wait: RestoreWait, start: Duration)] = [:]
+  private var waits: [Version: RestoreWait] = [:]
 
   package init() {}
 
   /// Returns true while the reconciler may be replaying the commits that led to a lost version. Their new revisions
   /// can overtake the client's.
   package func isWaiting(for version: Version, at now: Duration) -> Bool {
-    waits[version].map { now - $0.start < RestoreWait.noticeTime } ?? false
+    waits[version]?.isRunning(at: now) ?? false
   }
 
   /// Returns the reason why a version from another history stays in use; nil if the store's replaces it.
@@ -40,14 +40,16 @@ package struct ClientRestoreWaits: Sendable {
     // A prefix may be wider than its sources.
     let key: String =
       origin.currentPrefixes.first { $0.utf8.starts(with: version.subject.utf8) } ?? version.subject
-    var entry: (wait: RestoreWait, start: Duration) = waits[version] ?? (RestoreWait(), now)
+    var wait: RestoreWait = waits[version] ?? RestoreWait()
     do {
-      try entry.wait.check(
+      try wait.check(
         client, against: store, differingIn: [Array(key.utf8)], origin: origin, at: now)
       return nil
     } catch {
-      if waits[version] == nil, waits.count == Self.limit { waits = [:] }
-      waits[version] = entry
+      if waits[version] == nil, waits.count == Self.limit {
+        waits = waits.filter { $0.value.isRunning(at: now) }
+      }
+      if waits[version] != nil || waits.count < Self.limit { waits[version] = wait }
       return error
     }
   }

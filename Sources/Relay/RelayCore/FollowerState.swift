@@ -120,15 +120,14 @@ package struct FollowerState: Sendable {
       $0.value == nil || own.item($0.item.key)?.value != $0.value
     }
     let differing: [[UInt8]] = (replaced + removed).map(\.item.key.bytes)
-    // A rebuilt cluster may have the same ID, but has another keyring.
-    let epochs: [UInt64] = [replica.secretsEpoch.load(ordering: .acquiring), origin.secretsEpoch]
-    let known: [UInt64] = epochs.contains(0) ? [0, 0] : epochs
+    let copy = RestoreWait.Position(
+      cluster: replica.cluster, revision: replica.revision.rawValue,
+      epoch: replica.secretsEpoch.load(ordering: .acquiring))
+    let store = RestoreWait.Position(
+      cluster: start.cluster, revision: lastPut.rawValue, epoch: origin.secretsEpoch)
     var reason: RestoreWait.Reason?
     do {
-      try wait.check(
-        (replica.cluster ^ known[0], replica.revision.rawValue),
-        against: (start.cluster ^ known[1], lastPut.rawValue),
-        differingIn: differing, origin: origin, at: now)
+      try wait.check(copy, against: store, differingIn: differing, origin: origin, at: now)
     } catch {
       reason = error
     }

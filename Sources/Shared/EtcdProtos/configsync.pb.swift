@@ -425,6 +425,9 @@ public nonisolated struct Configsync_V1_OriginResponse: Sendable {
   /// A random number from the creation of the keyring; 0 if there is none, or if it is older than this field.
   public var secretsEpoch: UInt64 = 0
 
+  /// The current prefixes whose source has lost its reconciler, or whose reconciler can't read it.
+  public var stalePrefixes: [String] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1338,7 +1341,7 @@ nonisolated extension Configsync_V1_OriginRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Configsync_V1_OriginResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".OriginResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}restored_revision\0\u{3}lagging_prefixes\0\u{3}current_prefixes\0\u{3}secrets_epoch\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}restored_revision\0\u{3}lagging_prefixes\0\u{3}current_prefixes\0\u{3}secrets_epoch\0\u{3}stale_prefixes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1350,6 +1353,7 @@ nonisolated extension Configsync_V1_OriginResponse: SwiftProtobuf.Message, Swift
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.laggingPrefixes) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.currentPrefixes) }()
       case 4: try { try decoder.decodeSingularFixed64Field(value: &self.secretsEpoch) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.stalePrefixes) }()
       default: break
       }
     }
@@ -1368,6 +1372,9 @@ nonisolated extension Configsync_V1_OriginResponse: SwiftProtobuf.Message, Swift
     if self.secretsEpoch != 0 {
       try visitor.visitSingularFixed64Field(value: self.secretsEpoch, fieldNumber: 4)
     }
+    if !self.stalePrefixes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.stalePrefixes, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1376,6 +1383,7 @@ nonisolated extension Configsync_V1_OriginResponse: SwiftProtobuf.Message, Swift
     if lhs.laggingPrefixes != rhs.laggingPrefixes {return false}
     if lhs.currentPrefixes != rhs.currentPrefixes {return false}
     if lhs.secretsEpoch != rhs.secretsEpoch {return false}
+    if lhs.stalePrefixes != rhs.stalePrefixes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -31,7 +31,8 @@ struct RestoreGuard: Sendable {
       let old: [[UInt8]: [UInt8]] = copy.valuesByKey
       let new: [[UInt8]: [UInt8]] = reading.keys.valuesByKey
       try wait.check(
-        (copy.cluster, copy.revision), against: (reading.keys.cluster, reading.lastPut),
+        RestoreWait.Position(cluster: copy.cluster, revision: copy.revision),
+        against: RestoreWait.Position(cluster: reading.keys.cluster, revision: reading.lastPut),
         differingIn: Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }, origin: origin,
         at: start.duration(to: .now))
       // The source may have caught up only after the first read.

@@ -13,8 +13,18 @@ extension StoreOrigin {
         origin.laggingPrefixes.append(head.path.inside)
       } else {
         origin.currentPrefixes.append(head.path.inside)
+        if source.isStale { origin.stalePrefixes.append(head.path.inside) }
       }
     }
     return origin
+  }
+}
+
+extension SourceStatus {
+  /// True if the branch may have commits that no reconciler can see. A suspension declares that none are wanted.
+  fileprivate var isStale: Bool {
+    guard state?.kind != .suspended else { return false }
+    return hasLostReconciler || state?.kind == .stale
+      || reconcilers.contains { $0.isActive && $0.failure != nil && $0.failure?.kind != .run }
   }
 }

@@ -10,20 +10,42 @@ package struct RestoreWait: Sendable {
     package var description: String { rawValue }
   }
 
-  /// The cluster and the revision of a copy, or of the latest put among the store's keys.
-  package typealias Position = (cluster: UInt64, revision: Int64)
+  /// The place of a copy, or of the latest put among the store's keys.
+  package struct Position: Sendable {
+    let cluster: UInt64
+    let revision: Int64
+    /// See `StoreOrigin.secretsEpoch`.
+    let epoch: UInt64
 
-  /// The time that a reconciler gets to catch up after a restore that the store has no record of, as of etcd or
-  /// of a disk. It exceeds the default poll.
+    package init(cluster: UInt64, revision: Int64, epoch: UInt64 = 0) {
+      self.cluster = cluster
+      self.revision = revision
+      self.epoch = epoch
+    }
+
+    /// Returns false if the clusters are known to differ. A rebuilt one may have the same ID, but has another keyring.
+    fileprivate func maySharePast(with other: Position) -> Bool {
+      cluster == other.cluster && (epoch == other.epoch || epoch == 0 || other.epoch == 0)
+    }
+  }
+
+  /// The time that a working reconciler gets to catch up after a restore that the store has no record of, as of etcd
+  /// or of a disk. It exceeds the default poll, and the lease of a reconciler that the restore has brought back.
   package static let noticeTime: Duration = .seconds(45)
 
   private var start: Duration?
   private var hasSeenLag: Bool = false
+  private var wasStale: Bool = false
 
   package init() {}
 
   /// True once the store was found to differ. A cluster that has kept its ID may later overtake the copy's revision.
   package var hasDiverged: Bool { start != nil }
+
+  /// Returns true while the reconciler's time to catch up has not passed.
+  package func isRunning(at now: Duration) -> Bool {
+    start.map { now - $0 < Self.noticeTime } ?? false
+  }
 
   /// Throws while the copy's source lags, or while the store has neither a live source nor keys.
   ///
@@ -37,8 +59,8 @@ package struct RestoreWait: Sendable {
     let isBackupNewer: Bool =
       copy.revision < store.revision && store.revision <= origin.restoredRevision ?? 0
     guard !keys.isEmpty, !isBackupNewer else { return }
-    let since: Duration = start ?? now
-    start = since
+    let isStale: Bool = keys.contains(where: origin.isStale)
+    if exchange(&wasStale, with: isStale) || isStale || start == nil { start = now }
     let lags: [Bool] = keys.compactMap { origin.isLagging(at: $0) }
     // A store that has only manually written keys may never get a source.
     let isEmpty: Bool = origin.awaitsSource && store.revision == 0
@@ -46,7 +68,7 @@ package struct RestoreWait: Sendable {
       hasSeenLag = true
       throw isEmpty ? .noLiveSource : .lagging
     }
-    if !lags.isEmpty, !hasSeenLag, store.cluster == copy.cluster, now - since < Self.noticeTime {
+    if !lags.isEmpty, !hasSeenLag, store.maySharePast(with: copy), isRunning(at: now) {
       throw .lagging
     }
   }

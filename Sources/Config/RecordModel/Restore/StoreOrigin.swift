@@ -11,6 +11,8 @@ public struct StoreOrigin: Hashable, Sendable {
   /// The prefixes of the sources that are behind what consumers may have had, and those of the other sources.
   package var laggingPrefixes: [String] = []
   package var currentPrefixes: [String] = []
+  /// The current prefixes whose source can't be compared with its branch, for lack of a reconciler or of Git.
+  package var stalePrefixes: [String] = []
 
   package init(restoredRevision: Int64? = nil) { self.restoredRevision = restoredRevision }
 
@@ -32,19 +34,25 @@ public struct StoreOrigin: Hashable, Sendable {
 
   /// Returns true if the source of a key has not caught up; nil if the key has no source.
   package func isLagging(at key: some Collection<UInt8>) -> Bool? {
-    func depth(of prefixes: [String]) -> Int {
-      prefixes.filter { key.starts(with: $0.utf8) || key.elementsEqual($0.utf8.dropLast()) }.map(
-        \.utf8.count
-      ).max() ?? -1
-    }
-    let lagging: Int = depth(of: laggingPrefixes)
-    let current: Int = depth(of: currentPrefixes)
+    let lagging: Int = Self.depth(of: key, in: laggingPrefixes)
+    let current: Int = Self.depth(of: key, in: currentPrefixes)
     return max(lagging, current) < 0 ? nil : lagging >= current
+  }
+
+  /// Returns true if nobody can tell whether the source of a key has caught up.
+  package func isStale(at key: some Collection<UInt8>) -> Bool {
+    Self.depth(of: key, in: stalePrefixes) >= max(0, Self.depth(of: key, in: currentPrefixes))
   }
 
   /// Returns true if any key with a prefix may belong to a source that has not caught up.
   package func isLagging(under prefix: String) -> Bool {
     isLagging(at: prefix.utf8) == true
       || laggingPrefixes.contains { $0.utf8.starts(with: prefix.utf8) }
+  }
+
+  /// Returns the length of the longest prefix that has a key; -1 if none has it.
+  private static func depth(of key: some Collection<UInt8>, in prefixes: [String]) -> Int {
+    prefixes.filter { key.starts(with: $0.utf8) || key.elementsEqual($0.utf8.dropLast()) }
+      .map(\.utf8.count).max() ?? -1
   }
 }

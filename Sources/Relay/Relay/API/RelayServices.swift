@@ -106,11 +106,12 @@ struct RelayServices: Sendable {
 
   private func origin(_ call: GRPCCall, _ bytes: [UInt8]) async throws -> [UInt8] {
     try await relay.authority.permit(for: Credential(of: call)).checkCaller()
-    let origin: StoreOrigin = relay.keeper.origin
+    let origin: StoreOrigin = relay.keeper.originForWaitingReader()
     var response = Configsync_V1_OriginResponse()
     response.restoredRevision = origin.restoredRevision ?? 0
     response.laggingPrefixes = origin.laggingPrefixes
     response.currentPrefixes = origin.currentPrefixes
+    response.stalePrefixes = origin.stalePrefixes
     response.secretsEpoch = try relay.keeper.current().replica.secretsEpoch.load(
       ordering: .acquiring)
     return try response.serializedBytes()

@@ -162,9 +162,9 @@ final class Follower: Sendable {
     keeper.origin.secretsEpoch = try await upstream.client.origin().secretsEpoch
   }
 
-  /// Notices the end of a restore, for which HTTP clients with newer values wait.
+  /// Follows the progress of a restore, for which readers with newer values wait.
   func followCatchUp() async throws {
-    guard !keeper.origin.laggingPrefixes.isEmpty else { return }
+    guard keeper.takeOriginDemand() else { return }
     let origin: StoreOrigin = try await upstream.client.origin(.withSources)
     guard origin != keeper.origin else { return }
     _ = try await keeper.confirmed()

@@ -47,6 +47,7 @@ final class ReplicaKeeper: Sendable {
     var firstAttempt: ContinuousClock.Instant? = .now
     var term: UInt64 = 0
     var origin = StoreOrigin()
+    var isOriginAwaited: Bool = false
     var savedCluster: UInt64?
     var rounds: ReadRounds<Reader> = ReadRounds()
     var wake: AsyncStream<Void>.Continuation?
@@ -82,6 +83,21 @@ final class ReplicaKeeper: Sendable {
     set { state.withLock { $0.savedCluster = newValue } }
   }
   var applied: Revision { state.withLock { $0.applied } }
+
+  /// Returns the origin, and has it refreshed for the reader's next attempt.
+  func originForWaitingReader() -> StoreOrigin {
+    state.withLock {
+      $0.isOriginAwaited = true
+      return $0.origin
+    }
+  }
+
+  /// Returns true if a source lags, or if a reader has asked for the origin since the last call.
+  func takeOriginDemand() -> Bool {
+    state.withLock {
+      exchange(&$0.isOriginAwaited, with: false) || !$0.origin.laggingPrefixes.isEmpty
+    }
+  }
 
   func contact(since arrival: ContinuousClock.Instant) -> Delivery.Contact {
     state.withLock {

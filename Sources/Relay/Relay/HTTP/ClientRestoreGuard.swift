@@ -40,12 +40,13 @@ final class ClientRestoreGuard: Sendable {
     guard case .revision(let theirs) = request.held,
       let cluster: UInt64 = keeper.served?.replica.cluster
     else { return nil }
-    let client: RestoreWait.Position = (keeper.savedCluster ?? 0, theirs)
-    let origin: StoreOrigin = keeper.origin
+    let client = RestoreWait.Position(cluster: keeper.savedCluster ?? 0, revision: theirs)
+    let store = RestoreWait.Position(cluster: cluster, revision: content.lastPut)
+    let origin: StoreOrigin = keeper.originForWaitingReader()
     return waits.withLock {
       $0.reason(
         toKeep: Self.version(of: request, at: theirs), at: client,
-        against: (cluster, content.lastPut), origin: origin, now: ContinuousClock.now.uptime)
+        against: store, origin: origin, now: ContinuousClock.now.uptime)
     }
   }
 
