@@ -81,6 +81,8 @@ def measure(program: str, count: int, seconds: int) -> str:
         flags = ["--endpoints", ",".join(map(cluster.url, cluster.endpoints)), *trust]
         put = [program, "put", *flags, "/bench/key", "1"]
         subprocess.run(put, check=True, stdout=subprocess.DEVNULL)
+        start = sample(cluster, folder)
+        time.sleep(SETTLE_TIME)
         empty = sample(cluster, folder)
         command = [program, "render", *flags, "--prefix", "/bench/", "--format", "json"]
         start_consumers(command, count, folder, stack)
@@ -91,9 +93,11 @@ def measure(program: str, count: int, seconds: int) -> str:
     elapsed = last.time - first.time
     requests = (last.requests - first.requests) / elapsed / count
     cores = (last.cpu_seconds - first.cpu_seconds) / elapsed
+    alone = (empty.cpu_seconds - start.cpu_seconds) / (empty.time - start.time)
     return (
-        f"{requests:.2f} requests per consumer and second; the members use {cores:.1%} of a core, "
-        f"and {(last.memory_kib - empty.memory_kib) / count:.0f} KiB per consumer"
+        f"{requests:.2f} requests per consumer and second; the members use {cores:.1%} of a core "
+        f"({alone:.1%} without consumers), and "
+        f"{(last.memory_kib - empty.memory_kib) / count:.0f} KiB per consumer"
     )
 
 
