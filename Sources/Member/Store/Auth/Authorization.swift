@@ -1,7 +1,7 @@
 // The rights that each request needs. They are stricter than in etcd 3.5.1 where that had security
 // holes: nested transactions, and previous values and leases in them (CVE-2026-44283 and an earlier
 // one); alarms, leases and compaction without a token; the keys of a lease (CVE-2023-32082).
-// Documentation/clients.md lists the advisories. Alarms do not change any rights.
+// Alarms do not change any rights.
 
 extension Command {
   /// Checks that the caller of the command may run it.
