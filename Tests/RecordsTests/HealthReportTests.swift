@@ -71,7 +71,14 @@ struct HealthReportTests {
     try run()
     try run(lease: 2, isActive: false) { $0.failure = failure(.fetch) }
     #expect(try await stalePrefixes() == [], "only a standby lacks Git")
-    try run { $0.failure = failure(.fetch) }
+    try store.put(StateRecord(.stale, "no Vault", since: "2026"), at: ReservedKeys.state(of: "app"))
+    #expect(try await stalePrefixes() == [], "commits pass a secret that doesn't open")
+    for kind in [PresenceRecord.Failure.Kind.fetch, .run, .stall] {
+      try run { $0.failure = failure(kind) }
+      #expect(try await stalePrefixes() == ["/app/"])
+    }
+    try run()
+    try store.put(StateRecord(.frozen, "weekend", since: "2026"), at: ReservedKeys.state(of: "app"))
     #expect(try await stalePrefixes() == ["/app/"])
     try store.put(
       SuspensionRecord(isSuspended: true, by: "Ada", reason: "why", time: "now"),

@@ -41,6 +41,19 @@ struct ClientRestoreWaitsTests {
     #expect(Self.reason(in: &waits, toKeep: extra, at: end + end) == nil)
   }
 
+  @Test func aWidePrefixWaitsForEachOfItsSources() {
+    var waits = ClientRestoreWaits()
+    var origin = StoreOrigin()
+    origin.currentPrefixes = ["/app/", "/db/"]
+    origin.stalePrefixes = ["/db/"]
+    for now in [.zero, RestoreWait.noticeTime] {
+      let reason: RestoreWait.Reason? = waits.reason(
+        toKeep: Self.lost, at: .init(cluster: 1, revision: 10),
+        against: .init(cluster: 1, revision: 3), origin: origin, now: now)
+      #expect(reason == .lagging)
+    }
+  }
+
   @Test func itHoldsUpNoOtherVersion() {
     var waits = ClientRestoreWaits()
     #expect(Self.reason(in: &waits, at: .zero) == .lagging)

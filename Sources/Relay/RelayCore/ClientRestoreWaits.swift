@@ -38,12 +38,14 @@ package struct ClientRestoreWaits: Sendable {
     origin: StoreOrigin, now: Duration
   ) -> RestoreWait.Reason? {
     // A prefix may be wider than its sources.
-    let key: String =
-      origin.currentPrefixes.first { $0.utf8.starts(with: version.subject.utf8) } ?? version.subject
+    let sources: [String] = (origin.currentPrefixes + origin.laggingPrefixes).filter {
+      $0.utf8.starts(with: version.subject.utf8)
+    }
+    let keys: [[UInt8]] = (sources + [version.subject]).map { Array($0.utf8) }
     var wait: RestoreWait = waits[version] ?? RestoreWait()
     do {
       try wait.check(
-        client, against: store, differingIn: [Array(key.utf8)], origin: origin, at: now)
+        client, against: store, differingIn: keys, origin: origin, at: now)
       return nil
     } catch {
       if waits[version] == nil, waits.count == Self.limit {

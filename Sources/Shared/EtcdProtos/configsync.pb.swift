@@ -425,7 +425,7 @@ public nonisolated struct Configsync_V1_OriginResponse: Sendable {
   /// A random number from the creation of the keyring; 0 if there is none, or if it is older than this field.
   public var secretsEpoch: UInt64 = 0
 
-  /// The current prefixes whose source has lost its reconciler, or whose reconciler can't read it.
+  /// The current prefixes whose source may be behind its branch, and can't catch up now.
   public var stalePrefixes: [String] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

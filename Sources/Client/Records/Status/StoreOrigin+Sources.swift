@@ -21,10 +21,11 @@ extension StoreOrigin {
 }
 
 extension SourceStatus {
-  /// True if the branch may have commits that no reconciler can see. A suspension declares that none are wanted.
+  /// True if the branch may have valid commits that can't go live now. A suspension declares that none are wanted.
   fileprivate var isStale: Bool {
     guard state?.kind != .suspended else { return false }
-    return hasLostReconciler || state?.kind == .stale
-      || reconcilers.contains { $0.isActive && $0.failure != nil && $0.failure?.kind != .run }
+    let isRollingOut: Bool = rollout != nil && rollout?.phase != .failed
+    return hasLostReconciler || state?.kind == .frozen || isRollingOut
+      || reconcilers.contains { $0.isActive && $0.failure != nil }
   }
 }

@@ -11,7 +11,7 @@ public struct StoreOrigin: Hashable, Sendable {
   /// The prefixes of the sources that are behind what consumers may have had, and those of the other sources.
   package var laggingPrefixes: [String] = []
   package var currentPrefixes: [String] = []
-  /// The current prefixes whose source can't be compared with its branch, for lack of a reconciler or of Git.
+  /// The current prefixes whose source may be behind its branch, and can't catch up now.
   package var stalePrefixes: [String] = []
 
   package init(restoredRevision: Int64? = nil) { self.restoredRevision = restoredRevision }
@@ -39,7 +39,7 @@ public struct StoreOrigin: Hashable, Sendable {
     return max(lagging, current) < 0 ? nil : lagging >= current
   }
 
-  /// Returns true if nobody can tell whether the source of a key has caught up.
+  /// Returns true if the source of a key has one of the `stalePrefixes`.
   package func isStale(at key: some Collection<UInt8>) -> Bool {
     Self.depth(of: key, in: stalePrefixes) >= max(0, Self.depth(of: key, in: currentPrefixes))
   }
