@@ -86,6 +86,14 @@ struct HealthReportTests {
     #expect(try await stalePrefixes() == [])
   }
 
+  @Test func aConsumerThatKeepsItsOwnValuesIsAProblemAtOnce() async throws {
+    var consumer = ConsumerRecord(instance: "web", prefix: "/app/")
+    consumer.accepted = ConsumerRecord.Position(revision: 0, keys: 1, since: time(inDays: 0))
+    #expect(try await report(consumers: [consumer]).problems.map(\.cause) == [.consumerBehind])
+    try store.apply(1)
+    #expect(try await report(consumers: [consumer]).problems.map(\.cause) == [.consumerBehind])
+  }
+
   @Test func aBackupClearsOnlyItsOwnHostsFailure() {
     var record = BackupRecord(expectedWithin: .seconds(100), now: 0)
     func add(on host: String, hasFailed: Bool, at now: Int64) -> String? {

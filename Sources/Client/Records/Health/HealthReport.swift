@@ -58,7 +58,7 @@ package struct HealthReport: Sendable {
       problems += [cluster.closedProblem].compactMap(\.self)
       problems += sources.flatMap { $0.problems(now: now) }
       problems += HealthReport.problems(of: consumers ?? [], now: now)
-      problems += [HealthReport.strandedProblem(of: consumers ?? [], beside: sources, now: now)]
+      problems += [HealthReport.strandedProblem(of: consumers ?? [], beside: sources)]
         .compactMap(\.self)
       for roster in rosters {
         let failures: [Roster.Failure] = roster.openFailures(now: now)
@@ -224,21 +224,18 @@ package struct HealthReport: Sendable {
 
   /// Returns the problem of consumers that keep values from before a restore, although no source is left to catch up.
   private static func strandedProblem(
-    of consumers: [ConsumerRecord], beside sources: [SourceStatus], now: Int64
+    of consumers: [ConsumerRecord], beside sources: [SourceStatus]
   ) -> HealthProblem? {
     let stranded: [ConsumerRecord] = consumers.filter {
       $0.accepted?.revision == 0 && $0.rejected == nil && $0.pending == nil
     }
-    guard !stranded.isEmpty, sources.allSatisfy({ $0.restore == nil }),
-      let latest: Int64 = sources.compactMap({ $0.decision?.time ?? $0.headRecord?.appliedAt })
-        .max().flatMap(secondsSince1970(ofTimestamp:)),
-      now - latest > HealthLimits.lagSeconds / 2
+    guard !stranded.isEmpty, sources.allSatisfy({ $0.restore == nil })
     else { return nil }
     return HealthProblem(
       cause: .consumerBehind,
       message: "\(label(of: stranded)) kept values that this store does not have",
       fix:
-        "apply the sources that a restore has lost, or restart the instances without their caches",
+        "give them a minute to follow the store. If they don't, apply the sources that a restore has lost, or restart the instances without their caches",
       prefixes: stranded.prefixes)
   }
 
