@@ -186,7 +186,10 @@ final class Incident {
     // The clock stands still, and a key is corrected only five times an hour.
     try await team.drift(key: number.isMultiple(of: 2) ? "/web/f" : "/pay/f", mayCommit: false)
     if let rejected { try team.git.run("revert", "--no-commit", rejected.text) }
-    try team.repair()
+    // If no valid commit had the restored value, only an override accepts another one for its key.
+    if try team.repair().old == edit.old, try await team.status().emergency != nil {
+      try await team.setSuspended(false, isForced: true)
+    }
     try await team.skipRollouts()
     try #require(try team.values() == team.values(of: team.repository().resolve()))
     try #require(await team.status().problems(now: 0).map(\.message) == [])

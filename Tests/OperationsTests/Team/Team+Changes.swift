@@ -109,11 +109,13 @@ extension Team {
   }
 
   /// Commits a change that goes live with everything that was refused before it.
-  func repair() throws {
+  @discardableResult
+  func repair() throws -> Edit {
     try edit("api") { $0.replacing(Self.typo, with: "") }
-    try changeKey(in: "db")
+    let change: Edit = try changeKey(in: "db")
     try git.write(["src/main.c": newValue()])
     try commit("Repair" + Self.trailer)
+    return change
   }
 
   func rejectCommit() async throws {
