@@ -198,9 +198,14 @@ extension Team {
       ], "Other")
     let source = GitConfigSource(
       try GitRepository(git.path, directory: #require(SourceDirectory("other"))), branch: "main")
-    let report: ReconcileReport = try await SourceReconciler(
-      source: source, target: store, clock: clock
-    ).run(ReconcileOptions(name: "other"))
+    let reconciler = SourceReconciler(source: source, target: store, clock: clock)
+    var report: ReconcileReport = try await reconciler.run(ReconcileOptions(name: "other"))
+    // A restore has suspended this source, too.
+    if report.suspension?.isAfterRestore == true {
+      try await SourceOperator(store, clock: clock).setSuspended(
+        false, of: "other", by: "Ola", reason: "restored")
+      report = try await reconciler.run(ReconcileOptions(name: "other"))
+    }
     let revision: Int64 = try #require(report.revisions.last)
     await #expect(throws: HistoryResolver.Failure.otherSource(revision: revision, source: "other"))
     {
