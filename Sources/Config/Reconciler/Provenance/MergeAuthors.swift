@@ -39,8 +39,7 @@ struct MergeAuthors {
         for path in try await editedRules(in: facts) { found.byFile[path, default: []].append(own) }
       }
     }
-    let credits: [CommitRecord.Credit] = try await credits(in: pending.latest.facts, since: base)
-    for credit in credits where credit.merge != nil || pending.latest.facts.parents.count > 1 {
+    for credit in try await credits(in: pending.latest.facts, since: base) {
       for key in credit.keys {
         found.byKey[ConfigPath(key: key), default: []].append(
           authors[credit.facts.commit]
