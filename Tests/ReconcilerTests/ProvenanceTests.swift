@@ -65,6 +65,21 @@ struct ProvenanceTests {
       try await authors(of: ["/a/host", "/a/url"], after: source) == ["author@b", "author@b"])
   }
 
+  @Test func aTypoDoesNotHideWhoAddedAKeyToAnotherFile() async throws {
+    var source = ScriptedSource()
+    var files: [String: String] = ["a.yaml": "host: one\nurl: ${/a/host}\n", "b.yaml": "x: 1\n"]
+    _ = source.commit(files, by: "first@b")
+    _ = try await authors(of: [], after: source)
+    // No valid commit has this host, so the file can't be compiled without its faulty lines.
+    files["a.yaml"] = "host: two\nurl: ${/a/host}\ntypo: [\n"
+    _ = source.commit(files, by: "typo@b")
+    files["b.yaml"] = "x: 1\nz: 2\n"
+    _ = source.commit(files, by: "author@b")
+    files["a.yaml"] = "host: one\nurl: ${/a/host}\n"
+    _ = source.commit(files, by: "fixer@b")
+    #expect(try await authors(of: ["/b/z"], after: source) == ["author@b"])
+  }
+
   @Test func aRevisionListsTheRefusedCommitsThatItCarries() async throws {
     var source = ScriptedSource()
     var files: [String: String] = ["a.yaml": "admins: [ann]\nx: 1"]

@@ -10,11 +10,12 @@ struct ValueProbe {
   struct Snapshot {
     let tree: SourceTree
     let keys: KeySpace
-    private(set) var isComplete: Bool = true
+    /// The compilation of an invalid commit.
+    private(set) var failure: Compilation?
     /// The keys of an invalid commit without its faulty lines; nil if it has errors even then.
     fileprivate(set) var repaired: KeySpace?
 
-    func hides(_ key: ConfigPath) -> Bool { !isComplete && keys[key] == nil }
+    func hides(_ key: ConfigPath) -> Bool { keys[key] == nil && failure?.mayHide(key) == true }
 
     func isUnknown(_ key: ConfigPath) -> Bool { repaired == nil && hides(key) }
   }
@@ -38,10 +39,8 @@ struct ValueProbe {
   /// Compiles an earlier commit.
   func snapshot(of tree: SourceTree, cache: CompileCache) throws -> Snapshot {
     var snapshot = Snapshot(compiling: tree, cache: cache)
-    guard !snapshot.isComplete else { return snapshot }
-    let errors: [Diagnostic] = compileValues(tree, cache: cache).diagnostics.filter {
-      $0.severity == .error
-    }
+    guard let failure: Compilation = snapshot.failure else { return snapshot }
+    let errors: [Diagnostic] = failure.diagnostics.filter { $0.severity == .error }
     let files: [(String, SourceTree.File?)] = try Set(errors.map(\.span.file)).sorted().map {
       ($0, try repair($0, in: tree))
     }
@@ -75,6 +74,14 @@ extension ValueProbe.Snapshot {
   init(compiling tree: SourceTree, cache: CompileCache) {
     let compilation: Compilation = compileValues(tree, cache: cache)
     self.init(tree: tree, keys: compilation.knownKeys ?? .empty)
-    isComplete = compilation.keySpace != nil
+    if compilation.keySpace == nil { failure = compilation }
+  }
+}
+
+extension Compilation {
+  /// Returns true if an error concerns a file that could define the key, or the whole tree.
+  fileprivate func mayHide(_ key: ConfigPath) -> Bool {
+    partialKeys == nil || isUnknown(key)
+      || diagnostics.contains { $0.severity == .error && $0.span.file == Settings.fileName }
   }
 }
