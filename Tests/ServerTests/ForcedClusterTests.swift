@@ -74,12 +74,12 @@ struct ForcedClusterTests {
     let other = fixture.members[1]
     try FileManager.default.removeItem(atPath: other.dataDirectory)
     try await ForcedClusterTests.survivor(of: fixture, force: true).run { _ in
-      // An inquiry can time out on a busy machine.
+      // An inquiry can time out on a busy machine, and a member that is still starting lists no peers.
       var survey: ClusterSurvey
       repeat {
         try Task.checkCancellation()
         survey = try await other.survey(identity: nil)
-      } while survey.rosters.isEmpty
+      } while survey.rosters.allSatisfy(\.peers.isEmpty)
       let error = #expect(throws: OptionsError.self) { try other.founding(after: survey) }
       #expect(error?.description.contains("belongs to cluster") == true)
     }
