@@ -1,5 +1,6 @@
 import ConfigSyncClient
 import Foundation
+import PeerTransport
 import RaftLog
 import TestSupport
 import Testing
