@@ -126,8 +126,14 @@ struct CacheOptions: ParsableArguments {
   ///
   /// - Parameter folder: a folder in the directory, so that each source has its own cache.
   /// - Throws: `CommandFailure` if the directory can't be used.
-  func makeCache(in folder: String = "") throws -> CompileCache {
-    guard !cacheDir.isEmpty else { return CompileCache() }
+  func makeCache(in folder: String = "", for purpose: CompileCache.Purpose = .compilation) throws
+    -> CompileCache
+  {
+    CompileCache(storage: try openDirectory(in: folder), for: purpose)
+  }
+
+  private func openDirectory(in folder: String) throws -> CacheDirectory? {
+    guard !cacheDir.isEmpty else { return nil }
     let cacheDir = folder.isEmpty ? cacheDir : cacheDir + "/" + folder
     guard let program = ProgramIdentity.current() else {
       throw CommandFailure(
@@ -135,10 +141,10 @@ struct CacheOptions: ParsableArguments {
         "this build of configsync, or one of its libraries, has no build ID: omit --cache-dir")
     }
     do {
-      return CompileCache(storage: try CacheDirectory(path: cacheDir, program: program))
+      return try CacheDirectory(path: cacheDir, program: program)
     } catch let error as CacheDirectoryError where error == .busy(path: cacheDir) {
       printError("note: \(error): continuing without the cache")
-      return CompileCache()
+      return nil
     } catch {
       throw CommandFailure(.unknown, "\(error)")
     }

@@ -114,7 +114,7 @@ struct PlanCommand: AsyncParsableCommand {
   }
 
   private func printPlan() async throws {
-    let cache: CompileCache = try cache.makeCache()
+    let cache: CompileCache = try cache.makeCache(for: .review)
     let (plan, source, merge) = try await make(cache: cache)
     let warnings = try await PlanWarnings(of: plan, in: source, merge: merge, cache: cache)
     if let problem = plan.secretProblem {

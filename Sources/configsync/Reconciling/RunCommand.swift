@@ -157,7 +157,8 @@ struct RunCommand: AsyncParsableCommand {
     do {
       if let config {
         return try ReconcilerDaemon(
-          DaemonSettings.read(config), opener: repository.opener, cache: cache.makeCache,
+          DaemonSettings.read(config), opener: repository.opener,
+          cache: { try cache.makeCache(in: $0) },
           metricsAddress: metricsAddress, stallTimeout: stallTimeout.duration, logger: logger)
       }
       let file = try single()

@@ -67,7 +67,7 @@ struct ValidateCommand: AsyncParsableCommand {
   ///
   /// - Returns: true if there is no error.
   private func show() async throws -> Bool {
-    let (repository, cache) = (try folder.open(), try cache.makeCache())
+    let (repository, cache) = (try folder.open(), try cache.makeCache(for: .review))
     // The process ends after one run, which is faster than freeing each key.
     if !watch { _ = Unmanaged.passRetained(cache) }
     let rev: String? = try await repository.gitName(of: rev)

@@ -6,6 +6,12 @@ import Synchronization
 /// For each path it keeps the last result, together with all that the result depends on: the object
 /// id of the bytes, and the settings of the file.
 public final class CompileCache: Sendable {
+  public enum Purpose: Sendable {
+    case compilation
+    /// The files are also reviewed for warnings. The cache keeps an outline of each, so that it is parsed only once.
+    case review
+  }
+
   struct Key: Hashable, Sendable {
     /// Compared by bytes, since Swift's `==` treats canonically equivalent names as equal.
     var path: ConfigPath
@@ -85,7 +91,7 @@ public final class CompileCache: Sendable {
   /// The number of cached results.
   var entryCount: Int {
     files.count + parsed.count + checks.count + identifiers.count + programs.count
-      + schemas.withLock { $0.count }
+      + outlines.count + schemas.withLock { $0.count }
   }
 
   /// Removes the results for files that none of the trees has, so that the cache follows the size of
@@ -94,6 +100,7 @@ public final class CompileCache: Sendable {
     func isGone(_ path: ConfigPath) -> Bool { trees.allSatisfy { $0.file(at: path.text) == nil } }
     files.removeAll { key, _ in isGone(key.path) }
     parsed.removeAll { key, _ in isGone(key.path) }
+    outlines.removeAll { key, _ in isGone(key.path) }
     programs.removeAll { key, _ in isGone(key.path) }
     let kept: Set<ObjectIdentifier> = schemas.withLock { table in
       table = table.filter { !isGone($0.key) }
@@ -115,6 +122,7 @@ public final class CompileCache: Sendable {
   private let files = CacheTable<ConfigPath, Key, CompiledFile>()
   /// The files of layers, which are only parsed: their keys depend on the other layers.
   private let parsed = CacheTable<ConfigPath, Key, ParsedFile>()
+  private let outlines: CacheTable<ConfigPath, Key, FileOutline> = CacheTable()
   private let schemas = Mutex<[ConfigPath: LoadedSchema]>([:])
   private let checks = CacheTable<Check, Key, CheckResult>()
   /// For each content of a file its `$id`, or the fact that it has none.
@@ -122,10 +130,14 @@ public final class CompileCache: Sendable {
   private let programs = CacheTable<ConfigPath, JsonnetStage.Key, JsonnetStage.Memory>()
 
   private let storage: (any CompileStorage)?
+  let purpose: Purpose
 
   /// - Parameter storage: keeps parsed files for other processes; nil to keep them in this one
   ///   alone.
-  public init(storage: (any CompileStorage)? = nil) { self.storage = storage }
+  public init(storage: (any CompileStorage)? = nil, for purpose: Purpose = .compilation) {
+    self.storage = storage
+    self.purpose = purpose
+  }
 
   func flush() { storage?.flush() }
 
@@ -212,6 +224,18 @@ public final class CompileCache: Sendable {
         made.add(1, ordering: .relaxed)
         return read()
       })
+  }
+
+  /// Returns the outline of a file. Unlike in `CacheTable.value`, its size is known only once it is made.
+  @discardableResult
+  func outline(_ key: Key?, of file: PublishedFile, read: () -> ParsedFile) -> FileOutline {
+    if let key, let known: FileOutline = outlines.find(key.path, of: key) { return known }
+    let parsed: ParsedFile = read()
+    let outline = FileOutline(of: file, parsed: parsed)
+    if let key, !parsed.diagnostics.isUnread {
+      outlines.insert(outline, for: key.path, of: key, bytes: outline.byteCount)
+    }
+    return outline
   }
 }
 

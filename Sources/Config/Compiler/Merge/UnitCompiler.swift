@@ -134,18 +134,22 @@ struct UnitCompiler {
     }
   }
 
-  /// Returns the values of a structured file as they are written, from the cache where it has them.
-  func values(of file: PublishedFile) -> [ConfigValue] {
+  /// Returns the outline of a structured file that is not Jsonnet.
+  func outline(of file: PublishedFile) -> FileOutline {
     let isLayer: Bool = settings.composition(of: file.name) != nil || directory(of: file) != nil
-    if !isLayer, !file.schemas.isEmpty { return compile(file).checked.compactMap(\.document.value) }
-    return switch (isLayer ? parse(file) : read(file)).content {
-    case .value(let value): [value]
-    case .documents(let members): members.map(\.value)
-    case .raw, .nothing: []
-    }
+    return cache.outline(key(of: file), of: file) { isLayer ? parse(file) : content(of: file) }
   }
 
+  /// Parses a file, and leaves its outline in the cache if a review follows.
   private func read(_ file: PublishedFile) -> ParsedFile {
+    let parsed: ParsedFile = content(of: file)
+    if cache.purpose == .review, file.encoding != .raw, let key: CompileCache.Key = key(of: file) {
+      cache.outline(key, of: file) { parsed }
+    }
+    return parsed
+  }
+
+  private func content(of file: PublishedFile) -> ParsedFile {
     func read() -> ParsedFile {
       FileReader.read(file, settings, jsonnet)
     }

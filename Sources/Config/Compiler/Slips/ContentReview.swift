@@ -13,35 +13,12 @@ enum ContentReview {
     let files: [PublishedFile] = tree.files.compactMap { compiler.published($0, &known) }.filter {
       $0.encoding != .raw && !$0.isJsonnet
     }
-    let results: [(documents: [ConfigValue], warnings: [Diagnostic])] = files.inParallel { file in
-      let documents: [ConfigValue] = compiler.values(of: file)
-      return (
-        file.reading.convention == .spring ? documents.map(asProperties) : documents,
-        Array(documents.flatMap(MalformedURLs.warnings).prefix(CompilerLimits.lineWarnings))
-      )
-    }
+    let outlines: [FileOutline] = files.inParallel { compiler.outline(of: $0) }
     let order = LayerOrder(of: files, settings: settings, plan: plan)
     let relaxed = Set(files.filter { $0.reading.convention == .spring }.map(\.file.path))
     let paths = NearPaths(
-      in: results.map(\.documents), relaxedFiles: relaxed, lowerLayers: order.files(below:))
-    return (results.flatMap(\.warnings) + paths.warnings).uniqueFindings()
-  }
-
-  /// Nests a Spring document's dotted names, so that all ways to write a property give one path.
-  private static func asProperties(_ document: ConfigValue) -> ConfigValue {
-    var known: [Diagnostic] = []
-    return nested(PropertyReader.nodes(of: document, layer: 0, errors: &known), at: document.span)
-  }
-
-  private static func nested(_ nodes: [PropertyNode], at span: SourceSpan) -> ConfigValue {
-    let members: [ConfigValue.Member] = nodes.map { node in
-      let value: ConfigValue =
-        (node.children.isEmpty ? node.value : nil) ?? nested(node.children, at: node.keySpan)
-      return ConfigValue.Member(
-        key: node.stem, keySpan: node.keySpan,
-        value: node.isListItem ? ConfigValue(.sequence([value]), at: node.keySpan) : value)
-    }
-    return ConfigValue(.map(members), at: span)
+      in: outlines.map(\.documents), relaxedFiles: relaxed, lowerLayers: order.files(below:))
+    return (outlines.flatMap(\.warnings) + paths.warnings).uniqueFindings()
   }
 }
 
