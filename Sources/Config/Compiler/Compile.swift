@@ -21,8 +21,20 @@ public struct Compilation: Sendable {
   package var partialKeys: KeySpace?
   /// The keys and folders that files with syntax errors define.
   package var unknownPrefixes: [ConfigPath] = []
+  /// The keys of `partialKeys` whose values may be placeholders, because of a conflict or a reference.
+  var undeterminedKeys: Set<ConfigPath> = []
+  /// True if an error concerns the whole tree, so that `partialKeys` may lack any key.
+  var mayLackKeys: Bool = false
 
   package func isUnknown(_ key: ConfigPath) -> Bool { unknownPrefixes.contains { $0.covers(key) } }
+
+  /// Returns true if errors leave open whether a key exists, or which value it has.
+  package func hides(_ key: ConfigPath) -> Bool {
+    guard keySpace == nil else { return false }
+    guard let partialKeys else { return true }
+    return isUnknown(key) || undeterminedKeys.contains(key)
+      || mayLackKeys && partialKeys[key] == nil
+  }
 
   /// The keys whose values are certain. An unparsed layer may override what its keys would inherit.
   package var knownKeys: KeySpace? {
@@ -187,7 +199,8 @@ extension Compilation {
     // Owners come last, because compiling refused commits must not use up the policies' deadline. A working
     // tree has no author.
     if let authors = history.authors {
-      let author: Contributor = Contributor(authors, of: history.commit)
+      var author = Contributor(authors, of: history.commit)
+      author.isMerger = history.isMerge
       var owners = OwnerStage(
         settings, tree, by: author, merging: history.authorship, after: last, cache: cache)
       let isOnCall: Bool = author.merging(history.authorship.all).isAmong(

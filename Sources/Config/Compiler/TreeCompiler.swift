@@ -19,6 +19,8 @@ struct TreeCompiler {
   /// The merged and resolved documents that `trialRule` applies to.
   private(set) var trialDocuments: [Document] = []
   private var jsonnet: [PublishedFile] = []
+  /// The paths of the files that failed to compile. An error in a Jsonnet import may name only the imported file.
+  private var failedFiles: [String] = []
   /// The state from which the next tree can be compiled incrementally; nil if this tree has errors,
   /// or warnings that an incremental compilation would not repeat.
   private(set) var state: CompiledState?
@@ -65,7 +67,7 @@ struct TreeCompiler {
     // A file with errors may define a key that a reference names, so such keys are not reported as
     // missing. An error at configsync.yaml concerns the whole tree: then any key may be missing,
     // and references are not resolved.
-    let broken = diagnostics.filter(\.hidesKeys).flatMap(\.files)
+    let broken = diagnostics.filter(\.hidesKeys).flatMap(\.files) + failedFiles
     let isComplete = !broken.contains(Settings.fileName)
     let gaps = Set(broken).sorted().flatMap(compiler.keys)
     let merged = merger.merge()
@@ -97,7 +99,17 @@ struct TreeCompiler {
     if resolver.reads.isEmpty {
       compilation.byteCount = bytes - merged.items.count * CompilerLimits.keyOverheadBytes
     }
-    if !isValid { compilation.partialKeys = KeySpace(items: resolved.items) }
+    if !isValid {
+      compilation.partialKeys = KeySpace(items: resolved.items)
+      compilation.mayLackKeys = diagnostics.contains {
+        $0.hidesKeys && $0.span.file == Settings.fileName
+      }
+      compilation.undeterminedKeys = Set(merger.diagnostics.compactMap(\.key))
+      if !broken.isEmpty || merger.diagnostics.hasErrors || resolver.diagnostics.hasErrors {
+        compilation.undeterminedKeys.formUnion(
+          merged.special.filter { $0.value.open != nil }.map(\.key))
+      }
+    }
     compilation.unknownPrefixes = gaps
     if isValid, isPlain {
       state = CompiledState(
@@ -180,21 +192,26 @@ struct TreeCompiler {
     for (file, outcome) in zip(files, outcomes) {
       switch outcome {
       case .file(let unit, let found):
-        diagnostics += found
+        report(found, in: file)
         merger.add(unit.items)
         bytes += unit.bytes
         units.append((CompiledUnit.name(ofFile: file.file.path), unit))
       case .part(let parsed, let directory):
-        diagnostics += parsed.diagnostics.filter { $0.severity == .error }
+        report(parsed.diagnostics.filter { $0.severity == .error }, in: file)
         layered.update(file, parsed, in: directory)
       case .composed(let parsed):
-        diagnostics += parsed.diagnostics.filter { $0.severity == .error }
+        report(parsed.diagnostics.filter { $0.severity == .error }, in: file)
         layers.append((file, parsed))
       case nil: break
       }
     }
     composed = ComposedFiles(layers, compiler.settings)
     return true
+  }
+
+  private mutating func report(_ errors: [Diagnostic], in file: PublishedFile) {
+    diagnostics += errors
+    if errors.contains(where: \.hidesKeys) { failedFiles.append(file.file.path) }
   }
 
   // MARK: - Layers

@@ -8,6 +8,8 @@ struct Contributor: Sendable {
   var name: String
   /// The approval that diagnostics suggest; nil if the commit is unknown.
   var approval: Approval?
+  /// True if the commit stands for the commits that it brings, as a merge does.
+  var isMerger: Bool = false
   /// For a merger: the authors of the change in question.
   private var authors: [Contributor] = []
 
@@ -18,8 +20,9 @@ struct Contributor: Sendable {
     name = names.isEmpty ? "an author without an email address" : names.joined(separator: ", ")
   }
 
+  /// Lets the authors of a change answer for its merger. Anyone else answers for their own commit.
   func merging(_ authors: [Authorship.Author]?) -> Contributor {
-    guard let authors, !authors.isEmpty else { return self }
+    guard isMerger, let authors, !authors.isEmpty else { return self }
     var merger: Contributor = self
     merger.authors = authors.map { Contributor($0.addresses, of: $0.commit) }
     return merger

@@ -15,7 +15,7 @@ package struct Authorship: Sendable {
   }
 
   package var all: [Author] = []
-  /// The authors of each changed key, as `blame` finds them.
+  /// The authors of each changed key, as `blame` finds them, and those who wrote it while an error hid it.
   package var byKey: [ConfigPath: [Author]] = [:]
   /// The authors of configsync.yaml and access.yaml.
   package var byFile: [String: [Author]] = [:]

@@ -32,7 +32,9 @@ public struct CarriedCommit: Sendable {
     case .several(let approval):
       contributor.name = "an author of the refused commits up to \(facts.commit.short)"
       contributor.approval = approval
+      contributor.isMerger = true
     }
+    if facts.parents.count > 1 { contributor.isMerger = true }
     contributor.addresses.formUnion(approvers.map(MailAddress.init))
     self.facts = facts
     self.contributor = contributor

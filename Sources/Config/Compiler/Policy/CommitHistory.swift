@@ -29,6 +29,7 @@ public struct CommitHistory {
   package var authorship = Authorship()
   /// The compiled commit; nil if it is unknown.
   private(set) var commit: CommitID?
+  private(set) var isMerge: Bool = false
   /// Returns the tree of the commit that is the given number of commits back; nil if there is none.
   /// `tree(1)` is the commit before the compiled one.
   let tree: (Int) throws -> SourceTree?
@@ -90,6 +91,7 @@ public struct CommitHistory {
       allowsPrune: isFirst || PruneStage.isAllowed(by: commit.trailers), isFirst: isFirst,
       afterPublished: isPublished, tree)
     self.commit = commit.commit
+    isMerge = commit.parents.count > 1
     self.carried = carried
     self.facts = facts
 

@@ -27,8 +27,10 @@ struct MergeAuthors {
     var found = Authorship()
     var authors: [CommitID: Authorship.Author] = [:]
     let approvers: [Approval: [String]] = try await pending.approvers(given: signatures)
+    var commits: [CommitFacts] = []
     for step in pending.steps {
       for facts in try await pending.commits(of: step) {
+        commits.append(facts)
         if facts.parents.count > 1, try await source.isCleanMerge(facts) { continue }
         let own = Authorship.Author(
           of: facts.commit,
@@ -39,13 +41,22 @@ struct MergeAuthors {
         for path in try await editedRules(in: facts) { found.byFile[path, default: []].append(own) }
       }
     }
-    for credit in try await credits(in: pending.latest.facts, since: base) {
+    let old: ValueProbe.Snapshot = try await snapshot(of: base)
+    let new: ValueProbe.Snapshot = try await snapshot(of: pending.latest.facts.commit)
+    let credits: [CommitRecord.Credit] = try await credits(
+      in: pending.latest.facts, since: base, by: ValueProbe(applied: new, previous: old))
+    for credit in credits {
       for key in credit.keys {
         found.byKey[ConfigPath(key: key), default: []].append(
           authors[credit.facts.commit]
             ?? Authorship.Author(
               of: credit.facts.commit, addresses: approvers[.commit(credit.facts.commit)] ?? []))
       }
+    }
+    let hidden = HiddenEdits(source: source, cache: cache, old: old, new: new)
+    for (commit, keys) in try await hidden.find(before: credits, among: commits) {
+      guard let author: Authorship.Author = authors[commit] else { continue }
+      for key in keys { found.byKey[key]?.append(author) }
     }
     return found
   }
@@ -65,20 +76,26 @@ struct MergeAuthors {
       if facts.parents.count < 2 { writers.append(facts.writer) }
     }
     guard Set(writers.map(\.email)).count > 1 else { return writers.last }
-    return try await credits(in: merge, since: base).first { $0.facts.commit != merge.commit }?
-      .facts.writer ?? writers.last
+    let old: ValueProbe.Snapshot = try await snapshot(of: base)
+    let probe = ValueProbe(applied: try await snapshot(of: merge.commit), previous: old)
+    return try await credits(in: merge, since: base, by: probe).first {
+      $0.facts.commit != merge.commit
+    }?
+    .facts.writer ?? writers.last
   }
 
-  private func credits(in facts: CommitFacts, since base: CommitID) async throws -> [CommitRecord
-    .Credit]
+  private func snapshot(of commit: CommitID) async throws -> ValueProbe.Snapshot {
+    ValueProbe.Snapshot(compiling: try await source.tree(of: commit), cache: cache)
+  }
+
+  private func credits(in facts: CommitFacts, since base: CommitID, by probe: ValueProbe)
+    async throws -> [CommitRecord.Credit]
   {
-    let old = ValueProbe.Snapshot(compiling: try await source.tree(of: base), cache: cache)
-    let new = ValueProbe.Snapshot(compiling: try await source.tree(of: facts.commit), cache: cache)
-    let changed = Set(KeySpaceDiff(from: old.keys, to: new.keys).changes.map(\.key))
+    let diff = KeySpaceDiff(from: probe.previous?.keys ?? .empty, to: probe.applied.keys)
+    let changed = Set(diff.changes.map(\.key))
     var found = Provenance()
     try await AuthorSearch(
-      source: source, cache: cache, uptime: { .zero },
-      probe: ValueProbe(applied: new, previous: old), live: base, budget: .verdict
+      source: source, cache: cache, uptime: { .zero }, probe: probe, live: base, budget: .verdict
     )
     .trace(changed, from: facts, into: &found)
     // One side of a clean merge may be known while the other is not.

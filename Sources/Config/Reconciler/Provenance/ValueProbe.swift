@@ -15,7 +15,7 @@ struct ValueProbe {
     /// The keys of an invalid commit without its faulty lines; nil if it has errors even then.
     fileprivate(set) var repaired: KeySpace?
 
-    func hides(_ key: ConfigPath) -> Bool { keys[key] == nil && failure?.mayHide(key) == true }
+    func hides(_ key: ConfigPath) -> Bool { failure?.hides(key) == true }
 
     func isUnknown(_ key: ConfigPath) -> Bool { repaired == nil && hides(key) }
   }
@@ -75,13 +75,5 @@ extension ValueProbe.Snapshot {
     let compilation: Compilation = compileValues(tree, cache: cache)
     self.init(tree: tree, keys: compilation.knownKeys ?? .empty)
     if compilation.keySpace == nil { failure = compilation }
-  }
-}
-
-extension Compilation {
-  /// Returns true if an error concerns a file that could define the key, or the whole tree.
-  fileprivate func mayHide(_ key: ConfigPath) -> Bool {
-    partialKeys == nil || isUnknown(key)
-      || diagnostics.contains { $0.severity == .error && $0.span.file == Settings.fileName }
   }
 }
