@@ -9,7 +9,7 @@ struct DiagnosticsPageTests {
   private static let introduction: String = """
     # Diagnostics
 
-    This page is generated from `FindingGuide` by `UPDATE_FIXTURES=1 make test ONLY=Compiler`.
+    <!-- Generated from `FindingGuide` by `UPDATE_FIXTURES=1 make test ONLY=Compiler`. -->
 
     A code never changes its meaning. An error refuses the commit; a warning or a note doesn't. Lines and columns count from 1, and
     columns count Unicode scalars. Examples use default settings unless they show `configsync.yaml`; those for schemas share the
