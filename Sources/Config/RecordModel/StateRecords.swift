@@ -22,7 +22,7 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
     var record = SuspensionRecord(
       isSuspended: true, by: "configsync",
       reason: "the store was restored from a backup, which lacks later rejections and "
-        + "suspensions; check 'configsync plan --source \(source)', then run 'configsync resume'",
+        + "suspensions; check 'configsync plan --source \(source)', then run 'configsync resume --source \(source) --reason TEXT'",
       time: time)
     record.isAfterRestore = true
     return record

@@ -243,7 +243,7 @@ struct SnapshotCommand: AsyncParsableCommand {
       printError(
         "note: sources in this backup stay suspended, because it lacks later rejections and "
           + "suspensions. Once the cluster runs, check 'configsync plan --source NAME', reject any bad commit "
-          + "again, and run 'configsync resume'")
+          + "again, and run 'configsync resume --source NAME --reason TEXT'")
       try form.show(SnapshotAnswer(options.dataDirectory, facts)) {
         print(
           """

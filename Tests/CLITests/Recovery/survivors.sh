@@ -54,7 +54,9 @@ relay
 eventually serves '"size": 1'
 serves 'has not caught up' -H "If-None-Match: $newer"
 logs relayed 'has not caught up'
+says 1 "run 'configsync resume" configsync rollback --emergency --reason incident
 says 0 '' configsync resume --reason checked
+says 1 'apply a valid commit' configsync rollback --emergency --reason incident
 size 3
 for name in direct relayed; do eventually saw $name '2 3'; done
 eventually serves '"size": 3' -H "If-None-Match: $newer"

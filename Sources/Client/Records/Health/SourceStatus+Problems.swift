@@ -41,7 +41,7 @@ extension SourceStatus {
     }.last
   }
 
-  private var unfinishedRestore: HealthProblem {
+  package var unfinishedRestore: HealthProblem {
     let step: String =
       state?.kind == .suspended
       ? "check 'configsync plan --source \(name)', then run 'configsync resume --source \(name) --reason TEXT'"

@@ -134,11 +134,8 @@ extension RollbackPlanner {
     /// - Throws: `OperationError` if the store's history may lack the latest changes, since it is a backup's.
     func checkIsCaughtUp() throws {
       guard status.restore?.holdsConsumers == true else { return }
-      throw OperationError(
-        .refused,
-        "the store was restored, and lacks the changes since its backup. Run 'configsync resume --source \(status.name) --reason TEXT' first, "
-          + "or return to the backup's values with 'configsync suspend --source \(status.name) --serve-backup --reason TEXT'"
-      )
+      let problem: HealthProblem = status.unfinishedRestore
+      throw OperationError(.refused, "\(problem.message): \(problem.fix)")
     }
 
     /// - Throws: `OperationError` if the store would refuse a commit that changes this many keys.
