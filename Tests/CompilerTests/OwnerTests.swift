@@ -150,7 +150,7 @@ struct OwnerTests {
   }
 
   /// Alice changed the file last, in a refused commit, but Bob's commit changes a file that it
-  /// imports. Both answer for the values.
+  /// imports. He answers for the value that this changes, and she for the one that she added.
   @Test func whoChangesWhatAFileDependsOnAnswersToo() throws {
     let start = changed([
       "payments/a.jsonnet": "{x: (import '../lib.libsonnet').x}", "lib.libsonnet": "{x: 1}",
@@ -168,7 +168,8 @@ struct OwnerTests {
       carrying: [CarriedCommit(try facts("1", "alice@example.com"), tree(refused))]
     ) { $0 == 1 ? published : nil }
     let found = compile(tree(new), after: history).diagnostics
-    #expect(found.map(\.code) == [.ownerDenied, .ownerDenied])
+    #expect(found.map(\.code) == [.ownerDenied])
+    #expect(found.first?.message.hasPrefix("'/payments/a/x' is changed by bob@example.com") == true)
   }
 
   @Test func whatCanNotBeToldIsAnError() {

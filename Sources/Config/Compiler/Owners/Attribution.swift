@@ -53,81 +53,85 @@ struct Contributor: Sendable {
 final class Attribution {
   /// The compiled commit, then the refused commits, latest first.
   private let commits: [(contributor: Contributor, tree: SourceTree)]
-  private let live: SourceTree?
+  private let live: SourceTree
   var authorship = Authorship()
-  private let settings: Settings
   private let cache: CompileCache
   private var compilations: [Int: Compilation] = [:]
   private var touches: [String: [Int]] = [:]
-  private var selfContained: [String: Bool] = [:]
-  private var fileLines: [String: [Int: FileLines]] = [:]
+  private var edits: [Int: TracedEdit] = [:]
 
   init(
-    of tree: SourceTree, _ settings: Settings, by contributor: Contributor,
-    after last: CommitHistory.Published?, cache: CompileCache
+    of tree: SourceTree, by contributor: Contributor, after last: CommitHistory.Published?,
+    cache: CompileCache
   ) {
     commits = [(contributor, tree)] + (last?.carried ?? []).map { ($0.contributor, $0.tree) }
-    live = last?.tree
-    self.settings = settings
+    live = last?.tree ?? SourceTree([])
     self.cache = cache
   }
 
-  /// Returns the contributors who must all own a change, oldest first.
+  /// Returns the contributors who must all own the change of a key, oldest first.
+  func contributors(to change: KeySpaceDiff.Change) -> [Contributor] {
+    contributors(
+      in: (change.new ?? change.old)?.origin.file ?? "", at: change.new?.origin.start.line
+    ) { _, compiled in
+      compiled.has(change.new, at: change.key)
+    }.map { $0.merging(authorship.byKey[change.key]) }
+  }
+
+  /// Returns the contributors who must all own a change of configsync.yaml or access.yaml, oldest first.
   ///
+  /// - Parameter hasNewValue: returns whether earlier settings already have the new value. The number identifies them.
+  func contributors(to file: String, hasNewValue: (Int, Settings) -> Bool) -> [Contributor] {
+    contributors(in: file, at: nil) { number, compiled in
+      compiled.keySpace == nil ? nil : hasNewValue(number, compiled.settings)
+    }
+  }
+
   /// - Parameters:
   ///   - file: the file that defines the changed value.
   ///   - line: the line of the value in that file.
-  ///   - hasNewValue: returns whether a refused commit already has the new value. The number identifies the commit.
-  /// - Complexity: each refused commit is compiled at most once, for all calls together.
-  func contributors(
-    to file: String, line: Int? = nil, hasNewValue: (Int, Settings, KeySpace) -> Bool
+  ///   - hasNewValue: returns nil if errors hide the value.
+  /// - Complexity: each refused commit is compiled at most once, for all calls together, apart from the trials of `TracedEdit`.
+  private func contributors(
+    in file: String, at line: Int?, hasNewValue: (Int, Compilation) -> Bool?
   ) -> [Contributor] {
     guard commits.count > 1 else {
       return [commits[0].contributor.merging(authorship.byFile[file])]
     }
-    // The value appeared in `earliest`, or in the commits before it that don't compile.
+    // The value appeared in `earliest`, or in the commits before it that hide it.
     var earliest: Int = 0
     var end: Int = 1
     while end < commits.count {
-      let compiled: Compilation = compilation(at: end)
-      if let keySpace = compiled.keySpace {
-        guard hasNewValue(end, compiled.settings, keySpace) else { break }
+      if let isNew: Bool = hasNewValue(end, compilation(at: end)) {
+        guard isNew else { break }
         earliest = end
       }
       end += 1
     }
     let suspects: Range<Int> = earliest..<end
     let touching: [Int] = indices(touching: file)
-    var responsible: Set<Int> = Set(touching.prefix(1))
-    if let editor = touching.first(where: suspects.contains) {
-      responsible.insert(editor)
-      responsible.formUnion(
-        touching.filter {
-          $0 > editor && suspects.contains($0) && survives(editAt: $0, of: file, line: line)
-        })
-      if editor != earliest, !isSelfContained(file) { responsible.insert(earliest) }
-    } else {
-      responsible.formUnion(suspects)
+    let editors: [Int] = touching.filter(suspects.contains)
+    // Fixing a syntax error is no approval of the lines around it, nor of other files.
+    let authors: [Int] = suspects.filter { index in
+      suspects.count == 1 || index == editors.first
+        || editors.contains(index) && edit(at: index).remains(in: file, at: line)
+        || edit(at: index).matters(besides: file) { hasNewValue(commits.count + index, $0) == true }
     }
-    return responsible.sorted(by: >).map {
-      commits[$0].contributor.merging(authorship.byFile[file])
-    }
+    return Set(touching.prefix(1) + (authors.isEmpty ? Array(suspects) : authors)).sorted(by: >)
+      .map { commits[$0].contributor.merging(authorship.byFile[file]) }
   }
 
-  /// Returns true if a commit that doesn't compile may have written a value.
-  /// Fixing a syntax error is no approval of the lines around it.
-  private func survives(editAt index: Int, of file: String, line: Int?) -> Bool {
-    lines(of: file, at: 0).keepsEdit(
-      from: lines(of: file, at: index + 1), to: lines(of: file, at: index), at: line,
-      since: lines(of: file, at: commits.count))
+  private func edit(at index: Int) -> TracedEdit {
+    if let known: TracedEdit = edits[index] { return known }
+    let edit = TracedEdit(
+      of: commits[index].tree, after: [tree(before: index)], between: live, and: commits[0].tree,
+      cache: cache)
+    edits[index] = edit
+    return edit
   }
 
-  /// - Parameter index: `commits.count` for the live commit.
-  private func lines(of file: String, at index: Int) -> FileLines {
-    if let known = fileLines[file]?[index] { return known }
-    let found = FileLines(of: (index < commits.count ? commits[index].tree : live)?.file(at: file))
-    fileLines[file, default: [:]][index] = found
-    return found
+  private func tree(before index: Int) -> SourceTree {
+    index + 1 < commits.count ? commits[index + 1].tree : live
   }
 
   private func compilation(at index: Int) -> Compilation {
@@ -141,25 +145,9 @@ final class Attribution {
   private func indices(touching file: String) -> [Int] {
     if let known = touches[file] { return known }
     let found: [Int] = commits.indices.filter { index in
-      let before: SourceTree? = index + 1 < commits.count ? commits[index + 1].tree : live
-      return !TreeChange.isSame(before?.file(at: file), commits[index].tree.file(at: file))
+      !TreeChange.isSame(tree(before: index).file(at: file), commits[index].tree.file(at: file))
     }
     touches[file] = found
     return found
-  }
-
-  /// Returns whether the values of a file depend on nothing but its bytes.
-  private func isSelfContained(_ path: String) -> Bool {
-    if let known = selfContained[path] { return known }
-    let tree: SourceTree = commits[0].tree
-    var result: Bool = false
-    if settings.layers.isEmpty, settings.compositions.isEmpty, !JsonnetStage.isJsonnet(path),
-      live?.file(at: Settings.fileName)?.objectID == tree.file(at: Settings.fileName)?.objectID,
-      let bytes = try? (tree.file(at: path) ?? live?.file(at: path))?.bytes()
-    {
-      result = !SourceText.contains(Array("${".utf8), in: bytes)
-    }
-    selfContained[path] = result
-    return result
   }
 }

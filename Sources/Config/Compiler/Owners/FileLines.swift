@@ -1,11 +1,11 @@
-package import ConfigModel
+import ConfigModel
 
 /// The lines of a file without their blanks, to trace edits through commits that don't compile.
-package struct FileLines {
+struct FileLines {
   private let lines: [[UInt8]]
   private let counts: [[UInt8]: Int]
 
-  package init(of file: SourceTree.File?) {
+  init(of file: SourceTree.File?) {
     lines = ((try? file?.bytes()) ?? []).split(separator: 0x0a, omittingEmptySubsequences: false)
       .map { $0.filter { $0 > 0x20 } }
     counts = Dictionary(lines.filter { !$0.isEmpty }.map { ($0, 1) }, uniquingKeysWith: +)
@@ -13,7 +13,7 @@ package struct FileLines {
 
   /// Returns true if an edit wrote the given line. If that line is as in `original`, as at the start of a list,
   /// any part of the edit that remains counts.
-  package func keepsEdit(
+  func keepsEdit(
     from before: FileLines, to after: FileLines, at line: Int?, since original: FileLines
   ) -> Bool {
     func remains(_ text: [UInt8]) -> Bool {

@@ -90,7 +90,7 @@ struct OwnerStage {
     self.settings = settings
     self.last = last
     owners = last?.settings.owners ?? settings.owners
-    attribution = Attribution(of: tree, settings, by: author, after: last, cache: cache)
+    attribution = Attribution(of: tree, by: author, after: last, cache: cache)
     attribution.authorship = authorship
   }
 
@@ -109,7 +109,7 @@ struct OwnerStage {
     where last?.settings.delegated.contains(key: text.utf8) == false {
       let prefix: ConfigPath = ConfigPath(key: text).folder
       let authors: [Contributor] = attribution.contributors(to: Settings.fileName) {
-        _, earlier, _ in earlier.delegated.covers(prefix)
+        _, earlier in earlier.delegated.covers(prefix)
       }
       for entry in ([prefix] + owners.entries.map(\.folder).filter { $0.isInside(prefix) })
         .compactMap(owners.owners)
@@ -127,7 +127,7 @@ struct OwnerStage {
   /// The on-call group may roll back any key, so changing it takes an owner of every outermost prefix.
   private mutating func checkOnCall() {
     guard let last, last.settings.onCall != settings.onCall else { return }
-    let authors: [Contributor] = attribution.contributors(to: Settings.fileName) { _, earlier, _ in
+    let authors: [Contributor] = attribution.contributors(to: Settings.fileName) { _, earlier in
       earlier.onCall == settings.onCall
     }
     for (prefix, entry) in owners.entries where prefix.parent.flatMap(owners.owners) == nil {
@@ -147,7 +147,9 @@ struct OwnerStage {
     guard !owners.isEmpty else { return }
     let diff = KeySpaceDiff(from: last?.keySpace ?? .empty, to: keySpace)
     let uses = diff.changes.compactMap { change in
-      change.new.flatMap { $0.secret == nil ? nil : (change.key, $0, contributors(to: change)) }
+      change.new.flatMap {
+        $0.secret == nil ? nil : (change.key, $0, attribution.contributors(to: change))
+      }
     }
     if let last, !uses.isEmpty { checkSecrets(uses, after: last.keySpace) }
     let ruling: Settings = last?.settings ?? settings
@@ -165,19 +167,11 @@ struct OwnerStage {
       guard diagnostics.count < CompilerLimits.ownerFindings else { return }
       // The line of a deleted key may be gone, too, so only its file is named.
       let place = change.new?.origin ?? SourceSpan(file: change.old?.origin.file ?? "")
-      let denied: [Contributor] = contributors(to: change).filter { !$0.isAmong(entry) }
+      let denied: [Contributor] = attribution.contributors(to: change).filter { !$0.isAmong(entry) }
       report(denied, entry, at: place, key: change.key) {
         "'\(change.key)' is \(change.kind.rawValue) by \($0), who does not own it"
       }
     }
-  }
-
-  private func contributors(to change: KeySpaceDiff.Change) -> [Contributor] {
-    attribution.contributors(
-      to: (change.new ?? change.old)?.origin.file ?? "", line: change.new?.origin.start.line
-    ) { _, _, keySpace in
-      keySpace[change.key].hasValue(of: change.new)
-    }.map { $0.merging(attribution.authorship.byKey[change.key]) }
   }
 
   /// Reports each secret that an author brings to another key without owning any key that has it. Otherwise a
@@ -236,7 +230,7 @@ struct OwnerStage {
   }
 
   private func contributors(toOwnersOf folder: ConfigPath) -> [Contributor] {
-    attribution.contributors(to: Settings.fileName) { _, earlier, _ in
+    attribution.contributors(to: Settings.fileName) { _, earlier in
       earlier.owners[folder]?.people == settings.owners[folder]?.people
     }
   }
@@ -255,7 +249,7 @@ struct OwnerStage {
         concerned += owners.entries.filter { $0.folder.isInside(folder) }.map(\.owners)
       }
       let authors: [Contributor] = attribution.contributors(to: Settings.accessFileName) {
-        index, earlier, _ in
+        index, earlier in
         let later: Set<[ExactText]> =
           changedLater[index]
           ?? Set(

@@ -27,7 +27,7 @@ package struct TreeChange: Sendable {
   }
 
   /// Returns true if both files are missing or have the same content. An unreadable file equals no other.
-  static func isSame(_ left: SourceTree.File?, _ right: SourceTree.File?) -> Bool {
+  package static func isSame(_ left: SourceTree.File?, _ right: SourceTree.File?) -> Bool {
     guard let left, let right else { return left == nil && right == nil }
     guard left.kind == right.kind else { return false }
     if let id = left.objectID, let other = right.objectID { return id == other }

@@ -10,7 +10,7 @@ struct HiddenEdits {
   let old: ValueProbe.Snapshot
   let new: ValueProbe.Snapshot
 
-  /// Returns the commits just before the credited ones that hide a key, and whose edit of its definition remains.
+  /// Returns the commits just before the credited ones that hide a key, and have a share in its change.
   ///
   /// - Parameter commits: the commits between `old` and `new`, oldest first. Each is compiled at most once.
   func find(before credits: [CommitRecord.Credit], among commits: [CommitFacts]) async throws
@@ -32,28 +32,17 @@ struct HiddenEdits {
         wanted[parent, default: []].formUnion(hidden)
         parents.append(try await source.tree(of: parent))
       }
-      found.append((facts.commit, written(among: hidden, in: tree, after: parents)))
+      let edit = TracedEdit(
+        of: tree, after: parents, between: old.tree, and: new.tree, cache: cache)
+      found.append((facts.commit, hidden.filter { hasShare(edit, in: $0) }))
     }
     return found
   }
 
-  private func written(among keys: [ConfigPath], in tree: SourceTree, after parents: [SourceTree])
-    -> [ConfigPath]
-  {
-    let byFile: [String: [ConfigPath]] = Dictionary(grouping: keys) {
-      (new.keys[$0] ?? old.keys[$0])?.origin.file ?? ""
-    }
-    return byFile.flatMap { path, keys -> [ConfigPath] in
-      let latest = FileLines(of: new.tree.file(at: path))
-      let original = FileLines(of: old.tree.file(at: path))
-      let after = FileLines(of: tree.file(at: path))
-      let earlier: [FileLines] = parents.map { FileLines(of: $0.file(at: path)) }
-      return keys.filter { key in
-        earlier.allSatisfy {
-          latest.keepsEdit(
-            from: $0, to: after, at: new.keys[key]?.origin.start.line, since: original)
-        }
-      }
-    }.sorted()
+  private func hasShare(_ edit: TracedEdit, in key: ConfigPath) -> Bool {
+    let item: KeySpace.Item? = new.keys[key]
+    let file: String = (item ?? old.keys[key])?.origin.file ?? ""
+    return edit.remains(in: file, at: item?.origin.start.line)
+      || edit.matters(besides: file) { $0.has(item, at: key) == true }
   }
 }

@@ -49,8 +49,10 @@ struct ValueProbe {
   }
 
   /// Returns a file with only the lines that a valid version has. If they differ in white space or commas, those of
-  /// the valid version are used.
+  /// the valid version are used. A file that is the same in both valid commits is restored as a whole.
   private func repair(_ path: String, in tree: SourceTree) throws -> SourceTree.File? {
+    let latest: SourceTree.File? = applied.tree.file(at: path)
+    if let previous, TreeChange.isSame(previous.tree.file(at: path), latest) { return latest }
     func lines(in tree: SourceTree?) throws -> [ArraySlice<UInt8>] {
       guard let file: SourceTree.File = tree?.file(at: path),
         file.byteCount <= CompilerLimits.fileBytes

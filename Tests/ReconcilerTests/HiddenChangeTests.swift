@@ -1,9 +1,11 @@
 import Compiler
+import OrderedCollections
 import RecordModel
+import TestSupport
 import Testing
 
-/// Tests of `owners` for merges around commits that don't compile.
-struct RefusedMergeTests {
+/// Tests of `owners` for changes that pass through commits that don't compile.
+@Suite(.integration) struct HiddenChangeTests {
   @Test(arguments: [true, false])
   func aKeysAuthorCountsAndNotTheMerger(isOwner: Bool) async throws {
     var history = try await MergeHistory(.owners)
@@ -23,13 +25,22 @@ struct RefusedMergeTests {
   /// A change to `/prod/` that an error hides, and a fix that doesn't touch the changed value.
   enum Repair: CaseIterable {
     case referenceIntoBrokenFile, brokenTarget, missingTarget, conflict, brokenImport, brokenHeader
+    case brokenImporter, brokenSettings
 
-    static let files: [String: String] = [
-      "prod/db.toml": "port = 1\n", "prod/cdn.yaml": "host: ${/hosts/cdn}\n",
-      "hosts.yaml": "cdn: old\n", "lib.libsonnet": "{a: 1}",
-      "prod/j.jsonnet": "import '../lib.libsonnet'",
+    static let programs: [String: String] = [
+      "lib.libsonnet": "{a: 1}", "prod/j.jsonnet": "import '../lib.libsonnet'",
       "prod/k.jsonnet": "(import '../lib.libsonnet') + {b: 1}",
     ]
+    static let data: [String: String] = [
+      "prod/db.toml": "port = 1\n", "prod/cdn.yaml": "host: ${/hosts/cdn}\n",
+      "hosts.yaml": "cdn: old\n",
+    ]
+    static let settings: String =
+      "apiVersion: configsync/v1\nowners: {/prod/: [ada@example.com], /search/: [cyd@example.com]}\n"
+
+    var files: [String: String] {
+      [.brokenImport, .brokenImporter].contains(self) ? Self.programs : Self.data
+    }
 
     var change: [String: String?] {
       switch self {
@@ -42,6 +53,12 @@ struct RefusedMergeTests {
       case .brokenImport:
         ["prod/k.jsonnet": "(import '../lib.libsonnet') + {b: 2}", "lib.libsonnet": "{a: 1} ["]
       case .brokenHeader: ["prod/db.toml": "port = 1\n[main\nhost = 'new'\n"]
+      case .brokenImporter: ["lib.libsonnet": "{a: 2}", "prod/j.jsonnet": "import"]
+      case .brokenSettings:
+        [
+          "hosts.yaml": "cdn: new\n",
+          "configsync.yaml": Self.settings.replacing("apiVersion", with: "apiVersoin"),
+        ]
       }
     }
 
@@ -53,12 +70,14 @@ struct RefusedMergeTests {
       case .conflict: ["prod.yaml": nil]
       case .brokenImport: ["lib.libsonnet": "{a: 1}"]
       case .brokenHeader: ["prod/db.toml": "port = 1\n[main]\nhost = 'new'\n"]
+      case .brokenImporter: ["prod/j.jsonnet": Self.programs["prod/j.jsonnet"]]
+      case .brokenSettings: ["configsync.yaml": Self.settings]
       }
     }
   }
 
-  /// The ways in which Bob's merges bring a change and its fix to the branch.
-  enum Route: CaseIterable { case unrelatedMergeBetween, mergeOfEach, mergeOfBoth }
+  /// The ways in which a change and its fix reach the branch. Bob makes the merges.
+  enum Route: CaseIterable { case pushes, unrelatedMergeBetween, mergeOfEach, mergeOfBoth }
 
   @Test(arguments: Repair.allCases, Route.allCases)
   func anOwnersFixDoesNotApproveTheChangeThatTheErrorHid(repair: Repair, route: Route) async throws
@@ -68,9 +87,24 @@ struct RefusedMergeTests {
     #expect(errors.allSatisfy { $0.message.contains("by bob@example.com") })
   }
 
-  @Test(arguments: [Repair.referenceIntoBrokenFile, .brokenTarget, .brokenHeader])
+  @Test(arguments: [
+    Repair.referenceIntoBrokenFile, .brokenTarget, .brokenHeader, .brokenImporter, .brokenSettings,
+  ])
   func anyoneCanMergeAnOwnersChangeWithItsFix(repair: Repair) async throws {
     #expect(try await Self.errors(of: repair, by: .ada, through: .mergeOfBoth) == [])
+  }
+
+  @Test(
+    arguments: ["other.yaml", "configsync.yaml"],
+    [["hosts.yaml": "cdn: new\n"], ["prod/new.yaml": "url: x/${/other/a}\n"]])
+  func anyoneCanFixTheirTypoAfterAnOwnersChange(path: String, change: [String: String]) async throws
+  {
+    var history = try await MergeHistory(.owners, with: Repair.data)
+    let valid: String = try #require(history.source.commits[history.tip]?.files[path])
+    history.commit([path: "[" + valid], by: .cyd)
+    history.commit(change, by: .ada)
+    history.commit([path: valid], by: .cyd)
+    #expect(try await history.sync() == [])
   }
 
   /// Returns the errors of the branch after Ada's fix.
@@ -79,7 +113,7 @@ struct RefusedMergeTests {
   )
     async throws -> [Diagnostic]
   {
-    var history = try await MergeHistory(.owners, with: Repair.files)
+    var history = try await MergeHistory(.owners, with: repair.files)
     func merge(_ commits: [(changes: [String: String?], author: MergeHistory.Person)]) {
       let main: CommitID = history.tip
       var all: [String: String?] = [:]
@@ -90,6 +124,9 @@ struct RefusedMergeTests {
       history.commit(all, by: .bob, parents: [main, history.tip])
     }
     switch route {
+    case .pushes:
+      history.commit(repair.change, by: author)
+      history.commit(repair.fix, by: .ada)
     case .unrelatedMergeBetween:
       history.commit(repair.change, by: author)
       merge([(["misc.yaml": "k: 1\n"], .bob)])
