@@ -25,7 +25,7 @@ import Testing
   /// A change to `/prod/` that an error hides, and a fix that doesn't touch the changed value.
   enum Repair: CaseIterable {
     case referenceIntoBrokenFile, brokenTarget, missingTarget, conflict, brokenImport, brokenHeader
-    case brokenImporter, brokenSettings
+    case brokenImporter, brokenSettings, swappedTargets, wrongIndentation
 
     static let programs: [String: String] = [
       "lib.libsonnet": "{a: 1}", "prod/j.jsonnet": "import '../lib.libsonnet'",
@@ -34,6 +34,8 @@ import Testing
     static let data: [String: String] = [
       "prod/db.toml": "port = 1\n", "prod/cdn.yaml": "host: ${/hosts/cdn}\n",
       "hosts.yaml": "cdn: old\n",
+      "prod/pair.yaml": "first: ${/pair/a/x}\n", "pair.yaml": "a:\n  x: 1\nb:\n  x: 2\n",
+      "pool.json": #"{"properties": {"size": false}}"#,
     ]
     static let settings: String =
       "apiVersion: configsync/v1\nowners: {/prod/: [ada@example.com], /search/: [cyd@example.com]}\n"
@@ -53,6 +55,9 @@ import Testing
       case .brokenImport:
         ["prod/k.jsonnet": "(import '../lib.libsonnet') + {b: 2}", "lib.libsonnet": "{a: 1} ["]
       case .brokenHeader: ["prod/db.toml": "port = 1\n[main\nhost = 'new'\n"]
+      case .swappedTargets: ["pair.yaml": "a:\n  x: 2\nb:\n  x: 1\ntypo: [\n"]
+      case .wrongIndentation:
+        ["prod/pool.yaml": "$schema: ../pool.json\npool:\n  wait: 1\nsize: 99\n"]
       case .brokenImporter: ["lib.libsonnet": "{a: 2}", "prod/j.jsonnet": "import"]
       case .brokenSettings:
         [
@@ -70,6 +75,9 @@ import Testing
       case .conflict: ["prod.yaml": nil]
       case .brokenImport: ["lib.libsonnet": "{a: 1}"]
       case .brokenHeader: ["prod/db.toml": "port = 1\n[main]\nhost = 'new'\n"]
+      case .swappedTargets: ["pair.yaml": "a:\n  x: 2\nb:\n  x: 1\n"]
+      case .wrongIndentation:
+        ["prod/pool.yaml": "$schema: ../pool.json\npool:\n  wait: 1\n  size: 99\n"]
       case .brokenImporter: ["prod/j.jsonnet": Self.programs["prod/j.jsonnet"]]
       case .brokenSettings: ["configsync.yaml": Self.settings]
       }
@@ -84,12 +92,12 @@ import Testing
   {
     let errors: [Diagnostic] = try await Self.errors(of: repair, by: .bob, through: route)
     #expect(Set(errors.map(\.code)) == [.ownerDenied])
+    #expect(
+      errors.contains { $0.key?.text == "/prod/pool/pool/size" } == (repair == .wrongIndentation))
     #expect(errors.allSatisfy { $0.message.contains("by bob@example.com") })
   }
 
-  @Test(arguments: [
-    Repair.referenceIntoBrokenFile, .brokenTarget, .brokenHeader, .brokenImporter, .brokenSettings,
-  ])
+  @Test(arguments: Repair.allCases)
   func anyoneCanMergeAnOwnersChangeWithItsFix(repair: Repair) async throws {
     #expect(try await Self.errors(of: repair, by: .ada, through: .mergeOfBoth) == [])
   }

@@ -104,8 +104,9 @@ struct TreeCompiler {
       compilation.mayLackKeys = diagnostics.contains {
         $0.hidesKeys && $0.span.file == Settings.fileName
       }
-      compilation.undeterminedKeys = Set(merger.diagnostics.compactMap(\.key))
-      if !broken.isEmpty || merger.diagnostics.hasErrors || resolver.diagnostics.hasErrors {
+      compilation.undeterminedKeys = resolver.unresolved.union(merger.diagnostics.compactMap(\.key))
+      // A reference may have led to a value that a broken or conflicting file overrides.
+      if !broken.isEmpty || merger.diagnostics.hasErrors {
         compilation.undeterminedKeys.formUnion(
           merged.special.filter { $0.value.open != nil }.map(\.key))
       }

@@ -83,27 +83,29 @@ final class Attribution {
   /// - Parameter hasNewValue: returns whether earlier settings already have the new value. The number identifies them.
   func contributors(to file: String, hasNewValue: (Int, Settings) -> Bool) -> [Contributor] {
     contributors(in: file, at: nil) { number, compiled in
-      compiled.keySpace == nil ? nil : hasNewValue(number, compiled.settings)
+      // Without any keys, the settings have errors.
+      (compiled.keySpace ?? compiled.partialKeys) != nil && hasNewValue(number, compiled.settings)
     }
   }
 
   /// - Parameters:
   ///   - file: the file that defines the changed value.
   ///   - line: the line of the value in that file.
-  ///   - hasNewValue: returns nil if errors hide the value.
+  ///   - hasNewValue: returns true if a compilation certainly has the new value.
   /// - Complexity: each refused commit is compiled at most once, for all calls together, apart from the trials of `TracedEdit`.
   private func contributors(
-    in file: String, at line: Int?, hasNewValue: (Int, Compilation) -> Bool?
+    in file: String, at line: Int?, hasNewValue: (Int, Compilation) -> Bool
   ) -> [Contributor] {
     guard commits.count > 1 else {
       return [commits[0].contributor.merging(authorship.byFile[file])]
     }
-    // The value appeared in `earliest`, or in the commits before it that hide it.
+    // The value appeared in `earliest`, or in the commits before it that don't compile.
     var earliest: Int = 0
     var end: Int = 1
     while end < commits.count {
-      if let isNew: Bool = hasNewValue(end, compilation(at: end)) {
-        guard isNew else { break }
+      let compiled: Compilation = compilation(at: end)
+      if compiled.keySpace != nil {
+        guard hasNewValue(end, compiled) else { break }
         earliest = end
       }
       end += 1
@@ -115,7 +117,8 @@ final class Attribution {
     let authors: [Int] = suspects.filter { index in
       suspects.count == 1 || index == editors.first
         || editors.contains(index) && edit(at: index).remains(in: file, at: line)
-        || edit(at: index).matters(besides: file) { hasNewValue(commits.count + index, $0) == true }
+        || edit(at: index).matters(besides: file) { hasNewValue(commits.count + index, $0) }
+        || editors.isEmpty && edit(at: index).mayHaveMoved
     }
     return Set(touching.prefix(1) + (authors.isEmpty ? Array(suspects) : authors)).sorted(by: >)
       .map { commits[$0].contributor.merging(authorship.byFile[file]) }

@@ -1,8 +1,8 @@
 package import ConfigModel
 
-/// The edits of one commit, traced into a later commit. They show a commit's share in a change while errors hide its values.
+/// The edits of one commit, traced into a later commit. They show a commit's share in a change even if it doesn't compile.
 package final class TracedEdit {
-  /// The most trees that are compiled for one commit. Beyond that, it has a share in every change.
+  /// The most trees that are compiled for one commit. Beyond that, it has a share in every change of a file that it has edited.
   private static let trialLimit: Int = 20
 
   private struct Versions {
@@ -20,13 +20,17 @@ package final class TracedEdit {
   private var versions: [String: Versions] = [:]
   private var trials: [[String]: Compilation] = [:]
 
-  /// The files that differ between `original` and `latest`, and in which some of this commit's edits remain. Sorted.
+  /// The files in which the commit differs from all its parents, sorted.
   private lazy var editedFiles: [String] = tree.changes(since: parents.first ?? SourceTree([]))
-    .map(\.path).filter { path in
-      !Self.isSame(path, in: original, as: latest)
-        && parents.allSatisfy { !Self.isSame(path, in: $0, as: tree) }
-        && (Self.isSame(path, in: tree, as: latest) || remains(in: path, at: nil))
-    }
+    .map(\.path).filter { path in parents.allSatisfy { !Self.isSame(path, in: $0, as: tree) } }
+  /// Those of them that differ between `original` and `latest`.
+  private lazy var changedFiles: [String] = editedFiles.filter {
+    !Self.isSame($0, in: original, as: latest)
+  }
+  /// True if a file that the commit has written is gone, so that its content may be elsewhere now.
+  private(set) lazy var mayHaveMoved: Bool = editedFiles.contains {
+    tree.file(at: $0) != nil && latest.file(at: $0) == nil
+  }
 
   /// - Parameters:
   ///   - original: the files before all commits in question.
@@ -62,9 +66,9 @@ package final class TracedEdit {
   ///
   /// - Parameter hasChange: returns true if the change is there with the original versions of those files.
   package func matters(besides path: String, hasChange: (Compilation) -> Bool) -> Bool {
-    let others: [String] = editedFiles.filter { $0 != path }
+    let others: [String] = changedFiles.filter { $0 != path }
     guard !others.isEmpty else { return false }
-    if trials[others] == nil, trials.count < Self.trialLimit {
+    if trials[others] == nil, trials.count < Self.trialLimit || others == changedFiles {
       trials[others] = compileValues(
         latest.applying(others.map { ($0, original.file(at: $0)) }), cache: cache)
     }
@@ -77,8 +81,8 @@ package final class TracedEdit {
 }
 
 extension Compilation {
-  /// Returns whether a key has a value, or is missing if that is nil. The result is nil if errors hide the key.
-  package func has(_ item: KeySpace.Item?, at key: ConfigPath) -> Bool? {
-    hides(key) ? nil : (keySpace ?? partialKeys ?? .empty)[key].hasValue(of: item)
+  /// Returns true if a key certainly has a value, or is certainly missing if that is nil.
+  package func has(_ item: KeySpace.Item?, at key: ConfigPath) -> Bool {
+    !hides(key) && (keySpace ?? partialKeys ?? .empty)[key].hasValue(of: item)
   }
 }

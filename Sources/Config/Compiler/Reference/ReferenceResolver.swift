@@ -25,6 +25,8 @@ struct ReferenceResolver {
   /// unknown.
   private let gaps: [ConfigPath]
   private(set) var diagnostics: [Diagnostic] = []
+  /// The keys that have kept an empty value.
+  private(set) var unresolved: Set<ConfigPath> = []
   var outcomes: [ConfigPath: Outcome] = [:]
   private var trail = ReferenceTrail()
   /// The values in each document that references lead into, by the keys that they would have as
@@ -75,6 +77,9 @@ struct ReferenceResolver {
       if value.isNull { item.form = .null }
       guard check(item.value.count, item.path, item.origin) else { continue }
       done.append((item.path, item.published))
+    }
+    if done.count < open.count {
+      unresolved.formUnion(Set(open.map(\.path)).subtracting(done.map(\.key)))
     }
     var resolved = keys
     resolved.items = keys.items.applying(done)

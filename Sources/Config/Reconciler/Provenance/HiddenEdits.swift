@@ -10,7 +10,7 @@ struct HiddenEdits {
   let old: ValueProbe.Snapshot
   let new: ValueProbe.Snapshot
 
-  /// Returns the commits just before the credited ones that hide a key, and have a share in its change.
+  /// Returns the commits just before the credited ones that don't compile, with the keys in whose change they have a share.
   ///
   /// - Parameter commits: the commits between `old` and `new`, oldest first. Each is compiled at most once.
   func find(before credits: [CommitRecord.Credit], among commits: [CommitFacts]) async throws
@@ -25,16 +25,15 @@ struct HiddenEdits {
     for facts in commits.reversed() {
       guard let keys: Set<ConfigPath> = wanted.removeValue(forKey: facts.commit) else { continue }
       let tree: SourceTree = try await source.tree(of: facts.commit)
-      let hidden: [ConfigPath] = keys.filter(compileValues(tree, cache: cache).hides).sorted()
-      guard !hidden.isEmpty else { continue }
+      guard compileValues(tree, cache: cache).keySpace == nil else { continue }
       var parents: [SourceTree] = []
       for parent in facts.parents {
-        wanted[parent, default: []].formUnion(hidden)
+        wanted[parent, default: []].formUnion(keys)
         parents.append(try await source.tree(of: parent))
       }
       let edit = TracedEdit(
         of: tree, after: parents, between: old.tree, and: new.tree, cache: cache)
-      found.append((facts.commit, hidden.filter { hasShare(edit, in: $0) }))
+      found.append((facts.commit, keys.filter { hasShare(edit, in: $0) }.sorted()))
     }
     return found
   }
@@ -43,6 +42,6 @@ struct HiddenEdits {
     let item: KeySpace.Item? = new.keys[key]
     let file: String = (item ?? old.keys[key])?.origin.file ?? ""
     return edit.remains(in: file, at: item?.origin.start.line)
-      || edit.matters(besides: file) { $0.has(item, at: key) == true }
+      || edit.matters(besides: file) { $0.has(item, at: key) }
   }
 }

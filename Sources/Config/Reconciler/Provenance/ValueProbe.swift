@@ -15,7 +15,10 @@ struct ValueProbe {
     /// The keys of an invalid commit without its faulty lines; nil if it has errors even then.
     fileprivate(set) var repaired: KeySpace?
 
-    func hides(_ key: ConfigPath) -> Bool { failure?.hides(key) == true }
+    /// Without `repaired`, a key that the invalid commit has counts with the value that it has there.
+    func hides(_ key: ConfigPath) -> Bool {
+      failure?.hides(key) == true && (repaired != nil || keys[key] == nil)
+    }
 
     func isUnknown(_ key: ConfigPath) -> Bool { repaired == nil && hides(key) }
   }
