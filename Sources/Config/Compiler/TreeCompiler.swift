@@ -101,15 +101,9 @@ struct TreeCompiler {
     }
     if !isValid {
       compilation.partialKeys = KeySpace(items: resolved.items)
-      compilation.mayLackKeys = diagnostics.contains {
-        $0.hidesKeys && $0.span.file == Settings.fileName
-      }
-      compilation.undeterminedKeys = resolver.unresolved.union(merger.diagnostics.compactMap(\.key))
-      // A reference may have led to a value that a broken or conflicting file overrides.
-      if !broken.isEmpty || merger.diagnostics.hasErrors {
-        compilation.undeterminedKeys.formUnion(
-          merged.special.filter { $0.value.open != nil }.map(\.key))
-      }
+      compilation.mayLackKeys = diagnostics.contains(where: \.hidesAnyKey)
+      compilation.undeterminedKeys = resolver.unresolved.union(
+        Self.doubtfulKeys(of: merged, conflicts: merger.diagnostics, brokenFiles: broken))
     }
     compilation.unknownPrefixes = gaps
     if isValid, isPlain {
@@ -122,6 +116,17 @@ struct TreeCompiler {
           schemas: schemas))
     }
     return compilation
+  }
+
+  /// Returns the conflicting keys, and those whose references may have led to a value that a conflicting or broken
+  /// file overrides.
+  private static func doubtfulKeys(
+    of keys: MergedKeys, conflicts: [Diagnostic], brokenFiles: [String]
+  )
+    -> [ConfigPath]
+  {
+    guard conflicts.hasErrors || !brokenFiles.isEmpty else { return [] }
+    return conflicts.compactMap(\.key) + keys.special.filter { $0.value.open != nil }.map(\.key)
   }
 
   private mutating func checkCount(_ count: Int, _ settings: Settings) {
@@ -310,6 +315,9 @@ extension Diagnostic {
     severity == .error && code != .secretPlaintext && code != .secretCiphertext
       && message != RefusedFunction.message
   }
+
+  /// True for such an error that concerns the whole tree.
+  fileprivate var hidesAnyKey: Bool { hidesKeys && span.file == Settings.fileName }
 
   /// The files that the finding refers to.
   fileprivate var files: [String] { [span.file] + related.map(\.span.file) }

@@ -23,7 +23,7 @@ package final class TracedEdit {
   /// The files in which the commit differs from all its parents, sorted.
   private lazy var editedFiles: [String] = tree.changes(since: parents.first ?? SourceTree([]))
     .map(\.path).filter { path in parents.allSatisfy { !Self.isSame(path, in: $0, as: tree) } }
-  /// Those of them that differ between `original` and `latest`.
+  /// The edited files that differ between `original` and `latest`.
   private lazy var changedFiles: [String] = editedFiles.filter {
     !Self.isSame($0, in: original, as: latest)
   }
