@@ -37,6 +37,31 @@ struct AdoptionTests {
     #expect(goal.standing(of: consumer("a", accepted: 10, pending: 11)) == .ready)
   }
 
+  @Test func aRejectionIsOutdatedOnceAnotherPrefixOfItsConsumerChanges() {
+    var adoption: Adoption = Adoption(of: 10)
+    adoption.goals[ExactText("/app/")] = Adoption.Goal(changedAt: 10)
+    adoption.goals[ExactText("/files/")] = Adoption.Goal(revision: 10, lastPut: 8, keys: 3)
+    let app: ConsumerRecord = consumer("a", accepted: 7, rejected: 9)
+    var files: ConsumerRecord = app
+    files.prefix = "/files/"
+    adoption.update(consumers: [app, files])
+    #expect(adoption.rejecting == [files], "a separate consumer of /files/ gets no new keys")
+
+    files.firstPrefix = "/app/"
+    adoption.update(consumers: [app, files])
+    #expect(adoption.behind == [app, files])
+    #expect(!adoption.isDecided(minimumInstances: 1))
+
+    var ended: [ConsumerRecord] = [app, files]
+    for index in ended.indices { ended[index].hasEnded = true }
+    adoption.update(consumers: ended)
+    #expect(adoption.rejecting == [ended[1]], "an instance that has ended gives no new verdict")
+
+    files.rejected?.revision = 10
+    adoption.update(consumers: [app, files])
+    #expect(adoption.rejecting == [files], "the record of an earlier process hides no new verdict")
+  }
+
   @Test func aRolloutIsDecidedByARejectionOrByEnoughReadyInstances() {
     var rollout: Adoption = Adoption(of: 10)
     rollout.goals[ExactText("/app/")] = Adoption.Goal(changedAt: 10)

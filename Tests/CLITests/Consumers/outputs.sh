@@ -52,7 +52,11 @@ git rm -q files/blob
 change app.yaml 's/2/13/'
 says 1 'the check failed with exit code 1' rollout /files/
 cmp "$out/blob" "$out/files/blob"
+# The rejection of /files/ was about both prefixes, so it says nothing about a fix under /app/.
+kill -STOP "${pids[render]}"
 change app.yaml 's/13/3/'
+says 2 'timed out' configsync wait --consumers / --timeout 1s
+kill -CONT "${pids[render]}"
 rollout /
 diff -r -x '..*' files "$out/files"
 reloads 3

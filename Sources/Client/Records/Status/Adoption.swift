@@ -41,6 +41,23 @@ package struct Adoption: Sendable, Encodable {
     }
   }
 
+  /// A consumer's verdict on all its prefixes, which each of its records repeats. New keys under any of them get a
+  /// new verdict.
+  private struct Rejection: Hashable {
+    let instance: String
+    let firstPrefix: String
+    let revision: Int64
+
+    /// Returns nil for an instance that has ended, since its verdict is final.
+    init?(of consumer: ConsumerRecord) {
+      guard let rejected: ConsumerRecord.Position = consumer.rejected, consumer.hasEnded != true
+      else { return nil }
+      instance = consumer.instance
+      firstPrefix = consumer.firstPrefix ?? consumer.prefix
+      revision = rejected.revision
+    }
+  }
+
   package let revision: Int64
   package private(set) var ready: [ConsumerRecord] = []
   package private(set) var rejecting: [ConsumerRecord] = []
@@ -64,12 +81,20 @@ package struct Adoption: Sendable, Encodable {
 
   /// Replaces the known consumers.
   package mutating func update(consumers: [ConsumerRecord]) {
+    let outdated: Set<Rejection> = Set(
+      consumers.filter { standing(of: $0) == .behind }.compactMap(Rejection.init))
     let groups: [Standing: [ConsumerRecord]] = Dictionary(grouping: consumers) { consumer in
-      goals[ExactText(consumer.key ?? consumer.prefix)]?.standing(of: consumer) ?? .behind
+      let own: Standing = standing(of: consumer)
+      let isOutdated: Bool = Rejection(of: consumer).map(outdated.contains) ?? false
+      return own == .rejecting && isOutdated ? .behind : own
     }
     ready = groups[.ready] ?? []
     rejecting = groups[.rejecting] ?? []
     behind = groups[.behind] ?? []
+  }
+
+  private func standing(of consumer: ConsumerRecord) -> Standing {
+    goals[ExactText(consumer.key ?? consumer.prefix)]?.standing(of: consumer) ?? .behind
   }
 
   /// Returns true if a consumer has rejected the revision, or if all have it and enough are running.
