@@ -45,18 +45,14 @@ extension MemberCommand {
       }
     }
 
-    /// Refuses a member that follows the same leader as the others, which a mistyped name would
-    /// otherwise cost its data.
+    /// Refuses a running member, which a mistyped name would otherwise cost its data.
     private static func checkIsOutOfService(_ id: UInt64, client: ConfigClient) async throws {
       let statuses: [ClientStatus] = await client.statuses().compactMap { try? $0.status.get() }
-      guard let own = statuses.first(where: { $0.member == id }), own.leader != 0,
-        statuses.allSatisfy({ $0.member == id })
-          || statuses.contains(where: { $0.member != id && $0.leader == own.leader })
-      else { return }
+      guard MemberRenewal.hasData(member: id, among: statuses) else { return }
       throw CommandFailure(
         .no,
-        "member \(hex(id)) is running and has a leader, so it has not lost its data. Nothing was "
-          + "changed. To discard its data anyway, stop it first")
+        "member \(hex(id)) is running and has not lost its data. Nothing was changed. "
+          + "To discard its data anyway, stop it first")
     }
   }
 }

@@ -11,6 +11,9 @@ says 1 'has not lost its data' configsync member recover m2
 stop m1
 eventually configsync put /acknowledged yes
 stop m0
+# A member that lacks only a leader still has its data, unlike one that waits with an empty directory.
+eventually says 0 'no leader' curl -s "$(client_url 2)/v3/maintenance/status" -d '{}'
+says 1 'has not lost its data' configsync member recover m2 --endpoints "$(client_url 2)"
 stop m2
 rm -r m2
 start 2

@@ -31,6 +31,8 @@ package struct MemberRenewal: Sendable {
   /// recovery then, because the cluster has forgotten the member's name and URLs.
   private static let finishingTime: Duration = .seconds(600)
   private static let pause: Duration = .milliseconds(500)
+  /// The highest index of a log that has received no entry.
+  private static let blankLogIndex: UInt64 = 1
 
   private static let finalCauses: Set<FailureCause> = [
     .permissionDenied, .unauthenticated, .wrongPassword, .invalidToken, .tlsFailed,
@@ -48,6 +50,17 @@ package struct MemberRenewal: Sendable {
     self.delayed = delayed
     self.lost = lost
     self.client = client
+  }
+
+  /// Returns true if the members' statuses show that one of them is running with the cluster's data.
+  ///
+  /// Such a member may have no leader for a moment. An empty one either waits with a blank log, or has bootstrapped
+  /// again and leads itself while the others have another leader.
+  package static func hasData(member id: UInt64, among statuses: [ClientStatus]) -> Bool {
+    guard let own: ClientStatus = statuses.first(where: { $0.member == id }) else { return false }
+    guard own.leader != 0 else { return own.appliedIndex > blankLogIndex }
+    let leaders: [UInt64] = statuses.filter { $0.member != id && $0.leader != 0 }.map(\.leader)
+    return own.leader != id || leaders.isEmpty || leaders.contains(id)
   }
 
   /// Removes the old id and adds a new one.
