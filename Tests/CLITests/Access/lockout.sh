@@ -66,7 +66,7 @@ says 22 'Sign in first' ask status
 says 1 'authentication failed' as bob get /app/size
 says 0 'bob  (locked out)' configsync auth user list
 says 0 'locked out: bob' configsync auth status
-says 0 'role=configsync:locked:bob' configsync auth audit "$work/data/audit.jsonl"
+eventually says 0 'role=configsync:locked:bob' configsync auth audit "$work/data/audit.jsonl"
 
 # It also holds for someone who is no user, and has a role through a group.
 "${mallory[@]}" put /app/size 1

@@ -31,6 +31,8 @@ background file "$program" render --repo . --prefix /staging/api/ --out "$work/a
 eventually holds "$work/starts" 1
 configsync set staging/api/pool 2 >/dev/null
 eventually holds "$work/starts" $'1\n2'
+# Each process polls on its own, and skips a version that is replaced before its next poll.
+eventually grep -q '"pool": *2' "$work/api.json"
 sed -i 's/pool: 2/pool: 10/' staging/api.yaml
 for name in service file; do logs $name '[schema.'; done
 says 1 '[schema.' locally -- true
@@ -44,8 +46,8 @@ ends service 143 TERM
 ends file 0 TERM
 
 # A test that fails at once is not blamed on the keys.
-says 7 'code 7' locally -- sh -c 'exit 7'
-same "$(locally -- sh -c 'exit 7' 2>&1 | grep -c rejected || true)" 0
+says 7 'code 7' locally --settle-time 1h -- sh -c 'exit 7'
+same "$(locally --settle-time 1h -- sh -c 'exit 7' 2>&1 | grep -c rejected || true)" 0
 
 mkdir -p teams/a && mv configsync.yaml teams/a/
 says 2 'pass --path with one of teams/a' configsync set staging/api/pool 4

@@ -61,7 +61,8 @@ says 0 'live: applied' configsync set staging/api/d 2 --push --wait
 
 # In a terminal, `apply` asks before it publishes what the reconciler can't fetch.
 git pull -q
-says 0 Edited configsync set production/api/replicas 2 && commit
+says 0 Edited configsync set production/api/replicas 2
+commit
 says 1 'Push it instead' env -u CI script -qec "'$program' apply" /dev/null <<<n
 has /production/api/replicas 1
 git push -q

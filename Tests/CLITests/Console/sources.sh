@@ -11,7 +11,11 @@ GIT_AUTHOR_DATE=2020-02-01T12:00:00Z commit
 serve_plain --encryption-config "$work/encryption.yaml" --listen-console "$CONSOLE" --bcrypt-cost 4
 apply
 says 2 'no reconciler responded' configsync sync --timeout 200ms
-background run "$program" run --interval 1h --secret-key "$key" --user root:rootpw
+# A reconciler reads a local repository at every turn, but fetches a remote one only at a poll or a sync.
+background git "$(git --exec-path)/git-daemon" --export-all --listen=127.0.0.1 --port="${ports[2]}" "$PWD"
+url=git://127.0.0.1:${ports[2]}$PWD
+eventually git ls-remote "$url"
+background run "$program" run --repo "$url" --rev main --interval 1h --secret-key "$key" --user root:rootpw
 eventually answers 'source?name=acme' .sync.outcome synced
 
 sed -i 's/^- user1400$/&\n- someone-new/' org.yaml

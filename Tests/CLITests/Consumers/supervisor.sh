@@ -73,7 +73,8 @@ change app.yaml 's/bad/three/'
 rollout /app/
 change app.yaml 's/three/bad/'
 says 1 'exited with code 3' rollout /app/
-same "$(grep -c 'serving three' "$work/fallback.log")" 2
+has_fallen_back() { same "$(grep -c 'serving three' "$work/fallback.log")" 2; }
+eventually has_fallen_back
 ends fallback 143 TERM
 
 # A program that becomes ready too late keeps running, and is accepted then.

@@ -2,7 +2,12 @@
 # A failed or overdue backup is a problem everywhere, until a later one succeeds. The latest one restores.
 # shellcheck source=Tests/CLITests/Health/health.sh
 source "${0%/*}/health.sh"
-serve_monitored
+# The console shows its last poll of the members, which may precede the election.
+start_member() {
+  serve_monitored "$@"
+  eventually answers status 'any(.report.issues[]; .cause == "no_leader")' false
+}
+start_member
 last_success() { curl -fs "$member_metrics" | sed -n 's/^configsync_backup_last_success_seconds //p'; }
 
 # A manual snapshot says nothing about the schedule.
@@ -28,7 +33,5 @@ answers status .report.backup.lastSuccess.detail "$work/third"
 stop server
 rm -r "$work/data"
 configsync snapshot restore "$work/third" --data-dir "$work/data" --initial-advertise-peer-urls "http://127.0.0.1:${ports[1]}" &>/dev/null
-serve_monitored --initial-cluster-state existing --initial-cluster-token restored
-# The console shows its last poll of the members, which may precede the election.
-eventually answers status 'any(.report.issues[]; .cause == "no_leader")' false
+start_member --initial-cluster-state existing --initial-cluster-token restored
 all_report backup_overdue

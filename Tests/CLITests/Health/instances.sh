@@ -33,7 +33,7 @@ says 1 'ask an administrator' configsync status --user oncall:pw
 configsync del "$(configsync check -o json | jq -r '.issues[0].fix' | sed "s/.*del //; s/'//g" || true)" >/dev/null
 
 # A value crashes the program after it has been accepted.
-worker='echo >>"$0"; until [ -e "$0.crash" ]; do sleep 0.1; done; rm "$0.crash"; exit 1'
+worker='echo >>"$0"; until [ -e "$0.crash" ]; do sleep 0.1; done; rm "$0" "$0.crash"; exit 1'
 background worker sh -c 'while :; do "$@" & echo $! >"$0"; wait; done' "$work/exec.pid" \
   "${service[@]}" --instance c -- sh -c "$worker" "$work/starts"
 rollout /api/ --at-least 1 >/dev/null
@@ -42,8 +42,7 @@ for _ in 1 2; do
   rollout /api/ --at-least 1 >/dev/null
   touch "$work/starts.crash"
   eventually test ! -e "$work/starts.crash"
-  count=$(wc -l <"$work/starts")
-  eventually sh -c '[ "$(wc -l <"$0")" -gt "$1" ]' "$work/starts" "$count"
+  eventually test -e "$work/starts"
 done
 says 1 "keeps failing on the keys of commit $(git rev-parse --short=9 HEAD)" rollout /api/ --at-least 1
 says 1 consumer_failing configsync status -o json

@@ -15,7 +15,8 @@ source_has summary 'applied manually'
 
 background run "$program" run --repo . --interval 200ms --lease-ttl 6s --listen-metrics "127.0.0.1:${ports[3]}"
 eventually source_has summary 'in sync'
-source_has repository "$PWD" && source_has branch main
+eventually source_has repository "$PWD"
+source_has branch main
 idle=$(revision)
 eventually polled_after "$(date -u -d '+2 seconds' +%FT%TZ)"
 same "$(revision)" "$idle"
@@ -25,7 +26,8 @@ says 1 'is active for source' configsync source retire acme --reason 'too early'
 echo 'size: [' >app.yaml && commit
 eventually all_report commit_refused
 source_has summary "refused $(git rev-parse --short=9 HEAD)"
-same "$(exported "$reconciler_metrics")" commit_refused
+reconciler_reports() { same "$(exported "$reconciler_metrics")" "$1"; }
+eventually reconciler_reports commit_refused
 says 0 '1 of 1 members healthy' configsync check --members-only
 git reset -q --hard HEAD~
 eventually all_report

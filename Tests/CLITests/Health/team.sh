@@ -54,6 +54,7 @@ eventually says 0 zone team status
 same "$(team wait --revision HEAD --consumers /shop/ 2>&1 >/dev/null | grep -c 'not checked' || true)" 0
 CONFIGSYNC_ENDPOINTS=http://127.0.0.1:${ports[4]} background relayed "$program" render --prefix /shop/ --instance relayed --out "$work/relayed.json"
 rollout /shop/ --at-least 2 >/dev/null
+eventually says 0 '"name":"relayed"' etcdctl get --prefix /.configsync/consumers/shop/@recent/
 stop relay
 eventually says 1 'relay zone has stopped' team status
 eventually says 2 'relay zone' team wait --revision HEAD --consumers /shop/ --timeout 5

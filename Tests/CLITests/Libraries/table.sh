@@ -80,6 +80,8 @@ use_certificate stranger
 each start
 each logs ' 401 '
 use_certificate api
+# A service prints its first version after its library has acknowledged it.
+each soon_uses v1
 all_run v1
 
 # Any error in the decoder is a rejection, which quotes no value. The next good commit is accepted.

@@ -43,7 +43,7 @@ says 1 'four is too many' configsync status
 has /app/size 1
 says 0 resumed configsync resume --reason checked
 eventually has /app/size 2
-says 1 '' configsync wait HEAD --timeout 1s
+says 1 '' configsync wait HEAD --timeout "${PATIENCE:-240}"
 says 0 '' git revert --no-edit HEAD
 says 0 '' configsync wait HEAD
 has /app/size 2

@@ -18,7 +18,8 @@ says 0 saved configsync snapshot save "$work/backup"
 stop killed
 echo "size: 2" >app.yaml && commit && git push -q "$work/remote" main && configsync sync >/dev/null
 configsync rollback --emergency --reason incident >/dev/null
-eventually grep -qr incident "$work/data.reconciler"
+# A staged file has the text before it is renamed into place.
+eventually grep -qr --exclude='.*..*' incident "$work/data.reconciler"
 stop server
 rm -r "$work/data"
 mkdir -p "$work/data/lost+found"

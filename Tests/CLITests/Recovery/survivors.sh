@@ -44,7 +44,10 @@ serves '"size": 2'
 background watch etcdctl watch --rev 500 /app/size
 render new
 eventually saw new 1
-says 2 'still waiting' configsync wait --revision 2 --consumers /app/ --timeout 3s
+eventually says 0 '"instance":"direct"' etcdctl get --prefix /.configsync/consumers/app/
+says 2 'timed out' configsync wait --revision 2 --consumers /app/ --timeout 3s
+# On a busy machine, the first look can outlast the timeout.
+eventually says 2 'still waiting' configsync wait --revision 2 --consumers /app/ --timeout 3s
 
 # Neither a restart of the consumer nor a relay without a copy takes anyone back.
 stop direct

@@ -9,6 +9,7 @@ put() { etcdctl put "$1" "$2" -w json | jq .header.revision; }
 start_relays() {
   start_relay region 2 --prefix /app/ --listen-http "127.0.0.1:${ports[4]}"
   via region start_relay zone 3 --prefix /app/
+  eventually page zone /health
 }
 
 if [ "${STORE:-member}" = etcd ]; then OTHER_ETCD=$("$project/Scripts/newest-etcd.sh") serve_etcd; else serve; fi
@@ -22,7 +23,10 @@ stop zone
 stop region
 put /app/busy 1 >/dev/null
 etcdctl del /app/busy >/dev/null
+# etcdctl exits if it reconnects before the relay has reached the store.
+kill -STOP "${pids[quiet]}" "${pids[busy]}"
 start_relays
+kill -CONT "${pids[quiet]}" "${pids[busy]}"
 ends busy 5
 logs busy compacted
 eventually metric_is zone watches 1

@@ -8,6 +8,7 @@
 
 zone() {
   start_relay zone 2 --prefix /app/ --record-ttl 5s
+  eventually says 0 '"missing"' configsync get /.configsync/consumers/app/@relays/zone
   eventually says 0 '"running"' configsync status -o json
 }
 vanish() {
@@ -26,6 +27,7 @@ says 1 reserved configsync del "$list"
 says 1 reserved configsync del --prefix /.configsync/consumers/app/@relays/
 via zone background relayed "$program" render --prefix /app/ --instance relayed --out "$work/relayed.json"
 rollout /app/ --at-least 2
+eventually says 0 '"name":"relayed"' etcdctl get --prefix /.configsync/consumers/app/@recent/
 vanish
 eventually says 2 zone configsync wait --revision "$(git rev-parse HEAD)" --consumers /app/ --timeout 3
 zone

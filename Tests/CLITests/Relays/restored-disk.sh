@@ -19,6 +19,8 @@ remember
 
 # A deletion leaves no newer key, and still arrives at once.
 change app.yaml /spare/d
+# A linearizable read returns once the relay has caught up.
+via zone has /app/size first
 same "$(get "${held[@]}" -o "$work/body")" 200
 same "$(jq -c . "$work/body")" '{"size":"first"}'
 eventually grep -qa first "$work/zone/replica"

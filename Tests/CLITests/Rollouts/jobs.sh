@@ -25,7 +25,7 @@ says 0 '' configsync rollout retry --reason Test
 eventually record_is '.reason | contains("has exited on this candidate")' true
 
 # Without --once, the program is run again on the live keys, and its failure outlives it.
-job
+job --settle-time 1h
 eventually record_is .phase failed
 holds "$work/runs" $'v1\nbad\nbad\nv1'
 
