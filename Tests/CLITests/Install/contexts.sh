@@ -8,7 +8,7 @@ file=$HOME/.config/configsync/contexts.yaml
 
 configsync cert ca test --dir "$work/tls" >/dev/null
 configsync cert issue a --member --hosts 127.0.0.1 --dir "$work/tls" >/dev/null
-background server "$program" server --name alpha --data-dir "$work/data" --listen-client-urls "$url" \
+background server "$program" server --name alpha --data-dir "$work/data" --listen-client-urls "$url" --bcrypt-cost 4 \
   --listen-peer-urls "http://127.0.0.1:${ports[1]}" --cert-file "$work/tls/a.pem" --key-file "$work/tls/a.key"
 
 # Relative paths keep working in other directories.
