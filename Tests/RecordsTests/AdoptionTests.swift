@@ -38,7 +38,7 @@ struct AdoptionTests {
   }
 
   @Test func aRejectionIsOutdatedOnceAnotherPrefixOfItsConsumerChanges() {
-    var adoption: Adoption = Adoption(of: 10)
+    var adoption = Adoption(of: 10)
     adoption.goals[ExactText("/app/")] = Adoption.Goal(changedAt: 10)
     adoption.goals[ExactText("/files/")] = Adoption.Goal(revision: 10, lastPut: 8, keys: 3)
     let app: ConsumerRecord = consumer("a", accepted: 7, rejected: 9)
