@@ -12,19 +12,33 @@ struct ManualTests {
   }
 
   /// README.md and the pages of `Documentation/` with examples for a shell.
-  private static func pages() throws -> [String] {
+  ///
+  /// - Parameter timed: True for the pages with a comment `<!--timed: LIMIT-->`, and false for the others.
+  private static func pages(timed: Bool) throws -> [String] {
     let folder = root.appendingPathComponent("Documentation")
     let names = try FileManager.default.subpathsOfDirectory(atPath: folder.path)
       .filter { $0.hasSuffix(".md") }.map { "Documentation/" + $0 }
     return try (["README.md"] + names.sorted()).filter { name in
       let text = try String(contentsOf: root.appendingPathComponent(name), encoding: .utf8)
-      return text.contains("```sh\n") || text.contains("\n<!--check:")
+      let hasExamples: Bool = text.contains("```sh\n") || text.contains("\n<!--check:")
+      return hasExamples && text.contains("\n<!--timed: ") == timed
     }
   }
 
-  /// Runs the examples of each page in order, as `Scripts/manual.py` describes.
-  @Test(.integration, .needsNamespaces, arguments: try pages())
+  @Test(.integration, .needsNamespaces, arguments: try pages(timed: false))
   func everyExampleWorks(page: String) async throws {
+    try await runExamples(of: page)
+  }
+
+  @Test(
+    .integration, .timed("each page names its limit"), .needsNamespaces,
+    arguments: try pages(timed: true))
+  func everyTimedExampleWorks(page: String) async throws {
+    try await runExamples(of: page)
+  }
+
+  /// Runs the examples of a page in order, as `Scripts/manual.py` describes.
+  private func runExamples(of page: String) async throws {
     let (status, output) = try await executeOnThread(
       "python3",
       [Self.script("manual.py"), configsyncProgram, Self.root.appendingPathComponent(page).path])

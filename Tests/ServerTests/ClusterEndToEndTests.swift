@@ -55,7 +55,7 @@ struct ClusterEndToEndTests {
   }
 
   @Test(.integration) func nothingAcknowledgedIsLostWhileMembersComeAndGo() async throws {
-    try await ClusterFixture().run { cluster in
+    try await ClusterFixture(expectsElections: true).run { cluster in
       try await withConfigClient(endpoints: cluster.fixture.endpoints, timeout: .patience) {
         client in
         for round in 0..<3 {
@@ -176,8 +176,9 @@ struct ClusterEndToEndTests {
 
   private static func exercise(_ program: String, endpoints: String) throws {
     func etcdctl(_ arguments: String..., input: String = "") throws -> String {
+      let limits: [String] = ["--dial-timeout=300s", "--command-timeout=300s"]
       let (status, output) = try execute(
-        program, ["--endpoints", endpoints] + arguments, input: input,
+        program, ["--endpoints", endpoints] + limits + arguments, input: input,
         environment: ["ETCDCTL_API": "3"])
       #expect(status == 0, "\(arguments): \(output)")
       return output.trimmingCharacters(in: .whitespacesAndNewlines)

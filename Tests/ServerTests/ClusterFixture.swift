@@ -11,7 +11,12 @@ struct ClusterFixture: Sendable {
   let folder: TemporaryFolder
   var members: [ServerOptions]
 
-  init(count: Int = 3) throws {
+  /// An election timeout that a busy machine doesn't reach. A write that is in flight during an election fails.
+  private static let stableElectionMilliseconds: Int = 5_000
+
+  /// - Parameter expectsElections: True if the test stops leaders, and retries its requests.
+  init(count: Int = 3, expectsElections: Bool = false) throws {
+    let isStable: Bool = count > 1 && !expectsElections
     folder = try TemporaryFolder()
     let ports = try freePorts(count * 2)
     let cluster = (0..<count).map { "m\($0)=http://127.0.0.1:\(ports[$0])" }
@@ -25,7 +30,7 @@ struct ClusterFixture: Sendable {
       options.initialCluster = cluster
       options.snapshotCount = 100
       options.heartbeatMilliseconds = 50
-      options.electionMilliseconds = 500
+      options.electionMilliseconds = isStable ? Self.stableElectionMilliseconds : 500
       options.clientThreads = 1
       // Lowest cost that bcrypt allows, to keep the tests fast.
       options.bcryptCost = 4

@@ -17,8 +17,6 @@ struct EncryptedClusterTests {
       let folder = fixture.folder.path
       for name in ["first", "second"] { try MasterKey.create(file: "\(folder)/\(name)") }
       for index in fixture.members.indices {
-        // No request may fail here, so a busy machine must not cause an election.
-        fixture.members[index].electionMilliseconds = 5_000
         fixture.members[index].encryption = {
           var settings = EncryptionSettings()
           settings.masterKeys = self.masters.withLock { $0 }.map { .local(file: "\(folder)/\($0)") }

@@ -17,7 +17,7 @@ import Testing
     _ body:
       @escaping @Sendable (RunningCluster, ConfigClient, ConsumerSettings) async throws -> Void
   ) async throws {
-    try await ClusterFixture(count: members).run { cluster in
+    try await ClusterFixture(count: members, expectsElections: true).run { cluster in
       try await withConfigClient(endpoints: cluster.fixture.endpoints, timeout: .patience) {
         client in
         var settings = ConsumerSettings(endpoints: cluster.fixture.endpoints, prefix: "/app/")

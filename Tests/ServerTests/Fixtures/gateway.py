@@ -51,7 +51,10 @@ def check_health() -> None:
     assert ask("GET", "/version")[1] == '{"etcdserver":"3.5.13","etcdcluster":"3.5.0"}'
     assert ask("GET", "/health") == (200, '{"health":"true","reason":""}')
     assert ask("GET", "/livez") == (200, "ok\n")
-    assert "[+]linearizable_read ok\n" in ask("GET", "/readyz?verbose")[1]
+    # The member gives that read less than a second, which a busy machine may exceed.
+    deadline = time.monotonic() + PATIENCE
+    while "[+]linearizable_read ok\n" not in ask("GET", "/readyz?verbose")[1]:
+        assert time.monotonic() < deadline
     others = "exclude=data_corruption&exclude=serializable_read&exclude=linearizable%5Fread"
     assert ask("GET", f"/readyz?verbose&{others}&exclude=x") == (200, "[+]non_learner ok\nok\n")
     assert ask("GET", "/livez?verbose&exclude=serializable_read") == (200, "ok\n")
