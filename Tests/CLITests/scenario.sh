@@ -6,16 +6,27 @@ set -Eeuo pipefail
 program=$1
 ports=("${@:2}")
 project=$(realpath "${BASH_SOURCE[0]%/*}/../..")
+# shellcheck disable=SC2034 # Scenarios use it.
+limits_example=$project/.build/debug/limits-example
 work=$(mktemp -d)
 declare -A pids=()
+
+# Scenarios redefine this to stop or unmount what `finish` doesn't know of.
+tear_down() { :; }
 finish() {
+  local code=$?
+  trap - ERR
+  set +e
+  tear_down
   for name in "${!pids[@]}"; do stop "$name"; done
   # Programs that those have started leave their ids in files.
   cat "$work"/*.pid 2>/dev/null | xargs -r kill 2>/dev/null || true
-  rm -rf "$work"
+  if ((code == 0)); then rm -rf "$work"; else echo "the scenario's files are kept in $work" >&2; fi
 }
 trap 'echo "${BASH_SOURCE[-1]##*/}: failed at line $LINENO ${BASH_LINENO[*]}" >&2; tail -n 8 "$work"/*.log >&2' ERR
 trap finish EXIT
+# A time limit is a failure too. Without this, `finish` would see the exit code of the last command.
+trap 'exit 143' TERM
 
 mkdir "$work"/{repository,tmp,home}
 cd "$work/repository" || exit
@@ -40,7 +51,15 @@ logs() { eventually grep -qF -- "$2" "$work/$1.log"; } # NAME TEXT
 holds() { same "$(cat "$1")" "$2"; }
 
 same() { [ "$1" = "$2" ] || { echo "expected '$2', found '$1'" >&2 && false; }; }
-has() { same "$(configsync get "$1" "${@:3}")" "$2"; }
+has() { prints_exactly "$2" configsync get "$1" "${@:3}"; }
+
+# Checks that a command succeeds, and prints exactly a text. `same "$(COMMAND)" ''` would also pass if the command failed.
+prints_exactly() { # TEXT COMMAND...
+  local output
+  output=$(trap - ERR && "${@:2}") || { echo "expected '$1', but '${*:2}' exited with $?" >&2 && return 1; }
+  same "$output" "$1"
+}
+prints_nothing() { prints_exactly '' "$@"; } # COMMAND...
 
 # Checks that a command ends with a code, and prints a text. Its output is also kept in commands.log.
 says() { # CODE TEXT COMMAND...

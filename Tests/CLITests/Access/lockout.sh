@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: etcd
 # Manual changes that access.yaml reverts come with a warning. A lockout is never reverted, here or on etcd.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/../Console/console.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # An operator without secrets gets them by no route, and a team gets no line of another team's file.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/../Console/console.sh"
@@ -67,7 +69,7 @@ says 0 "$(printf '(sealed)' | base64)" curl -sf -H "Authorization: $token" "$CON
 post session '{"name": "olga", "password": "pw"}'
 says 0 sealed ask 'key?key=/app/password'
 says 0 '"db"' ask 'key?key=/app/host'
-if grep canary "$work/commands.log" "$work/watch.log"; then false; fi
+says 1 '' grep canary "$work/commands.log" "$work/watch.log"
 
 # The record of a refusal has the place and the code. The console adds the lines for a reader of the whole source.
 sed -i 's/size: 1/size: private-value/' other.yaml
@@ -83,4 +85,4 @@ says 0 schema.value etcd_as tom get --prefix /.configsync/sources/
 eventually answers commits '.commits[0].findings[0].lines[0].text' 'neighbor: private-line'
 post session '{"name": "tom", "password": "pw"}'
 says 0 refused ask commits
-if grep private- "$work/commands.log"; then false; fi
+says 1 '' grep private- "$work/commands.log"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: quick
+# needs: none
 # Commands and the console still trace every change after a compaction, and only for users who may see it.
 # shellcheck source=Tests/CLITests/Audit/audit.sh
 source "${0%/*}/audit.sh"

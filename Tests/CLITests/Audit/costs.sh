@@ -1,3 +1,5 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # The short form of `make bench NAME=record_costs`.
-exec python3 -B "${0%/*}/../../Benchmarks/record_costs.py" --program "$1" --short 60 --long 3000
+CONFIGSYNC_PROGRAM=$1 exec python3 -B "${0%/*}/../../Benchmarks/record_costs.py" --program "$1" --short 60 --long 3000

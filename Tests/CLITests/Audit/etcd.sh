@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: etcd
 # The audit trail on a real etcd, whose watches don't say when they have delivered all past changes.
 # shellcheck source=Tests/CLITests/Audit/audit.sh
 source "${0%/*}/audit.sh"

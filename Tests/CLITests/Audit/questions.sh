@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # Who changed a value, why and when, in the CLI and the console.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/../Console/console.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # Once a password is sealed, no command shows its earlier plaintext or a copy, even after the key is gone.
 # shellcheck source=Tests/CLITests/Console/console.sh
 . "$(dirname "$0")/../Console/console.sh"
@@ -51,7 +53,11 @@ for text in '"canary-new' '*canary-new' 'canary-new\nport: [1'; do
   printf 'pin: %b\n' "$text" >db.yaml
   commit
   says 1 'has lost a secret' apply
-  same "$({ apply || configsync status || configsync get --prefix /.configsync/; } 2>&1 | grep canary- || true)" ''
+  rm "$work/commands.log"
+  says 1 '' apply
+  says 1 '' configsync status
+  says 0 /.configsync/sources/ configsync get --prefix /.configsync/
+  says 1 '' grep canary- "$work/commands.log"
 done
 
 # A value is refused in plaintext, then goes live, and is sealed in the end; another one gets a new name.

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: former-release
 # The previous release and this one take turns as the reconciler, and each reads the records of both.
 #
 # FORMER names the binary of the previous release.
@@ -26,12 +28,20 @@ for release in former configsync; do
   says 0 acme "$release" status
 done
 
-# The previous release does not record deleted keys, and the commands say so.
+# After a compaction, only the records tell of deleted keys. Release 50f4c3f does not record them, and the commands say so.
 compact_all
 prints '[.[].change.subject]' '["6","3"]' elsewhere history /app/k3
-says 0 'may have changed' elsewhere history /app/k2
-says 0 'may have changed' elsewhere log /app/k2
-says 0 'not all of its keys were recorded' elsewhere show "$(git rev-parse HEAD~19)"
+fifth=$(git rev-parse HEAD~19)
+has_deletions=$(configsync get "/.configsync/sources/acme/commits/$fifth" | jq '.changes.keys != null')
+if [ "$has_deletions" = true ]; then
+  prints '[.[].change.subject]' '["5","2"]' elsewhere history /app/k2
+  prints '[.[].subject][-2:]' '["5","2"]' elsewhere log /app/k2
+  prints '[.isComplete, ([.keys[].kind] | sort)]' '[true,["delete","put","put"]]' elsewhere show "$fifth"
+else
+  says 0 'may have changed' elsewhere history /app/k2
+  says 0 'may have changed' elsewhere log /app/k2
+  says 0 'not all of its keys were recorded' elsewhere show "$fifth"
+fi
 
 # A new reconciler owns the keys of both releases, and no others.
 git rm -q app.yaml && publish

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: namespaces
 # `dev` serves the commit that is checked out, and needs no key for that.
 [ -n "${IS_ISOLATED:-}" ] || IS_ISOLATED=1 exec unshare -rn bash "$0" "$@"
 ip link set lo up

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # `exec --repo` and `render --repo` follow a working tree without a cluster or a key.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.
 # shellcheck source=Tests/CLITests/scenario.sh
@@ -18,7 +20,7 @@ locally() { configsync exec --repo . --prefix /staging/api/ "$@"; }
 
 says 7 'pool=1 password= url=' locally -- sh -c 'echo "pool=$POOL password=$PASSWORD url=$URL"; exit 7'
 says 0 '/staging/api/password, /staging/api/url. To supply a value, set its variable: PASSWORD, URL' locally -- true
-same "$(grep -c production "$work/commands.log" || true)" 0
+says 1 '' grep production "$work/commands.log"
 same "$(PASSWORD=own locally -- printenv PASSWORD 2>/dev/null)" own
 same "$(locally --secret-key "$key" -- printenv URL 2>/dev/null)" pg://app:canary-staging@db
 says 0 ran configsync exec --repo . --prefix /staging/only/ -- echo ran
@@ -46,8 +48,9 @@ ends service 143 TERM
 ends file 0 TERM
 
 # A test that fails at once is not blamed on the keys.
+rm "$work/commands.log"
 says 7 'code 7' locally --settle-time 1h -- sh -c 'exit 7'
-same "$(locally --settle-time 1h -- sh -c 'exit 7' 2>&1 | grep -c rejected || true)" 0
+says 1 '' grep rejected "$work/commands.log"
 
 mkdir -p teams/a && mv configsync.yaml teams/a/
 says 2 'pass --path with one of teams/a' configsync set staging/api/pool 4

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: chromium gitea python:browser
 # At a real Gitea, an edit in the console or by `set` becomes one pull request, which changes one environment.
 # shellcheck source=Tests/CLITests/Console/gitea-source.sh
 source "${0%/*}/../Console/gitea-source.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: helm python:consumers
 # `set` edits the working tree as other parsers and Helm read it, and a refusal leaves all files as they are.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -24,13 +26,14 @@ says 2 --push configsync set staging/api/timeout 1 --wait
 says 2 'github, gitlab and gitea' configsync set staging/api/timeout 1 --pull-request bitbucket
 says 0 '5 → 1' configsync set staging/api/timeout 1 --dry-run
 says 0 'Nothing to change' configsync set staging/api/timeout 5
-same "$(git status --porcelain)$(grep -c canary-new "$work/commands.log")" 0
+prints_nothing git status --porcelain
+says 1 '' grep canary-new "$work/commands.log"
 
 says 0 '~ /staging/api/timeout: 5 → 2  (staging/api.yaml:4, overrides base/api.yaml:2)' configsync set staging/api/timeout 2
 says 0 'Edited 2 files' env -C staging "$program" set staging/api/version 1.20 staging/api/mode off staging/api/offset -1 \
   staging/db/pool/size 3 staging/db/pool/name 2024-01-01
 same "$(git diff --numstat | paste -sd' ' | tr '\t' ' ')" '4 1 staging/api.yaml 2 2 staging/db.toml'
-same "$(cat staging/* | grep -cv $'\r$')" 0
+says 1 '' grep -v $'\r$' staging/*
 "$(python_of consumers)" - <<'END'
 import tomllib, yaml
 api = yaml.safe_load(open("staging/api.yaml"))
@@ -50,7 +53,7 @@ same "$(grep -c '^[a-d]: 1' staging/api.yaml)" 4
 git checkout -q . && echo 'production/* text eol=crlf' >.gitattributes && commit
 rm production/api.yaml && git checkout -q production
 says 0 Edited configsync set production/api/mode slow
-same "$(grep -cv $'\r$' production/api.yaml)" 0
+says 1 '' grep -v $'\r$' production/api.yaml
 
 git init -q -b main ../chart && cd ../chart
 mkdir -p api/templates

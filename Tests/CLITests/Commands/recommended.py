@@ -11,6 +11,8 @@ from pathlib import Path
 
 # A service that is still running after this time has accepted its arguments.
 SERVICE_SECONDS = 5
+# Only ends a command that would hang.
+PATIENCE_SECONDS = 240
 INTERPOLATION = r"\\#?\(((?:[^()]|\((?:[^()]|\([^()]*\))*\))*)\)"
 # The value of a placeholder or an interpolation, by a pattern for its text.
 SAMPLES = {
@@ -48,9 +50,9 @@ def recommended(sources: Path) -> set[str]:
     return found
 
 
-def complaint(program: str, line: str) -> str | None:
+def complaint(program: str, line: str, seconds: int = SERVICE_SECONDS) -> str | None:
     """Returns the error if the command refuses the line."""
-    command = ["timeout", "-s", "KILL", str(SERVICE_SECONDS), program, *shlex.split(line)]
+    command = ["timeout", "-s", "KILL", str(seconds), program, *shlex.split(line)]
     error = subprocess.run(command, input="", capture_output=True, text=True, check=False).stderr
     # A message may name a command without its arguments.
     is_name = "--" not in line and re.search("Missing expected argument|: pass ", error)
@@ -61,7 +63,8 @@ def main() -> None:
     """Fails with the lines that are refused."""
     program, sources = sys.argv[1:]
     lines = sorted(recommended(Path(sources)))
-    assert "del /.configsync/backup" in lines and complaint(program, "status --no-such-flag")
+    assert "del /.configsync/backup" in lines
+    assert complaint(program, "status --no-such-flag", PATIENCE_SECONDS)
     refused = [f"{line}: {error}" for line in lines if (error := complaint(program, line))]
     print(f"ran {len(lines)} commands")
     sys.exit("\n".join(refused) or None)

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: namespaces
 # Every command that a message recommends is accepted. Some start servers, so the scenario has its own network.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rn bash "$0" "$@"
 ip link set lo up

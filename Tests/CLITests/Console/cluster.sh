@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: chromium gitea python:browser
 # Three members with permissions, a reconciler, two consumers and a real Gitea, for screens.py.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/console.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # The endpoints: events that resume, pages, edits of each format, other forges, refusals, and compaction.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/console.sh"

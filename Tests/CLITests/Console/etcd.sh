@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: chromium etcd python:browser
 # The console of a reconciler for a real etcd, which has secrets in clear text.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/console.sh"

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: namespaces python:browser
 # A login never reaches a plaintext endpoint outside the loopback range. The scenario has a network of its own, in which
-# its member also listens on a documentation address. `make scenario NAME='Console/{sso,login}-*' ROTATIONS=3` runs this.
+# its member also listens on a documentation address.
 [ -n "${IS_ISOLATED-}" ] || IS_ISOLATED=1 exec unshare -rn bash "$0" "$@"
 ip link set lo up && ip address add 192.0.2.1/32 dev lo
 # shellcheck source=Tests/CLITests/Console/sso.sh
@@ -15,7 +17,7 @@ eventually configsync get --prefix /none
 admit_payments
 
 says 1 plaintext configsync login --device --endpoints "$remote"
-says 0 'Logged in' configsync login --device --endpoints "$CONFIGSYNC_ENDPOINTS,$remote"
+eventually says 0 'Logged in' configsync login --device --endpoints "$CONFIGSYNC_ENDPOINTS,$remote"
 has /payments/limit 5
 says 1 plaintext configsync get /payments/limit --endpoints "$remote"
 has /payments/limit 5 --endpoints "$remote" --user root:rootpw

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: python:browser
 # `login` and `logout` with a strict issuer: refreshes, precedence, other clusters, and a console with several issuers.
 # shellcheck source=Tests/CLITests/Console/sso.sh
 source "${0%/*}/sso.sh"

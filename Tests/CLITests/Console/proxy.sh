@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: nginx
 # Without authentication, the console refuses requests that nginx relays, also with its default settings.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/console.sh"

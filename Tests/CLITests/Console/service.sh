@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: chromium python:browser
 # The page of a service, for an administrator and for a team that may read only some of its environments.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/console.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: chromium python:browser
 # A member without a reconciler, over TLS: sign-in by certificate, password and issuer, and requests of other sites.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/console.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: chromium python:browser
 # Diffs, prefixes and "Sync now", with a reconciler in another process that would poll only once an hour.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/console.sh"

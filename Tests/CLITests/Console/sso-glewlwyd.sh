@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: glewlwyd
 # Glewlwyd as the issuer: key rotations with roles from a group, the device flow, and a client that is registered
-# only for HTTP Basic although the issuer advertises both methods. `make scenario NAME='Console/{sso,login}-*' ROTATIONS=3` runs this.
+# only for HTTP Basic although the issuer advertises both methods. ROTATIONS sets the number of rotations.
 # shellcheck source=Tests/CLITests/Console/sso.sh
 source "${0%/*}/sso.sh"
 root=$("$project/Scripts/glewlwyd.sh")

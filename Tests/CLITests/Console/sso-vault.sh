@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: vault
 # Vault as the issuer, behind a private CA: the console and `login` across key rotations, with roles from a group.
 # shellcheck source=Tests/CLITests/Console/sso.sh
 source "${0%/*}/sso.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # The console shows the type of a value and a change of it, and never lists type marks as keys.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/console.sh"

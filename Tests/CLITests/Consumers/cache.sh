@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # A service starts from its cache without the cluster, and from the cluster with a cache of no use.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: quick
+# needs: none
 # `exec` passes values, signals and exit codes, restarts after a change, and leaves no process behind.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: python:consumers
 # flagd's provider for Python evaluates a flag that a commit has just changed.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: python:consumers
 # Other programs read from each format what the repository has.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

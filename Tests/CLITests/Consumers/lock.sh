@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
+# timed: a program must be killed before a lease of 10 s expires
 # `lock` never lets its program, or a descendant that it was asked to stop, outlive the lock.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -6,7 +6,8 @@
 as() { CONFIGSYNC_USER=$1:secret configsync "${@:2}"; }
 reconcile() { as ci apply --secret-key "$key" --allow-unencrypted-secrets "$@"; }
 marks() { configsync get --prefix .type: | sed 's/^.type://' | paste -sd,; }
-has_marks() { same "$(marks)" "$1"; }
+has_marks() { prints_exactly "$1" marks; }
+lines_with() { configsync "${@:2}" | sed -n "/$1/p"; } # PATTERN ARGUMENT...
 types_for() { as "$1" get --prefix /shop/api/ -o json | jq -r '.types | join(" ")'; }
 init_roles() { configsync auth init --source acme --prefix /shop/ --admin root --reconciler ci "$@" >/dev/null; }
 
@@ -45,7 +46,7 @@ check_upgrade() {
   same "$(types_for api)" 'string null number number string'
   says 0 'version: "1.10"' as api get --prefix /shop/api/ -o yaml
   says 1 'permission denied' env ETCDCTL_USER=api:secret etcdctl get --prefix .type:/shop/
-  same "$(configsync get --prefix '' --keys-only | grep -c '^.type:' || true)" 0
+  prints_nothing lines_with '^.type:' get --prefix '' --keys-only
 }
 
 check_type_change() {
@@ -59,7 +60,7 @@ check_type_change() {
   revision=$(revision_of .type:/shop/api/port)
   same "$(revision_of /shop/api/port) $(revision_of /shop/api/pin)" "$revision $revision"
   same "$(configsync show "$revision" | grep -c '(number → string)$')" 2
-  same "$(configsync show "$revision" | grep -c .type: || true)" 0
+  prints_nothing lines_with .type: show "$revision"
   same "$(types_for api)" 'string null string string string'
   git revert --no-edit HEAD >/dev/null
   says 0 '1 applied' reconcile

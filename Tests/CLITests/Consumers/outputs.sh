@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # `render` writes single keys, directories and several outputs, repairs them, and reloads on SIGHUP.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.
 # shellcheck source=Tests/CLITests/scenario.sh
@@ -98,4 +100,4 @@ says 137 '' cron --command 'kill -KILL $PPID'
 cron --command "$reload"
 cron --command "$reload"
 reloads 1
-same "$(find "$out" -name '.configsync-*')" ''
+prints_nothing find "$out" -name '.configsync-*'

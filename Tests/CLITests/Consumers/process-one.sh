@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: namespaces
 # As process 1, commands reap the orphans of their programs, and SIGTERM works while the cluster does not respond.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: python:etcd3
 # The example in Python follows commits with an etcd client.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
+# timed: a record expires after 10 s, and a job has 2 s to record its completion
 # A roster costs no write per heartbeat, doesn't grow with restarts, and shows an instance that has vanished.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
+# timed: `exec` has 5 s to report a crash before it exits
 # Programs inherit descriptors and bytes. `exec` accepts keys only once its program is ready, and can fall back.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: traefik
 # Traefik routes by the keys of the example, and follows a commit.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

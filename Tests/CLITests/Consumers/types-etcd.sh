@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: etcd
 # Type marks on a real etcd: an upgrade, changes of type, a large commit, drift and removal.
 # shellcheck source=Tests/CLITests/Consumers/marks.sh
 source "${0%/*}/marks.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # A daemon without free descriptors reports an error, refuses no valid commit, and recovers or exits.
 # shellcheck source=Tests/CLITests/Daemon/remote.sh
 source "${0%/*}/remote.sh"

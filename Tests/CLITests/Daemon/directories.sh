@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # Two sources in directories of one repository, with every command that reads a repository.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
@@ -16,8 +18,9 @@ says 2 "no 'teams/c/configsync.yaml'" configsync validate --path teams/c
 says 2 "no 'teams/c/configsync.yaml'" configsync diff --path teams/c
 # A source's directory, named directly or through a link, stands for that source.
 ln -s ../teams/a .git/shortcut
+verdict=$(configsync validate --path teams/a)
 for location in teams/a ./teams/b/../a/ .git/shortcut; do
-  same "$(configsync validate "$location")" "$(configsync validate --path teams/a)"
+  prints_exactly "$verdict" configsync validate "$location"
 done
 rm .git/shortcut
 
@@ -60,7 +63,8 @@ configsync apply "${a[@]}" >/dev/null
 revision=$(revision_of /teams-a/production/api/replicas)
 says 0 Revert configsync rollback --path teams/a "$revision" --dry-run
 says 0 Revert configsync rollback "$revision"
-same "$(git diff --name-only "$first" HEAD)$(git status --porcelain)" teams/b/config/production/api.yaml
+same "$(git diff --name-only "$first" HEAD)" teams/b/config/production/api.yaml
+prints_nothing git status --porcelain
 
 # Moving a source needs a confirmation.
 git mv teams/b teams/c

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: newest-git
 # Clones in the formats of a current Git are validated, applied and rolled back like any other.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -23,7 +25,7 @@ for clone in reftable many-files primary linked; do
   says 0 'valid: 1 file' configsync validate --rev HEAD --base origin/main
   says 0 Revert configsync rollback HEAD
   holds production/api.yaml 'replicas: 3'
-  same "$(git status --porcelain)" ''
+  prints_nothing git status --porcelain
 done
 
 serve_plain

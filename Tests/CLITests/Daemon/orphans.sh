@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: namespaces
 # As process 1, the daemon reaps orphans and still gets the exit statuses of its own children.
 # shellcheck source=Tests/CLITests/Daemon/remote.sh
 source "${0%/*}/remote.sh"
@@ -14,6 +16,6 @@ for size in 2 3 4 5; do
   eventually has /app/size "$size"
 done
 daemon=$(pgrep -P "${pids[run]}")
-no_zombies() { ! pgrep -P "$daemon" --runstates Z; }
+no_zombies() { says 1 '' pgrep -P "$daemon" --runstates Z; }
 (($(wc -l <"$work/runs") >= 4))
 eventually no_zombies

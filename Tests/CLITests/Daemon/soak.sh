@@ -1,3 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
+# timed: each process must be idle once within a second of samples
 # The short form of `make bench NAME=soak`. It finds leaks of descriptors and packs, and large leaks of memory.
-exec python3 -B "${0%/*}/../../Benchmarks/soak.py" --program "$1" --commits 60 --cycles 2 --settle 0
+CONFIGSYNC_PROGRAM=$1 exec python3 -B "${0%/*}/../../Benchmarks/soak.py" --program "$1" --commits 60 --cycles 2 --settle 0

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
+# timed: the stall timeout and the leases are 3 s
 # A reconciler that is stuck fails /livez, and a standby takes over. One that waits or backs off stays live.
 # shellcheck source=Tests/CLITests/Daemon/remote.sh
 source "${0%/*}/remote.sh"

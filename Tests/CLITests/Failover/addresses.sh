@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: limits-example namespaces
+# timed: a write must succeed at the first attempt, with an election timeout of 1 s
 # Three members restart one by one on new addresses, five times, while commits arrive. A reconciler, `exec`, `render`,
 # `watch` and a library client that were started before all end up with the last commit.
 # shellcheck disable=SC2016 # Another shell expands the variables in single quotes.
@@ -30,7 +33,7 @@ background exec "$program" exec --prefix /production/api/limits/ -- \
   sh -c 'echo "$ITEMS_PER_ORDER$ITEMSPERORDER" >"$0.out"; echo $$ >"$0.pid"; exec sleep infinity' "$work/exec"
 background render "$program" render --prefix /production/api/limits/ --out "$work/limits.json"
 background watch "$program" watch /production/api/limits/itemsPerOrder --from-revision 1
-background library "${program%/*}/limits-example" 8080
+background library "$limits_example" 8080
 all_have_the_last_commit
 
 for round in 2 3 4 5 6; do

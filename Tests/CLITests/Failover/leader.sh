@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: quick
+# needs: none
 # The leader is killed. A running reconciler applies the next commit, and the old leader catches up after its restart.
 # shellcheck source=Tests/CLITests/Members/members.sh
 source "${0%/*}/../Members/members.sh"
@@ -28,8 +30,15 @@ eventually is_whole
 same "$(etcdctl get /api/replicas -w json | jq '.kvs[0].version')" 2
 
 # Without a quorum, the last member ends the watch of a client that requires a leader, as etcdctl does.
-ETCDCTL_ENDPOINTS=$(client_url 0) background watch etcdctl watch /api/replicas --rev 1
-logs watch PUT
+# An election also ends it, so it may take several attempts to start.
+is_watching() {
+  if ! kill -0 "${pids[watch]-}"; then
+    : >"$work/watch.log"
+    ETCDCTL_ENDPOINTS=$(client_url 0) background watch etcdctl watch /api/replicas --rev 1
+  fi
+  grep -q PUT "$work/watch.log"
+}
+eventually is_watching
 stop m1
 stop m2
 logs watch 'no leader'

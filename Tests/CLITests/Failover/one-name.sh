@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: namespaces
+# timed: each member must respond within 0.8 s of the first
 # Commands that query every member find each once behind a name with several addresses.
 # shellcheck source=Tests/CLITests/Failover/members.sh
 . "$(dirname "$0")/members.sh"

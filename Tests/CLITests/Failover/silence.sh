@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: namespaces
+# timed: a lease of 10 s must outlast each failover
 # A frozen member holds up neither commands nor consumers, a name stands for all of its addresses while TLS verifies the
 # name, and a snapshot without quorum comes with a warning.
 # shellcheck disable=SC2016 # Another shell expands the variables in single quotes.

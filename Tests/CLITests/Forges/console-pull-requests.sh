@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: gitea
 # Pull requests of the console at a real Gitea, where owners and signatures are required. merges.sh has every button.
 # shellcheck source=Tests/CLITests/Console/gitea-source.sh
 source "${0%/*}/../Console/gitea-source.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: gitea
 # With a real Gitea: the required check for forks, a base branch that moves, a fast-forward, and a merge queue's branch.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -22,7 +24,7 @@ reconcile --interval 1s --rev main
 eventually has_status doubled 'success: valid'
 eventually has_status halved 'success: valid'
 eventually has_status queued 'failure: config/staging/extra.yaml'
-same "$(status_of forked)" ''
+prints_nothing status_of forked
 says 128 '' git -C "$work"/mirrors/pull-requests/*/*/repository.git cat-file -t "$(git rev-parse forked)"
 require_status
 says 1 'required status checks' gitea_merge bob ada/config "$forked" merge

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: gitea
 # Each merge button of a real Gitea, for a pull request of the console under each set of rules. A refused merge is approved or
 # reverted as its error suggests. GITEA_SIGNS=never runs it with a Gitea that doesn't sign.
 # shellcheck source=Tests/CLITests/Console/gitea-source.sh

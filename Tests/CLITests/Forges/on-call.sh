@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: gitea
 # With a real Gitea and a protected branch: the audit trail names the author of a bad change, for each kind of merge,
 # and an on-call engineer who owns nothing undoes it with two commands.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: gitea
 # With a real Gitea: webhooks, statuses, a required check that admits only valid pull requests, and comments.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: gitea
 # With a real Gitea: a plain `git revert` passes a broken main, a freeze and another team's approval, and publishes nothing else.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -20,7 +22,8 @@ background payments "$program" render --prefix /production/payments/ --out "$wor
 rollout /production/payments/
 good=$(keys)
 
-echo "freeze: [{cron: '$(date -u -d '90 seconds' '+%-M %-H') * * *', duration: 1m}]" >>configsync.yaml && commit
+# The freeze is 90 to 150 seconds away, so the bake of 30 seconds ends before it.
+echo "freeze: [{cron: '$(date -u -d '150 seconds' '+%-M %-H') * * *', duration: 1m}]" >>configsync.yaml && commit
 sed -i 's/^replicas: .*/replicas: 1/' config/production/api.yaml && ship
 bad=$(git rev-parse HEAD)
 revision=$(revision_of /production/api/replicas)
@@ -48,6 +51,7 @@ eventually awaits_approval
 configsync rollout promote "$payments"
 says 0 '' configsync wait --revision "$payments"
 has /production/payments/fee 2
+says 0 '' configsync wait --revision HEAD
 same "$(revision_of /production/api/replicas)" "$restored"
 says 0 '' configsync plan --source default --detailed-exitcode
 eventually configsync status

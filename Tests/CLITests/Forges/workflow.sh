@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: gitea python:kubernetes
 # With a real Gitea: the steps of the workflow of `init` in a shallow clone, and the errors of `comment`.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: etcd
 # A one-line change of a large access.yaml takes few requests, on the built-in store and on etcd.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"

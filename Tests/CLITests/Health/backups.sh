@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # A failed or overdue backup is a problem everywhere, until a later one succeeds. The latest one restores.
 # shellcheck source=Tests/CLITests/Health/health.sh
 source "${0%/*}/health.sh"

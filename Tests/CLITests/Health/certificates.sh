@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # The certificates of a member, a reconciler and a consumer are a problem from 14 days before they expire.
 # shellcheck source=Tests/CLITests/Health/health.sh
 source "${0%/*}/health.sh"

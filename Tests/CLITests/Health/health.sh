@@ -8,12 +8,18 @@ serve_monitored() { serve_plain --listen-console "$CONSOLE" --listen-metrics-url
 
 causes() { jq -r "[$1.issues[].cause] | unique | join(\" \")"; }
 exported() { curl -fs "$1" | sed -n 's/^configsync_health_problems{.*cause="\(.*\)"} [1-9].*/\1/p' | sort | paste -sd' '; } # URL
+console_causes() { ask status | causes .report; }
+command_causes() { # CODE COMMAND PATH
+  local found=0 report
+  report=$(configsync "$2" -o json) || found=$?
+  same "$found" "$1" && causes "$3" <<<"$report"
+}
 
 # Checks that all four report exactly these causes, given in alphabetical order, and that the exit codes agree.
 # shellcheck disable=SC2120  # No cause means healthy.
 all_report() { # CAUSE...
   local code=$(($# > 0))
-  same "$(exported "$member_metrics")" "$*" && same "$(ask status | causes .report)" "$*" &&
-    same "$(configsync status -o json | causes .health)" "$*" && same "$(configsync check -o json | causes '')" "$*" &&
+  prints_exactly "$*" exported "$member_metrics" && prints_exactly "$*" console_causes &&
+    prints_exactly "$*" command_causes $code status .health && prints_exactly "$*" command_causes $code check '' &&
     says $code '' configsync status && says $code '' configsync check
 }

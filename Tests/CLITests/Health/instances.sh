@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
+# timed: records expire after 3 s, and `exec` has 2 s to record a crash
 # With the roles of `auth init`, health and `wait` report silent instances and crash loops, and blame no one-off command.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.
 # shellcheck source=Tests/CLITests/scenario.sh
@@ -18,14 +21,14 @@ rollout /api/ --at-least 3 >/dev/null
 says 1 '' "${service[@]}" --settle-time 1m -- false
 says 1 'no key below' "$program" exec --prefix /apj/ -- true
 says 0 Healthy configsync check
-same "$(configsync get --prefix /.configsync/consumers/apj/ 2>/dev/null)" ''
+prints_nothing configsync get --prefix /.configsync/consumers/apj/
 
 # The first instance gets a stop signal before it is killed, and the second doesn't.
 kill -TERM "${pids[a]}"
 eventually says 0 '"name":"a"' configsync get /.configsync/consumers/api/@recent/left
 stop a && stop b
 eventually says 0 'consumer b of /api/ stopped reporting' configsync status
-says 2 --at-least configsync wait --consumers /api/ --timeout 2s
+eventually says 2 --at-least configsync wait --consumers /api/ --timeout 2s
 says 0 'not counted toward --at-least: consumer b of' rollout /api/ --at-least 1
 stop c
 eventually says 1 'run: configsync del' configsync status

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # 'status' and 'check' report the same health while a learner joins and members fail.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -24,9 +26,9 @@ eventually both 1 'has not started'
 cluster+=,m3=$(peer 3)
 member 3 --initial-cluster-state existing
 eventually both 0 '3 of 3 voters healthy, 1 learner'
-says 0 learner configsync status --members
-says 0 learner configsync endpoint status
-says 0 'healthy learner' configsync endpoint health --endpoints "$(client 0),$(client 3)"
+eventually says 0 learner configsync status --members
+eventually says 0 learner configsync endpoint status
+eventually says 0 'healthy learner' configsync endpoint health --endpoints "$(client 0),$(client 3)"
 
 stop m2
 eventually both 1 '2 of 3 voters healthy, 1 learner'

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: prometheus
 # The shipped alerts pass their unit tests and are in the manual, and new processes export every series that they use.
 # shellcheck source=Tests/CLITests/Health/health.sh
 source "${0%/*}/health.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: quick
+# needs: none
 # A refused commit, a full quota and a lost reconciler are unhealthy everywhere, and an idle reconciler writes nothing.
 # shellcheck source=Tests/CLITests/Health/health.sh
 source "${0%/*}/health.sh"
@@ -13,7 +15,7 @@ publish
 eventually all_report
 source_has summary 'applied manually'
 
-background run "$program" run --repo . --interval 200ms --lease-ttl 6s --listen-metrics "127.0.0.1:${ports[3]}"
+background run "$program" run --repo . --interval 200ms --listen-metrics "127.0.0.1:${ports[3]}"
 eventually source_has summary 'in sync'
 eventually source_has repository "$PWD"
 source_has branch main

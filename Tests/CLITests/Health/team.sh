@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # With only the manual's grants, a team sees the rejection of its own consumer, and nothing of another team's.
 # shellcheck source=Tests/CLITests/Health/health.sh
 source "${0%/*}/health.sh"
@@ -51,7 +53,9 @@ configsync auth role grant guest read --prefix /.configsync/consumers/@relays/ >
 background relay "$program" relay --name zone --prefix / --record-ttl 5s --listen-client-urls "http://127.0.0.1:${ports[4]}"
 eventually says 0 '"missing"' team get /.configsync/consumers/@relays/zone
 eventually says 0 zone team status
-same "$(team wait --revision HEAD --consumers /shop/ 2>&1 >/dev/null | grep -c 'not checked' || true)" 0
+rm "$work/commands.log"
+says 0 '' team wait --revision HEAD --consumers /shop/
+says 1 '' grep 'not checked' "$work/commands.log"
 CONFIGSYNC_ENDPOINTS=http://127.0.0.1:${ports[4]} background relayed "$program" render --prefix /shop/ --instance relayed --out "$work/relayed.json"
 rollout /shop/ --at-least 2 >/dev/null
 eventually says 0 '"name":"relayed"' etcdctl get --prefix /.configsync/consumers/shop/@recent/

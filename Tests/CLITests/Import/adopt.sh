@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: quick
+# needs: none
 # A Helm repository is adopted, gets a schema, and hands a prefix over to a second source.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
@@ -36,7 +38,7 @@ publish
 git mv charts/api charts/web
 publish
 says 0 '' configsync rollback HEAD
-same "$(git diff --name-only HEAD~2)" ''
+prints_nothing git diff --name-only HEAD~2
 says 0 '' apply
 
 # The keys and their types stay in place between the two sources' commits.

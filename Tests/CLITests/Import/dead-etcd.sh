@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: etcd
 # The database of a killed etcd is restored with --skip-hash-check. A broken snapshot is refused even then.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: etcd python:etcd3
 # After an import of 10,000 keys from etcd the plan is empty, and an edit changes one key.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # `import` reads Consul's export and folders of files, and writes no encrypted value.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

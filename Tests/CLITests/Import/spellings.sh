@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: helm
 # Random values give the same keys however their YAML is spelled, and Helm agrees. SEEDS=500 is the long form.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

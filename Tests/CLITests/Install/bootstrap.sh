@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # Runs `bootstrap` again and again, after interruptions and mistakes. Tests/Manual/production.checks starts its cluster.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -24,8 +26,8 @@ says 1 '--secret-key' configsync "${first[@]}"
 says 1 'did not complete' configsync bootstrap finish --dir "$dir"
 says 0 "context 'prod' (current)" configsync "${first[@]}" --secret-key "$key" --git-password-file "$work/token"
 umask 022
-same "$(find "$dir" -perm /077 ! -name .gitignore)" ''
-same "$(git -C "$work/notes" status --porcelain)" ''
+prints_nothing find "$dir" -perm /077 ! -name .gitignore
+prints_nothing git -C "$work/notes" status --porcelain
 grep -qF 'c=https://[fd00::3]:2380' "$dir/hosts/10.0.0.2/member.env"
 openssl verify -CAfile "$dir/ca.pem" -verify_ip fd00::3 "$dir/hosts/fd00::3/member.pem" >/dev/null
 shellcheck "$dir/install/fd00::3.sh"
@@ -129,4 +131,4 @@ openssl verify -CAfile "$work/rsa/ca.pem" "$work/rsa/ada.pem" >/dev/null
 echo 'sourcs: []' >"$work/run.yaml"
 serve_plain --listen-console "http://127.0.0.1:${ports[2]}" --console-sources "$work/run.yaml"
 logs server "can't show branches"
-if grep canary "$work/commands.log"; then false; fi
+says 1 '' grep canary "$work/commands.log"

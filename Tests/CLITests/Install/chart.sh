@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: helm python:kubernetes
 # The chart and the plain manifests are valid and agree, and wrong values are refused.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"

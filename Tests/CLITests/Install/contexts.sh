@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # Uses contexts, completion, hints and the editor files with a member that requires TLS and a password.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -63,8 +65,9 @@ eventually offers 'suspend --source=' acme
 eventually offers 'member remove ' alpha
 offers 'context use p' prod
 [ ! -e expanded ]
-same "$(configsync __complete bash 'configsync get --context down /' / 2>&1 | grep -vx words || true)" ''
-same "$(configsync __complete bash 'configsync get --user nobody /' / 2>&1 | grep -vx words || true)" ''
+completion_output() { configsync __complete bash "configsync $1" / 2>&1 | sed '/^words$/d'; }
+prints_nothing completion_output 'get --context down /'
+prints_nothing completion_output 'get --user nobody /'
 
 says 2 "configsync: 'watch' has no flag '--rev'. Use '--from-revision REVISION'" configsync watch /plain/a --rev 3
 says 2 "configsync: 'apply' has no flag '--dry-run'. Use 'configsync plan'" configsync apply --dry-run

@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: control-plane helm namespaces newest-etcd
+# timed: readiness probes time out after 3 s
 # The chart's life cycle under a real API server, controllers, Helm and CoreDNS, with kube_node.py as the node. A commit
-# must go live after each step. `make kubernetes` runs this. FORMER=BINARY is the image of the release to upgrade from.
+# must go live after each step. FORMER=BINARY is the image of the release to upgrade from.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnmp --kill-child --mount-proc bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -81,7 +84,8 @@ passed 3 'a broken reconciler is not rolled out'
 lose 0 '1 2'
 logs configsync-0 'promoted to a voting member'
 passed 3 'one lost volume, while all pods restart'
-[ "$(ids)" != "$before" ]
+after=$(ids)
+[ "$after" != "$before" ]
 
 release --set replicaCount=5
 passed 5 'scaling from 3 to 5'

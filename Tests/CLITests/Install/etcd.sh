@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: newest-etcd
 # A backup of the newest etcd is restored here, changed, and restored there. Both hold the same each time.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -86,7 +88,7 @@ describe again
 cmp "$work"/{changed,again}
 
 says 1 "'/private/password' is encrypted" configsync snapshot save --format etcd here.db
-same "$(find . -name 'here.db*' -o -name '.configsync-*')" ''
+prints_nothing find . -name 'here.db*' -o -name '.configsync-*'
 configsync snapshot save --format etcd --decrypt here.db
 same "$(stat -c %a here.db)" 600
 etcdctl snapshot status here.db

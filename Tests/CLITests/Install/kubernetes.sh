@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: helm namespaces python:kubernetes
 # The pods of the chart work as processes in a network of their own: members, reconciler, relays, backup, restore.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnm bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh

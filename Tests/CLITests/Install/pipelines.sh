@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: actionlint python:kubernetes
 # The pipelines of `init` download the program, choose the right base, keep one comment current, and fail for an
 # invalid commit.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: namespaces traefik
 # Behind Traefik, which offers both HTTP versions, a TLS member serves gRPC and the gateway. It listens on 0.0.0.0, so the
 # scenario runs in a network namespace.
 [ -n "${ISOLATED:-}" ] || ISOLATED=1 exec unshare -rn bash "$0" "$@"

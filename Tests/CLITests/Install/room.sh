@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: mounts
 # A copy of the state that does not fit is refused before it fills the member's disk.
 [ -n "${HAS_MOUNTS:-}" ] || HAS_MOUNTS=1 exec unshare --mount bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
 mkdir "$work/data"
 mount -t tmpfs -o size=200m,mode=700 tmpfs "$work/data"
-trap 'umount -l "$work/data"; finish' EXIT
+tear_down() { umount -l "$work/data"; }
 leave() { mount -o "remount,size=$(($(df -k --output=used "$work/data" | tail -n 1) + $1 * 1024))k" "$work/data"; } # MIB
 
 serve_plain
@@ -25,7 +27,7 @@ eventually bash -c "! ls '$work'/data/state/outgoing*"
 mkdir small
 mount -t tmpfs -o size=1m tmpfs small
 says 2 'its disk is full' configsync snapshot save small/third
-same "$(ls -A small)" ''
+prints_nothing ls -A small
 # The backup fits, and its check does not.
 mount -o remount,size=12m small
 says 2 'for a working copy of the snapshot' configsync snapshot save small/third

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: go javac mvn newest-node
 # A new service outside the checkout installs each library from its package, and Python and Go also from a Git URL.
-# It needs Maven with Debian's plugins, and PyPI for the build backend, so `make libraries` runs it and CI does not.
+# It needs Maven with Debian's plugins, and PyPI for the build backend.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
 

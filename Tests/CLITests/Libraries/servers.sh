@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: python:servers
 # Under gunicorn and uvicorn, `wait` covers every worker, workers sign off, and a master is a canary only with its workers.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/../Rollouts/fleet.sh"
@@ -10,11 +12,10 @@ python=$(python_of servers)
 # The test runner blocks signals, and children inherit that.
 serve_app() { CONFIGSYNC_INSTANCE=$(instance_name "$1") background "$1" env --default-signal "$python" -m "${@:2}"; }
 gunicorn() { serve_app "$1" gunicorn --workers 2 --timeout 0 --bind "127.0.0.1:${ports[$2]}" "${@:3}" webapp:wsgi; }
-end_apps() {
+tear_down() {
   for name in api-{1..3}; do [ -z "${pids[$name]:-}" ] || pkill -KILL -P "${pids[$name]}" || true; done
   end_fleet
 }
-trap end_apps EXIT
 
 # Asks both workers of a server.
 workers_have() { # PORT-NUMBER VERSION
@@ -53,7 +54,7 @@ eventually has_recycled
 sed -i /^size:/d production/api.yaml
 propose v3
 eventually says 1 'size: missing' rollout /production/api/ --at-least 7
-same "$(cat "$work"/api-*.log | grep -c '7f3a9c' || true)" 0
+says 1 '' grep 7f3a9c "$work"/api-*.log
 revert "$head"
 for name in api-2 api-3; do ends $name 0 TERM; done
 eventually count_is 3

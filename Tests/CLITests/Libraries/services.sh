@@ -14,7 +14,7 @@ PATH=$PATH:$project/.build-etcd/node/bin
 
 # Also runs the linters of Go and Java, which `make check` can do without.
 build_services() { # GO-FLAG
-  diff <(gofmt -l "$project"/{Clients/go,Examples/http} "$sources") /dev/null
+  prints_nothing gofmt -l "$project"/{Clients/go,Examples/http} "$sources"
   (cd "$project/Clients/go" && go vet .)
   (cd "$sources" && go build -buildvcs=false "$1" -o "$work/probe" .)
   javac -J-XX:TieredStopAtLevel=1 -Xlint:all -Werror -cp /usr/share/java/gson.jar -d "$work/classes" \

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: go javac node
+# timed: a library has 5 s to sign off
 # The same situations for the library of each language, against a member and relays with TLS and permissions.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/../Rollouts/fleet.sh"
@@ -37,7 +40,8 @@ uses() { [[ $(grep '^using' "$work/$1.log" | tail -n 1) = "using $2 $id" ]]; } #
 soon_uses() { eventually uses "$@"; }
 all_run() { eventually rollout /production/ --at-least 4 && each uses "$1"; }
 has_saved() { same "$(tail -n +2 "$work/$1.copy" | jq -r .version) $(stat -c %a "$work/$1.copy")" "$2 600"; }
-is_listed() { same "$({ configsync status -o json || true; } | jq '.consumers | length')" "$1"; }
+count_listed() { { configsync status -o json || (($? == 1)); } | jq '.consumers | length'; }
+is_listed() { prints_exactly "$1" count_listed; }
 
 start_store --bcrypt-cost 4 "${listener[@]}"
 mkdir production
@@ -93,7 +97,7 @@ each logs 'rejected: version is not supported'
 eventually says 1 'version is not supported' rollout /production/ --at-least 4
 each has_saved v1
 for ((start = 0; start + 8 <= ${#secret}; start++)); do
-  same "$(cat "$work"/{python,go,node,java,commands}.log | grep -cF -- "${secret:start:8}" || true)" 0
+  says 1 '' grep -F -- "${secret:start:8}" "$work"/{python,go,node,java,commands}.log
 done
 
 # A relay that has missed a commit takes no service back, not even after a start from the saved copy.

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # With --auto-join, a cluster grows and replaces lost disks by itself, but only with a quorum and permission.
 # shellcheck source=Tests/CLITests/Members/members.sh
 source "${0%/*}/members.sh"
@@ -50,7 +52,8 @@ stop m2
 join 2
 eventually supervised 2
 eventually has_locally 2 /acknowledged yes
-[ "$(id_of m2)" != "$lost" ]
+replaced=$(id_of m2)
+[ "$replaced" != "$lost" ]
 
 # A removed member stays removed.
 eventually configsync move-leader m2

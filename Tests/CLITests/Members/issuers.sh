@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # Two OIDC issuers behind a private CA: discovery, rotation, an outage, groups, and the causes of refusals.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -80,7 +82,7 @@ says 1 'the token expired' configsync watch /a/key --token-file token
 logs server 'expired at 1970-01-01T00:00:05Z'
 says 0 '"message":"etcdserver: invalid auth token","detail":"the token expired' \
   curl -s -H "Authorization: $(cat token)" -d '{"key": "L2Eva2V5"}' "$CONFIGSYNC_ENDPOINTS/v3/kv/range"
-if grep -qF -- "$(cut -d . -f 3 token)" server.log commands.log data/audit.jsonl; then false; fi
+says 1 '' grep -qF -- "$(cut -d . -f 3 token)" server.log commands.log data/audit.jsonl
 
 rotate staff two
 token two "$staff" '{groups: ["other", "team"]}'

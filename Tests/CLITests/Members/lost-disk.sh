@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # A member with an empty data directory never votes under its old id, and one command brings it back.
 # shellcheck source=Tests/CLITests/Members/members.sh
 source "${0%/*}/members.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # Members that bootstrap again after losing their disks never touch the data of a survivor.
 # shellcheck source=Tests/CLITests/Members/members.sh
 source "${0%/*}/members.sh"

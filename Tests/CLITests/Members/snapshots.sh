@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # Only members that were restored from the same snapshot form a cluster.
 # shellcheck source=Tests/CLITests/Members/members.sh
 source "${0%/*}/members.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: etcd
 # A rollback that exceeds etcd's transaction limit is refused up front. If it is forced, smaller ones still pass it.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # A member that reconciles reports a repository that it has never fetched, and remembers its source outside its data directory.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -30,8 +32,10 @@ eventually says 1 'lacks an emergency rollback' configsync status
 says 1 'configsync resume' configsync rollback --emergency --reason 'too early'
 
 # The instance in the backup is not missed.
-eventually says 0 '' eval "! configsync get --prefix /.configsync/consumers/ --keys-only | grep -v @"
-says 1 '' eval "configsync status -o json | grep consumer_missing"
+instance_records() { configsync get --prefix /.configsync/consumers/ --keys-only | sed /@/d; }
+missing_consumers() { { configsync status -o json || (($? == 1)); } | sed -n /consumer_missing/p; }
+eventually prints_nothing instance_records
+prints_nothing missing_consumers
 configsync resume --reason checked >/dev/null
 eventually says 1 'an emergency rollback is live' eval 'configsync sync; configsync status'
 has /app/size 1

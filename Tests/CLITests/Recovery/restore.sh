@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # After a restore, services see neither a commit that was reverted nor one that was rejected.
 # shellcheck source=Tests/CLITests/Health/health.sh
 source "${0%/*}/../Health/health.sh"

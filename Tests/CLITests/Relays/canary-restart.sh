@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # A restarted relay takes a canary's candidate away only after its first attempt to reach the cluster has failed.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

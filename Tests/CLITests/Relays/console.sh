@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: chromium python:browser
+# timed: a relay has 3 s to sign off
 # The console lists chained relays below their upstream, and marks one that has stopped reporting.
 # shellcheck source=Tests/CLITests/Console/console.sh
 source "${0%/*}/../Console/console.sh"

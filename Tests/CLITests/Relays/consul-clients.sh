@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: consul namespaces python:consul traefik vault
 # Traefik, consul-template's engine, `consul watch` and py-consul follow commits, with permissions enabled. They survive an
 # outage, another relay and a restore.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rn bash "$0" "$@"

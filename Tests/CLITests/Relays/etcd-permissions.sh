@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: newest-etcd
 # In front of etcd, two chained relays check each caller by trying its token.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
+# timed: a relay is stale after 6 s without a response from its member
 # The protocol of /config/v1, with curl. Every status and Configsync- header that occurs must be in openapi.yaml.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: go javac node
+# timed: a library has 5 s to sign off
 # The examples in Go, Python, Java and Node follow a prefix through a relay, and report what they accept and reject.
 # They also start from a saved copy, move to a second URL, and present a client certificate.
 # shellcheck source=Tests/CLITests/scenario.sh
@@ -19,8 +22,8 @@ start_edge() { # [HTTP-URL FLAG...]
 set_config() { printf 'version: %s\npool: {size: %s}\n' "$1" "$2" >production/api.yaml && publish; } # VERSION SIZE
 all_log() { for name in "${languages[@]}"; do logs "$name" "$1"; done; }
 all_accept() { all_log "accepted: $1" && eventually rollout /production/api/ --at-least 4; }
-consumers() { { configsync status -o json || true; } | jq -r "[.consumers[] | $1] | sort | join(\" \")"; } # FILTER
-consumers_are() { same "$(consumers "$1")" "$2"; }
+consumers() { { configsync status -o json || (($? == 1)); } | jq -r "[.consumers[] | $1] | sort | join(\" \")"; } # FILTER
+consumers_are() { prints_exactly "$2" consumers "$1"; }
 has_rejected() { same "$(grep -cF "rejected: $reason" "$work/$1.log")" "$2"; } # NAME TIMES
 
 rejections=0

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
+# timed: a consumer has 2 s to sign off
 # A relay that vanishes is a problem while one of its instances is silent, and otherwise a note. An orderly stop is none.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
@@ -40,4 +43,5 @@ zone
 stop zone
 eventually says 0 'relay zone has stopped reporting' configsync status
 says 0 '' configsync del /.configsync/consumers/app/@relays/zone
-same "$(configsync status | grep -c zone || true)" 0
+status_of_zone() { configsync status | sed -n /zone/p; }
+prints_nothing status_of_zone

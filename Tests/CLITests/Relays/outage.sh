@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: quick
+# needs: none
 # With all members killed, a relay restarts from its disk, and a new service gets its configuration through it.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
@@ -22,7 +24,7 @@ via zone background service "$program" render --prefix /app/api/ --out "$work/ap
 change app/api.yaml 's/size: 1/size: twenty/'
 rollout /app/api/
 eventually is_saved twenty
-same "$(grep -ca hush- "$work/zone/replica" || true)" 0
+says 1 '' grep -qa hush- "$work/zone/replica"
 same "$(stat -c %a "$work/zone/replica")" 600
 
 # The relay stays ready, and says that it is stale. It gives no linearizable read and takes no write.
@@ -69,7 +71,7 @@ zone --cache-key-file "$work/cache.key"
 eventually page zone /health
 ends zone 0 TERM
 stop server
-same "$(grep -ca 'hush-\|thirty' "$work/zone/replica" || true)" 0
+says 1 '' grep -qa 'hush-\|thirty' "$work/zone/replica"
 zone --cache-key-file "$work/cache.key" --serve-stale
 says 0 hush-first via zone etcdctl get /app/db/password
 stop zone

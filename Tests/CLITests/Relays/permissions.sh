@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # Two chained relays check certificates and tokens, and never lend their own identity.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
@@ -76,7 +78,7 @@ logs olga '(sealed)'
 configsync auth user lock olga >/dev/null
 ends olga 1
 eventually says 0 hush-next cat "$work/api.json"
-same "$(cat "$work"/{tom,olga,zone,region}.log | grep -c hush- || true)" 0
+says 1 '' grep hush- "$work"/{tom,olga,zone,region}.log
 
 # The member's CRL holds at the end of the chain, which has none of its own.
 connects_as() { CURL_FLAGS="--cacert $certs/ca.pem --cert $certs/$1.pem --key $certs/$1.key" page zone /livez; }

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
+# timed: a canary that is silent for 10 s fails the last rollout
 # Python services that poll a relay over HTTP are canaries: a rejection or a crash fails a rollout, and a good commit goes live.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/../Rollouts/fleet.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: quick
+# needs: none
 # A good commit reaches one, five, then ten instances, once each, and goes live in one revision.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: quick
+# needs: none
 # A commit that its canary rejects is withdrawn, and nobody else sees it.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -16,7 +18,7 @@ propose reject
 eventually test -s "$work/api-1.refused"
 start_clock
 within 2 phase_is failed
-same "$(etcdctl get --prefix .candidate: --keys-only)" ''
+prints_nothing etcdctl get --prefix .candidate: --keys-only
 eventually is_clean
 record_is '"\(.failure.signal) \(.failure.commit)"' "rejected $head"
 says 1 'unsupported version' configsync wait --revision "$head" --timeout "${PATIENCE:-240}"

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
+# timed: a program crashes 1 s after its settle time, and records last 8 s
 # The program of `exec` crashes on a candidate: the rollout fails, and the restarted program runs on the live keys.
 # RECORD_TTL=30s uses the default lease, which takes that much longer.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh

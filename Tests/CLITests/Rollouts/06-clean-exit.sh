@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
+# timed: an exiting canary has 2 s to remove its record, and records last 4 s
 # A canary that gets SIGTERM is replaced by the next draw, and the rollout goes on.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -16,7 +19,7 @@ attempt=$(record .attempt)
 end_instance api-1
 eventually version_is api-2 v2
 eventually phase_is approval 1
-record_is '[.attempt, (.prefixes[0] | .instances, .selected, .lost)] | join(" ")' "$attempt 9 1 0"
+eventually record_is '[.attempt, (.prefixes[0] | .instances, .selected, .lost)] | join(" ")' "$attempt 9 1 0"
 same "$(have_seen v2)" 'api-1 api-2'
 
 says 0 '' configsync rollout promote "$head"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: prometheus
 # A canary whose error ratio is worse than the baseline's fails the rollout, also while it awaits approval.
 # shellcheck source=Tests/CLITests/Rollouts/prometheus.sh
 . "$(dirname "$0")/prometheus.sh"
@@ -20,8 +22,9 @@ checked_fleet
 touch "$work/load"
 propose v2
 eventually phase_is approval
-record_is '.checks[0] | "\(.result) \(.value)"' 'ok 0'
-configsync rollout promote "$head"
+# A scrape that times out stalls the rollout for a moment.
+eventually record_is '.checks[0] | "\(.result) \(.value)"' 'ok 0'
+eventually configsync rollout promote "$head"
 goes_live
 
 propose bad-at-once

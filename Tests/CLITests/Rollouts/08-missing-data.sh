@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: prometheus
 # Without data from Prometheus, a rollout stalls. It continues with data, and otherwise fails as inconclusive.
 # shellcheck source=Tests/CLITests/Rollouts/prometheus.sh
 . "$(dirname "$0")/prometheus.sh"
 
 stalls_with() { # TEXT
   eventually record_is ".phase == \"stalled\" and (.reason | contains(\"$1\"))" true
-  says 1 "$1" configsync rollout status
+  eventually says 1 "$1" configsync rollout status
 }
 
 SETTINGS='checks: [errors]' steps '{percent: 1, bake: 1s}'

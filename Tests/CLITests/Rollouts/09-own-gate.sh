@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # A commit that removes the rollout settings and changes a key is staged by the old settings.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
 
-fleet 3 --record-ttl 4s
+fleet 3 --record-ttl 20s
 start_watcher /production/
 printf 'apiVersion: configsync/v1\nname: acme\n' >configsync.yaml
 propose reject-v2

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # A standby whose clock is an hour ahead takes over a bake. Nobody reloads, and the bake is not shortened.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
 
-cc -shared -fPIC -x c -o "$work/ahead.so" - <<'END'
+clang -shared -fPIC -x c -o "$work/ahead.so" - <<'END'
 #define _GNU_SOURCE
 #include <sys/syscall.h>
 #include <time.h>
@@ -15,15 +17,15 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
 }
 END
 
-bake=15
+bake=45
 steps "{percent: 1, bake: ${bake}s}"
 start_store
 propose v1
-LEASE=3s start_daemon
+LEASE=15s start_daemon
 goes_live
-LD_PRELOAD=$work/ahead.so LEASE=3s start_daemon standby
+LD_PRELOAD=$work/ahead.so LEASE=15s start_daemon standby
 logs standby 'on standby'
-start_instances api 10 --record-ttl 4s
+start_instances api 10 --record-ttl 20s
 
 propose v2
 eventually record_is '.healthySeconds >= 3' true

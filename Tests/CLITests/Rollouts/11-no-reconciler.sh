@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
+# timed: selections last 5 s, and records 3 s
 # Without a reconciler, canaries return to the live keys. The next reconciler starts the rollout again.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -24,7 +27,7 @@ says 1 'no reconciler' configsync rollout status
 
 start_daemon third
 eventually record_is ".attempt != $attempt and .phase == \"approval\"" true
-same "$(etcdctl get --prefix /.configsync/sources/acme/rejected/)" ''
+prints_nothing etcdctl get --prefix /.configsync/sources/acme/rejected/
 says 0 '' configsync rollout promote "$head"
 goes_live
 eventually running_are v2 api-{1..10}

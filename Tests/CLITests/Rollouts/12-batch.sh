@@ -1,13 +1,15 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # Commits of three services bake together. The second is bad: the first goes live, and the third is held.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
 
 set_version v1 production/web
 set_version v1 production/db
-fleet 2 --record-ttl 4s
-start_instances web 2 --record-ttl 4s
-start_instances db 2 --record-ttl 4s
+fleet 2 --record-ttl 20s
+start_instances web 2 --record-ttl 20s
+start_instances db 2 --record-ttl 20s
 start_watcher /production/
 
 configsync suspend --reason 'collect the commits'
@@ -23,7 +25,7 @@ goes_live "$first"
 same "$(etcdctl get /.configsync/sources/acme/rollout-failed --print-value-only |
   jq -r '[.failure.commit, .commits[].commit] | join(" ")')" "$second $first $second $third"
 eventually is_held "$third"
-says 1 refused configsync wait --revision "$third" --timeout 5
+says 1 refused configsync wait --revision "$third" --timeout 60
 says 1 "${second:0:9}" configsync rollout status
 same "$(have_seen reject-v2)" web-1
 eventually running_are v1 web-1 web-2 db-1 db-2

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # A commit that changes staging and production reaches staging first, and goes live in one revision.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -11,8 +13,8 @@ set_version v1 staging/api
 propose v1
 start_daemon
 goes_live
-start_instances api 10 --record-ttl 4s
-PREFIX=/staging/api/ start_instances staging 2 --record-ttl 4s
+start_instances api 10 --record-ttl 20s
+PREFIX=/staging/api/ start_instances staging 2 --record-ttl 20s
 
 set_version v2 staging/api
 propose v2

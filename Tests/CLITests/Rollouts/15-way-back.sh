@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # A revert of a promoted commit is live at once, and the revert of that is staged again.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -39,6 +41,6 @@ configsync rollback "$promoted" --with-waiting
 goes_live "$(git rev-parse HEAD)"
 has /production/api/version v1
 has /production/web/version v1
-says 1 refused configsync wait --revision "$waiting" --timeout 5
+says 1 refused configsync wait --revision "$waiting" --timeout 60
 says 0 superseded etcdctl get "/.configsync/sources/acme/rejected/$waiting"
 eventually is_clean

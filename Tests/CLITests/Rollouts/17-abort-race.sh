@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # When abort races with promotion, exactly one wins, and the exit code of abort tells which.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"

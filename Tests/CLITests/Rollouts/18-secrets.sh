@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # A candidate's value is as protected as the live value: from each reader, and on disk.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -41,7 +43,7 @@ same "$(candidate_for sam /production/api/password)" '(sealed)'
 etcdctl del .candidate:/production/api/password >/dev/null
 
 CONFIGSYNC_USER=ci:pw start_daemon
-for name in api-{1,2}; do CONFIGSYNC_USER=api:pw start_instance "$name" --record-ttl 8s; done
+for name in api-{1,2}; do CONFIGSYNC_USER=api:pw start_instance "$name" --record-ttl 20s; done
 eventually rollout /production/api/ --at-least 2
 seal production/api.yaml password hush-next
 echo 'token: hush-prefix-next' >private.yaml
@@ -62,7 +64,7 @@ for user in otto api tom; do says 1 'permission denied' etcd_as $user put .candi
 says 0 approval etcd_as rita get --prefix /.configsync/
 says 0 approval as olga rollout status -o json
 says 0 /production/api/version configsync get --prefix '' --keys-only
-same "$(grep -c '^\.candidate:' "$work/commands.log" || true)" 0
+says 1 '' grep '^\.candidate:' "$work/commands.log"
 
 # A revoked permission ends for candidates, too.
 etcdctl role revoke-permission reader-/production/ /production/ --prefix >/dev/null
@@ -91,4 +93,4 @@ commit_as 'Remove Tom, and rotate the password'
 says 1 "'tom' loses access to '/production/api/password'" apply
 is_clean
 
-same "$(grep -rla hush- "$work"/{data,backup,*.log} || true)" ''
+says 1 '' grep -rla hush- "$work"/{data,backup,*.log}

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # Consumers that predate rollouts see no candidate. The rollout stalls and says why, until an operator skips it.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -25,7 +27,8 @@ propose v2
 eventually phase_is stalled 1
 says 1 'too old for rollouts' configsync rollout status
 record_is '.prefixes[0] | "\(.instances) \(.unsupported)"' "0 ${#instances[@]}"
-same "$(have_seen v2)$(watched)" ''
+prints_nothing have_seen v2
+prints_nothing watched
 
 says 0 '' configsync rollout promote "$head" --skip --reason 'consumers are not upgraded yet'
 has /production/api/version v2

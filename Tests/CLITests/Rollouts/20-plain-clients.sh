@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: traefik
 # Two unchanged Traefiks, each behind `relay --canary`: one gets the candidate's route, and loses it on an abort.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
 
 # Starts a relay on a port, and a Traefik on the next one.
 start_traefik() { # SERVICE-N PORT_NUMBER
-  RELAY_NAME=$(instance_name "$1") start_relay "$1" "$2" --prefix traefik --canary --record-ttl 10s
+  RELAY_NAME=$(instance_name "$1") start_relay "$1" "$2" --prefix traefik --canary --record-ttl 20s
   background "traefik-$1" traefik --global.checkNewVersion=false \
     --entryPoints.web.address="127.0.0.1:${ports[$2 + 1]}" --providers.etcd.endpoints="127.0.0.1:${ports[$2]}"
 }

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: prometheus
+# timed: a scrape times out after 500 ms, and records last 5 s
 # With the shipped rules, a real Prometheus has no alert during a normal bake, and one after a failure.
 # A rollout that an interrupted `apply` leaves behind is stalled, also in the member's metrics.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
@@ -8,7 +11,7 @@ metrics=127.0.0.1:${ports[3]} prometheus=127.0.0.1:${ports[4]}
 labels() { # LABEL QUERY
   curl -fsS "http://$prometheus/api/v1/query" --data-urlencode "query=$2" | jq -r ".data.result[].metric.$1" | sort -u | xargs
 }
-labels_are() { same "$(labels "$1" "$2")" "$3" || { sleep 0.3 && false; }; }
+labels_are() { prints_exactly "$3" labels "$1" "$2" || { sleep 0.3 && false; }; }
 
 start_store
 steps '{percent: 1, bake: 3s}' '{percent: 100, bake: 3s}'

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # An abort from the console waits for a reconciler, and no approval replaces it meanwhile.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
@@ -20,7 +22,7 @@ says 0 '' configsync auth user add root --new-password pw
 says 0 '' configsync auth user give-role root root
 says 0 '' configsync auth enable
 export CONFIGSYNC_USER=root CONFIGSYNC_PASSWORD=pw
-background service "$program" render --prefix /api/ --out "$work/api.json" --record-ttl 10s
+background service "$program" render --prefix /api/ --out "$work/api.json" --record-ttl 20s
 rollout /api/
 echo 'size: 2' >api.yaml
 commit

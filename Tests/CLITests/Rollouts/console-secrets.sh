@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: newest-etcd
 # On an etcd that stores secrets in plaintext, the console hides those of a candidate, and obeys permissions.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: chromium python:browser
 # The console's rollout screen in each phase, in Chromium. PICTURES=FOLDER keeps the screenshots.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -29,6 +31,6 @@ sources:
 END
 start_daemon daemon --config "$work/run.yaml"
 goes_live
-start_instances api 10 --label zone=a --record-ttl 10s
+start_instances api 10 --label zone=a --record-ttl 20s
 DAEMON=${pids[daemon]} PYTHONPATH=$project/Tests/CLITests/Console "$(python_of browser)" -B \
   "$project/Tests/CLITests/Rollouts/rollout_screens.py"

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: python:consumers
+# timed: an exiting canary has 2 s to remove its record, and selections last 6 s
 # `render` and `flags` are selected by their labels, and keep no candidate after an exit or in a long outage.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"

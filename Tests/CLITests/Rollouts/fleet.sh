@@ -9,6 +9,8 @@
 #
 # STORE=etcd runs a scenario on etcd, and RELAYS=1 puts the instances behind two chained relays.
 # DEADLINES=1 makes `within` enforce its limit.
+#
+# A bake lasts at least as long as the canaries' --record-ttl. Below about 20s, a busy machine can make a canary look lost.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "${BASH_SOURCE[0]%/*}/../scenario.sh"
@@ -22,9 +24,8 @@ end_fleet() {
   for name in "${!pids[@]}"; do stop "$name"; done
   cat "$work"/*.pid 2>/dev/null | xargs -r kill -KILL 2>/dev/null || true
   rm -f "$work"/*.pid
-  finish
 }
-trap end_fleet EXIT
+tear_down() { end_fleet; }
 
 # The store and the repository. The store uses the first two ports.
 
@@ -186,7 +187,7 @@ version_is() { same "$(tail -n 1 "$work/$1.seen")" "$2"; }
 have_seen() { # VERSION
   local name
   for name in "${instances[@]}"; do
-    if grep -qxF -- "$1" "$work/$name.seen" "$work/$name.refused"; then echo "$name"; fi
+    if grep -qxF -- "$1" "$work/$name.seen" "$work/$name.refused"; then echo "$name"; else (($? == 1)) || exit; fi
   done | xargs
 }
 
@@ -203,6 +204,12 @@ running_are() { same "$(running "$1")" "${*:2}"; } # VERSION SERVICE-N...
 record() { etcdctl get "/.configsync/sources/${SOURCE:-acme}/rollout" --print-value-only | jq -r "${1:-.}"; }
 record_is() { same "$(record "$1")" "$2"; } # EXPRESSION VALUE
 phase_is() { record_is .phase "$1" && { (($# == 1)) || record_is .step "$2"; }; } # PHASE [STEP]
+
+# Prints the keys of the rejected commits. The range ends before the trail of decisions, which shares their prefix.
+rejections() {
+  local prefix=/.configsync/sources/${SOURCE:-acme}/rejected/
+  etcdctl get "$prefix" "${prefix}trail/" --keys-only | xargs
+}
 
 # Checks that a commit was refused because it contains the change of a failed one.
 is_held() { # COMMIT

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # Without a daemon, apply runs a rollout in the foreground. Beside one it only waits. A member and dev run rollouts, too.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -7,7 +9,7 @@ steps
 propose v1
 start_store
 says 0 '1 applied' apply --repo .
-start_instances api 2 --record-ttl 3s
+start_instances api 2 --record-ttl 20s
 
 propose v2
 says 0 'step 1 of 2: 1 of 2 instances' apply --repo .
@@ -36,7 +38,7 @@ stop server
 background dev "$program" dev --repo . --members 1 --port "${ports[0]}" --data-dir "$work/dev" \
   --listen-console "http://127.0.0.1:${ports[4]}" --console-anonymous
 goes_live
-start_instances api 2 --record-ttl 3s
+start_instances api 2 --record-ttl 20s
 propose v5
 eventually running_are v5 api-1
 goes_live

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
+# timed: a job waits 3 s for its trial marker before it starts on the live keys
 # A service without a running instance waits for one bake, a declared job tries the candidate once, and each program
 # gets a canary.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
+# timed: a failing program must exit within the settle time of 1 s
 # `exec` staggers its restarts for a candidate, and neither pauses, caches nor falls back to one before its promotion.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"

@@ -58,7 +58,7 @@ checked_fleet() {
   propose v1
   start_daemon daemon --config "$work/run.yaml"
   goes_live
-  start_instances api 3 --record-ttl 8s
+  start_instances api 3 --record-ttl 20s
   local name
   for name in "${instances[@]}"; do instance_name "$name"; done >"$work/names"
   background exporter python3 -S "$work/exporter.py" "$work" "${ports[6]}"

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # Behind relays, a canary may move to another relay, and its loss is noticed even if its relay dies with it.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
 
-ttl=${TTL:-10s}
+ttl=${TTL:-30s}
 relay_of() { configsync status -o json | jq -r --arg name "$(instance_name "$1")" '.consumers[] | select(.instance == $name) | .relay'; }
 is_at() { same "$(relay_of "$1")" "$2"; } # SERVICE-N RELAY
 

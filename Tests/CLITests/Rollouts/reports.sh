@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: none
 # The operator's commands, and the reports of status, sync, wait, plan, log and the metrics in each phase.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -52,11 +54,12 @@ says 0 'rollout skipped by bob: incident 42' configsync log -n 1
 same "$(configsync show "$head" -o json | jq -r .change.rollout.result)" skipped
 eventually says 0 'in sync' configsync status
 
-# An approval is no problem either. The commit behind it is queued, and `reject` aborts that one's rollout.
+# An approval is no problem either. A later commit of another key is queued, and `reject` aborts that one's rollout.
 propose v2 production/web
 first=$head
 eventually phase_is approval
-propose v3 production/web
+echo 'size: 1' >>production/web.yaml
+commit_as 'Set the size'
 eventually status_is .queue "[\"$head\"]"
 says 0 'awaiting approval' configsync status
 says 0 "rollout promote ${first:0:9}" configsync rollout status
@@ -79,9 +82,10 @@ eventually phase_is stalled
 says 1 'stalled at step 1' configsync rollout status
 says 1 'rollout stalled' configsync status
 eventually exports 'configsync_health_problems{source="acme",cause="rollout_stalled"} 1'
+logs daemon event=stalled
 
 # A skip that no reconciler responds to is cancelled.
 stop daemon
 says 2 'nothing was changed' configsync rollout promote "$head" --skip -m hurry --timeout 1
-same "$(etcdctl get /.configsync/sources/acme/decision --print-value-only)" ''
+prints_nothing etcdctl get /.configsync/sources/acme/decision --print-value-only
 for event in staged approval aborted stalled; do grep -q "event=$event" "$work/daemon.log"; done

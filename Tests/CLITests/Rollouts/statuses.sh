@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: gitea
 # A real Gitea shows a rollout as pending, and as a success only once the commit is live.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -24,9 +26,12 @@ background daemon "$program" run --repo "$gitea/ada/config.git" --git-password-f
   --git-cacert "$gitea_ca" --mirror-dir "$work/mirrors" --status-forge gitea --status-token-file "$work/token" \
   --status-cacert "$gitea_ca"
 goes_live
-start_instances api 3 --record-ttl 5s
+start_instances api 3 --record-ttl 20s
 
-push v2
+# The two commits change different keys, so the second is queued and doesn't replace the first.
+echo 'size: 2' >>production/api.yaml
+commit_as 'Set the size'
+git push -q origin main 2>/dev/null
 good=$head
 eventually shows "$good" 'pending: awaiting approval at step 1 of 2: 1 of 3 instances'
 push reject
@@ -42,7 +47,11 @@ push v2 production/web
 eventually shows "$head" 'failure: *'
 same "$(statuses "$bad" | cut -d : -f 1 | uniq | xargs)" 'pending failure'
 
-# A retry makes the failed commit pending again, until it fails again.
+# A retry makes the failed commit pending again, until it fails again. The canary's check waits until Gitea shows that.
+touch "$work/paused"
+sed -i "1i while [ -e '$work/paused' ]; do sleep 0.2; done" "$work/check"
 says 0 'lifted the hold' configsync rollout retry "$bad" -m 'false alarm'
+eventually shows "$bad" 'pending: *'
+rm "$work/paused"
 fails_twice() { same "$(statuses "$bad" | cut -d : -f 1 | uniq | xargs)" 'pending failure pending failure' || { sleep 0.3 && false; }; }
 eventually fails_twice

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # A key or token in place of its file's path appears in no output, log, record, report or file name.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
@@ -68,5 +70,7 @@ grep -q CONFIGSYNC_VAULT_TOKEN_FILE "$work"/runs/*/settings-environment.txt
 configsync put /last 1 >/dev/null
 logs records /last
 logs records 'not shown'
-same "$(grep -rlia "$mark" "$work" --exclude-dir=inputs || true)" ''
-same "$(find "$work" -iname "*$mark*")" ''
+# A file that the member removes during the search would be an error.
+stop server
+says 1 '' grep -rlia "$mark" "$work" --exclude-dir=inputs
+prints_nothing find "$work" -iname "*$mark*"

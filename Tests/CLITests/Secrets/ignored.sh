@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # `git add -A` commits no data directory and no private key, and still commits the user's files.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
@@ -26,10 +28,10 @@ commit
 
 dev
 test -f configsync.dev/master.key
-same "$(untracked)" ''
+prints_nothing untracked
 dev --data-dir .
 test -f master.key
-same "$(untracked)" ''
+prints_nothing untracked
 
 # The directory exists, as after an earlier release.
 mkdir existing

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: python:secrets
 # AWS KMS, played by moto, is the master key and opens a file of SOPS. Then it stops answering, and comes back.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: age python:secrets vault
 # Secrets that begin with "canary" enter three members and a daemon through every input. Afterwards no file,
 # output, metric, webhook, backup or byte between the members has one, and a crash dumps no core.
 # shellcheck source=Tests/CLITests/scenario.sh disable=SC2016  # `$` is configsync's, not the shell's.
@@ -99,5 +101,5 @@ grep -q control-value "$work"/peer?
 master=$(<"$work/master.key")
 rm -r "$work"/{*.key,mounted,token,vault.log}
 # The word in clear text, in hexadecimal, as numbers, and in base64 at each of the three offsets.
-same "$(grep -rlF -e canary -e 63616e617279 -e 99,97,110,97 -e '99, 97, 110, 97' -e Y2FuYXJ5 -e NhbmFyeS -e jYW5hcnkt \
-  -e SECRET-KEY-1 -e "$master" "$work" || true)" ""
+says 1 "" grep -rlF -e canary -e 63616e617279 -e 99,97,110,97 -e '99, 97, 110, 97' -e Y2FuYXJ5 -e NhbmFyeS -e jYW5hcnkt \
+  -e SECRET-KEY-1 -e "$master" "$work"

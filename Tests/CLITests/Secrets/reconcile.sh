@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: none
 # The reconciler opens secrets, writes only those that differ, and needs no key for other changes.
 # shellcheck source=Tests/CLITests/scenario.sh disable=SC2016  # `$` is configsync's, not the shell's.
 . "$(dirname "$0")/../scenario.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: age python:secrets
 # Less common files of the real sops: merge keys, whole files, nothing encrypted, comment rules and `$schema`.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: age python:secrets
 # Files of the real sops and age publish the same keys as their clear text, before and after `secret import`.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

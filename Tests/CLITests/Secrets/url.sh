@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: age python:secrets
 # Python's URL parser reads back a sealed and a SOPS password that references have percent-encoded.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

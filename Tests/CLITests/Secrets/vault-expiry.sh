@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: vault
+# timed: Vault's tokens last 10 s
 # Three members and a reconciler use a real Vault whose tokens last 10 seconds. Secrets must stay readable through key
-# rotations, a raised min_decryption_version, a leader change and a restart. It runs on real timers: `make scenario NAME=Secrets/vault-expiry`.
+# rotations, a raised min_decryption_version, a leader change and a restart.
 #
 # AUTH is `token` (periodic tokens in files) or `approle` (max TTL 30 seconds). DURATION is in seconds.
 # shellcheck source=Tests/CLITests/scenario.sh
@@ -129,8 +132,8 @@ for number in 0 1 2; do stop "m$number"; done
 for number in 0 1 2; do start_member "$number"; done
 await_start
 
-same "$(cat "$work"/{m?,reconciler}.log | grep -c -e MASTERKEY -e "Vault token" || true)" 0
-same "$(count '(.error // "") != ""')" 0
+says 1 '' grep -e MASTERKEY -e "Vault token" "$work"/{m?,reconciler}.log
+prints_exactly 0 count '(.error // "") != ""'
 echo "$auth: $reads reads in $((SECONDS - start)) s, none failed;" \
   "$(count '.request.path == "auth/token/renew-self"') renewals, $(count '.request.path == "auth/approle/login"') logins," \
   "$(cat "$work"/m?.log | grep -c 'rewrapped the data key') rewraps"

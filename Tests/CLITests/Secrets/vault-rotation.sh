@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: vault
 # With a real Vault: logins by AppRole and Kubernetes, both KV versions, and a transit key that is rotated, retired and moved.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
@@ -82,4 +84,4 @@ eventually is_wrapped_with 2
 api moved/keys/k/config '{"min_decryption_version": 2}' >/dev/null
 eventually says 0 "vault:moved/k: wrapped with version 2" configsync secret master status
 eventually has /app/password two
-same "$(cat "$work"/{server,commands}.log | grep -c -F -f "$work/secret-id" -f "$work/jwt" -e hvs. || true)" 0
+says 1 '' grep -F -f "$work/secret-id" -f "$work/jwt" -e hvs. "$work"/{server,commands}.log

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: integration
+# needs: vault
 # A real Vault has secrets that a repository refers to, and takes the place of a local master key.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"

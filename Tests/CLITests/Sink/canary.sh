@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: control-plane helm namespaces newest-etcd
+# timed: a pod must become ready before it crashes after 12 s, and crash within a bake of 20 s
 # A canary sink tests a staged commit on its own Deployment, and vouches for it only while it sees available pods.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnmp --kill-child --mount-proc bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh

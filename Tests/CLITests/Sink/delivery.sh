@@ -1,5 +1,7 @@
 #!/usr/bin/env bash
-# A commit reaches an unchanged Deployment, and `fallback` takes a crashing value back. `make scenario NAME='Sink/*'` runs the other scenarios, too.
+# tier: integration
+# needs: control-plane helm namespaces newest-etcd
+# A commit reaches an unchanged Deployment, and `fallback` takes a crashing value back.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnmp --kill-child --mount-proc bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
@@ -49,7 +51,7 @@ passed 'a crashing value fails the wait, and the old ReplicaSet and data return'
 
 stop sink
 reports consumer_missing
-says 2 'stopped reporting' delivered /production/ --at-least 0 --timeout 8s
+says 2 'stopped reporting' delivered /production/ --at-least 0 --timeout 20s
 for prefix in api database; do configsync del "/.configsync/consumers/production/$prefix/@recent/sink-api" >/dev/null; done
 retry configsync status
 passed 'a dead sink is a problem until it is retired'

@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: control-plane helm namespaces newest-etcd
 # The one-pod preset installs under Pod Security `restricted` and a quota, survives the loss of its volume, and grows.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnmp --kill-child --mount-proc bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh

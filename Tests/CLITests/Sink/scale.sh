@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: control-plane helm namespaces newest-etcd
 # With 200 sinks, a commit writes only its own objects, and an idle process is cheap. Run it on the binary in dist/.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnmp --kill-child --mount-proc bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh

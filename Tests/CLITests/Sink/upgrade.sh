@@ -1,4 +1,6 @@
 #!/usr/bin/env bash
+# tier: slow
+# needs: control-plane helm namespaces newest-etcd
 # With the Role of 0.11.0, the sink polls and says what it lacks. FORMER=BINARY is the release that writes the first objects.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnmp --kill-child --mount-proc bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh
