@@ -16,15 +16,12 @@ export SWIFT_DRIVER_SWIFT_FRONTEND_EXEC=$PWD/Scripts/swift-frontend.sh
 export SWIFT_DRIVER_SWIFTSCAN_LIB=$resources/host/lib_InternalSwiftScan.so
 export ADDITIONAL_SWIFT_DRIVER_FLAGS="-resource-dir $resources"
 
-# Whole modules compile faster, but not incrementally, which a first build has no use for.
-product=configsync
-if [[ " $* " =~ \ (test|--build-tests)\  ]]; then product=configsyncPackageTests.xctest; fi
-products=$(swift build --show-bin-path)
-if [ ! -e "$products/$product" ]; then
+# Whole modules compile faster, but the first edit after them recompiles every dependent module. So they serve only
+# builds that no edit follows, and only if no Swift file has been compiled yet: they must not replace incremental state.
+if [[ ${CI:-} = true || ${WHOLE_MODULES:-} = true ]] \
+  && ! compgen -G "$(swift build --show-bin-path)/*.build/*.swift.o" >/dev/null; then
   # SwiftPM expects an object per file, which takes -num-threads.
   ADDITIONAL_SWIFT_DRIVER_FLAGS+=" -whole-module-optimization -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo"
-  # A later incremental build must not take these objects for its own.
-  rm -f "$products"/*.build/*.priors
 fi
 # Tests must not inherit these.
 if [ "$2" = build ]; then
