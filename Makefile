@@ -8,6 +8,7 @@ RELEASE_FLAGS = -c release --static-swift-stdlib -Xcc -ffunction-sections -Xcc -
 # Scripts/with-debug-settings.sh says why the hashing is fixed.
 RELEASE = SWIFT_DETERMINISTIC_HASHING=1 swift build $(RELEASE_FLAGS)
 DEBUG_BINARY = "$$(swift build --show-bin-path)/configsync"
+DEBUG_BUILD = Scripts/with-debug-settings.sh swift build
 SIMULATE = "$$(swift build -c release --show-bin-path)/simulate"
 # Clang writes no index for editors, which takes a quarter of its time for BoringSSL. SwiftPM's own switch for that
 # breaks the discovery of tests.
@@ -18,6 +19,9 @@ ONLY ?=
 ifneq ($(ONLY),)
 export ONLY
 endif
+FILTER ?=
+# Returns the target that builds what some scenarios need besides the binary.
+example_for = $(if $(shell grep -sl '^\# needs:.* limits-example' Tests/CLITests/$(1:.sh=).sh),example)
 
 .PHONY: $(shell grep -oE '^[a-z0-9-]+:' Makefile | tr -d :)
 .DEFAULT_GOAL := build
@@ -31,23 +35,39 @@ help: ## List the targets.
 
 build: ## Build the debug binary.
 	@Scripts/setup.sh --build
-	Scripts/with-debug-settings.sh swift build --product configsync
+	$(DEBUG_BUILD) --product configsync
+
+compile: ## Compile without linking or testing. ONLY=Raft compiles one module and its dependencies.
+	@Scripts/setup.sh --build
+	$(DEBUG_BUILD) --target $(or $(ONLY),configsync)
 
 demo: ## Take changes from pull request to rollback on a local cluster. PROGRAM=BINARY skips the build.
-	@$(if $(PROGRAM),,Scripts/quietly.sh $(MAKE) build)
+	@$(if $(PROGRAM),,Scripts/quietly.sh $(MAKE) build WHOLE_MODULES=true)
 	@Scripts/demo.sh "$$PROGRAM"
 
-build-tests: ## Build the program and all tests.
+build-tests: ## Build the tests, and the programs that they start.
 	@Scripts/setup.sh --test
-	Scripts/with-debug-settings.sh swift build --build-tests
+	$(DEBUG_BUILD) $(if $(ONLY),--build-tests,--product configsyncPackageTests)
 
-test: $(if $(ONLY),,check) build-tests ## Run the linters, unit tests and main scenarios. ONLY=Raft tests one module, without linters.
+example: ## Build the Swift service in Examples/hummingbird.
+	@Scripts/setup.sh --build
+	$(DEBUG_BUILD) --product limits-example
+
+ifeq ($(FILTER),)
+test: $(if $(ONLY),,check) build-tests ## Run the linters and the quick tier. ONLY=Raft tests one module, and FILTER=NAME one test.
 	Scripts/test.py quick
+else
+test: $(if $(wildcard Tests/CLITests/$(FILTER).sh),build $(call example_for,$(FILTER)),build-tests)
+	Scripts/test.py --filter "$$FILTER"
+endif
 
-integration: setup build-tests ## Install the real neighbors and a browser, and run all other tests. It takes ONLY, too.
+integration: setup build-tests ## Install the real neighbors and a browser, and run the integration tier. It takes ONLY, too.
 	Scripts/test.py integration
 
-scenario: setup $(if $(PROGRAM),,build) ## Run CLI scenarios: NAME=Consumers/exec or NAME='Sink/*'. PROGRAM=BINARY skips the build.
+scenarios: setup-slow $(if $(PROGRAM),,build) example ## Run the slow tier. PROGRAM=BINARY tests that binary, and FORMER=BINARY is the last release.
+	$(if $(PROGRAM),TESTED_PROGRAM=$(abspath $(PROGRAM))) $(if $(FORMER),FORMER=$(abspath $(FORMER))) Scripts/test.py slow
+
+scenario: setup $(if $(PROGRAM),,build) $(call example_for,$(NAME)) ## Run scenarios in turn, with their output: NAME='Sink/*'. PROGRAM=BINARY skips the build.
 	@cd Tests/CLITests && names=$$(awk 'FNR == 1 && /^#!/ { print FILENAME }' $(NAME:.sh=).sh) && [ -n "$$names" ] && for name in $$names; do \
 		../../Scripts/scenario.sh "$$name" $(abspath $(PROGRAM)) && echo "$${name%.sh} passed" || exit; done
 
@@ -61,19 +81,26 @@ format: ## Format the Swift, Python and JavaScript code.
 	@cd Sources/Console/Web && ../../../.build-check/bin/biome check --write --linter-enabled=false . >/dev/null
 	@cd Clients/node && ../../.build-check/bin/biome check --write --linter-enabled=false . >/dev/null
 
-setup: ## Install every program that the tests use.
+setup: ## Install every program that CI uses.
 	@Scripts/setup.sh
+
+setup-slow: setup ## Also install the programs of the slow tier.
+	@Scripts/setup.sh --build maven libmaven-compiler-plugin-java libmaven-jar-plugin-java libmaven-resources-plugin-java junit5
+	@Scripts/glewlwyd.sh >/dev/null
 
 protos: ## Regenerate the code for Sources/Shared/protos. Needs protoc.
 	Sources/Shared/protos/generate.sh
 
 ##@ Releases
 
-release: ## Build the binaries in dist/. With OFFICIAL_RELEASE=1, an outdated or unlisted component is an error.
+release: ## Build the binaries in dist/. OFFICIAL_RELEASE=1 requires current, listed components, and that the slow tier passes.
 	@Scripts/setup.sh --build build-essential pkg-config
 	@Packaging/release.sh --check
 	$(RELEASE) --product configsync
 	@Packaging/release.sh
+ifneq ($(OFFICIAL_RELEASE),)
+	$(MAKE) scenarios PROGRAM=dist/configsync-linux-$$(dpkg --print-architecture) || { rm -rf dist && false; }
+endif
 
 package: release ## Build the Debian package.
 	@Scripts/setup.sh --build debhelper lintian
@@ -101,14 +128,13 @@ debian: ## Build and test on another Debian release: RELEASE_NAME=trixie. Needs 
 
 api: ## Check the library's public API against the last release.
 	@Scripts/setup.sh --build
-	Scripts/with-debug-settings.sh swift build --target ConfigSyncProvider
+	$(DEBUG_BUILD) --target ConfigSyncProvider
 	@Scripts/api.py
 
 library: ## Build the Swift library as a dependency, and its documentation.
 	@Scripts/library.sh
 
-libraries: setup $(if $(PROGRAM),,build) ## Package the libraries in Clients/, and install each in a new service.
-	@Scripts/setup.sh --build maven libmaven-compiler-plugin-java libmaven-jar-plugin-java libmaven-resources-plugin-java junit5
+libraries: setup-slow $(if $(PROGRAM),,build) ## Package the libraries in Clients/, and install each in a new service.
 	@Scripts/scenario.sh Libraries/packages $(abspath $(PROGRAM)) && echo "all libraries install"
 
 FROM ?= 72898a4
@@ -141,12 +167,11 @@ coverage: setup ## Fail if the tests of Raft and RaftLog cover less than 95 % of
 
 ##@ Long forms of integration tests
 
-daemon-history: setup ## Kill and race reconcilers over 500 real commits.
-	INTEGRATION=1 LONG_HISTORY=1 Scripts/with-debug-settings.sh swift test --filter DaemonProcessTests
+daemon-history: setup build-tests ## Kill and race reconcilers over 500 real commits.
+	LONG_HISTORY=1 Scripts/test.py --filter DaemonProcessTests --stall-seconds inf
 
-models: ## Run the seeded models with SEEDS seeds, or only one: NAME=FleetModelTests.
-	@Scripts/setup.sh --test
-	INTEGRATION=1 MODEL_SEEDS=$(SEEDS) Scripts/with-debug-settings.sh swift test \
+models: build-tests ## Run the seeded models with SEEDS seeds, or only one: NAME=FleetModelTests.
+	MODEL_SEEDS=$(SEEDS) Scripts/test.py --stall-seconds inf \
 		--filter '$(or $(NAME),SourceModelTests|WorkingTreeModelTests|FleetModelTests|SinkIncidentTests)'
 
 chaos: setup build ## Run the whole product under kills, pauses, partitions and wiped disks. See FLAGS=--help.

@@ -43,6 +43,13 @@ func module(
   ]
 }
 
+/// Returns the scripts of Tests/CLITests and their directories, which `Scripts/test.py` runs.
+func scenarioFiles() -> [String] {
+  let directory: String = "\(Context.packageDirectory)/Tests/CLITests"
+  let names: [String] = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
+  return names.filter { !$0.hasSuffix(".swift") }.sorted()
+}
+
 func systemLibrary(_ name: String, pkgConfig: String, apt: String) -> Target {
   .systemLibrary(
     name: name, path: "Sources/Shared/C/\(name)", pkgConfig: pkgConfig, providers: [.apt([apt])])
@@ -130,7 +137,8 @@ targets += module("HostSystem", in: .shared)
 targets += module("HostNetwork", in: .shared, [nioCore, nioPosix])
 targets += module("HostProcess", in: .shared, ["CProcess", "HostSystem"])
 targets += module("JSONSchema", in: .config, ["ConfigModel"], testing: ["Compiler"])
-targets += module("Jsonnet", in: .config, ["HostProcess", "HostSystem", "CJsonnet"])
+targets += module(
+  "Jsonnet", in: .config, ["HostProcess", "HostSystem", "CJsonnet"], testing: ["jsonnet-worker"])
 targets += module(
   "Compiler", in: .config,
   ["TextCoding", "BinaryCoding", "ConfigModel", "JSONSchema", "Jsonnet", "CYAML", "CTOML"])
@@ -349,21 +357,7 @@ targets += [
       "HostSystem",
       "Identity", "JSONSchema", "Records", "ServerSettings", "Sidecar", "TestSupport",
     ],
-    exclude: [
-      "Access", "Audit", "Authors", "Commands", "Console", "Consumers", "Daemon", "Failover",
-      "Forges",
-      "Health", "Import",
-      "Install",
-      "Libraries",
-      "Members",
-      "Recovery",
-      "Relays",
-      "Rollouts",
-      "Secrets",
-      "Sink",
-      "backdate.sh", "gitea.sh",
-      "scenario.sh",
-    ],
+    exclude: scenarioFiles(),
     swiftSettings: strict),
   .testTarget(name: "TidyTests", dependencies: ["TestSupport"], swiftSettings: strict),
 ]

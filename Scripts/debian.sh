@@ -31,7 +31,7 @@ if [ ! -e "$folder/ready" ]; then
   touch "$folder/ready"
 fi
 
-[ $# -gt 0 ] || set -- env INTEGRATION=1 swift test
+[ $# -gt 0 ] || set -- sh -c 'swift build --build-tests && Scripts/test.py quick && Scripts/test.py integration'
 export folder root toolchain release BIND=${BIND:-}
 # shellcheck disable=SC2016  # The inner shell replaces the variables.
 unshare --mount --pid --fork bash -euc '

@@ -249,8 +249,7 @@ def build_tests(mutants: list[Mutant]) -> None:
     try:
         for path, content in texts.items():
             Path(ROOT, path).write_bytes(content)
-        command = ["Scripts/with-debug-settings.sh", "swift", "build", "--build-tests"]
-        subprocess.run(command, cwd=ROOT, check=True)
+        subprocess.run(["make", "build-tests"], cwd=ROOT, check=True)
         shutil.copy(MODELS.with_stem("configsyncPackageTests"), MODELS)
     finally:
         for path in texts:

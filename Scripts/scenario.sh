@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs one scenario of Tests/CLITests against a binary that is already built. ScenarioTests runs them through this script too.
+# Runs one scenario of Tests/CLITests against a binary that is already built. Scripts/test.py runs them through this script too.
 #
 # usage: scenario.sh NAME [CONFIGSYNC [PORT...]]      e.g. Scripts/scenario.sh Consumers/exec
 #

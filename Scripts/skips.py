@@ -1,18 +1,15 @@
-#!/usr/bin/env python3
-"""Fails if a test run skipped a test that is not on the allow list.
+"""Compares the skipped tests of a run with those that Tests/allowed-skips.txt allows.
 
-usage: skips.py EVENTS ALLOWED
-
-EVENTS is the output of `swift test --event-stream-output-path`. Each line of ALLOWED is a test and
-the reason why it may be skipped: `Module.Suite/function(label:)  reason`. A test that was
-cancelled, or that has an empty list of arguments, counts as skipped.
+Each line of that file is a scenario or a Swift test, and the reason why it may be skipped:
+`Module.Suite/function(label:)  reason`.
 """
 
-import json
 import sys
 from pathlib import Path
 
-SKIP_EVENTS = {"testSkipped", "testCancelled", "testCaseCancelled"}
+from products import ROOT
+
+ALLOWED = ROOT / "Tests/allowed-skips.txt"
 
 
 def read_allowed(path: Path) -> dict[str, str]:
@@ -28,40 +25,11 @@ def read_allowed(path: Path) -> dict[str, str]:
     return allowed
 
 
-def read_skipped(path: Path) -> dict[str, str]:
-    """Returns the runner's message for each skipped test function."""
-    records = [json.loads(line) for line in path.read_bytes().splitlines()]
-    tests = [record["payload"] for record in records if record["kind"] == "test"]
-    events = [record["payload"] for record in records if record["kind"] == "event"]
-    # A skipped suite also reports each of its functions.
-    functions = {test["id"] for test in tests if test["kind"] == "function"}
-    if not functions or all(event["kind"] != "runEnded" for event in events):
-        sys.exit(f"{path} does not record a complete test run")
-    skipped: dict[str, str] = {}
-    for event in events:
-        if event["kind"] in SKIP_EVENTS and event["testID"] in functions:
-            # The last component of an ID is the source location.
-            name = event["testID"].rpartition("/")[0]
-            skipped[name] = " ".join(message["text"] for message in event["messages"])
-    return skipped
-
-
-def main() -> int:
-    """Reports every skipped test, and returns 1 if one of them is not allowed."""
-    if len(sys.argv) != 3:
-        print(__doc__, file=sys.stderr)
-        return 2
-    allowed = read_allowed(Path(sys.argv[2]))
-    skipped = read_skipped(Path(sys.argv[1]))
+def report(skipped: dict[str, str], allowed: dict[str, str]) -> list[str]:
+    """Prints every skipped test, and returns those that are not allowed."""
     for name, message in sorted(skipped.items()):
         if name in allowed:
             print(f"skipped, allowed: {name}: {allowed[name]}")
         else:
-            print(f"error: {name} did not run. {message}")
-    unexpected = skipped.keys() - allowed.keys()
-    print(f"skips: {len(skipped)} skipped, {len(unexpected)} of them not listed in {sys.argv[2]}")
-    return 1 if unexpected else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+            print(f"{name} did not run. {message}")
+    return sorted(skipped.keys() - allowed.keys())

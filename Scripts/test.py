@@ -1,110 +1,114 @@
 #!/usr/bin/env python3
-"""Runs one tier of the tests, which must be built, and stops a run that hangs.
+"""Runs a tier of the tests, or the tests that match a name. They must be built.
 
-The trait `.integration` marks the integration tier. Every other test is in the quick tier, so the
-two tiers together run each test exactly once.
+The trait `.integration` puts a Swift test in the integration tier, and every other one is in the
+quick tier. A scenario names its tier in its header. So the tiers together run each test once.
 """
 
 import argparse
-import contextlib
-import json
 import os
-import re
 import signal
-import subprocess
 import sys
 import time
 from pathlib import Path
 
+import scenario_runner
+import scenarios
+import skips
+import swift_tests
 from products import ROOT, products
+from scenarios import Scenario
+from test_results import Results
 
-# A run in which no test starts or ends for this long is killed. It exceeds the time limit of a
-# test's programs (ExecutionLimits), whose failure is more informative.
-STALL_SECONDS = 1000
-# This runs directly, because `swift test` would plan the whole build again.
-TEST_PROGRAM = "configsyncPackageTests.xctest"
-# The trait, and the suite or function that it belongs to.
-MARKED = re.compile(r"@(?:Suite|Test)\(\s*\.integration\b.*?\b(struct|func) (\w+)", re.DOTALL)
-
-
-def selection(tier: str) -> list[str]:
-    """Returns the arguments with which the test program runs only this tier."""
-    names = [
-        file.relative_to(ROOT).parts[1] + (r"\." if kind == "struct" else r"\.\w+/") + name
-        for file in sorted(ROOT.glob("Tests/*Tests/**/*.swift"))
-        for kind, name in MARKED.findall(file.read_text())
-    ]
-    return ["--filter" if tier == "integration" else "--skip", f"^({'|'.join(names)})([/(]|$)"]
+# Tests spend much of their time waiting for servers, so several share a core.
+WIDTH = 3 * len(os.sched_getaffinity(0))
+# Tests that depend on a short real time limit run after all others, and only this many at a time.
+TIMED_WIDTH = 2
 
 
-def unfinished_tests(events: Path) -> list[str]:
-    """Returns the test functions that have started but not ended."""
-    running: set[str] = set()
-    # The last line may be incomplete.
-    for line in events.read_bytes().split(b"\n")[:-1]:
-        event = json.loads(line)["payload"]
-        if event["kind"] == "testStarted":
-            running.add(event["testID"])
-        elif event["kind"] == "testEnded":
-            running.discard(event["testID"])
-    return sorted(name for name in running if "(" in name)
+class Run:
+    """One invocation, with the programs that it tests."""
+
+    def __init__(self, options: argparse.Namespace) -> None:
+        built: Path = options.products or products()
+        binary: str = os.environ.get("TESTED_PROGRAM") or str(built / "configsync")
+        self.binary: Path = Path(binary).absolute()
+        self.program = swift_tests.TestProgram(
+            path=built.absolute() / "configsyncPackageTests.xctest",
+            events=ROOT / ".build/test-events.jsonl",
+            stall_seconds=options.stall_seconds,
+        )
+        self.program.events.parent.mkdir(exist_ok=True)
+        self.scenarios: list[Scenario] = scenarios.find()
+
+    def tier(self, tier: str) -> Results:
+        """Runs the Swift tests and the scenarios of a tier, and then the timed ones of both."""
+        # `ONLY` builds the binary only for the tests of the CLI.
+        has_binary = os.environ.get("ONLY", "") in ("", "CLI")
+        own = [each for each in self.scenarios if each.tier == tier and has_binary]
+        is_integration = tier == "integration"
+        results = Results()
+        for is_timed, width in ((False, WIDTH), (True, TIMED_WIDTH)):
+            if tier != "slow":
+                traits = {"integration": is_integration, "timed": is_timed}
+                results.add(self.program.run(swift_tests.selection(traits), width, is_integration))
+            selected = [each for each in own if each.is_timed == is_timed]
+            results.add(scenario_runner.run(selected, self.binary, width))
+        return results
+
+    def matching(self, name: str) -> Results:
+        """Runs the scenario with this name, or else the Swift tests whose IDs match it."""
+        if selected := [each for each in self.scenarios if each.name == name]:
+            return scenario_runner.run(selected, self.binary, width=1)
+        return self.program.run(["--filter", name], WIDTH, integration=True)
 
 
-def wait(run: subprocess.Popen[bytes], events: Path, stall_seconds: float) -> int | None:
-    """Returns the exit code of a run, or None if its event stream stops growing."""
-    size = 0
-    last_progress = time.monotonic()
-    while time.monotonic() - last_progress < stall_seconds:
-        with contextlib.suppress(subprocess.TimeoutExpired):
-            return run.wait(timeout=min(1, stall_seconds))
-        if events.stat().st_size != size:
-            size = events.stat().st_size
-            last_progress = time.monotonic()
-    return None
-
-
-def kill_session(session: int) -> None:
-    """Kills what is left of a run. Tests start their programs in separate process groups."""
-    for process in Path("/proc").glob("[0-9]*"):
-        with contextlib.suppress(ProcessLookupError):
-            if os.getsid(int(process.name)) == session:
-                os.kill(int(process.name), signal.SIGKILL)
+def problems_of(results: Results, options: argparse.Namespace) -> list[str]:
+    """Prints the skipped tests, and returns a line for each reason why the run failed."""
+    problems = [f"{name} failed" for name in results.failed]
+    unlisted = skips.report(results.skipped, skips.read_allowed(skips.ALLOWED))
+    # The slow tier is a condition for a release, so it is as strict as CI.
+    if os.environ.get("CI") == "true" or options.tier == "slow":
+        problems += [f"{name} was skipped, but {skips.ALLOWED.name} lacks it" for name in unlisted]
+    # A module may have no tests in one of the tiers.
+    may_be_empty = options.tier and os.environ.get("ONLY")
+    if not results.seconds and not results.skipped and not problems and not may_be_empty:
+        problems.append(f"no test matches '{options.filter or options.tier}'")
+    elif options.filter and not results.seconds and not problems:
+        problems.append(f"every test that matches '{options.filter}' was skipped")
+    return problems
 
 
 def main() -> int:
-    """Runs the tier, and returns 0 if it passed."""
+    """Runs the tests, and returns 0 if they passed."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("tier", choices=["quick", "integration"])
-    parser.add_argument("--program", type=Path)
-    parser.add_argument("--events", type=Path, default=ROOT / ".build/test-events.jsonl")
-    parser.add_argument("--stall-seconds", type=float, default=STALL_SECONDS)
+    choice = parser.add_mutually_exclusive_group(required=True)
+    choice.add_argument("tier", nargs="?", choices=scenarios.TIERS)
+    choice.add_argument("--filter", help="a scenario, or a regular expression for Swift tests")
+    parser.add_argument("--products", type=Path, help="the build directory; by default, SwiftPM's")
+    parser.add_argument("--stall-seconds", type=float, default=swift_tests.STALL_SECONDS)
     options = parser.parse_args()
-    events: Path = options.events
-    events.write_bytes(b"")
-    os.environ["INTEGRATION"] = "1" if options.tier == "integration" else "0"
-    program: Path = options.program or products() / TEST_PROGRAM
-    command: list[Path | str] = [program.resolve(), "--testing-library", "swift-testing"]
-    command += selection(options.tier)
     for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
         signal.signal(number, lambda received, _: sys.exit(128 + received))
-    run = subprocess.Popen(
-        [*command, "--event-stream-output-path", str(events)], cwd=ROOT, start_new_session=True
-    )
+    # The test program writes to the same output, and the order of the lines must hold.
+    sys.stdout.reconfigure(line_buffering=True)  # type: ignore[union-attr]
+    started = time.monotonic()
     try:
-        code = wait(run, events, options.stall_seconds)
-    finally:
-        kill_session(run.pid)
-    if code is None:
-        print(f"error: no test made progress for {options.stall_seconds:g} seconds. Unfinished:")
-        print(*unfinished_tests(events), sep="\n")
+        run = Run(options)
+    except scenarios.HeaderError as error:
+        print(error)
         return 1
-    if code == os.EX_UNAVAILABLE and os.environ.get("ONLY"):
-        print(f"{os.environ['ONLY']} has no tests in this tier")
-        return 0
-    if code == 0 and os.environ.get("CI") == "true":
-        allowed = ROOT / "Tests/allowed-skips.txt"
-        return subprocess.call([ROOT / "Scripts/skips.py", events, allowed])
-    return code
+    results = run.matching(options.filter) if options.filter else run.tier(options.tier)
+    if options.tier and results.seconds:
+        print("The slowest tests:", *results.slowest(), sep="\n")
+    problems = problems_of(results, options)
+    for problem in problems:
+        print(f"error: {problem}")
+    print(
+        f"{options.tier or options.filter}: {len(results.seconds)} ran, {len(results.failed)} "
+        f"failed and {len(results.skipped)} were skipped in {time.monotonic() - started:.0f} s"
+    )
+    return 1 if problems else 0
 
 
 if __name__ == "__main__":

@@ -4,26 +4,22 @@ import Testing
 
 /// Tests of `Scripts/skips.py`, which fails a CI run that skipped a test.
 @Suite(.onSeparateThreads) struct SkipCheckTests {
-  private static let name: String = "ShopTests.CartTests/checksOut(items:)"
-  private static let id: String = name + "/CartTests.swift:3:4"
-  private static let runEnded: String = #"{"kind":"event","payload":{"kind":"runEnded"}}"#
+  private static let name: String = RunnerProject.testName
+  private static let runEnded: String = RunnerProject.runEnded
 
   /// Returns the event stream of a run with one test.
   private func run(reporting event: String) -> [String] {
     [
-      #"{"kind":"test","payload":{"kind":"function","id":"\#(Self.id)"}}"#,
-      #"{"kind":"event","payload":{"kind":"\#(event)","testID":"\#(Self.id)","messages":[]}}"#,
+      RunnerProject.declaration(), RunnerProject.event("testStarted"), RunnerProject.event(event),
       Self.runEnded,
     ]
   }
 
-  private func check(events: [String], allowed: String) throws -> (status: Int32, output: String) {
-    let directory: TemporaryFolder = try TemporaryFolder()
-    let eventsFile: String = directory.path + "/events.jsonl"
-    let allowedFile: String = directory.path + "/allowed.txt"
-    try events.joined(separator: "\n").write(toFile: eventsFile, atomically: false, encoding: .utf8)
-    try allowed.write(toFile: allowedFile, atomically: false, encoding: .utf8)
-    return try execute(repository.path + "/Scripts/skips.py", [eventsFile, allowedFile])
+  private func check(events: [String], allowed: String) throws -> RunnerProject.Outcome {
+    let project = try RunnerProject()
+    try project.setTestProgram(reporting: events)
+    try project.write(allowed, to: "Tests/allowed-skips.txt")
+    return try project.run(["quick"], inCI: true)
   }
 
   @Test func aRunWithoutSkipsPasses() throws {
@@ -53,7 +49,7 @@ import Testing
     for events in [[], [Self.runEnded], Array(run(reporting: "testEnded").dropLast())] {
       let result = try check(events: events, allowed: "")
       #expect(result.status == 1)
-      #expect(result.output.contains("does not record a complete test run"))
+      #expect(result.output.contains("without a complete run"))
     }
   }
 
@@ -62,6 +58,11 @@ import Testing
     let tests: String = repository.path + "/Tests"
     let list: String = try String(contentsOfFile: tests + "/allowed-skips.txt", encoding: .utf8)
     for line in list.split(separator: "\n") where !line.hasPrefix("#") {
+      if let scenario: Substring = line.prefixMatch(of: /(\w+\/[\w-]+)\s/)?.output.1 {
+        #expect(
+          FileManager.default.fileExists(atPath: "\(tests)/CLITests/\(scenario).sh"), "\(line)")
+        continue
+      }
       let (_, module, suite, function) = try #require(line.firstMatch(of: /^(\w+)\.(\w+)\/(\w+)/))
         .output
       let sources: [String] = try FileManager.default
