@@ -75,8 +75,17 @@ public struct Compilation: Sendable {
 public func compile(
   _ tree: SourceTree, after history: CommitHistory = .none, cache: CompileCache = CompileCache()
 ) -> Compilation {
+  compile(tree, after: history, for: cache.only, cache.unfiltered)
+    .restricted(to: cache.only, cache: cache.unfiltered)
+}
+
+/// Returns all keys. Comparisons with earlier commits count only for those that match `only`.
+private func compile(
+  _ tree: SourceTree, after history: CommitHistory, for only: KeyFilter, _ cache: CompileCache
+) -> Compilation {
   let deadline = JsonnetDeadline()
   var compilation = compileValues(tree, cache, by: deadline)
+  compilation.settings.only = only
   guard let keySpace = compilation.keySpace else {
     // An error about a value must not quote one that was a secret until now.
     if let keys: KeySpace = compilation.partialKeys {
@@ -89,11 +98,12 @@ public func compile(
     return compilation
   }
   let settings = compilation.settings
+  let own: KeySpace = cache.keys(of: keySpace, matching: only)
   // The previous keys are needed even if no setting asks for them: an empty key space must not
   // delete them all, and a large one may change more than a transaction holds.
   let looksBack =
-    settings.looksBack || keySpace.count == 0
-    || CommitSize.isExceeded(by: keySpace, atMost: compilation.byteCount)
+    settings.looksBack || own.count == 0 || !only.unmatchedEntries(in: own).isEmpty
+    || CommitSize.isExceeded(by: own, atMost: compilation.byteCount)
   let last = history.last(before: tree, looksBack: looksBack, cache, by: JsonnetDeadline())
   switch last {
   case .unknown(let reason):
@@ -108,17 +118,21 @@ public func compile(
     compilation.check(keySpace, in: tree, after: last, history, cache, deadline)
   }
   if looksBack {
-    compilation.diagnostics += CommitSize.findings(keySpace, of: tree, after: last, history, cache)
+    compilation.diagnostics += CommitSize.findings(
+      own, of: tree, after: last.restricted(to: only, cache: cache), history, cache)
   }
   let lost: [Diagnostic] = compilation.lostLayers(in: tree, after: history, cache: cache)
   let findings: [Diagnostic] =
     [history.renaming(tree, to: settings), history.losingSettings(tree, after: last)]
     .compactMap(\.self) + history.declassifications(in: keySpace, of: tree, after: last, cache)
-    + lost
+    + lost + settings.freezes.flatMap { $0.errors(given: keySpace) }
   if !findings.isEmpty {
     compilation.diagnostics = (compilation.diagnostics + findings).sortedByPlace()
   }
-  compilation.diagnostics = compilation.diagnostics.withoutQuotedSecrets
+  // Another source's declassification refuses nothing here, but has hidden its value in other diagnostics.
+  compilation.diagnostics = compilation.diagnostics.withoutQuotedSecrets.filter {
+    $0.code != .secretDeclassified || $0.key.map(only.contains) != false
+  }
   if compilation.diagnostics.hasErrors { compilation.keySpace = nil }
   return compilation
 }
@@ -129,12 +143,14 @@ public func compile(
 public func compileValues(
   _ tree: SourceTree, cache: CompileCache = CompileCache()
 ) -> Compilation {
-  compileValues(tree, cache, by: JsonnetDeadline())
+  compileValues(tree, cache.unfiltered, by: JsonnetDeadline())
+    .restricted(to: cache.only, cache: cache.unfiltered)
 }
 
 func compileValues(
   _ tree: SourceTree, _ cache: CompileCache, by deadline: JsonnetDeadline
 ) -> Compilation {
+  let cache: CompileCache = cache.unfiltered
   defer { cache.flush() }
   if let state = cache.state(before: tree) {
     var compiler = IncrementalCompiler(state, tree, cache, by: deadline)
@@ -157,12 +173,14 @@ extension Compilation {
     in tree: SourceTree, after history: CommitHistory, cache: CompileCache
   ) -> [Diagnostic] {
     // A shallow clone may lack the previous commit. The reconciler always has it.
-    guard !history.allowsPrune, !history.mayLoseLayers, let keySpace,
+    guard !history.allowsPrune, !history.mayLoseLayers, let whole: KeySpace = keySpace,
       !settings.compositions.isEmpty || !settings.layers.isEmpty,
       (try? history.tree(1)) != nil,
       case .known(let last) = history.last(
-        before: tree, looksBack: true, cache, by: JsonnetDeadline())
+        before: tree, looksBack: true, cache, by: JsonnetDeadline()
+      ).restricted(to: settings.only, cache: cache)
     else { return [] }
+    let keySpace: KeySpace = cache.keys(of: whole, matching: settings.only)
     // A working tree has no message that could give consent.
     let found: [Diagnostic] = LostLayers(
       in: tree, since: last.tree, settings: settings, cache: cache
@@ -179,21 +197,24 @@ extension Compilation {
     _ history: CommitHistory, _ cache: CompileCache, _ deadline: JsonnetDeadline
   ) {
     let policies: PolicyStage = PolicyStage(tree, settings, by: deadline)
+    let own: KeySpace = cache.keys(of: keySpace, matching: settings.only)
+    let live: CommitHistory.Published? = last?.restricted(to: settings.only, cache: cache)
+    var search: RollbackSearch? { live.flatMap { RollbackSearch(from: $0, to: own) } }
     var rules: [Diagnostic] =
-      PruneStage.findings(keySpace, after: last, history, settings, cache: cache)
-      + policies.findings(keySpace, previous: last?.keySpace ?? .empty)
+      PruneStage.findings(own, after: live, history, settings, cache: cache)
+      + policies.findings(keySpace, previous: last?.keySpace ?? .empty, for: settings.only)
     if let last, last.settings.rollbacks == .always,
       rules.contains(where: { $0.code == .pruneProtected })
     {
       // A revert deletes only keys that the undone revisions added.
       if history.isConfirmedRevert { rules.removeAll { $0.code == .pruneProtected } }
-      rollbackSearch = RollbackSearch(from: last, to: keySpace)
+      rollbackSearch = search
     }
     if let last, rules.contains(where: \.mayBeWaivedForRollback) {
       if history.isExemptRollback || history.restoresLiveValues && last.settings.exemptsRollbacks {
         rules = RollbackExemption(of: keySpace, policies: policies).applied(to: rules)
       } else if last.settings.exemptsRollbacks {
-        rollbackSearch = RollbackSearch(from: last, to: keySpace)
+        rollbackSearch = search
       }
     }
     // Owners come last, because compiling refused commits must not use up the policies' deadline. A working
@@ -207,8 +228,8 @@ extension Compilation {
         last?.settings.onCall ?? [])
       owners.checkRules()
       if !(isOnCall && history.restoresLiveValues) { owners.check(keySpace) }
-      if let last, isOnCall, !owners.diagnostics.isEmpty {
-        rollbackSearch = RollbackSearch(from: last, to: keySpace)
+      if isOnCall, !owners.diagnostics.isEmpty {
+        rollbackSearch = search
       }
       diagnostics += owners.diagnostics
     }

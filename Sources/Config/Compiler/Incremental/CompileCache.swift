@@ -1,10 +1,13 @@
-import ConfigModel
+package import ConfigModel
 import Synchronization
 
 /// A cache of compiled files. It lets the cost of a commit depend on its changes, not on its size.
 ///
 /// For each path it keeps the last result, together with all that the result depends on: the object
 /// id of the bytes, and the settings of the file.
+///
+/// Each source compiles through its own cache, which is therefore the one place that knows its filter: no
+/// compilation has a key outside `only`, so none can reach a plan, a candidate or a correction.
 public final class CompileCache: Sendable {
   public enum Purpose: Sendable {
     case compilation
@@ -117,7 +120,7 @@ public final class CompileCache: Sendable {
   private let made = Atomic(0)
 
   /// The number of files that were compiled or parsed so far, because the cache did not have them.
-  public var filesMade: Int { made.load(ordering: .relaxed) }
+  public var filesMade: Int { unfiltered.made.load(ordering: .relaxed) }
 
   private let files = CacheTable<ConfigPath, Key, CompiledFile>()
   /// The files of layers, which are only parsed: their keys depend on the other layers.
@@ -137,6 +140,36 @@ public final class CompileCache: Sendable {
   public init(storage: (any CompileStorage)? = nil, for purpose: Purpose = .compilation) {
     self.storage = storage
     self.purpose = purpose
+    only = .all
+    base = nil
+  }
+
+  private init(sharing base: CompileCache, only: KeyFilter) {
+    storage = nil
+    purpose = base.purpose
+    self.only = only
+    self.base = base
+  }
+
+  /// The keys that compilations return.
+  package let only: KeyFilter
+  /// The cache that holds the results; nil if this one does.
+  private let base: CompileCache?
+  private let lastFiltered = Mutex<FilteredKeys?>(nil)
+
+  /// The cache with the same results, whose compilations return all keys.
+  package var unfiltered: CompileCache { base ?? self }
+
+  /// Returns a cache with the same results, whose compilations return only some keys.
+  package func publishing(only: KeyFilter) -> CompileCache {
+    only.isAll ? unfiltered : CompileCache(sharing: unfiltered, only: only)
+  }
+
+  func keys(of whole: KeySpace, matching filter: KeyFilter) -> KeySpace {
+    guard !filter.isAll else { return whole }
+    let filtered = FilteredKeys(of: whole, matching: filter, after: lastFiltered.withLock { $0 })
+    lastFiltered.withLock { $0 = filtered }
+    return filtered.keys
   }
 
   func flush() { storage?.flush() }

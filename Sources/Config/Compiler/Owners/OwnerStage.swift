@@ -154,7 +154,8 @@ struct OwnerStage {
     if let last, !uses.isEmpty { checkSecrets(uses, after: last.keySpace) }
     let ruling: Settings = last?.settings ?? settings
     let relaxed: OwnerTable = owners.indexed(by: ruling.identity)
-    for change in diff.changes where !settings.delegated.contains(change.key) {
+    for change in diff.changes
+    where !settings.delegated.contains(change.key) && settings.only.contains(change.key) {
       // An entry in another spelling counts if it is more specific.
       let entries: [Owners] = [
         owners.owners(of: change.key), relaxed.owners(of: ruling.identity(of: change.key)),

@@ -93,6 +93,15 @@ enum PruneStage {
         "the commit publishes nothing, and deletes all \(last.keySpace.count) keys", hint: hint,
         related: related)
     }
+    let unmatchedBefore: [String] = settings.only.unmatchedEntries(in: last.keySpace)
+    if let entry: String = settings.only.unmatchedEntries(in: keySpace).first(where: {
+      !unmatchedBefore.contains($0)
+    }) {
+      return Diagnostic(
+        .pruneEmpty, severity, at: SourceSpan(file: Settings.fileName),
+        "the commit deletes all keys under '\(entry)', which this source publishes", hint: hint,
+        related: related)
+    }
     guard let limit = last.settings.prune?.exceeded(by: removed.count, of: last.keySpace.count)
     else { return nil }
     return Diagnostic(

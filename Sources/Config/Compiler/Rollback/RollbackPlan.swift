@@ -3,7 +3,8 @@ package import ConfigModel
 /// The files that undo a change, verified by the keys that they compile to.
 ///
 /// Published files always go back. Any other file, such as a Jsonnet import or a schema, goes back
-/// only if the keys need it, so code and workflows stay as they are.
+/// only if the keys need it, so code and workflows stay as they are. For a source with a filter, so does
+/// a published file that defines none of its changed keys.
 package struct RollbackPlan {
   /// The treatment of configsync.yaml's rules, access.yaml, policies and schemas.
   package enum Rules: Sendable {
@@ -46,10 +47,12 @@ package struct RollbackPlan {
     let newSettings: Settings? = readSettings(after)
     let broken: Set<String> = new.invalidFiles
     let handover = Handover(from: old, to: new, in: current)
+    let ownFiles: Set<String>? = Self.filesOfOwnChanges(from: old, to: new)
     for change in changes where !handover.includes(change) {
       let isRequired: Bool =
-        Self.isRequired(change.old, by: old.settings, rules: rules)
-        || Self.isRequired(change.new, by: newSettings ?? old.settings, rules: rules)
+        Self.isRequired(change.old, by: old.settings, rules: rules, among: ownFiles)
+        || Self.isRequired(
+          change.new, by: newSettings ?? old.settings, rules: rules, among: ownFiles)
       let isKept: Bool = rules == .kept && !broken.contains(change.path)
       if isKept, change.path == Settings.accessFileName { continue }
       if isKept, change.path == Settings.fileName,
@@ -206,12 +209,31 @@ package struct RollbackPlan {
     }.sorted { $0.path.utf8.lexicographicallyPrecedes($1.path.utf8) }
   }
 
-  private static func isRequired(_ file: SourceTree.File?, by settings: Settings, rules: Rules)
-    -> Bool
+  /// Returns the files that define the changed keys of a source with a filter; nil if all files count.
+  private static func filesOfOwnChanges(from old: Compilation, to new: Compilation) -> Set<String>?
   {
+    guard !old.settings.only.isAll, let before: KeySpace = old.keySpace,
+      let after: KeySpace = new.keySpace
+    else { return nil }
+    let changes: [KeySpaceDiff.Change] = KeySpaceDiff(from: before, to: after).changes
+    // If an override was added or removed, the file that it inherits from need not have changed the key.
+    return Set(
+      changes.compactMap { change in
+        let files: Set<String> = Set([change.old, change.new].compactMap { $0?.origin.file })
+        return files.count == 1 ? files.first : nil
+      })
+  }
+
+  /// - Parameter published: the only published files that are required; nil for all.
+  private static func isRequired(
+    _ file: SourceTree.File?, by settings: Settings, rules: Rules,
+    among published: Set<String>? = nil
+  ) -> Bool {
     guard let path: String = file?.path else { return false }
     let publishing = PublishingRules(settings: settings)
-    if publishing.name(ofPath: path).flatMap(publishing.encoding(of:)) != nil { return true }
+    if publishing.name(ofPath: path).flatMap(publishing.encoding(of:)) != nil {
+      return published?.contains(path) ?? true
+    }
     return rules == .reverted
       && ([Settings.fileName, Settings.accessFileName].contains(path) || publishing.isNamed(path)
         || PolicyTests.isTest(path))

@@ -201,6 +201,10 @@ public enum ConfigurationSchema {
                 "description": "The start, as a cron expression: minute, hour, day of month, month, day of week.",
                 "type": "string", "pattern": "^[ \\t]*([^ \\t]+[ \\t]+){4}[^ \\t]+[ \\t]*$"
               },
+              "under": {
+                "description": "Holds only the sources that publish keys under these prefixes. * matches one segment.",
+                "type": "array", "minItems": 1, "maxItems": 100, "items": {"type": "string", "minLength": 1}
+              },
               "duration": {
                 "description": "The duration, such as 30m, 60h or 1d12h; at most 366d.",
                 "type": "string", "pattern": "^(?=.)([0-9]{1,6}d)?([0-9]{1,6}h)?([0-9]{1,6}m)?$"

@@ -11,6 +11,17 @@ public struct FreezeWindow: Hashable, Sendable {
   /// Description for people, as `0 18 * * FRI for 2d12h, Europe/Berlin`.
   public var text: String
   public var span: SourceSpan
+  /// The freeze holds each source that publishes a key under one of these prefixes.
+  var under: KeyFilter = .all
+
+  /// Returns an error for each prefix without keys, since it would freeze nothing.
+  func errors(given keys: KeySpace) -> [Diagnostic] {
+    under.unmatchedEntries(in: keys).map { prefix in
+      Diagnostic(
+        .configInvalid, at: span, "the freeze window is for '\(prefix)', which has no keys",
+        hint: "write the full prefix of existing keys, or remove it from 'under'")
+    }
+  }
 }
 
 extension SettingsReader {
@@ -38,6 +49,7 @@ extension SettingsReader {
     }
     var (schedule, minutes, zone) = (CronSchedule?.none, Int?.none, "UTC")
     var cron = ""
+    var under: KeyFilter = .all
     for name in ["cron", "duration"] where value[name] == nil {
       invalid(value.span, "the freeze window is missing '\(name)'")
     }
@@ -62,7 +74,8 @@ extension SettingsReader {
         if !TimeZoneNames.all.contains(text[...]) { unknownZone(text, span) }
       case ("timezone", _):
         invalid(span, "timezone must be a time zone name, such as Europe/Berlin")
-      default: unknown(member, among: ["cron", "duration", "timezone"])
+      case ("under", _): under = frozenPrefixes(member.value)
+      default: unknown(member, among: ["cron", "duration", "timezone", "under"])
       }
     }
     guard let schedule, let minutes else { return nil }
@@ -75,7 +88,17 @@ extension SettingsReader {
     }
     return FreezeWindow(
       schedule: schedule, minutes: minutes, timeZone: zone,
-      text: "\(cron) for \(SettingsReader.text(ofMinutes: minutes)), \(zone)", span: value.span)
+      text: "\(cron) for \(SettingsReader.text(ofMinutes: minutes)), \(zone)", span: value.span,
+      under: under)
+  }
+
+  private mutating func frozenPrefixes(_ value: ConfigValue) -> KeyFilter {
+    do {
+      return try KeyFilter(list: value)
+    } catch {
+      invalid(value.span, "under: \(error)")
+      return .all
+    }
   }
 
   private mutating func invalidDuration(_ span: SourceSpan) {

@@ -75,6 +75,10 @@ public struct Settings: Sendable {
   /// A rule whose schema replaces that of the files that it matches, for `SchemaInference`.
   var trialRule: FileRule?
   package internal(set) var delegated = DelegatedPrefixes()
+  /// The keys that the source publishes. The reconciler sets this, and configsync.yaml can't.
+  package internal(set) var only: KeyFilter = .all
+  /// The prefix in configsync.yaml, if `only` has narrowed it.
+  package internal(set) var declaredPrefix: ConfigPath?
   /// Patterns of policies, relative to configsync.yaml.
   var policies: [(pattern: Glob, span: SourceSpan)] = []
   var owners = OwnerTable()
