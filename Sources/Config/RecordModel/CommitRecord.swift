@@ -94,6 +94,19 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   package var gapEnd: String?
   /// The ID of the etcd cluster in which the record was written.
   package var cluster: String?
+  package var scope: SourceScope = .whole
+  /// The prefix in configsync.yaml, if the scope has narrowed `prefix`.
+  package var declaredPrefix: String?
+  /// The entries of the scope that match no key.
+  package var unmatched: [String] = []
+  /// The prefixes of keys that the source wrote before its scope changed, and no longer publishes.
+  package var released: [String] = []
+  /// True for an amendment that only applies the live files with a new scope.
+  package var changesScope: Bool?
+
+  /// The stored `directory` of a source with a scope. No directory can have this name, so a reconciler of 0.13.0
+  /// stops, instead of ignoring the scope.
+  private static let scopedDirectory: String = "/ (this source needs configsync 0.14.0 or later)"
 
   public init(
     facts: CommitFacts, appliedAt: String? = nil, prefix: String, signer: String? = nil,
@@ -116,6 +129,28 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   /// The folder of the source's keys.
   public var path: ConfigPath { ConfigPath(key: prefix).folder }
 
+  /// The prefix that the source would have without its scope.
+  package var declaredPath: ConfigPath { ConfigPath(key: declaredPrefix ?? prefix).folder }
+
+  /// Returns true if a key is the source's to write.
+  package func publishes(_ key: ConfigPath) -> Bool {
+    key.isInside(path) && !delegated.contains(key) && scope.only.contains(key)
+  }
+
+  /// Returns the record of a head with the scope of its latest amendment, which may have changed it.
+  package func withScope(of amendment: CommitRecord?) -> CommitRecord {
+    guard let amendment else { return self }
+    var record: CommitRecord = self
+    record.unmatched = amendment.unmatched
+    record.released = amendment.released
+    guard amendment.scope != scope else { return record }
+    record.scope = amendment.scope
+    record.prefix = amendment.prefix
+    record.declaredPrefix = amendment.declaredPrefix
+    record.delegated = amendment.delegated
+    return record
+  }
+
   /// Returns the text for a folder of keys in a record: `/` for the root, and an empty text for
   /// keys without a leading slash.
   public static func prefix(of folder: ConfigPath) -> String {
@@ -125,7 +160,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   private enum CodingKeys: String, CodingKey {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
       secrets, changes, lineage, rollout, directory, provenance, delegated, baseRevision, files,
-      undoes, includes, replayEnd, gapEnd, cluster, holdsConsumers
+      undoes, includes, replayEnd, gapEnd, cluster, holdsConsumers, sourceDirectory, declaredPrefix,
+      unmatched, released, changesScope
   }
 
   public init(from decoder: any Decoder) throws {
@@ -137,7 +173,13 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     signer = try container.decodeIfPresent(String.self, forKey: .signer)
     freezeOverride = try container.decodeIfPresent(Override.self, forKey: .freezeOverride)
     branch = try container.decodeIfPresent(String.self, forKey: .branch)
-    directory = try container.decodeIfPresent(String.self, forKey: .directory)
+    scope = try SourceScope(from: decoder)
+    directory = try container.decodeIfPresent(
+      String.self, forKey: scope == .whole ? .directory : .sourceDirectory)
+    declaredPrefix = try container.decodeIfPresent(String.self, forKey: .declaredPrefix)
+    unmatched = try container.decodeIfPresent([String].self, forKey: .unmatched) ?? []
+    released = try container.decodeIfPresent([String].self, forKey: .released) ?? []
+    changesScope = try container.decodeIfPresent(Bool.self, forKey: .changesScope)
     rollout = try container.decodeIfPresent(RolloutOutcome.self, forKey: .rollout)
     provenance = try container.decodeIfPresent(ProvenanceRecord.self, forKey: .provenance)
     counts = try container.decode(Counts.self, forKey: .counts)
@@ -159,6 +201,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
 
   public func encode(to encoder: any Encoder) throws {
     try facts.encode(to: encoder)
+    try scope.encode(to: encoder)
     var container = encoder.container(keyedBy: CodingKeys.self)
     try container.encodeIfPresent(appliedAt, forKey: .appliedAt)
     try container.encode(prefix, forKey: .prefix)
@@ -166,7 +209,13 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encode(signer, forKey: .signer)
     try container.encodeIfPresent(freezeOverride, forKey: .freezeOverride)
     try container.encodeIfPresent(branch, forKey: .branch)
-    try container.encodeIfPresent(directory, forKey: .directory)
+    try container.encodeIfPresent(
+      directory, forKey: scope == .whole ? .directory : .sourceDirectory)
+    if scope != .whole { try container.encode(Self.scopedDirectory, forKey: .directory) }
+    try container.encodeIfPresent(declaredPrefix, forKey: .declaredPrefix)
+    if !unmatched.isEmpty { try container.encode(unmatched, forKey: .unmatched) }
+    if !released.isEmpty { try container.encode(released, forKey: .released) }
+    try container.encodeIfPresent(changesScope, forKey: .changesScope)
     try container.encodeIfPresent(rollout, forKey: .rollout)
     try container.encodeIfPresent(provenance, forKey: .provenance)
     try container.encode(counts, forKey: .counts)

@@ -27,6 +27,7 @@ public struct RecordKey: Hashable, Sendable {
     guard parts.count >= 2, let kind = Kind(rawValue: parts[1]) else { return nil }
     let isSingle = [.access, .head, .lease, .reconciler, .ring, .suspension, .state].contains(kind)
     guard parts.count == (isSingle ? 2 : 3) else { return nil }
+    guard kind != .rejected || parts[2] != ScopeChangeRecord.item else { return nil }
     (source, self.kind, item) = (parts[0], kind, isSingle ? "" : parts[2])
   }
 }

@@ -15,17 +15,27 @@ extension RefusalRecord {
   ///   - live: the commit against which this one was validated.
   ///   - directory: the source's directory in the repository.
   package mutating func withholdFileContents(live: CommitID? = nil, directory: String? = nil) {
+    for index in findings.indices {
+      findings[index].lines = nil
+      guard
+        let message: String = Self.substitute(
+          for: findings[index].message, code: findings[index].code, in: facts.commit, live: live,
+          directory: directory)
+      else { continue }
+      findings[index].hint = nil
+      findings[index].message = message
+    }
+  }
+
+  /// Returns the message that replaces one which may quote a file; nil if it quotes none.
+  package static func substitute(
+    for message: String, code: String, in commit: CommitID, live: CommitID?, directory: String?
+  ) -> String? {
+    if unquotingCodes.contains(where: { code.hasPrefix($0) }) { return nil }
+    // Only the reconciler can find these errors, and their messages quote nothing.
+    if message.hasPrefix(Diagnostic.afterDecryption) { return nil }
     let flags: String =
       (live.map { " --base \($0.short)" } ?? "") + (directory.map { " --path \($0)" } ?? "")
-    for index in findings.indices {
-      let code: String = findings[index].code
-      findings[index].lines = nil
-      if RefusalRecord.unquotingCodes.contains(where: { code.hasPrefix($0) }) { continue }
-      // Only the reconciler can find these errors, and their messages quote nothing.
-      if findings[index].message.hasPrefix(Diagnostic.afterDecryption) { continue }
-      findings[index].hint = nil
-      findings[index].message =
-        "\(code) error; for details, run 'configsync validate --rev \(facts.commit.short)\(flags)'"
-    }
+    return "\(code) error; for details, run 'configsync validate --rev \(commit.short)\(flags)'"
   }
 }

@@ -41,6 +41,8 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     case rolloutStalled = "rollout_stalled"
     case rolloutFailed = "rollout_failed"
     case keysUnclaimed = "keys_unclaimed"
+    case prefixUnmatched = "prefix_unmatched"
+    case scopePending = "source_change_pending"
 
     /// The causes without a source that a member can observe. The others take a client that probes
     /// every member.
@@ -55,7 +57,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     package static let ofSources: [Cause] = [
       .reconcilerLost, .reconcilerStalled, .reconcilerFailing, .reconcilerCertificate,
       .commitRefused, .stale, .stopped, .drifted, .suspended, .frozen, .rolloutStalled,
-      .rolloutFailed, .keysUnclaimed, .restored,
+      .rolloutFailed, .keysUnclaimed, .restored, .prefixUnmatched, .scopePending,
     ]
   }
 

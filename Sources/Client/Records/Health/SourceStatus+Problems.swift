@@ -21,12 +21,34 @@ extension SourceStatus {
       problems.append(
         HealthProblem(
           cause: .keysUnclaimed, source: name,
-          message: "source \(name) has delegated keys that no source has taken over",
+          message: "source \(name) has given up keys that no source has taken over",
           detail: oneLine(
             "for example " + unclaimed.prefix(StateRecord.namedKeys).joined(separator: ", ")),
           fix: "apply a source with that prefix, or remove the keys with 'configsync del'"))
     }
-    return problems
+    return problems + scopeProblems
+  }
+
+  private var scopeProblems: [HealthProblem] {
+    if let pendingScope {
+      return [
+        HealthProblem(
+          cause: .scopePending, source: name,
+          message: "source \(name) has a pending change since \(oneLine(pendingScope.since))",
+          detail: pendingScope.scope.flags,
+          fix: "give its reconciler, or 'configsync apply', the same settings")
+      ]
+    }
+    guard let unmatched: [String] = headRecord?.unmatched, !unmatched.isEmpty else { return [] }
+    return [
+      HealthProblem(
+        cause: .prefixUnmatched, source: name,
+        message: "source \(name) has a prefix under 'only' that matches no key",
+        detail: oneLine(shortList(of: unmatched)),
+        fix:
+          "commit keys under it, or correct it with 'configsync source set \(name) --only PREFIX --reason TEXT'"
+      )
+    ]
   }
 
   /// The refused commit that introduced the latest one's first error. Later commits only inherit it.

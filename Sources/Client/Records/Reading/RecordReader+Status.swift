@@ -9,11 +9,12 @@ extension RecordReader {
     }
     for index in all.indices {
       all[index].unclaimed = await unclaimedKeys(of: all[index], among: all)
+      all[index].pendingScope = try await pendingScope(of: all[index])
     }
     return all
   }
 
-  /// Returns the first keys that a source has written and then delegated, and that no other source covers.
+  /// Returns the first keys that a source has written and then delegated or released, and that no other source covers.
   package func unclaimedKeys(of source: SourceStatus, among all: [SourceStatus]) async -> [String] {
     // A monitoring user may read the records, but not the keys. The members' metrics still have the problem.
     (try? await readUnclaimedKeys(of: source, among: all)) ?? []
@@ -23,24 +24,16 @@ extension RecordReader {
     -> [String]
   {
     let prefixes: [ConfigPath] = all.compactMap(\.headRecord?.path)
-    var keys: [StoredRecord] = []
-    for delegated in source.headRecord?.delegated.all ?? [] {
+    guard let record: CommitRecord = source.headRecord else { return [] }
+    let spans: [KeySpan] = record.delegated.all.flatMap { delegated in
       let taken: [KeySpan] = prefixes.map(\.inside).filter { $0.utf8.starts(with: delegated.utf8) }
         .map { KeySpan(prefix: $0.utf8) }
-      for span in KeySpan(prefix: delegated.utf8).gaps(between: taken) {
-        var query = RecordQuery(prefix: delegated)
-        query.span = span
-        query.content = .keys
-        query.limit = RecordLimits.namePage
-        query.maxCreateRevision = source.head?.revision
-        keys += try await store.records(matching: query).records
-      }
+      return KeySpan(prefix: delegated.utf8).gaps(between: taken)
     }
-    guard !keys.isEmpty else { return [] }
-    let own: Set<Int64> = try await revisions(of: source.name, among: Set(keys.map(\.modRevision)))
-    return keys.filter { own.contains($0.modRevision) }.map {
-      String(decoding: $0.key, as: UTF8.self)
-    }
+    return try await keys(
+      leftBy: source.name, in: spans + record.released.map { KeySpan(prefix: $0.utf8) },
+      upTo: source.head?.revision
+    ).filter { !record.publishes(ConfigPath(key: $0)) }
   }
 
   /// Returns the status of a source; nil if it has no applied commit, refusal, state or reconciler.

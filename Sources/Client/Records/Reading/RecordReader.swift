@@ -54,11 +54,7 @@ package struct RecordReader: Sendable {
     guard let text = String(validating: key, as: UTF8.self) else { return nil }
     let path: ConfigPath = ConfigPath(key: text)
     return try await collectFromSources { source -> [String] in
-      guard let head = try await head(of: source),
-        let applied = try await commit(head.commit, of: source)
-      else { return [] }
-      return path.isInside(applied.record.path) && !applied.record.delegated.contains(path)
-        ? [source] : []
+      try await headRecord(of: source)?.publishes(path) == true ? [source] : []
     }.first
   }
 

@@ -20,7 +20,9 @@ package struct SourceStatus: Sendable {
   package private(set) var registration: RegistrationRecord?
   /// The reconciler's missing permission for type marks; nil if none is missing.
   package internal(set) var markDenial: MarkDenialRecord?
-  /// The first keys that the source has delegated, and that no other source has taken over.
+  /// The change of scope that the source has yet to apply. Only `RecordReader.statuses` reads it.
+  package var pendingScope: ScopeChangeRecord?
+  /// The first keys that the source has delegated or released, and that no other source has taken over.
   package var unclaimed: [String] = []
   package private(set) var rollouts: SourceRollouts
   /// The hold of an emergency restore, while the live keys are not those of `head`.
@@ -72,7 +74,7 @@ package struct SourceStatus: Sendable {
     let applied: AppliedCommit? = records.compactMap(AppliedCommit.init).first {
       $0.record.facts.commit == head?.commit
     }
-    headRecord = applied?.record
+    headRecord = applied?.record.withScope(of: amendment)
     if liveCommit == head?.commit { live = applied }
     // A suspension takes effect immediately, but the state record only changes when a reconciler runs.
     if let suspension, suspension.isSuspended {
@@ -185,6 +187,8 @@ package struct SourceStatus: Sendable {
 
   /// The URL or path that the source's reconciler polls, without credentials.
   package var repository: String? { registration?.repository }
+
+  package var scope: SourceScope { headRecord?.scope ?? .whole }
 
   package var branch: String? { registration?.branch ?? headRecord?.branch }
 

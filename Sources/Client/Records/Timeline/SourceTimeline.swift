@@ -29,6 +29,8 @@ package struct SourceTimeline: Sendable {
     package let replacesRejected: Bool
     /// The commits that may have been live just before, and whose records a restore has lost; oldest first.
     package let lostCommits: [CommitID]
+    /// True if the revision only applied the live files with a new scope, which no rollback can undo.
+    package let changesScope: Bool
     private let undone: [ClosedRange<Int64>]
 
     /// - Returns: nil if the entry starts no state.
@@ -46,13 +48,15 @@ package struct SourceTimeline: Sendable {
       keys = entry.changedKeys
       incidentalKeys = record?.provenance?.unchanged ?? []
       prefix = record?.path
+      changesScope = record?.changesScope == true
       claimsRevert =
         record?.facts.claimsRevert == true || record?.undoes != nil
         || record?.validCommits.contains(where: \.claimsRevert) == true
       // Records of earlier releases have only the message.
       isRollback =
         emergency != nil
-        || record?.undoes.map { !$0.isEmpty } ?? (record?.facts.hasGeneratedRevertTitle == true)
+        || record?.undoes.map { !$0.isEmpty }
+          ?? (record?.facts.hasGeneratedRevertTitle == true && !changesScope)
       isWayBack = record?.rollout?.result == .reverted && record?.gapEnd == nil
       replacesRejected = record?.rollout?.replacesRejected == true
       lostCommits = record?.gapEnd == nil ? [] : record?.validCommits.map(\.commit) ?? []
@@ -63,7 +67,9 @@ package struct SourceTimeline: Sendable {
       }
     }
 
-    package var changesKeys: Bool { !keys.isComplete || keys.listed.count > incidentalKeys.count }
+    package var changesKeys: Bool {
+      !changesScope && (!keys.isComplete || keys.listed.count > incidentalKeys.count)
+    }
 
     package func undoes(_ other: State) -> Bool {
       other.revision < revision && undone.contains { $0.contains(other.revision) }

@@ -77,7 +77,7 @@ package struct EmergencyRollback: Sendable {
       try await check(keeping: kept, in: history, isForced: request.isForced)
     }
     try await noteSecrets(since: target.restored.revision, of: source, for: request)
-    preview.note(history.delegated, in: undone)
+    preview.note(outside: history, in: undone)
     if changes.isEmpty, marks.isEmpty, status.mode != .overridden {
       // Values that were restored manually still need the hold, or the reconciler would correct them.
       guard planned.undoes != status.emergency?.undoes,
@@ -167,7 +167,8 @@ package struct EmergencyRollback: Sendable {
   ) -> StoredHistory {
     StoredHistory(
       prefixes: Set(states.compactMap(\.prefix) + [status.headRecord?.path].compactMap(\.self)),
-      delegated: status.headRecord?.delegated ?? DelegatedPrefixes(), read: read, lost: lost)
+      delegated: status.headRecord?.delegated ?? DelegatedPrefixes(), only: status.scope.only,
+      read: read, lost: lost)
   }
 
   private static func commit(namedBy request: RollbackRequest, in clone: GitRepository?) -> String?

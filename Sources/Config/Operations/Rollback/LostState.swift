@@ -27,7 +27,8 @@ struct LostState {
       request.isRestore ? catchUp.lostCommits.filter(isNamed) : catchUp.lostCommits
     guard !commits.isEmpty else { return nil }
     guard let clone,
-      case let history = FileHistory(of: GitConfigSource(clone), cache: CompileCache()),
+      case let cache = CompileCache().publishing(only: source.status.scope.only),
+      case let history = FileHistory(of: GitConfigSource(clone), cache: cache),
       try commits.allSatisfy(clone.holds),
       let live: KeySpace = try await history.keys(of: catchUp.files)
     else {

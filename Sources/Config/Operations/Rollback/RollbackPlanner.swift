@@ -26,7 +26,7 @@ package struct RollbackPlanner {
     self.source = source
     self.repository = repository
     self.clock = clock
-    self.cache = cache
+    self.cache = cache.publishing(only: source?.status.scope.only ?? .all)
   }
 
   var history: FileHistory { FileHistory(of: GitConfigSource(repository), cache: cache) }
@@ -63,6 +63,7 @@ package struct RollbackPlanner {
         "files that were not rolled back: " + shortList(of: rollback.untouched))
     }
     decision.preview.note(delegated: rollback.delegated.map(\.text))
+    decision.preview.note(shared: try rollback.keysOfOtherSources())
     var approvals: [Approval] = []
     if rollback.changesNothing {
       if case .revert = goal {

@@ -66,9 +66,17 @@ package struct RollbackPreview: Sendable {
         + "the reconciler next corrects drift, which it doesn't during a freeze or suspension")
   }
 
-  mutating func note(_ delegated: DelegatedPrefixes, in undone: [SourceTimeline.State]) {
+  mutating func note(shared keys: [ConfigPath]) {
+    guard !keys.isEmpty else { return }
+    warnings.append(
+      "the rollback edits shared files, so it also changes keys of other sources: "
+        + shortList(of: keys.map(\.text)))
+  }
+
+  mutating func note(outside history: StoredHistory, in undone: [SourceTimeline.State]) {
     note(
-      delegated: undone.flatMap(\.keys.listed).map(\.key).filter(delegated.contains).map {
+      delegated: undone.flatMap(\.keys.listed).map(\.key).filter { !history.includes(key: $0) }.map
+      {
         String(decoding: $0, as: UTF8.self)
       })
   }
@@ -77,7 +85,7 @@ package struct RollbackPreview: Sendable {
     guard !keys.isEmpty else { return }
     manualStep = "Change the delegated keys in the source that has them now"
     warnings.append(
-      "not rolled back, since they were delegated to another source: \(shortList(of: Set(keys).sorted()))"
+      "not rolled back, since they were delegated or handed over to another source: \(shortList(of: Set(keys).sorted()))"
     )
   }
 

@@ -35,9 +35,15 @@ struct StoredHistory {
 
   let prefixes: Set<ConfigPath>
   let delegated: DelegatedPrefixes
+  let only: KeyFilter
   let read: EmergencyRollback.Reader
   /// The state that takes the place of the backup's, just before a catch-up.
   var lost: LostState?
+
+  /// Returns false for a key that belongs to another source now, whoever wrote it before.
+  func includes(key: some Collection<UInt8>) -> Bool {
+    !delegated.contains(key: key) && only.contains(key: key)
+  }
 
   /// Returns the writes that undo some consecutive revisions, sorted by key.
   ///
@@ -184,7 +190,7 @@ struct StoredHistory {
 
   private func keys(changedBy states: [SourceTimeline.State]) async throws -> Set<[UInt8]> {
     var keys: Set<[UInt8]> = []
-    for state in states {
+    for state in states where !state.changesScope {
       let isCatchUp: Bool = state.revision == lost?.catchUp.revision
       var written: Set<[UInt8]> = isCatchUp ? [] : Set(state.keys.listed.map(\.key))
       if !state.keys.isComplete || isCatchUp {
@@ -222,7 +228,7 @@ struct StoredHistory {
     var found: Items = [:]
     for prefix in prefixes.sorted() {
       for item in try await read(Array((start + prefix.inside).utf8), revision)
-      where !delegated.contains(key: item.key.dropFirst(start.utf8.count)) {
+      where includes(key: item.key.dropFirst(start.utf8.count)) {
         found[item.key] = item
       }
     }

@@ -10,7 +10,7 @@ struct AccessSync {
   /// - Returns: nil if the store follows this access.yaml already.
   /// - Throws: `ReconcileError`.
   func planAccess(_ desired: AccessPolicy?) async throws -> AccessPlan? {
-    guard desired != store.actual.access else { return nil }
+    guard desired != store.actual.access, !inputs.scope.ignoresAccess else { return nil }
     let wanted: AccessPolicy = desired ?? AccessPolicy()
     let changed: [String] = wanted.roles(differingFrom: store.actual.access)
     let stored: StoredAccess

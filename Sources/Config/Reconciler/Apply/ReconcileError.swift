@@ -17,6 +17,10 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
   case otherBranch(source: String, follows: String, branch: String?)
   /// The live commit was read from another directory of the repository; nil stands for the root.
   case otherDirectory(source: String, live: String?, given: String?)
+  /// A run was given other entries, or another treatment of access.yaml, than the source has. Both are flags.
+  case otherScope(source: String, recorded: String, given: String)
+  /// The source's scope can't be changed now.
+  case scopeKept(source: String, reason: String)
   /// The newest commit gives the source another name than before.
   case renamed(from: String, to: String)
   /// A record that the program keeps in the store can't be decoded.
@@ -45,7 +49,7 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
   public var isRefusal: Bool {
     switch self {
     case .rewritten, .ahead, .lostHead, .unnamed, .renamed, .otherBranch, .otherDirectory, .fenced,
-      .overlaps,
+      .overlaps, .otherScope, .scopeKept,
       .alreadyApplied, .stale, .reconciled, .stagedElsewhere:
       true
     case .target(let failure): failure.kind == .refused
@@ -83,6 +87,12 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
       "source '\(source)' has the path '\(live ?? ".")', not '\(given ?? ".")'. Nothing was changed. "
         + "Pass --path \(live ?? "."), or name another source with --source. To move the source, "
         + "apply the commit that moves it with --accept-rewrite --accept-lost-head"
+    case .otherScope(let source, let recorded, let given):
+      "source '\(source)' has the settings \(recorded), but this run has \(given). Nothing was changed. "
+        + "Pass the source's settings, or set 'only' and 'access' in the reconciler's config file. To change "
+        + "the source instead, run 'configsync source set \(source) \(given) --reason TEXT'"
+    case .scopeKept(let source, let reason):
+      "the settings of source '\(source)' were not changed, because \(reason)"
     case .renamed(let old, let new):
       "the latest commit renames the source from '\(old)' to '\(new)'. Nothing was changed. "
         + "A source keeps its name in the store: pass that name with --source"
@@ -96,7 +106,7 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
         + "not applied"
     case .overlaps(let prefix, let other, let otherPrefix):
       "the source's prefix '\(prefix)' overlaps the prefix '\(otherPrefix)' of source "
-        + "'\(other)': sources may not overlap, unless the outer one lists the inner prefix under 'delegate'"
+        + "'\(other)': sources may not overlap, unless the outer one lists the inner prefix under 'delegate', or is narrowed with 'configsync source set'"
     case .unknownCommit(let text): "there is no commit '\(text)' on the branch"
     case .stale(let reason): "the plan is stale: \(reason). Nothing was changed; create a new plan"
     case .alreadyApplied(let commit):
@@ -139,7 +149,7 @@ extension ReconcileError {
   var needsDecision: Bool {
     switch self {
     case .rewritten, .ahead, .lostHead, .unnamed, .renamed, .otherBranch, .otherDirectory, .record,
-      .overlaps,
+      .overlaps, .otherScope, .scopeKept,
       .unknownCommit,
       .noSigners:
       true

@@ -27,6 +27,8 @@ public struct ReconcileOptions: Hashable, Sendable {
   /// The source's name in the store; nil for the one in configsync.yaml.
   public var name: String?
   public var history = HistoryMode.head
+  /// Nil if none was given. A run then applies the whole repository, and a plan uses the source's record.
+  package var scope: SourceScope?
   /// Accepts a branch that was rewritten.
   public var acceptsRewrite = false
   /// Accepts a rewritten branch even if the source no longer has the commit that the store holds.

@@ -25,6 +25,8 @@ struct Publication {
   var edits = StoreTransaction()
   /// See `CommitRecord.replayEnd`.
   var replayEnd: CommitID?
+  /// See `CommitRecord.changesScope`.
+  var changesScope: Bool = false
 }
 
 /// Writes revisions, with their audit records.
@@ -39,26 +41,15 @@ struct RevisionWriter {
     revision: Int64, plan: Plan
   ) {
     let desired: KeySpace = writes.keys
-    let verdict: CommitJudge.Verdict = publication.verdict
     let facts: CommitFacts = publication.facts
     let earlier: StoredRecord? =
       store.actual.keepsHead(at: publication.files)
       ? nil : try await store.reader.applications(of: facts.commit)
     let application: Plan.Application = earlier == nil ? .first : .again
     var plan: Plan = try await plan(of: publication, writes, application)
-    var record: CommitRecord = plan.record(
-      facts, at: inputs.now, signedBy: verdict.signer, over: publication.freezeOverride,
-      branch: inputs.source.branch ?? store.actual.headRecord?.branch,
-      prefix: verdict.compilation.settings.prefix,
-      access: writes.access)
-    record.delegated = verdict.compilation.settings.delegated
-    record.directory = inputs.source.directory
-    record.rollout = publication.outcome
-    record.files = publication.files
-    record.replayEnd = publication.replayEnd
-    if publication.revert != nil, publication.files != nil {
-      record.baseRevision = store.actual.baseRevision
-    }
+    var record: CommitRecord = record(of: plan, in: publication, access: writes.access)
+    let edits: StoreTransaction = await ScopeRecorder(inputs: inputs, store: store)
+      .add(to: &record, publishing: desired).merging(publication.edits)
     if let earlier { record.add(applications: earlier) }
     if !inputs.options.plansAhead {
       try await addAudit(of: plan, publishing: desired, in: publication, application, to: &record)
@@ -69,8 +60,7 @@ struct RevisionWriter {
     .suffix(BacklogLimits.batch).map(\.facts)
     func send() async throws -> (revision: Int64, rest: [MarkEdit]) {
       try await marks.commit(
-        plan.transaction(record, access: writes.access, on: store.actual).merging(
-          publication.edits),
+        plan.transaction(record, access: writes.access, on: store.actual).merging(edits),
         of: publication.files?.commit ?? facts.commit, writes.marks, publishing: desired)
     }
     let written: (revision: Int64, rest: [MarkEdit])
@@ -93,6 +83,30 @@ struct RevisionWriter {
     store.revisions.append(written.revision)
     store.hasApplied = true
     return (written.revision, plan)
+  }
+
+  private func record(of plan: Plan, in publication: Publication, access: AccessPlan?)
+    -> CommitRecord
+  {
+    let settings: Settings = publication.verdict.compilation.settings
+    var record: CommitRecord = plan.record(
+      publication.facts, at: inputs.now, signedBy: publication.verdict.signer,
+      over: publication.freezeOverride,
+      branch: inputs.source.branch ?? store.actual.headRecord?.branch, prefix: settings.prefix,
+      access: access)
+    record.declaredPrefix = settings.declaredPrefix.map(CommitRecord.prefix)
+    record.delegated = settings.delegated
+    record.directory = inputs.source.directory
+    record.rollout = publication.outcome
+    record.files = publication.files
+    record.replayEnd = publication.replayEnd
+    record.changesScope = publication.changesScope ? true : nil
+    if publication.revert != nil && publication.files != nil
+      || publication.changesScope && publication.files?.isAhead == true
+    {
+      record.baseRevision = store.actual.baseRevision
+    }
+    return record
   }
 
   private func plan(

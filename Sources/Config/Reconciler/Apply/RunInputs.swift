@@ -11,6 +11,7 @@ struct RunInputs: Sendable {
   /// The latest commit, at which the run ends.
   let tip: CommitID
 
+  var scope: SourceScope { options.scope ?? .whole }
   var now: String { timestamp(secondsSince1970: clock.now()) }
   var files: FileHistory { FileHistory(of: source, cache: cache) }
 }

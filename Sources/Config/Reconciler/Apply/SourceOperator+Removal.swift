@@ -28,7 +28,9 @@ extension SourceOperator {
       try await reader.readItems(prefix, into: &actual)
       if try await reader.readMarks(under: [prefix], into: &actual.marks) == nil {
         marks = actual.marks.edits(
-          toward: DesiredMarks(keys: .empty, prefix: prefix, delegated: actual.delegated),
+          toward: DesiredMarks(
+            keys: .empty, prefix: prefix, delegated: actual.delegated,
+            only: actual.expectedScope?.only ?? .all),
           from: nil, isForeign: actual.isForeign)
       }
     }

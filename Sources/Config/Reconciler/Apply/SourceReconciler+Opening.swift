@@ -39,7 +39,8 @@ extension SourceReconciler {
         throw ReconcileError.renamed(from: known, to: name)
       }
     }
-    return Opening(tip: tip, name: name, prefix: settings.prefix)
+    let only: KeyFilter = options.scope?.only ?? .all
+    return Opening(tip: tip, name: name, prefix: only.prefix(within: settings.prefix))
   }
 
   /// Returns the newest commit.

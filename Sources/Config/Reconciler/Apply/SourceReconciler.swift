@@ -7,7 +7,8 @@ import Records
 public struct SourceReconciler: Sendable {
   let source: any ConfigSource
   let target: any ConfigTarget
-  let cache: CompileCache
+  /// Private, because its compilations have all keys of the repository.
+  private let cache: CompileCache
   let clock: ReconcilerClock
   let secrets: SecretAccess
   let memory = ReconcilerMemory()
@@ -29,6 +30,11 @@ public struct SourceReconciler: Sendable {
     self.target = target
   }
 
+  /// Returns the cache whose compilations have the keys that a run publishes.
+  func cache(for options: ReconcileOptions) -> CompileCache {
+    cache.publishing(only: options.scope?.only ?? .all)
+  }
+
   /// Applies the commits that the store lacks, and restores keys that other clients have changed.
   ///
   /// - Parameters:
@@ -47,13 +53,15 @@ public struct SourceReconciler: Sendable {
     finished: @escaping (CommitFacts, CommitResult) -> Void
   ) async throws -> ReconcileReport {
     try await recordingStops(options) {
-      let reader = StateReader(target: target, source: opening.name) { [source, cache] commit in
+      let cache: CompileCache = cache(for: options)
+      let reader = StateReader(target: target, source: opening.name) { [source] commit in
         (try? await source.tree(of: commit)).flatMap { compileValues($0, cache: cache).keySpace }
       }
       // The state is kept again at the end of the run. After a failure, the next run reads the store.
       let run = SourceRun(
         self, options, reader, to: opening,
         from: try await reader.read(knowing: memory.take(\.actual)))
+      try run.store.actual.check(scope: options.scope ?? .whole)
       try await loadWatermark(for: opening, in: run.store.actual)
       try await run.restore.suspendIfRestored()
       try await run.restore.prepareRebuild()

@@ -19,7 +19,8 @@ final class SourceRun {
     to opening: SourceReconciler.Opening, from actual: ActualState
   ) {
     inputs = RunInputs(
-      source: reconciler.source, cache: reconciler.cache, clock: reconciler.clock, options: options,
+      source: reconciler.source, cache: reconciler.cache(for: options), clock: reconciler.clock,
+      options: options,
       rollout: reconciler.rollout, tip: opening.tip)
     memory = reconciler.memory
     store = SourceStore(inputs, reader: reader, actual: actual, memory: memory)
@@ -54,7 +55,7 @@ final class SourceRun {
       writer: RevisionWriter(inputs: inputs, store: store, secrets: secrets, marks: marks),
       restore: restore, cache: cache, memory: memory, report: report, finished: finished)
     // An emergency rollback changes keys without writing the head.
-    if store.actual.hold != nil { store.actual.forgetItems() }
+    if store.actual.hold != nil || store.actual.isScopePending { store.actual.forgetItems() }
     guard store.actual.mode != .suspended || options.plansAhead else {
       report = try await runner.run()
       return describeStore()
@@ -73,9 +74,18 @@ final class SourceRun {
       }
     }
     try options.checkItems(store.actual)
+    // If the live commit is refused with a new scope, a later one may still fix that.
+    _ = try await runner.applyPendingScope()
     report = try await runner.run()
+    if let error: Diagnostic = try await runner.applyPendingScope()?.first {
+      throw ReconcileError.scopeKept(
+        source: report.source,
+        reason: "the live commit is refused with them: \(error.span.file): \(error.message)")
+    }
     describeStore()
-    if looksForDrift || marks.hasUnfinishedMarks { try await restoreKeys(runner.observer) }
+    if looksForDrift || marks.hasUnfinishedMarks, !store.actual.isScopePending {
+      try await restoreKeys(runner.observer)
+    }
     await marks.recordMarkPermission()
     report.revisions = store.revisions + report.drift.revisions + report.drift.refreshes
     report.secretProblem = secrets.problem

@@ -79,11 +79,12 @@ final class SourceStore {
     return try? await inputs.files.tree(of: files)
   }
 
-  /// - Throws: `ReconcileError.fenced` if the head or the suspension has changed.
+  /// - Throws: `ReconcileError.fenced` if the head, the suspension or the scope has changed.
   func rereadRejections() async throws {
     let latest: ActualState = try await reader.read(knowing: actual)
     guard latest.headRevision == actual.headRevision,
-      latest.suspensionRevision == actual.suspensionRevision
+      latest.suspensionRevision == actual.suspensionRevision,
+      latest.scopeChangeRevision == actual.scopeChangeRevision
     else { throw ReconcileError.fenced(source: actual.source) }
     actual.rejections = latest.rejections
     actual.rejectionRevisions = latest.rejectionRevisions
@@ -167,7 +168,7 @@ final class SourceStore {
     var record = RefusalRecord(facts: facts, diagnostics: findings, in: tree, refusedAt: inputs.now)
     // The record outlasts a later `auth enable`, which roles in Git foreshadow.
     let hasRoles: Bool = actual.access != nil || tree?.file(at: Settings.accessFileName) != nil
-    if await target.restrictsAccess() || hasRoles {
+    if await target.restrictsAccess() || hasRoles || !inputs.scope.only.isAll {
       record.withholdFileContents(live: actual.head, directory: inputs.source.directory)
     }
     // The fence lets only one reconciler write the record.
@@ -175,5 +176,18 @@ final class SourceStore {
     try transaction.put(record, at: key)
     _ = try await target.send(transaction)
     actual.refusals.insert(facts.commit)
+  }
+
+  /// Returns diagnostics for a daemon's logs and events. Those of a source with a filter quote no file, which may
+  /// have another environment's values.
+  func withholding(_ diagnostics: [Diagnostic], in commit: CommitID) -> [Diagnostic] {
+    guard inputs.options.isRepeated, !inputs.scope.only.isAll else { return diagnostics }
+    return diagnostics.map { diagnostic in
+      RefusalRecord.substitute(
+        for: diagnostic.message, code: diagnostic.code.rawValue, in: commit, live: actual.head,
+        directory: inputs.source.directory
+      ).map { Diagnostic(diagnostic.code, diagnostic.severity, at: diagnostic.span, $0) }
+        ?? diagnostic
+    }
   }
 }

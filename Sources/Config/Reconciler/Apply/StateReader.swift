@@ -49,6 +49,7 @@ struct StateReader {
     } else if actual.headRecord?.files != nil {
       actual.amendment = actual.headRecord
     }
+    actual.headRecord = actual.headRecord?.withScope(of: actual.amendment)
     actual.ownership.baseline = actual.headRevision
     try await readDecisions(into: &actual)
     return actual
@@ -59,8 +60,14 @@ struct StateReader {
     (actual.suspension, actual.suspensionRevision) = (nil, 0)
     actual.rejections = [:]
     actual.rejectionRevisions = [:]
+    actual.scopeChange = nil
+    actual.scopeChangeRevision = 0
     actual.correctionRevision = try await latestCorrection()
     for stored in try await records.all(matching: RecordQuery(rejectionsOf: source)) {
+      if stored.key.elementsEqual(ScopeChangeRecord.key(of: source).utf8) {
+        actual.scopeChange = try stored.decodedValue() as ScopeChangeRecord
+        actual.scopeChangeRevision = stored.modRevision
+      }
       guard let commit = stored.name.flatMap({ CommitID($0.item) }) else { continue }
       actual.rejections[commit] = try stored.decodedValue() as RejectionRecord
       actual.rejectionRevisions[commit] = stored.modRevision
@@ -141,13 +148,27 @@ struct StateReader {
     return heads
   }
 
+  /// Returns the records of the other sources' heads, with their current scopes, sorted by name.
+  func otherHeads() async throws -> [(name: String, record: CommitRecord)] {
+    var found: [(name: String, record: CommitRecord)] = []
+    for name in try await records.sources().sorted() where name != source {
+      guard let head: SourceStatus.Head = try await records.head(of: name),
+        let stored: StoredRecord = try await applications(of: head.commit, in: name)
+      else { continue }
+      let amendment: CommitRecord? =
+        stored.modRevision < head.revision
+        ? try await records.amendment(at: head.revision, of: name) : nil
+      found.append((name, try (stored.decodedValue() as CommitRecord).withScope(of: amendment)))
+    }
+    return found
+  }
+
   /// Checks that no other source publishes under the prefix.
   ///
   /// - Throws: `ReconcileError.overlaps` if another source does.
   func checkOverlap(_ prefix: ConfigPath, except delegated: DelegatedPrefixes) async throws {
-    for (name, commit) in try await heads().sorted(by: { $0.key < $1.key }) where name != source {
-      guard let other: CommitRecord = try await record(of: commit, in: name),
-        prefix.overlaps(other.path),
+    for (name, other) in try await otherHeads() {
+      guard prefix.overlaps(other.path),
         !delegated.covers(other.path), !other.delegated.covers(prefix)
       else { continue }
       throw ReconcileError.overlaps(

@@ -57,6 +57,21 @@ final class StepRunner {
     return report
   }
 
+  /// Applies the live files with the scope that an operator has set. During a suspension, a hold or a restore, that
+  /// waits, unless the next revision brings it along.
+  ///
+  /// - Returns: the errors if they are refused; otherwise nil.
+  func applyPendingScope() async throws -> [Diagnostic]? {
+    guard store.actual.isScopePending, store.actual.restore == nil,
+      [.following, .replaying].contains(store.actual.mode),
+      let files: LiveFiles = store.actual.liveFiles
+    else { return nil }
+    var publication: Publication = try await publication(restoring: CatchUp(files: files))
+    publication.changesScope = true
+    publication.replayEnd = store.actual.headRecord?.replayEnd
+    return try await publish(publication).map { store.withholding($0.errors, in: files.commit) }
+  }
+
   /// - Returns: false if there is nothing more to do.
   private func perform(_ step: Step, in backlog: Backlog) async throws -> Bool {
     switch step {
@@ -203,12 +218,11 @@ final class StepRunner {
     }
   }
 
-  /// - Returns: false if the files can't be written.
-  private func restore(_ catchUp: CatchUp) async throws -> Bool {
+  private func publication(restoring catchUp: CatchUp) async throws -> Publication {
     let files: LiveFiles = catchUp.files
     let keepsHead: Bool = files.commit == store.actual.head
     let named: CommitID = keepsHead ? files.rollbacks.last?.commit ?? files.commit : files.commit
-    let publication = Publication(
+    return Publication(
       facts: try await observer.reader.facts(of: named, after: store.actual.head),
       verdict: try await CommitJudge(inputs: inputs, live: store.history).verdict(
         onRestoring: files, after: store.actual.head),
@@ -216,6 +230,12 @@ final class StepRunner {
       carriedSecrets: catchUp.commits.flatMap(\.changedSecrets),
       files: files.isAhead || keepsHead ? files : nil, holdsConsumers: catchUp.mayLag,
       freezeOverride: observer.freezeOverride)
+  }
+
+  /// - Returns: false if the files can't be written.
+  private func restore(_ catchUp: CatchUp) async throws -> Bool {
+    let publication: Publication = try await publication(restoring: catchUp)
+    let named: CommitID = publication.facts.commit
     try await reportRefusals(among: catchUp.commits.filter { $0.id != named }[...])
     if let refusal = try await publish(publication) {
       try await refuse(publication.facts, for: refusal.errors)
@@ -351,7 +371,8 @@ final class StepRunner {
     reported.insert(facts.commit)
     candidates.memory.unrefused.remove(facts.commit)
     report.refused += 1
-    if facts.commit == inputs.tip { report.tipFindings = errors }
-    finished(facts, .refused(errors))
+    let shown: [Diagnostic] = store.withholding(errors, in: facts.commit)
+    if facts.commit == inputs.tip { report.tipFindings = shown }
+    finished(facts, .refused(shown))
   }
 }

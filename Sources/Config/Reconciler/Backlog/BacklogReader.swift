@@ -50,7 +50,7 @@ final class BacklogReader {
       guard let head: CommitID = files?.commit, (try? await inputs.source.hasFetched(head)) == true,
         let tree: SourceTree = try? await inputs.source.tree(of: head)
       else { return nil }
-      settings = readSettings(tree)
+      settings = inputs.files.settings(in: tree)
     }
     cache.rules = (next, settings)
     return settings

@@ -97,7 +97,7 @@ struct DriftCorrector {
   private func correctAccess(
     _ policy: AccessPolicy?, of head: CommitID, _ report: inout DriftReport
   ) async throws {
-    guard policy != nil || store.actual.access != nil else { return }
+    guard policy != nil || store.actual.access != nil, !inputs.scope.ignoresAccess else { return }
     let isUnfinished = policy != store.actual.access
     let matched: UInt64? = isUnfinished ? nil : store.actual.appliedAccess.matchedRevision
     let stored: StoredAccess

@@ -115,9 +115,9 @@ struct CommitJudge {
   /// - Throws: `ReconcileError.uncompiled` if the settings of the store's commit can't be read.
   func ruling(on facts: CommitFacts, after head: CommitID?) async throws -> Settings? {
     guard head != nil, let base = try await base(of: facts, head) else {
-      return readSettings(try await source.tree(of: facts.commit))
+      return files.settings(in: try await source.tree(of: facts.commit))
     }
-    guard let settings = readSettings(try await source.tree(of: base)) else {
+    guard let settings = files.settings(in: try await source.tree(of: base)) else {
       throw ReconcileError.uncompiled(
         "can't read configsync.yaml of the live commit \(base.short)")
     }

@@ -3,7 +3,8 @@ import RecordModel
 import Records
 
 extension StoreValidator {
-  /// Notes the keys that a commit inherits with a new prefix: those that a delegating source has written.
+  /// Notes the keys that a commit inherits with a new prefix: those that another source has written, and has
+  /// since delegated or removed from its scope.
   ///
   /// - Returns: the errors if the commit may not delete or declassify them.
   func takeOver(with verdict: CommitJudge.Verdict) async throws -> [Diagnostic] {
@@ -12,7 +13,9 @@ extension StoreValidator {
     var secrets: Set<ConfigPath> = []
     // A prefix that is taken back. Its last source has been removed, with the records of its writes.
     for (path, item) in settings.delegated == store.actual.delegated ? [:] : store.actual.items
-    where store.actual.delegated.contains(path) && !settings.delegated.contains(path) {
+    where store.actual.delegated.contains(path) && !settings.delegated.contains(path)
+      && settings.only.contains(path)
+    {
       if item.secrecy != .plain { secrets.insert(path) }
       if !store.actual.ownership.foreign.contains(item.key)
         || verdict.compilation.keySpace?[path] != nil
@@ -21,14 +24,12 @@ extension StoreValidator {
       }
     }
     let hasNewKeys: Bool =
-      store.actual.headRecord?.path != settings.prefix && !store.actual.ownership.foreign.isEmpty
-    for (name, commit) in hasNewKeys ? try await store.reader.heads() : [:]
-    where name != store.actual.source {
-      guard let outer: CommitRecord = try await store.reader.record(of: commit, in: name) else {
-        continue
-      }
+      (store.actual.headRecord?.path != settings.prefix || store.actual.isScopePending)
+      && !store.actual.ownership.foreign.isEmpty
+    for (name, outer) in hasNewKeys ? try await store.reader.otherHeads() : [] {
       let items: [ConfigPath: StoredItem] = store.actual.items.filter { path, item in
-        outer.delegated.contains(path) && path.isInside(settings.prefix)
+        (outer.delegated.contains(path) || !outer.scope.only.contains(path))
+          && path.isInside(settings.prefix) && settings.only.contains(path)
           && !settings.delegated.contains(path) && !store.actual.isOwned(item)
       }
       let entries: [Int64: AuditEntry] = try await store.reader.records.entries(

@@ -50,7 +50,7 @@ final class StoreValidator {
     if case let errors = try await takeOver(with: verdict), !errors.isEmpty {
       return .invalid(errors, given: [])
     }
-    if let error: Diagnostic = await undefinedCheck(in: settings) {
+    if let error: Diagnostic = await undefinedCheck(in: verdict.compilation) {
       return .invalid([error], given: [])
     }
     let roles: AccessPlan? = try await access.planAccess(settings.access)
@@ -98,19 +98,20 @@ final class StoreValidator {
   }
 
   /// Returns an error if a commit names a check that this reconciler lacks, which would stall every later rollout.
-  private func undefinedCheck(in settings: Settings) async -> Diagnostic? {
+  private func undefinedCheck(in compilation: Compilation) async -> Diagnostic? {
     // A single run without a config file can't know the checks of the source's daemon.
     guard inputs.rollout.settings == nil,
       inputs.options.isRepeated || !inputs.rollout.checks.isEmpty
     else {
       return nil
     }
-    var missing: [String] = (settings.rollout?.allChecks ?? []).filter {
+    var missing: [String] = (compilation.settings.rollout?.allChecks ?? []).filter {
       inputs.rollout.checks[$0] == nil
     }
+    if !missing.isEmpty { missing = missing.filter(compilation.rolloutChecks.contains) }
     // A check that has gone missing since must not refuse other commits, such as a rollback.
-    if !missing.isEmpty, let live = await store.compileLive()?.settings.rollout {
-      missing.removeAll(where: live.allChecks.contains)
+    if !missing.isEmpty, let live: Set<String> = await store.compileLive()?.rolloutChecks {
+      missing.removeAll(where: live.contains)
     }
     return missing.first.map { name in
       Diagnostic(
@@ -138,5 +139,16 @@ final class StoreValidator {
       guard case .overlaps = error, store.actual.head != nil else { throw error }
       return Diagnostic(.configInvalid, at: SourceSpan(file: Settings.fileName), "\(error)")
     }
+  }
+}
+
+extension Compilation {
+  /// The checks that the source's rollouts can run. With a filter, those are the checks of its own staged keys.
+  fileprivate var rolloutChecks: Set<String> {
+    guard let rollout: RolloutSettings = settings.rollout else { return [] }
+    guard !settings.only.isAll, let keySpace else { return Set(rollout.allChecks) }
+    let staged = Set(
+      keySpace.items.compactMap { rollout.stagedFolder(of: Array($0.key.text.utf8)) })
+    return Set(staged.flatMap(rollout.checks))
   }
 }

@@ -6,12 +6,12 @@ extension SourceReconciler {
   ///
   /// They come from Git and not from the store's marks, which may be missing or unreadable.
   func addingTypes(
-    to changes: [ReconcilePlan.Change], from live: LiveFiles?, to last: LiveFiles?
+    to changes: [ReconcilePlan.Change], from live: LiveFiles?, to last: LiveFiles?,
+    in history: FileHistory
   ) async -> [ReconcilePlan.Change] {
     // If the source lacks a commit, the plan shows only bytes.
-    let history = FileHistory(of: source, cache: cache)
     guard let last, last != live, let tree: SourceTree = try? await history.tree(of: last),
-      case let after = compileValues(tree, cache: cache), let keys = after.keySpace,
+      case let after = compileValues(tree, cache: history.cache), let keys = after.keySpace,
       after.settings.publishesTypes,
       let before: KeySpace = live == nil ? .empty : try? await history.keys(of: live ?? last)
     else { return changes }

@@ -7,6 +7,8 @@ struct DesiredMarks: Sendable {
   var keys: KeySpace
   var prefix: ConfigPath
   var delegated: DelegatedPrefixes
+  /// The marks of other keys are left alone.
+  var only: KeyFilter = .all
 }
 
 extension DesiredMarks {
@@ -14,6 +16,7 @@ extension DesiredMarks {
     self.keys = settings.publishesTypes ? keys : .empty
     prefix = settings.prefix
     delegated = settings.delegated
+    only = settings.only
   }
 }
 
@@ -90,7 +93,8 @@ struct StoredMarks: Sendable {
     let edits: [(key: [UInt8], edit: MarkEdit)] = subjects.compactMap { subject in
       let stored: [UInt8]? = values[subject]
       guard stored != wanted[subject]?.stored, !locked.contains(subject),
-        !desired.delegated.contains(key: subject.liveKey)
+        !desired.delegated.contains(key: subject.liveKey),
+        desired.only.contains(key: subject.liveKey)
       else { return nil }
       if case .key(let path) = subject, desired.keys[path] == nil, isForeign(path) { return nil }
       let old: TypeMark? = stored.flatMap(TypeMark.init(stored:))

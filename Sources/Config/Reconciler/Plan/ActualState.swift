@@ -10,13 +10,20 @@ public struct ActualState: Sendable {
   public var headRevision: Int64 = 0
   /// The record of `head`; nil if there is none.
   var headRecord: CommitRecord? {
-    didSet { delegated = headRecord?.delegated ?? DelegatedPrefixes() }
+    didSet {
+      delegated = headRecord?.delegated ?? DelegatedPrefixes()
+      scope = headRecord?.scope ?? .whole
+    }
   }
+  private var scope: SourceScope = .whole
   /// The revision at which the head moved to its commit. An amendment writes the head again.
   var appliedRevision: Int64 = 0
   /// See `CommitRecord.files`.
   var amendment: CommitRecord?
   private(set) var delegated = DelegatedPrefixes()
+  /// The operator's latest change of the scope, and its revision; nil and 0 once the head's record has that scope.
+  var scopeChange: ScopeChangeRecord?
+  var scopeChangeRevision: Int64 = 0
   /// The revision of the latest correction; 0 if there was none.
   var correctionRevision: Int64 = 0
   var origin = StoreOrigin()
@@ -88,6 +95,7 @@ public struct ActualState: Sendable {
   /// - Precondition: the item is one of `items`.
   public func isOwned(_ item: StoredItem) -> Bool {
     !ownership.foreign.contains(item.key) && !delegated.contains(key: item.key)
+      && (scopeChange?.scope ?? scope).only.contains(key: item.key)
   }
 
   /// Returns true if the source owns a key, and the key has this value.
@@ -118,7 +126,13 @@ extension ActualState {
     ownership.add(commitAt: revision, keeping: items.values)
     headRevision = revision
     amendment = record.files == nil ? nil : record
-    guard !keepsHead(at: record.files) else { return }
+    if record.scope.ignoresAccess { appliedAccess = AppliedAccess() }
+    guard !keepsHead(at: record.files) else {
+      headRecord = headRecord?.withScope(of: record)
+      return
+    }
+    scopeChange = nil
+    scopeChangeRevision = 0
     refusals = []
     head = plan.commit
     headRecord = record

@@ -81,6 +81,7 @@ extension SourceReconciler {
   {
     let base: CommitID = files.commit
     let store = PlanningTarget(over: nil)
+    let cache: CompileCache = cache(for: options)
     let tree: SourceTree? = try await FileHistory(of: source, cache: cache).tree(of: files)
     let compilation: Compilation =
       if let tree { compileValues(tree, cache: cache) } else {
@@ -92,7 +93,7 @@ extension SourceReconciler {
     }
     let actual = ActualState(source: options.name ?? compilation.settings.name)
     let facts = try await source.facts(of: base)
-    let policy = compilation.settings.access
+    let policy = options.scope?.ignoresAccess == true ? nil : compilation.settings.access
     let access = AccessPlan(
       from: try await store.access(unlessAt: nil) ?? StoredAccess(), after: AppliedAccess(),
       to: policy)
@@ -106,6 +107,7 @@ extension SourceReconciler {
     var record: CommitRecord = first.record(
       facts, signedBy: nil, prefix: compilation.settings.prefix)
     record.directory = source.directory
+    record.scope = options.scope ?? .whole
     record.files = files.isAhead ? files : nil
     let transaction = try first.transaction(
       record,
@@ -147,13 +149,15 @@ extension SourceReconciler {
     var options = options
     options.plansAhead = true
     var planner = SourceReconciler(
-      source: source, target: store, clock: clock, cache: cache, secrets: secrets)
+      source: source, target: store, clock: clock, cache: cache(for: options), secrets: secrets)
     planner.rollout = rollout
     var commits: [ReconcilePlan.Commit] = []
     let tip = try await source.tip()
     let name = try await planner.name(options)
     let reader = StateReader(target: store, source: name)
     let head = try await reader.head()
+    if options.scope == nil { options.scope = try await reader.read().expectedScope }
+    let history = FileHistory(of: source, cache: cache(for: options))
     let report = try await planner.run(
       options,
       finished: { facts, result in
@@ -169,15 +173,16 @@ extension SourceReconciler {
     var live: CommitRecord?
     if let head { live = try await reader.record(of: head.commit) }
     let redaction = try await PlanRedaction(
-      before: keysWithSecrets(of: report.initialFiles, reader),
-      after: keysWithSecrets(of: report.files, reader),
+      before: keysWithSecrets(of: report.initialFiles, reader, in: history),
+      after: keysWithSecrets(of: report.files, reader, in: history),
       formerSecrets: (live?.changes?.clearSecrets ?? []) + (live?.lineage?.clearSecrets ?? []))
     let changes = store.changes(redaction)
     let resealed = redaction.resealed(besides: changes)
     return ReconcilePlan(
       version: ReconcilePlan.currentVersion, source: report.source, head: head?.commit,
       headRevision: head?.revision ?? 0, tip: tip, commits: commits,
-      changes: await addingTypes(to: changes, from: report.initialFiles, to: report.files),
+      changes: await addingTypes(
+        to: changes, from: report.initialFiles, to: report.files, in: history),
       access: store.accessChanges.isEmpty ? nil : store.accessChanges,
       drifted: report.drift.corrected.map(\.path.text),
       leftDrifted: (report.drift.reported + report.drift.contested).map(\.path.text),

@@ -16,7 +16,7 @@ extension RevisionWriter {
     let written: [ConfigPath] = plan.puts.map(\.path) + plan.deletes
     // Readers look up unchanged keys in earlier records, which don't explain them in these cases.
     var previous: KeySpace?
-    if application == .first, store.actual.mode != .overridden {
+    if application == .first, store.actual.mode != .overridden, !store.actual.isScopePending {
       previous =
         if let known = store.actual.published { known } else { await store.compileLive()?.keySpace }
     }

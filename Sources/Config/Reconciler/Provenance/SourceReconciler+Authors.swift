@@ -22,7 +22,7 @@ extension SourceReconciler {
     // The source may be removed during the search.
     guard let stored: StoredItem = try await target.item(recordKey) else { return }
     try await source.withWholeHistory { source in
-      let cache = CompileCache()
+      let cache: CompileCache = CompileCache().publishing(only: record.scope.only)
       let applied = ValueProbe.Snapshot(
         compiling: try await source.tree(of: record.facts.commit), cache: cache)
       var found = Provenance()

@@ -25,7 +25,7 @@ struct CatchUpSearch {
   func forEmptyStore() async throws -> CatchUp {
     let latest = CatchUp(files: LiveFiles(inputs.tip))
     let tree: SourceTree = try await inputs.source.tree(of: inputs.tip)
-    let settings: Settings? = readSettings(tree)
+    let settings: Settings? = inputs.files.settings(in: tree)
     // Otherwise the latest commit is live whatever came before it.
     guard !inputs.options.lacksHistory,
       try settings?.looksBack != false || inputs.clock.freeze(by: settings?.freezes ?? []) != nil

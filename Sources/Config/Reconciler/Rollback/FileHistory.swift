@@ -75,6 +75,13 @@ package struct FileHistory: Sendable {
     return plan.tree
   }
 
+  /// Returns the settings of some files, with the freezes that hold this source; nil if they can't be read.
+  func settings(in tree: SourceTree) -> Settings? {
+    let settings: Settings? = readSettings(tree)
+    guard !cache.only.isAll, settings?.freezes.isEmpty == false else { return settings }
+    return compileValues(tree, cache: cache).settings
+  }
+
   func compile(_ tree: SourceTree) throws -> Compilation {
     try Task.checkCancellation()
     Watchdog.noteProgress()

@@ -63,9 +63,11 @@ struct PlanRedaction {
 
 extension SourceReconciler {
   /// Returns `PlanRedaction.before` or `.after` for some live files.
-  func keysWithSecrets(of files: LiveFiles?, _ reader: StateReader) async throws -> KeySpace? {
+  func keysWithSecrets(of files: LiveFiles?, _ reader: StateReader, in history: FileHistory)
+    async throws -> KeySpace?
+  {
     guard let files, try await reader.record(of: files.commit)?.secrets != nil || files.isAhead
     else { return .empty }
-    return try? await FileHistory(of: source, cache: cache).keys(of: files)
+    return try? await history.keys(of: files)
   }
 }

@@ -3,6 +3,7 @@ package struct DecisionRecord: Hashable, Sendable, Codable {
   package enum Action: String, Sendable, Codable {
     case suspend, resume, reject, abort, approve, skip, retry, retire
     case forceResume = "resume --force"
+    case setScope = "source set"
   }
 
   package let action: Action

@@ -46,6 +46,7 @@ struct CandidateWriter {
       record.freezeOverride = inputs.options.freezeOverride
       edits.fences = [claim, StoreTransaction.Fence(key: records.current.key, modRevision: 0)]
       edits.fences += batch.map { store.actual.rejectionFence(of: $0.commit) }
+      edits.fences.append(store.actual.scopeFence)
       edits.puts.append((records.current.key, try ReservedKeys.encode(record)))
       edits.deletes = [claim.key]
       do {
