@@ -72,6 +72,7 @@ public struct ReconcilerDaemon: Sendable {
         name: entry.name, history: entry.history, requiresSignatures: entry.requiresSignatures,
         drift: entry.drift)
       options.compilesAhead = true
+      options.scope = entry.scope
       var followed: FollowedSource = FollowedSource(
         name: entry.name, cache: try cache(entry.name), options: options,
         secrets: entry.secrets, interval: entry.interval, stallTimeout: stallTimeout, logger: logger

@@ -18,6 +18,8 @@ struct MemberSourceOptions: ParsableArguments {
 
   @Option(help: SourceDirectory.help) var path: SourceDirectory = .root
 
+  @OptionGroup var scope: ScopeOptions
+
   @Option(help: "The branch, tag or commit to follow in --repo.")
   var rev: String?
 
@@ -41,6 +43,10 @@ struct MemberSourceOptions: ParsableArguments {
       throw ValidationError("--repo and --source-config can't be combined")
     }
     guard path.isRoot || !url.isEmpty else { throw ValidationError("--path requires --repo") }
+    guard scope.isEmpty || !url.isEmpty else {
+      throw ValidationError(
+        "--only and --access require --repo; with --source-config, set them in that file")
+    }
     guard sourceUser.isEmpty == sourcePasswordFile.isEmpty else {
       throw ValidationError("--source-user and --source-password-file must be used together")
     }
@@ -82,8 +88,10 @@ struct MemberSourceOptions: ParsableArguments {
     }
     var file = DaemonFile()
     file.sources = [DaemonFile.Source(name: "default", url: url)]
+    var options = ReconcileOptions()
+    options.scope = try scope.scope()
     let followed = FollowedSource(
-      name: "default", cache: .init(), options: .init(), interval: file.sources[0].interval,
+      name: "default", cache: .init(), options: options, interval: file.sources[0].interval,
       logger: logger
     ) {
       try opener.open(

@@ -54,7 +54,7 @@ struct ApplyCommand: AsyncParsableCommand {
     let source = try repository.open(
       branch: rev ?? "HEAD", history: arguments.history, trusting: trust.signers)
     let cache = try cache.makeCache()
-    var options = arguments.options()
+    var options = try arguments.options()
     if let duringFreeze {
       options.freezeOverride = .init(by: cluster.operatorName, reason: duringFreeze)
     }

@@ -156,7 +156,7 @@ struct DevCommand: AsyncParsableCommand {
     var file: DaemonFile = DaemonFile()
     file.sources = [DaemonFile.Source(name: "default", url: source.repository.path)]
     // The guards that protect a shared cluster from a rewritten or switched branch are off.
-    var options: ReconcileOptions = arguments.options()
+    var options: ReconcileOptions = try arguments.options()
     let repository: GitRepository = source.repository
     // The repository may have no commit yet, or no working tree.
     let declared: Settings? =

@@ -165,7 +165,7 @@ struct PlanCommand: AsyncParsableCommand {
     // Only a saved plan can change the store.
     opened.presumesDefaultBranch = out == nil
     let source: GitConfigSource = opened
-    let options: ReconcileOptions = arguments.options()
+    let options: ReconcileOptions = try arguments.options()
     let secrets = try secrets.settings()
     let rollout: Reconciler.RolloutOptions = try arguments.rollout.config(of: arguments.name)
       .options

@@ -28,6 +28,8 @@ struct ReconcileArguments: ParsableArguments {
   @Option(name: .customLong("name"), help: .hidden)
   var formerSource: String?
 
+  @OptionGroup var scope: ScopeOptions
+
   @Option(help: "Which commits to apply on the first sync: head, full or since=REVISION.")
   var history = HistoryMode.head
 
@@ -58,11 +60,12 @@ struct ReconcileArguments: ParsableArguments {
 
   var name: String? { source ?? formerSource }
 
-  func options() -> ReconcileOptions {
+  func options() throws -> ReconcileOptions {
     var options = ReconcileOptions(
       name: name, history: history, acceptsRewrite: acceptRewrite,
       requiresSignatures: requireSignatures, drift: drift)
     options.acceptsLostHead = acceptLostHead
+    options.scope = try scope.scope()
     options.compilesAhead = true
     return options
   }

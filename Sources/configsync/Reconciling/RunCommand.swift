@@ -98,6 +98,11 @@ struct RunCommand: AsyncParsableCommand {
         throw ValidationError(
           "--path can't be used with --config; set 'path' for each source in the config file")
       }
+      guard arguments.scope.isEmpty else {
+        throw ValidationError(
+          "--only and --access can't be used with --config; set them for each source in the config file"
+        )
+      }
       guard secrets.isEmpty else {
         throw ValidationError(
           "secret flags can't be used with --config; set 'secrets' for each source in the "
@@ -165,7 +170,7 @@ struct RunCommand: AsyncParsableCommand {
       let opened = try repository.open(
         branch: formerRev ?? rev, history: arguments.history, trusting: trust.signers)
       var followed = FollowedSource(
-        name: file.sources[0].name, cache: try cache.makeCache(), options: arguments.options(),
+        name: file.sources[0].name, cache: try cache.makeCache(), options: try arguments.options(),
         secrets: try secrets.settings(), interval: interval.duration,
         stallTimeout: stallTimeout.duration, logger: logger
       ) { opened }
@@ -188,6 +193,7 @@ struct RunCommand: AsyncParsableCommand {
     var source = DaemonFile.Source(name: arguments.name ?? "default", url: repository.repo)
     source.branch = formerRev ?? rev
     source.directory = repository.path
+    source.scope = try arguments.scope.scope() ?? .whole
     source.interval = interval.duration
     source.credentials = repository.credentials
     source.requiresSignatures = arguments.requireSignatures

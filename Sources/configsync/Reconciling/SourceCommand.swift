@@ -6,8 +6,8 @@ import Records
 
 struct SourceCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "source", abstract: "List, retire and remove sources.",
-    subcommands: [List.self, Retire.self, Remove.self])
+    commandName: "source", abstract: "List, change, retire and remove sources.",
+    subcommands: [List.self, SetScope.self, Retire.self, Remove.self])
 
   struct List: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,3 +1,4 @@
+package import ConfigModel
 public import GitSource
 public import Identity
 public import Reconciler
@@ -12,6 +13,7 @@ public struct DaemonFile: Sendable {
     public var url: String
     public var branch = "HEAD"
     public var directory: SourceDirectory = .root
+    package var scope: SourceScope = .whole
     public var credentials = GitCredentials()
     public var interval = Duration.seconds(30)
     public var history = HistoryMode.head
@@ -52,11 +54,13 @@ public struct DaemonFile: Sendable {
 
   public init() {}
 
-  /// Returns the names of a source and of the sources in other directories of its repository, so that
-  /// one webhook serves them all.
+  /// Returns the names of a source and of the sources with other directories or prefixes of its repository,
+  /// so that one webhook serves them all.
   func sourcesNotified(byHookOf name: String) -> Set<String> {
     guard let own: Source = sources.first(where: { $0.name == name }) else { return [name] }
     return Set(
-      sources.filter { $0.url == own.url && $0.directory != own.directory }.map(\.name) + [name])
+      sources.filter {
+        $0.url == own.url && ($0.directory != own.directory || $0.scope.only != own.scope.only)
+      }.map(\.name) + [name])
   }
 }

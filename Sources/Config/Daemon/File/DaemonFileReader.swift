@@ -123,6 +123,8 @@ public struct DaemonFileReader: SettingsFileReader {
         }
       case "branch": source.branch = text(member.value, "branch") ?? "HEAD"
       case "path": source.directory = directory(member.value)
+      case "only": source.scope.only = only(member.value)
+      case "access": source.scope.ignoresAccess = ignoresAccess(member.value)
       case "interval": source.interval = interval(member.value) ?? source.interval
       case "drift": source.drift = self.drift(member.value) ?? drift
       case "history": source.history = history(member.value)
@@ -135,13 +137,30 @@ public struct DaemonFileReader: SettingsFileReader {
         unknown(
           member,
           among: [
-            "branch", "checks", "credentials", "drift", "history", "interval", "name", "path",
+            "access", "branch", "checks", "credentials", "drift", "history", "interval", "name",
+            "only", "path",
             "proxy", "rollout", "secrets", "selectionTTL", "signatures", "url",
           ])
       }
     }
     source.rollout = rolloutConfig(of: value)
     file.sources.append(source)
+  }
+
+  private mutating func only(_ value: ConfigValue) -> KeyFilter {
+    do {
+      return try KeyFilter(list: value)
+    } catch {
+      invalid(value.span, "only: \(error)")
+      return .all
+    }
+  }
+
+  private mutating func ignoresAccess(_ value: ConfigValue) -> Bool {
+    if ![.string("apply"), .string("ignore")].contains(value.content) {
+      invalid(value.span, "access must be 'apply' or 'ignore'")
+    }
+    return value.content == .string("ignore")
   }
 
   private mutating func directory(_ value: ConfigValue) -> SourceDirectory {

@@ -20,7 +20,7 @@ struct MergeCheck: Sendable {
   /// True if the reconciler requires signatures even where the repository does not.
   let requiresSignatures: Bool
   /// A cache that is separate from the reconciler's, since its input is untrusted.
-  let cache: CompileCache = CompileCache()
+  let cache: CompileCache
 
   /// Returns the status for the head of a pull request.
   ///

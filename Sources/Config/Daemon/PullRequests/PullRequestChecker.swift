@@ -1,3 +1,4 @@
+import Compiler
 import ConfigSyncClient
 import GitSource
 import HostSystem
@@ -176,7 +177,8 @@ actor PullRequestChecker {
       ?? MergeCheck(
         clone: BranchClone(
           of: source.url, with: source.credentials, in: directory, directory: source.directory),
-        context: context, signers: signers, requiresSignatures: source.requiresSignatures)
+        context: context, signers: signers, requiresSignatures: source.requiresSignatures,
+        cache: CompileCache().publishing(only: source.scope.only))
     check = opened
     return opened
   }
