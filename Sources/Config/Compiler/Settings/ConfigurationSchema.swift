@@ -65,6 +65,10 @@ public enum ConfigurationSchema {
                 "description": "A JSON Schema, relative to configsync.yaml.",
                 "type": "string", "minLength": 1
               },
+              "sealTo": {
+                "description": "The public key file to which the values in these files are sealed, relative to configsync.yaml.",
+                "type": "string", "pattern": "^(?!/)(?!(.*/)?\\.\\./).*\\.pub$", "default": ".configsync.pub"
+              },
               "syntax": {
                 "description": "The file's format, regardless of its extension.",
                 "enum": ["json", "jsonc", "yaml", "toml", "properties", "env", "ini"]

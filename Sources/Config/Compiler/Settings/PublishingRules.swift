@@ -20,10 +20,10 @@ struct PublishingRules {
     return name
   }
 
-  /// Returns whether configsync.yaml uses the file as a policy or a schema, so that it is not
-  /// published.
+  /// Returns whether configsync.yaml uses the file as a policy, a schema or a public key file, so
+  /// that it is not published.
   func isNamed(_ path: String) -> Bool {
-    isPolicy(path)
+    isPolicy(path) || settings.sealingRules.contains { $0.keyFile == path }
       || settings.files.contains { $0.schema?.target == .file(ConfigPath(escaped: path)) }
   }
 

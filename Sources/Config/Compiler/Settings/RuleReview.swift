@@ -41,7 +41,28 @@ struct RuleReview {
         : plan.documents.contains { rule.match.matches($0.rulePath) }
       if !isUsed {
         warnings.append(
-          overruled.contains(index) ? warning(ofOverruled: rule) : warning(ofUnmatched: rule))
+          overruled.contains(index)
+            ? warning(ofOverruled: rule) : warning(ofUnmatched: rule.match, at: rule.place))
+      }
+    }
+    checkSealingRules(in: tree)
+  }
+
+  /// Warns of each `sealTo` that applies to no file: after a typo, secrets would be sealed to other keys.
+  private mutating func checkSealingRules(in tree: SourceTree) {
+    guard !settings.sealingRules.isEmpty else { return }
+    let matches: [[Int]] = tree.files.map { settings.sealingRuleIndices(matching: $0.path) }
+    let applied = Set(matches.compactMap(\.first))
+    let matched = Set(matches.joined())
+    for (index, rule) in settings.sealingRules.enumerated() where !applied.contains(index) {
+      if matched.contains(index) {
+        warnings.append(
+          Diagnostic(
+            .configUnused, .warning, at: rule.place,
+            "'sealTo' has no effect for '\(rule.match.pattern)'",
+            hint: "an earlier rule with 'sealTo' matches each of its files; move this one up"))
+      } else if !settings.files.contains(where: { $0.place == rule.place }) {
+        warnings.append(warning(ofUnmatched: rule.match, at: rule.place))
       }
     }
   }
@@ -112,8 +133,8 @@ struct RuleReview {
         : "its files are raw or not published, so they can't be validated")
   }
 
-  private func warning(ofUnmatched rule: Settings.FileRule) -> Diagnostic {
-    let pattern: String = rule.match.pattern
+  private func warning(ofUnmatched match: Glob, at place: SourceSpan) -> Diagnostic {
+    let pattern: String = match.pattern
     let root: String = settings.root
     let hint: String =
       if ConfigPath.segments(of: pattern).contains(where: { $0.hasPrefix(".") }) {
@@ -126,6 +147,6 @@ struct RuleReview {
         "paths are relative to the root, '\(root)'"
       }
     return Diagnostic(
-      .configUnused, .warning, at: rule.place, "no file matches '\(pattern)'", hint: hint)
+      .configUnused, .warning, at: place, "no file matches '\(pattern)'", hint: hint)
   }
 }

@@ -67,6 +67,7 @@ public struct Settings: Sendable {
   /// The formats of ciphertext that services decrypt themselves.
   var allowedCiphertext: Set<CiphertextFormat> = []
   var files: [FileRule] = []
+  var sealingRules: [SealingRule] = []
   /// True if every schema's errors refuse a commit, and a rule with only a schema publishes nothing.
   var enforcesSchemas: Bool = false
   /// In the order of configsync.yaml.
@@ -316,7 +317,7 @@ struct SettingsReader {
       case ("encode", _): encoding = self.encoding(member.value)
       case ("ignore", .boolean(let flag)): isIgnored = flag
 
-      case ("checkFlags", .boolean), ("trim", .boolean), ("extension", _): break
+      case ("checkFlags", .boolean), ("trim", .boolean), ("extension", _), ("sealTo", _): break
       case ("ignore", _), ("checkFlags", _), ("trim", _):
         invalid(member.value.span, "\(member.key) must be true or false")
       case ("nulls", _): nulls = self.nulls(member.value)
@@ -327,21 +328,17 @@ struct SettingsReader {
           member,
           among: SettingsReader.readingKeys.union([
             "match", "encode", "ignore", "schema", "nulls",
-            "checkFlags", "trim", "extension",
+            "checkFlags", "trim", "extension", "sealTo",
           ]))
       }
     }
-    if let schema, encoding == .raw || isIgnored {
-      invalid(
-        schema.span,
-        "a file that is \(isIgnored ? "ignored" : "raw") can't be validated against a schema",
-        hint: "encode it as leaf or document, or remove the schema")
-    }
+    check(schema, encoding: encoding, isIgnored: isIgnored)
     check(reading, encoding, at: value.span)
     if encoding == nil { warnOfDefault(reading, schema, at: value.span) }
     reading.trims = trims(value, encoding: encoding)
     reading.fileExtension = fileExtension(in: value)
-    if let match {
+    readSealing(of: value, matching: match)
+    if let match, Set(members.map(\.key)) != ["match", "sealTo"] {
       settings.files.append(
         Settings.FileRule(
           match: match, encoding: encoding, isIgnored: isIgnored, schema: schema,
@@ -349,6 +346,16 @@ struct SettingsReader {
           checksFlags: value["checkFlags"]?.content != .boolean(false),
           place: value["match"]?.span ?? value.span))
     }
+  }
+
+  private mutating func check(
+    _ schema: NamedSchema?, encoding: Settings.Encoding?, isIgnored: Bool
+  ) {
+    guard let schema, encoding == .raw || isIgnored else { return }
+    invalid(
+      schema.span,
+      "a file that is \(isIgnored ? "ignored" : "raw") can't be validated against a schema",
+      hint: "encode it as leaf or document, or remove the schema")
   }
 
   private mutating func readLimits(_ value: ConfigValue) {
