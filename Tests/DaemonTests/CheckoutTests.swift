@@ -76,7 +76,9 @@ import Testing
   }
 
   @Test func invalidSettingsDifferFromAMissingPublicKey() throws {
-    let missing = #expect(throws: OperationError.self) { try checkout().publicKeys() }
+    let missing = #expect(throws: OperationError.self) {
+      try checkout().publicKeys(for: "app/a.yaml")
+    }
     #expect(missing?.kind == .unknown)
     try git.write(["configsync.yaml": "apiVersion: [\n"])
     let error = #expect(throws: OperationError.self) { try checkout() }

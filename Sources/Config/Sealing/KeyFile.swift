@@ -3,11 +3,14 @@ import Foundation
 
 /// A file with one key on each line. `#` begins a comment.
 package enum KeyFile {
-  /// The file at the top of a repository that has its public keys.
+  /// The file at the top of a repository that has its public keys, unless `sealTo` names another.
   package static let publicName = ".configsync.pub"
 
+  /// - Parameter name: the file's name in messages.
   /// - Throws: `SecretFailure` if there is no key, too many, or a line that is no public key.
-  package static func publicKeys(in text: String) throws(SecretFailure) -> [PublicSealingKey] {
+  package static func publicKeys(in text: String, named name: String = publicName)
+    throws(SecretFailure) -> [PublicSealingKey]
+  {
     var keys: [PublicSealingKey] = []
     for (number, line) in lines(of: text) {
       guard let key = PublicSealingKey(line) else {
@@ -15,14 +18,14 @@ package enum KeyFile {
           PrivateSealingKey(line) == nil
           ? "is not a valid public key"
           : "is a private key: remove it, and rotate it if it was committed"
-        throw SecretFailure(.invalid, "line \(number) of \(publicName) \(problem)")
+        throw SecretFailure(.invalid, "line \(number) of \(name) \(problem)")
       }
       if !keys.contains(key) { keys.append(key) }
     }
     guard (1...SealedValue.mostRecipients).contains(keys.count) else {
       throw SecretFailure(
         .invalid,
-        "\(publicName) has \(keys.count) keys, but must have between 1 and "
+        "\(name) has \(keys.count) keys, but must have between 1 and "
           + "\(SealedValue.mostRecipients)")
     }
     return keys

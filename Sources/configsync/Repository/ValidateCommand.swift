@@ -135,7 +135,8 @@ struct ValidateCommand: AsyncParsableCommand {
     for index in reviewed.diagnostics.indices where errors.contains(reviewed.diagnostics[index]) {
       reviewed.diagnostics[index].severity = .error
     }
-    reviewed.diagnostics += reviewed.keySpace?.outdatedSeals(in: judged.tree) ?? []
+    reviewed.diagnostics +=
+      reviewed.keySpace?.outdatedSeals(in: judged.tree, settings: reviewed.settings) ?? []
     return reviewed
   }
 

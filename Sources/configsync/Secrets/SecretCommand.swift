@@ -5,8 +5,8 @@ struct SecretCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "secret", abstract: "Manage sealed (encrypted) secrets in the repository.",
     discussion: """
-      Anyone can seal a value with the public keys in .configsync.pub. Decrypting it requires a \
-      private key.
+      Anyone can seal a value with the public keys in .configsync.pub, or in the file that \
+      'sealTo' names in configsync.yaml. Decrypting it requires a private key.
 
       Examples:
         configsync secret keygen --out ~/acme.key --recovery-out ~/acme-recovery.key

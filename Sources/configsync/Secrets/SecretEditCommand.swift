@@ -27,7 +27,8 @@ struct SecretEditCommand: ParsableCommand {
 
   func run() throws {
     let folder = try SealingFolder(repository.open())
-    let (original, recipients) = (try folder.read(file, absence: .isEmpty), try folder.publicKeys())
+    let original = try folder.read(file, absence: .isEmpty)
+    let recipients = try folder.publicKeys(for: original.path)
     try original.checkIsPublished()
     guard !original.isOfSOPS else {
       throw CommandFailure(
@@ -35,8 +36,14 @@ struct SecretEditCommand: ParsableCommand {
     }
     let keys = try keys.settings().privateKeys()
     var opened: [[String]: Plaintext] = [:]
+    let keyFiles = PublicKeyFiles(in: folder.tree, settings: folder.settings)
     for leaf in original.secrets where !original.hasMoved(leaf) {
-      opened[leaf.path] = try? leaf.sealed?.open(with: keys)
+      guard let value = leaf.sealed else { continue }
+      // Renaming an opened value reseals it, which must not hand it to another key file's keys.
+      if case .foreign? = keyFiles.mismatch(of: value, in: original.path, expecting: recipients) {
+        continue
+      }
+      opened[leaf.path] = try? value.open(with: keys)
     }
     let copy = ReadableCopy(of: original, showing: opened)
     var text = copy.text

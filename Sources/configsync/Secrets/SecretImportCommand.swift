@@ -22,11 +22,11 @@ struct SecretImportCommand: AsyncParsableCommand {
 
   func run() async throws {
     let folder = try SealingFolder(repository.open())
-    let recipients = try folder.publicKeys()
     var opener = SecretOpener(try keys.settings())
     for name in files {
       let file = try folder.read(name)
       guard file.isOfSOPS else { throw CommandFailure(.no, "\(file.path) is not a SOPS file") }
+      let recipients = try folder.publicKeys(for: file.path)
       var sealed: [(leaf: EditableFile.Leaf, value: SealedValue)] = []
       for leaf in file.secrets {
         guard case .sops? = leaf.secret, let type = leaf.type else { continue }

@@ -1,19 +1,14 @@
 import ArgumentParser
-import Compiler
 import Daemon
-import Foundation
-import HostSystem
-import KeyServices
-import RecordModel
 import Sealing
 
 struct SecretKeygenCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "keygen", abstract: "Generate a repository's encryption keys.",
     discussion: """
-      Writes the private key to --out and the public keys to .configsync.pub, which you should \
-      commit. Each value is also sealed to a recovery key, so it can be recovered if the primary \
-      key is lost.
+      Writes the private key to --out and the public keys to .configsync.pub or --seal-to, which \
+      you should commit. Each value is also sealed to a recovery key, so it can be recovered if \
+      the primary key is lost.
 
       Example:
         configsync secret keygen --out ~/acme.key --recovery-out ~/acme-recovery.key
@@ -23,6 +18,12 @@ struct SecretKeygenCommand: ParsableCommand {
 
   @Option(help: "The private key file to create, outside the repository.")
   var out: String
+
+  @Option(
+    help: ArgumentHelp(
+      "The public key file to write, as 'sealTo' names it. Default: .configsync.pub.",
+      valueName: "file"))
+  var sealTo: String?
 
   @Option(help: "The file to create for the recovery private key. Store it offline.")
   var recoveryOut: String?
@@ -39,7 +40,7 @@ struct SecretKeygenCommand: ParsableCommand {
 
   @Flag(
     help:
-      "Replace the keys in .configsync.pub. Then run 'secret rotate' to reseal all values.")
+      "Replace the keys in the public key file. Then run 'secret rotate' to reseal its values.")
   var replace = false
 
   private var algorithm: SealingAlgorithm { postQuantum ? .xWing : .x25519 }
@@ -69,51 +70,11 @@ struct SecretKeygenCommand: ParsableCommand {
 
   func run() throws {
     let folder = try SealingFolder(repository.open())
-    guard replace || !FileManager.default.fileExists(atPath: folder.publicKeyFile) else {
-      throw CommandFailure(
-        .no,
-        """
-        the repository already has keys in \(KeyFile.publicName): use --replace to generate new \
-        ones
-        """)
-    }
-    let files = [(role: "reconciler", path: out)] + (recoveryOut.map { [("recovery", $0)] } ?? [])
-    for (_, path) in files {
-      try SecretPath.checkCreatableKeyFile(path)
-      guard folder.inside(URL(fileURLWithPath: path)) == nil else {
-        throw CommandFailure(
-          .no,
-          "\(SecretPath.display(path)) is in the repository, where the private key would get committed"
-        )
-      }
-      guard
-        FileManager.default.isWritableFile(
-          atPath: URL(fileURLWithPath: path).deletingLastPathComponent().path)
-      else {
-        throw CommandFailure(
-          .unknown, "the directory of \(SecretPath.display(path)) is missing, or is not writable")
-      }
-      guard !FileManager.default.fileExists(atPath: path) else {
-        throw CommandFailure(.no, "'\(path)' already exists, and a key is never overwritten")
-      }
-    }
-    var lines = [
-      "# 'configsync secret seal' encrypts to these public keys. Review every change to this file."
-    ]
-    for (role, path) in files {
-      let key = try PrivateSealingKey(algorithm)
-      let name = "\(role) key \(PublicSealingKey.name(of: key.publicKey.id))"
-      let head =
-        "# \(name) of repository '\(folder.settings.name)'\n# public key: \(key.publicKey)\n"
-      try PrivateFile.create(path, Array(head.utf8) + key.text.exposed + "\n".utf8)
-      PrivateData.ignore(file: path)
-      lines.append("\(key.publicKey)  # \(name)")
-      print("wrote the \(name) to \(path)")
-    }
-    lines += recovery.map { "\($0)  # recovery key" }
-    try folder.write(lines.flatMap { "\($0)\n".utf8 }, to: KeyFile.publicName)
-    print(
-      "wrote \(KeyFile.publicName): "
-        + (replace ? "run 'configsync secret rotate' with the previous key" : "commit it"))
+    var generation = KeyGeneration(
+      keyFile: try folder.keyFile(named: sealTo), privateKeyFile: out, recoveryKeyFile: recoveryOut)
+    generation.recoveryKeys = recovery
+    generation.algorithm = algorithm
+    generation.replacesKeys = replace
+    try generation.run(in: folder, ignore: PrivateData.ignore(file:)) { print($0) }
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Compiler
 import Daemon
 import GitSource
 import RecordModel
@@ -7,7 +8,7 @@ import Sealing
 struct SecretRotateCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rotate",
-    abstract: "Reseal all values to the keys in .configsync.pub, in one commit.",
+    abstract: "Reseal the values of a public key file to its current keys, in one commit.",
     discussion: """
       The plaintext values don't change, so the reconciler rewrites none of them and no watchers \
       are notified. Give the reconciler the new key before you push, and keep the previous key for \
@@ -21,18 +22,37 @@ struct SecretRotateCommand: AsyncParsableCommand {
   @OptionGroup var repository: RepositoryOptions
   @OptionGroup var keys: SecretKeyOptions
 
+  @Option(
+    help: ArgumentHelp(
+      "The public key file whose values to reseal, as 'sealTo' names it. Default: .configsync.pub.",
+      valueName: "file"))
+  var sealTo: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "Also reseal values that are sealed to this other public key file. The new keys can then decrypt them.",
+      valueName: "file"))
+  var from: String?
+
   @Flag(help: "Update the files without committing them.")
   var noCommit = false
 
   func run() async throws {
     let folder = try SealingFolder(repository.open())
-    let (recipients, keys) = (try folder.publicKeys(), try keys.settings().privateKeys())
+    let keyFile = try folder.keyFile(named: sealTo)
+    guard folder.usesKeyFile(keyFile) else {
+      throw CommandFailure(.unknown, "no rule in configsync.yaml has 'sealTo: \(keyFile)'")
+    }
+    let origin = try from.map { try folder.keyFile(named: $0) }
+    let recipients = try folder.publicKeys(in: keyFile)
+    let keys = try keys.settings().privateKeys()
+    let keyFiles = PublicKeyFiles(in: folder.tree, settings: folder.settings)
     let committed = noCommit ? nil : try await folder.repository.tree(at: "HEAD")
     var files: [(path: String, bytes: [UInt8])] = []
     var count = 0
     for (path, bytes) in try folder.files(with: SealedValue.mark) {
       let ranges = SealedValue.ranges(in: bytes)
-      guard !ranges.isEmpty else { continue }
+      guard !ranges.isEmpty, folder.settings.keyFile(for: path) == keyFile else { continue }
       // Git may check a file out with other line breaks.
       if let committed,
         try committed.file(at: path)?.bytes().filter({ $0 != 0x0d }) != bytes.filter({ $0 != 0x0d })
@@ -46,6 +66,7 @@ struct SecretRotateCommand: AsyncParsableCommand {
           guard let value = SealedValue(String(decoding: bytes[range], as: UTF8.self)) else {
             throw SecretFailure(.invalid, "the sealed value is corrupt")
           }
+          try keyFiles.checkResealing(value, in: path, to: recipients, allowing: origin)
           let again = try SealedValue(
             sealing: value.open(with: keys), as: value.type, for: value.binding, to: recipients)
           changed.replaceSubrange(range, with: again.text.utf8)
@@ -57,13 +78,14 @@ struct SecretRotateCommand: AsyncParsableCommand {
       files.append((path, changed))
       count += ranges.count
     }
-    guard count > 0 else { return print("the repository has no sealed values") }
+    let scope = folder.settings.namedKeyFiles.isEmpty ? "" : " for \(keyFile)"
+    guard count > 0 else { return print("the repository has no sealed values\(scope)") }
     for (path, bytes) in files { try folder.write(bytes, to: path) }
     let names = recipients.map { PublicSealingKey.name(of: $0.id) }.joined(separator: ", ")
     print("resealed \(counted(count, "value")) in \(counted(files.count, "file")) to \(names)")
     guard !noCommit else { return }
     try await folder.repository.commit(
-      files.map(\.path) + [KeyFile.publicName], message: "Seal all secrets again\n\nKeys: \(names)")
+      files.map(\.path) + [keyFile], message: "Seal all secrets\(scope) again\n\nKeys: \(names)")
     print("committed \(try folder.repository.resolve().short)")
   }
 }

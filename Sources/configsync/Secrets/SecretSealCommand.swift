@@ -44,7 +44,7 @@ struct SecretSealCommand: ParsableCommand {
 
   func run() throws {
     let folder = try SealingFolder(repository.open())
-    let recipients = try folder.publicKeys()
+    let recipients = try folder.publicKeys(for: folder.path(of: file))
     let target = prints ? nil : try folder.read(file, absence: .isEmpty)
     let keys =
       target?.keys(named: path)

@@ -15,7 +15,7 @@ struct SecretStatusCommand: AsyncParsableCommand {
       recovery key.
 
       Exits with 1 if the configuration is invalid, or if a value can't be decrypted or is sealed \
-      to keys other than those in .configsync.pub.
+      to keys other than those in its file's public key file.
 
       Example:
         configsync secret status
@@ -44,13 +44,14 @@ struct SecretStatusCommand: AsyncParsableCommand {
       throw CommandFailure(.no, "the configuration is invalid")
     }
     var opener = keys.secretKey.isEmpty ? nil : SecretOpener(try keys.settings())
-    let recipients = Result { Set(try folder.publicKeys().map(\.id)) }
+    let keyFiles = PublicKeyFiles(in: folder.tree, settings: folder.settings)
     var found: [SecretScalar.Part: Row] = [:]
     for (key, item) in keySpace.items {
       for (secret, span) in item.secret?.value.secrets ?? [] {
         let use = SecretScalar.Part.secret(secret, span)
         if found[use] == nil {
-          found[use] = try await row(of: secret, at: span, recipients.get, &opener)
+          found[use] = try await row(
+            of: secret, at: span, in: folder, keyFiles: keyFiles, opener: &opener)
         }
         found[use]?.keys.append(key.text)
       }
@@ -73,8 +74,8 @@ struct SecretStatusCommand: AsyncParsableCommand {
   }
 
   private func row(
-    of secret: Secret, at span: SourceSpan, _ recipients: () throws -> Set<UInt64>,
-    _ opener: inout SecretOpener?
+    of secret: Secret, at span: SourceSpan, in folder: SealingFolder, keyFiles: PublicKeyFiles,
+    opener: inout SecretOpener?
   ) async throws -> Row {
     var row = Row(file: span.file, line: span.start.line, kind: secret.written)
     switch secret {
@@ -86,9 +87,9 @@ struct SecretStatusCommand: AsyncParsableCommand {
     case .sops: row.kind = "sops"
     case .sealed(let value):
       row.kind = "sealed"
-      if try Set(value.recipients.map(\.keyID)) != recipients() {
-        row.problem =
-          "sealed to keys other than those in \(KeyFile.publicName): run 'configsync secret rotate'"
+      let recipients = try folder.publicKeys(for: span.file)
+      if let mismatch = keyFiles.mismatch(of: value, in: span.file, expecting: recipients) {
+        row.problem = "\(mismatch.message): \(mismatch.hint)"
       }
     }
     do { _ = try await opener?.open(secret) } catch { row.problem = "\(error)" }

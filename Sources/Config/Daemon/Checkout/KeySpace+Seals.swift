@@ -1,23 +1,21 @@
+package import Compiler
 package import RecordModel
 import Sealing
 
 extension KeySpace {
-  /// Returns a warning for each file with a value that is sealed to other keys than the source's current ones.
-  package func outdatedSeals(in tree: SourceTree) -> [Diagnostic] {
-    // `secret status` reports a file that can't be read.
-    guard let bytes: [UInt8] = try? tree.file(at: KeyFile.publicName)?.bytes(),
-      let current: Set<UInt64> = try? Set(
-        KeyFile.publicKeys(in: String(decoding: bytes, as: UTF8.self)).map(\.id))
-    else { return [] }
-    var files: Set<String> = []
+  /// Returns a warning for each file with a value that is not sealed to the keys in that file's
+  /// public key file, or whose `sealTo` names a missing file.
+  package func outdatedSeals(in tree: SourceTree, settings: Settings) -> [Diagnostic] {
+    let keyFiles = PublicKeyFiles(in: tree, settings: settings)
+    var reported: Set<[String]> = []
     return items.flatMap { $0.value.secret?.value.secrets ?? [] }.compactMap { secret, span in
-      guard case .sealed(let value) = secret, Set(value.recipients.map(\.keyID)) != current,
-        files.insert(span.file).inserted
+      guard case .sealed(let value) = secret,
+        let mismatch: SealMismatch = keyFiles.mismatch(of: value, in: span.file),
+        reported.insert([span.file, mismatch.message]).inserted
       else { return nil }
       return Diagnostic(
-        .secretUnchecked, .warning, at: span,
-        "the value is sealed to keys other than those in \(KeyFile.publicName)",
-        hint: "run 'configsync secret rotate'")
+        .secretUnchecked, .warning, at: span, "the value is \(mismatch.message)",
+        hint: mismatch.hint)
     }
   }
 }

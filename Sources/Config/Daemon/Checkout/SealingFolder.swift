@@ -31,14 +31,56 @@ package struct SealingFolder {
 
   package var publicKeyFile: String { top.appendingPathComponent(KeyFile.publicName).path }
 
-  package func publicKeys() throws -> [PublicSealingKey] {
-    guard FileManager.default.fileExists(atPath: publicKeyFile) else {
+  package func hasKeyFile(_ keyFile: String) -> Bool {
+    FileManager.default.fileExists(atPath: top.appendingPathComponent(keyFile).path)
+  }
+
+  /// Returns true for the default public key file, and for those that `sealTo` names.
+  package func usesKeyFile(_ keyFile: String) -> Bool {
+    keyFile == KeyFile.publicName || settings.namedKeyFiles.contains(keyFile)
+  }
+
+  /// Returns the path of the public key file that a flag names; the default for nil.
+  ///
+  /// - Parameter name: a path relative to configsync.yaml, as in `sealTo`, or an absolute one.
+  package func keyFile(named name: String?) throws -> String {
+    guard let name else { return KeyFile.publicName }
+    let url: URL =
+      name.hasPrefix("/") ? URL(fileURLWithPath: name) : top.appendingPathComponent(name)
+    // The error doesn't quote the name, which may be a pasted key.
+    guard let path = inside(url).flatMap(repository.directory.relative),
+      let keyFile = Settings.keyFilePath(from: name.hasPrefix("/") ? path : name)
+    else {
       throw OperationError(
         .unknown,
-        "the repository has no \(KeyFile.publicName): create it with 'configsync secret keygen'. "
-          + "For a source in a subdirectory, pass --path instead")
+        "a public key file must be a .pub file in the repository, such as staging.pub, "
+          + "with a path relative to configsync.yaml")
     }
-    return try KeyFile.publicKeys(in: PrivateFile.read(publicKeyFile))
+    return keyFile
+  }
+
+  /// Returns the keys to which the values in a configuration file are sealed.
+  ///
+  /// - Parameter path: the path relative to configsync.yaml.
+  package func publicKeys(for path: String) throws -> [PublicSealingKey] {
+    try publicKeys(in: settings.keyFile(for: path))
+  }
+
+  /// Returns the keys in a public key file. A missing file is an error: no other stands in for it.
+  package func publicKeys(in keyFile: String = KeyFile.publicName) throws -> [PublicSealingKey] {
+    guard hasKeyFile(keyFile) else {
+      let hint = "create it with '\(SealMismatch.command("keygen", for: keyFile))'"
+      throw OperationError(
+        .unknown,
+        keyFile == KeyFile.publicName
+          ? "the repository has no \(keyFile): \(hint). "
+            + (settings.namedKeyFiles.isEmpty
+              ? "For a source in a subdirectory, pass --path instead"
+              : "It is used for files that no rule with 'sealTo' matches")
+          : "the repository has no \(keyFile), which 'sealTo' names in configsync.yaml: \(hint)")
+    }
+    let text: String = try PrivateFile.read(top.appendingPathComponent(keyFile).path)
+    return try KeyFile.publicKeys(in: text, named: keyFile)
   }
 
   /// Returns the path of a file from the top of the repository; nil if it lies outside.
