@@ -74,16 +74,14 @@ struct PublicKeyFilesTests {
     #expect(found.map { $0.hint?.contains("keygen --seal-to qa.pub") } == [true])
   }
 
-  @Test func resealingAcrossKeyFilesMustBeRequested() throws {
+  @Test func aValueOfAnotherKeyFileNamesThatFile() throws {
     let keyFiles = PublicKeyFiles(in: tree(), settings: try #require(readSettings(tree())))
     let path: String = "staging/db.yaml"
-    for value in [try sealed(to: production), try sealed(to: retired, from: "production/db.yaml")] {
-      #expect(throws: OperationError.self) {
-        try keyFiles.checkResealing(value, in: path, to: [staging], allowing: nil)
-      }
-      try keyFiles.checkResealing(value, in: path, to: [staging], allowing: ".configsync.pub")
-    }
-    try keyFiles.checkResealing(
-      sealed(to: retired, from: path), in: path, to: [staging], allowing: nil)
+    let values: [SealedValue] = [
+      try sealed(to: production), try sealed(to: retired, from: "production/db.yaml"),
+      try sealed(to: retired, from: path), try sealed(to: staging),
+    ]
+    let origins = values.map { keyFiles.foreignKeyFile(of: $0, in: path, expecting: [staging]) }
+    #expect(origins == [".configsync.pub", ".configsync.pub", nil, nil])
   }
 }

@@ -21,16 +21,9 @@ struct SecretRebindCommand: AsyncParsableCommand {
   @OptionGroup var repository: RepositoryOptions
   @OptionGroup var keys: SecretKeyOptions
 
-  @Option(
-    help: ArgumentHelp(
-      "Also reseal values that are sealed to this other public key file. The new keys can then decrypt them.",
-      valueName: "file"))
-  var from: String?
-
   func run() async throws {
     let folder = try SealingFolder(repository.open())
     let keyFiles = PublicKeyFiles(in: folder.tree, settings: folder.settings)
-    let origin = try from.map { try folder.keyFile(named: $0) }
     var opener = SecretOpener(try keys.settings())
     for name in files {
       let file: EditableFile = try folder.read(name)
@@ -39,16 +32,13 @@ struct SecretRebindCommand: AsyncParsableCommand {
       var moves: [String] = []
       for leaf in file.secrets.filter(file.hasMoved) {
         guard let former = leaf.sealed else { continue }
-        do {
-          try keyFiles.checkResealing(former, in: file.path, to: recipients, allowing: origin)
-        } catch {
-          throw CommandFailure(.no, printableLine("'\(leaf.name)' in \(file.path): \(error)"))
-        }
         let binding = file.binding(former.binding.scope, at: leaf.path)
         let value = try await opener.open(leaf, of: file)
         rebound.append(
           (leaf, try SealedValue(sealing: value, as: former.type, for: binding, to: recipients)))
-        moves.append(printableLine("\(former.binding) → \(binding)"))
+        let origin = keyFiles.foreignKeyFile(of: former, in: file.path, expecting: recipients)
+        let note = origin.map { " (was sealed to \($0))" } ?? ""
+        moves.append(printableLine("\(former.binding) → \(binding)\(note)"))
       }
       if !moves.isEmpty { try folder.write(file.replacing(rebound).bytes, to: file.path) }
       print(

@@ -14,6 +14,9 @@ struct SecretRotateCommand: AsyncParsableCommand {
       are notified. Give the reconciler the new key before you push, and keep the previous key for \
       reverts.
 
+      Values that were sealed to another public key file are resealed too, and listed. Review \
+      them before you push: the new keys can decrypt them.
+
       Example:
         configsync secret keygen --replace --out ~/new.key --recovery-out ~/new-recovery.key
         configsync secret rotate --secret-key ~/acme.key
@@ -28,12 +31,6 @@ struct SecretRotateCommand: AsyncParsableCommand {
       valueName: "file"))
   var sealTo: String?
 
-  @Option(
-    help: ArgumentHelp(
-      "Also reseal values that are sealed to this other public key file. The new keys can then decrypt them.",
-      valueName: "file"))
-  var from: String?
-
   @Flag(help: "Update the files without committing them.")
   var noCommit = false
 
@@ -43,13 +40,13 @@ struct SecretRotateCommand: AsyncParsableCommand {
     guard folder.usesKeyFile(keyFile) else {
       throw CommandFailure(.unknown, "no rule in configsync.yaml has 'sealTo: \(keyFile)'")
     }
-    let origin = try from.map { try folder.keyFile(named: $0) }
     let recipients = try folder.publicKeys(in: keyFile)
     let keys = try keys.settings().privateKeys()
     let keyFiles = PublicKeyFiles(in: folder.tree, settings: folder.settings)
     let committed = noCommit ? nil : try await folder.repository.tree(at: "HEAD")
     var files: [(path: String, bytes: [UInt8])] = []
     var count = 0
+    var moves: [String] = []
     for (path, bytes) in try folder.files(with: SealedValue.mark) {
       let ranges = SealedValue.ranges(in: bytes)
       guard !ranges.isEmpty, folder.settings.keyFile(for: path) == keyFile else { continue }
@@ -60,13 +57,15 @@ struct SecretRotateCommand: AsyncParsableCommand {
         throw CommandFailure(
           .no, "\(path) has uncommitted changes: commit them first, or use --no-commit")
       }
+      moves += foreignValues(at: ranges, in: bytes, of: path) {
+        keyFiles.foreignKeyFile(of: $0, in: path, expecting: recipients)
+      }
       var changed = bytes
       for range in ranges.reversed() {
         do {
           guard let value = SealedValue(String(decoding: bytes[range], as: UTF8.self)) else {
             throw SecretFailure(.invalid, "the sealed value is corrupt")
           }
-          try keyFiles.checkResealing(value, in: path, to: recipients, allowing: origin)
           let again = try SealedValue(
             sealing: value.open(with: keys), as: value.type, for: value.binding, to: recipients)
           changed.replaceSubrange(range, with: again.text.utf8)
@@ -81,12 +80,24 @@ struct SecretRotateCommand: AsyncParsableCommand {
     let scope = folder.settings.namedKeyFiles.isEmpty ? "" : " for \(keyFile)"
     guard count > 0 else { return print("the repository has no sealed values\(scope)") }
     for (path, bytes) in files { try folder.write(bytes, to: path) }
+    for move in moves { print(move) }
     let names = recipients.map { PublicSealingKey.name(of: $0.id) }.joined(separator: ", ")
     print("resealed \(counted(count, "value")) in \(counted(files.count, "file")) to \(names)")
     guard !noCommit else { return }
     try await folder.repository.commit(
       files.map(\.path) + [keyFile], message: "Seal all secrets\(scope) again\n\nKeys: \(names)")
     print("committed \(try folder.repository.resolve().short)")
+  }
+
+  /// Returns a line of output for each value for which `origin` returns a public key file.
+  private func foreignValues(
+    at ranges: [Range<Int>], in bytes: [UInt8], of path: String, origin: (SealedValue) -> String?
+  ) -> [String] {
+    ranges.compactMap { range in
+      SealedValue(String(decoding: bytes[range], as: UTF8.self)).flatMap(origin).map {
+        printableLine("\(path):\(bytes.line(at: range.lowerBound)): was sealed to \($0)")
+      }
+    }
   }
 }
 

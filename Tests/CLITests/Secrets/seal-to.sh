@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # tier: integration
 # needs: none
-# Each environment's values are sealed to its own key file, and no command reseals them to another unless asked to.
+# Each environment's values are sealed to its own key file, and a command that reseals them to another says so.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
 
@@ -22,11 +22,11 @@ same "$(git status --porcelain)" '?? staging.pub'
 says 1 "already has keys in staging.pub" configsync secret keygen --seal-to staging.pub --no-recovery --out "$work/x.key"
 commit
 
-# After a change of sealTo, existing values are resealed only on request.
+# After a change of sealTo, existing values are resealed only with a key that decrypts them.
 says 1 "sealed to .configsync.pub, but its file uses staging.pub: seal a new value" configsync secret status
-says 1 "Nothing was changed" configsync secret rotate --seal-to staging.pub --secret-key "$key"
+says 1 "Nothing was changed" configsync secret rotate --seal-to staging.pub --secret-key "$staging"
 prints_nothing git status --porcelain
-says 0 "resealed 1 value" configsync secret rotate --seal-to staging.pub --from .configsync.pub --secret-key "$key"
+says 0 "staging/db.yaml:1: was sealed to .configsync.pub" configsync secret rotate --seal-to staging.pub --secret-key "$key"
 same "$(git show --format= --name-only)" staging/db.yaml
 
 # Neither key decrypts the other's secrets.
@@ -48,9 +48,9 @@ same "$(git show --format= --name-only | xargs)" "staging.pub staging/db.yaml"
 says 0 "resealed 1 value" configsync secret rotate --secret-key "$key"
 same "$(git show --format= --name-only)" production/db.yaml
 
-# Production's secret doesn't reach staging's key through a copy or a move.
+# Production's secret reaches staging's key only with production's key, and never silently.
 says 1 "can't be copied" configsync set /staging/db/copy --from /production/db/password
 git mv production/db.yaml staging/moved.yaml
-says 1 "but its file uses staging.pub" configsync secret rebind staging/moved.yaml --secret-key "$key"
-says 0 "→" configsync secret rebind staging/moved.yaml --from .configsync.pub --secret-key "$key"
+says 1 "requires the key" configsync secret rebind staging/moved.yaml --secret-key "$work/new.key"
+says 0 "(was sealed to .configsync.pub)" configsync secret rebind staging/moved.yaml --secret-key "$key"
 same "$(opened staging/moved.yaml password "$work/new.key")" live

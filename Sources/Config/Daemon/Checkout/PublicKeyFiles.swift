@@ -48,20 +48,15 @@ package struct PublicKeyFiles {
     mismatch(of: value, in: path, expectedIDs: Set(keys.map(\.id)))
   }
 
-  /// Checks that resealing a value to `keys` doesn't disclose the secret of another key file.
-  ///
-  /// - Parameter allowed: the key file whose values the user has chosen to take over, if any.
-  /// - Throws: `OperationError` if the value belongs to any other key file.
-  package func checkResealing(
-    _ value: SealedValue, in path: String, to keys: [PublicSealingKey], allowing allowed: String?
-  ) throws {
-    guard let found: SealMismatch = mismatch(of: value, in: path, expecting: keys),
-      case .foreign(let own, let origin) = found, origin != allowed
-    else { return }
-    throw OperationError(
-      .refused,
-      "the value is \(found.message): \(found.hint). Only if the keys in \(own) may decrypt this "
-        + "secret, add --from \(origin)")
+  /// Returns the other key file that a value is sealed to; nil if it belongs to its own file's.
+  /// Resealing such a value lets `keys` decrypt it for the first time.
+  package func foreignKeyFile(
+    of value: SealedValue, in path: String, expecting keys: [PublicSealingKey]
+  ) -> String? {
+    guard case .foreign(_, let origin) = mismatch(of: value, in: path, expecting: keys) else {
+      return nil
+    }
+    return origin
   }
 
   private func mismatch(of value: SealedValue, in path: String, expectedIDs: Set<UInt64>)
