@@ -54,8 +54,12 @@ extension BootstrapDirectory {
 
   /// Gives the reconciler a private key for the clone's secrets, and the clone the public keys.
   ///
-  /// - Parameter given: the keys of `--secret-key`, which are added to the existing ones.
-  func connectSealingKeys(to clone: SealingFolder, adding given: [PrivateSealingKey]) throws {
+  /// - Parameters:
+  ///   - keyFile: the public key file, which is created if it is missing. No other one is read or written.
+  ///   - given: the keys of `--secret-key`, which are added to the existing ones.
+  func connectSealingKeys(
+    to clone: SealingFolder, keyFile: String, adding given: [PrivateSealingKey]
+  ) throws {
     let file: String = path(Self.sealingKeyName)
     var keys: [PrivateSealingKey] = try SecretSettings.keys(
       in: has(Self.sealingKeyName) ? [file] : [])
@@ -64,25 +68,29 @@ extension BootstrapDirectory {
       try write(Array(present.utf8) + key.text.exposed + [0x0a], to: Self.sealingKeyName)
       keys.append(key)
     }
-    if FileStatus(resolving: clone.publicKeyFile) != nil {
-      guard try clone.publicKeys().contains(where: keys.map(\.publicKey).contains) else {
+    if clone.hasKeyFile(keyFile) {
+      guard try clone.publicKeys(in: keyFile).contains(where: keys.map(\.publicKey).contains) else {
         throw OperationError(
           .refused,
-          "the repository already has keys in \(KeyFile.publicName): pass one of their private "
+          "the repository already has keys in \(keyFile): pass one of their private "
             + "keys with --secret-key")
       }
     } else if keys.isEmpty {
       try createParent(of: Self.sealingKeyName)
-      try terminal.generateSealingKeys([
-        "--path=" + (clone.repository.directory.path ?? "."),
-        "--repo=" + URL(fileURLWithPath: clone.publicKeyFile).deletingLastPathComponent().path,
-        "--out=" + file, "--recovery-out=" + path(Self.recoveryKeyName),
-      ])
+      let generation = KeyGeneration(
+        keyFile: keyFile, privateKeyFile: file, recoveryKeyFile: path(Self.recoveryKeyName))
+      // Git already ignores the whole directory.
+      return try generation.run(in: clone, ignore: { _ in }, report: terminal.say)
     } else {
       keys += try SecretSettings.keys(
         in: has(Self.recoveryKeyName) ? [path(Self.recoveryKeyName)] : [])
-      try clone.write(keys.flatMap { "\($0.publicKey)\n".utf8 }, to: KeyFile.publicName)
-      terminal.say("wrote \(KeyFile.publicName): commit it")
+      try clone.write(keys.flatMap { "\($0.publicKey)\n".utf8 }, to: keyFile)
+      terminal.say("wrote \(keyFile): commit it")
+    }
+    if !clone.usesKeyFile(keyFile) {
+      terminal.warn(
+        "no secret is sealed to \(keyFile) until a rule under 'files' in configsync.yaml has 'sealTo: \(keyFile)'"
+      )
     }
   }
 }

@@ -25,12 +25,15 @@ extension BootstrapRequest {
     try credentials.apply(to: &state)
     let readsClone: Bool =
       state.phase == .generating || repo != nil || clone != nil || path != nil
-      || !sealingKeys.isEmpty
+      || source != nil || only != nil || sealTo != nil || !sealingKeys.isEmpty
     let folder: SealingFolder? = readsClone ? try openClone(for: &state, outside: root) : nil
     let target: BootstrapDirectory = try existing ?? .create(root, terminal: terminal)
     try target.checkKeys(of: state)
     if state.phase == .generating { try target.save(state) }
-    if let folder { try target.connectSealingKeys(to: folder, adding: sealingKeys) }
+    if let folder {
+      try target.connectSealingKeys(
+        to: folder, keyFile: state.sealTo ?? KeyFile.publicName, adding: sealingKeys)
+    }
     try target.createSecrets(of: state)
     if rotatesCA, state.phase != .generating {
       // Invalid settings must fail before a step is taken, or repeating the command would skip its installation.

@@ -1,4 +1,5 @@
 import Compiler
+package import ConfigModel
 import Daemon
 import Foundation
 package import GitSource
@@ -15,6 +16,9 @@ package struct BootstrapRequest: Sendable {
   package var branch: String?
   package var clone: String?
   package var path: SourceDirectory?
+  package var source: String?
+  package var only: KeyFilter?
+  package var sealTo: String?
   /// The name of a Git provider, or `none`.
   package var webhook: String?
   package var days: Int?
@@ -110,14 +114,17 @@ package struct BootstrapRequest: Sendable {
       throw OperationError(
         .refused, "--dir is inside the repository, where its private keys could get committed")
     }
-    guard state.phase != .running || folder.settings.name == state.source else {
+    guard state.phase != .running || folder.settings.name == state.secretRepository ?? state.source
+    else {
       throw OperationError(
         .refused,
         "this clone is named '\(folder.settings.name)' in configsync.yaml, but the cluster "
-          + "follows '\(state.source)'. To add a source, edit \(root)/common/run.yaml")
+          + "follows '\(state.secretRepository ?? state.source)'. To add a source, edit \(root)/common/run.yaml"
+      )
     }
-    let prefix: ConfigPath = folder.settings.prefix
-    state.source = folder.settings.name
+    state.sealTo = try sealTo.map(folder.keyFile(named:)) ?? state.sealTo
+    try updateSource(of: &state, repositoryName: folder.settings.name)
+    let prefix: ConfigPath = try state.sourcePrefix(within: folder.settings.prefix)
     state.prefix = prefix.isBare ? "/" : prefix.inside
     state.path = directory.path
     state.reconcilerIsRoot =

@@ -132,8 +132,10 @@ extension BootstrapState {
     lines += ["sources:", "  - name: \(quoted(source))", "    url: \(quoted(repository))"]
     if let branch { lines.append("    branch: \(quoted(branch))") }
     if let path { lines.append("    path: \(quoted(path))") }
+    if let only { lines.append("    only: [\(only.map(quoted).joined(separator: ", "))]") }
     if !credentials.isEmpty { lines += ["    credentials:"] + credentials }
     lines += ["    secrets:", "      keyFiles: [\(directory)/sealing.key]"]
+    if let secretRepository { lines.append("      repository: \(quoted(secretRepository))") }
     return lines.joined(separator: "\n") + "\n"
   }
 }

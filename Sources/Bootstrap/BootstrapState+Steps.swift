@@ -8,6 +8,9 @@ extension BootstrapState {
     if let path {
       notes.append("the source '\(source)' is the directory \(path) of the repository")
     }
+    if let only {
+      notes.append("the source '\(source)' publishes only \(only.joined(separator: ", "))")
+    }
     if reconcilerIsRoot {
       notes.append(
         "the reconciler gets the role root, which access.yaml and an empty prefix require")
@@ -42,12 +45,16 @@ extension BootstrapState {
     }
     var steps: [String] =
       phase == .running ? membershipSteps(after: previous.hosts, root: root) : []
+    if previous.phase == .running, only != previous.only {
+      let flags: String = (only ?? ["/"]).map { "--only " + $0.shellWord }.joined(separator: " ")
+      steps.append("configsync source set \(source) --context \(name) \(flags) --reason TEXT")
+    }
     let retired: [BootstrapHost] = (previous.relays ?? []).filter {
       relays?.map(\.address).contains($0.address) != true
     }
     if !retired.isEmpty { steps.append(loop(retired, "systemctl disable --now configsync-relay")) }
     steps.append(loop(machines, "sh < \(root.shellWord)/install/$h.sh"))
-    if phase == .running, hosts != previous.hosts, let relays {
+    if phase == .running, hosts != previous.hosts || prefix != previous.prefix, let relays {
       steps.append(loop(relays, "systemctl restart configsync-relay"))
     }
     if phase == .running, reconcilerFile != previous.reconcilerFile || hosts != previous.hosts {

@@ -25,11 +25,13 @@ struct BootstrapState: Codable, Hashable, Sendable {
     static let relayMetrics: Int = 2392
   }
 
-  static let currentVersion: Int = 1
+  static let firstVersion: Int = 1
+  /// The version of a state with `only`, `secretRepository` or `sealTo`, which 0.13.0 would drop.
+  static let environmentVersion: Int = 2
   static let consoleUser: String = "operator"
   static let settingsDirectory: String = "/etc/configsync"
 
-  var version: Int = BootstrapState.currentVersion
+  var version: Int = BootstrapState.firstVersion
   var phase: Phase = .generating
   var name: String
   /// The cluster's token. It tells apart clusters with the same name and hosts.
@@ -50,6 +52,12 @@ struct BootstrapState: Codable, Hashable, Sendable {
   var credentialFiles: [String: String] = [:]
   var source: String = "default"
   var prefix: String = "/"
+  /// The prefixes that the source publishes; nil for all keys.
+  var only: [String]?
+  /// The name in configsync.yaml, to which secrets are bound; nil unless `--source` has named the source.
+  var secretRepository: String?
+  /// The public key file of the reconciler's sealing key; nil for the default one.
+  var sealTo: String?
   /// True if the reconciler needs the role root.
   var reconcilerIsRoot: Bool = false
   /// The settings files as they were last generated. A file that differs was edited.

@@ -2,8 +2,6 @@
 package struct BootstrapTerminal: Sendable {
   package var say: @Sendable (String) -> Void = { _ in }
   package var warn: @Sendable (String) -> Void = { _ in }
-  /// Runs `secret keygen` with these arguments.
-  package var generateSealingKeys: @Sendable ([String]) throws -> Void = { _ in }
   /// Throws if a unit's command would refuse its settings.
   package var check: @Sendable (UnitSettings) throws -> Void = { _ in }
 

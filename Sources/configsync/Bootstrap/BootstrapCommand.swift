@@ -1,5 +1,6 @@
 import ArgumentParser
 import Bootstrap
+import ConfigModel
 import Foundation
 import GitSource
 import HostSystem
@@ -82,6 +83,22 @@ struct BootstrapCommand: AsyncParsableCommand {
         "The source's directory, relative to the repository root. Default: the source that you are in."
     )
     var path: SourceDirectory?
+    @Option(help: "The source's name in the store. Default: the name in configsync.yaml.")
+    var source: String?
+    @Option(
+      help: ArgumentHelp(
+        """
+        Publish only the keys under this prefix, in which * matches one segment. Can be repeated. \
+        Requires --source and --seal-to.
+        """, valueName: "prefix"))
+    var only: [String] = []
+    @Option(
+      help: ArgumentHelp(
+        """
+        The public key file for this cluster's secrets, as 'sealTo' names it. It is created if it \
+        is missing. Default: .configsync.pub.
+        """, valueName: "file"))
+    var sealTo: String?
     @Option(
       help:
         "Receive push webhooks from this Git provider: \(Generate.providers.joined(separator: ", "))."
@@ -112,12 +129,17 @@ struct BootstrapCommand: AsyncParsableCommand {
           "--webhook must be one of \(Generate.providers.joined(separator: ", "))")
       }
       guard branch?.isEmpty != true else { throw ValidationError("--branch must not be empty") }
+      guard source.map(SourceName.isValid) ?? true else {
+        throw ValidationError("--source must be \(SourceName.rule)")
+      }
+      _ = try KeyFilter(flags: only)
     }
 
     func run() throws {
       do {
         let root: String = try directory.root()
-        let outcome: BootstrapRequest.Outcome = try request.generate(in: root, terminal: .standard)
+        let outcome: BootstrapRequest.Outcome = try request().generate(
+          in: root, terminal: .standard)
         saveContext(of: outcome, in: root)
         print("\nNext:")
         for step in outcome.nextSteps { print("  " + step) }
@@ -126,7 +148,7 @@ struct BootstrapCommand: AsyncParsableCommand {
       }
     }
 
-    private var request: BootstrapRequest {
+    private func request() throws -> BootstrapRequest {
       var request = BootstrapRequest()
       request.name = name
       request.hosts = hosts
@@ -136,6 +158,9 @@ struct BootstrapCommand: AsyncParsableCommand {
       request.branch = branch
       request.clone = clone
       request.path = path
+      request.source = source
+      request.only = try KeyFilter(flags: only)
+      request.sealTo = sealTo
       request.webhook = webhook
       request.days = days
       request.renew = renew

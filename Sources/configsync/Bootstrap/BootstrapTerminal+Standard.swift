@@ -11,7 +11,6 @@ extension BootstrapTerminal {
     var terminal = BootstrapTerminal()
     terminal.say = { print($0) }
     terminal.warn = { printError("configsync: warning: " + $0) }
-    terminal.generateSealingKeys = { try SecretKeygenCommand.parse($0).run() }
     terminal.check = { try $0.check() }
     return terminal
   }

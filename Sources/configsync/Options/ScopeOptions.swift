@@ -20,16 +20,22 @@ struct ScopeOptions: ParsableArguments {
   var isEmpty: Bool { only.isEmpty && access == nil }
 
   /// Returns nil if `--only` was not given.
-  func filter() throws -> KeyFilter? {
-    do {
-      return only.isEmpty ? nil : try KeyFilter(only)
-    } catch {
-      throw ValidationError("--only: \(error)")
-    }
-  }
+  func filter() throws -> KeyFilter? { try KeyFilter(flags: only) }
 
   /// Returns nil if no flag was given.
   func scope() throws -> SourceScope? {
     isEmpty ? nil : SourceScope(only: try filter() ?? .all, ignoresAccess: access == .ignore)
+  }
+}
+
+extension KeyFilter {
+  /// Validates the values of `--only`; nil if there are none.
+  init?(flags: [String]) throws {
+    guard !flags.isEmpty else { return nil }
+    do {
+      try self.init(flags)
+    } catch {
+      throw ValidationError("--only: \(error)")
+    }
   }
 }

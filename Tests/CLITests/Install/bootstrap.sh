@@ -113,6 +113,26 @@ says 0 'stays valid' configsync bootstrap --dir "$dir"
 
 says 0 'different context' configsync bootstrap --dir "$work/other/prod" "${first[@]:3}" --secret-key "$key"
 
+# A cluster for one environment needs its own name and key file, and changes no other key file.
+staging=(bootstrap --dir "$work/staging" "${first[@]:3}" --relays edge --only /staging)
+says 2 'requires --source' configsync "${staging[@]}" --seal-to staging.pub
+says 2 'requires --seal-to' configsync "${staging[@]}" --source staging
+says 2 'not a key prefix' configsync "${staging[@]}" --source staging --seal-to staging.pub --only '/qa*/'
+test ! -e "$work/staging" -a ! -e staging.pub
+cp .configsync.pub "$work/default.pub"
+says 0 "wrote staging.pub: add a rule" configsync "${staging[@]}" --source staging --seal-to staging.pub
+cmp .configsync.pub "$work/default.pub"
+grep -qF -- '--prefix /staging/ ' "$work/staging/relays/edge/relay.env"
+says 1 'already has keys in staging.pub' configsync bootstrap --dir "$work/second" "${staging[@]:3}" \
+  --source second --seal-to staging.pub
+
+# Later runs keep those settings, whether or not they read the clone.
+says 0 'publishes only /staging/' configsync bootstrap --dir "$work/staging" --clone .
+says 0 /hooks/staging configsync bootstrap --dir "$work/staging" --webhook gitea
+for line in 'name: "staging"' 'only: ["/staging/"]' 'repository: "acme"'; do
+  grep -qF "$line" "$work/staging/common/run.yaml"
+done
+
 # In a nested source, the hosts follow only that directory. Its access.yaml needs the role root.
 mkdir -p teams/shop/config
 printf 'apiVersion: configsync/v1\nname: shop\nprefix: /shop/\n' >teams/shop/configsync.yaml

@@ -29,8 +29,6 @@ package struct SealingFolder {
     self.settings = settings
   }
 
-  package var publicKeyFile: String { top.appendingPathComponent(KeyFile.publicName).path }
-
   package func hasKeyFile(_ keyFile: String) -> Bool {
     FileManager.default.fileExists(atPath: top.appendingPathComponent(keyFile).path)
   }
