@@ -196,6 +196,9 @@ metrics:
 run:
   replicaCount: 2
   # The config file without its apiVersion, such as {sources: [{name: default, url: "https://…"}]}.
+  # A source with `only` needs its own name, and the name in configsync.yaml as `secrets.repository`:
+  #   {name: staging, url: "https://…", only: [/staging/], secrets: {repository: acme}}
+  # If several sources of one repository share this cluster, all but one also need `access: ignore`.
   config: {}
   # A secret with tokens and keys. They are mounted in /etc/configsync/secrets/.
   existingSecret: ""

@@ -132,6 +132,15 @@ says 1 'not loopback' template -f "$values" --set run.config.webhooks.listen=loc
 says 1 'requires relay.prefixes' template --set relay.enabled=true,auth.relay.existingSecret=relays
 says 1 'requires auth.relay.existingSecret' template -f "$values" --set relay.enabled=true
 
+# A source with `only` needs its own name, and the name to which the repository's secrets are bound.
+staging() { template -s templates/run.yaml "${@/#/--set=run.config.sources[0].}"; }
+filtered=(url=/repo 'only={/staging/}' access=ignore)
+says 1 'requires run.config.sources[0].name' staging "${filtered[@]}" secrets.repository=acme
+says 1 'requires run.config.sources[0].secrets.repository' staging "${filtered[@]}" name=staging
+for line in '- /staging/' 'access: ignore' 'repository: acme'; do
+  says 0 "$line" staging "${filtered[@]}" name=staging secrets.repository=acme
+done
+
 # Every container has requests, members spread across zones, and only the sink gets an API token.
 sinks=(--set-json 'sinks=[{"name": "a", "namespace": "shop", "objects": [{"secret": "a", "env": {"prefix": "/a/"}}]}]')
 cp all.yaml kept.yaml

@@ -4,6 +4,10 @@
 {{- $_ := required "run.config needs sources" .Values.run.config.sources }}
 {{- range $index, $source := .Values.run.config.sources }}
 {{- $_ := required (printf "set run.config.sources[%d].url to the repository's URL" $index) $source.url }}
+{{- if $source.only }}
+{{- $_ := required (printf "'only' requires run.config.sources[%d].name, which no other cluster's source may have" $index) $source.name }}
+{{- $_ := required (printf "'only' requires run.config.sources[%d].secrets.repository: set it to the name in configsync.yaml, or to 'default' if that file has none" $index) ($source.secrets).repository }}
+{{- end }}
 {{- end }}
 apiVersion: v1
 kind: ConfigMap
