@@ -143,12 +143,27 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     var record: CommitRecord = self
     record.unmatched = amendment.unmatched
     record.released = amendment.released
+    if amendment.scope != scope || amendment.changesScope == true {
+      record.lineage = lineage(with: amendment)
+    }
     guard amendment.scope != scope else { return record }
     record.scope = amendment.scope
     record.prefix = amendment.prefix
     record.declaredPrefix = amendment.declaredPrefix
     record.delegated = amendment.delegated
     return record
+  }
+
+  /// Returns the summary with the prefixes and secrets of both scopes, so that history stays visible and redacted.
+  private func lineage(with amendment: CommitRecord) -> LineageRecord? {
+    guard var merged: LineageRecord = lineage else { return nil }
+    let prefixes: [[String]?] = [merged.prefixes, [prefix], amendment.lineage?.prefixes]
+    let secrets: [[String]?] = [
+      merged.clearSecrets, amendment.changes?.clearSecrets, amendment.lineage?.clearSecrets,
+    ]
+    merged.prefixes = prefixes.flatMap { $0 ?? [] }
+    merged.clearSecrets = secrets.flatMap { $0 ?? [] }
+    return merged
   }
 
   /// Returns the text for a folder of keys in a record: `/` for the root, and an empty text for

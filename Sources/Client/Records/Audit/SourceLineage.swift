@@ -92,10 +92,8 @@ extension RecordReader {
     var lineage: SourceLineage = SourceLineage()
     for commit in commits { lineage.add(commit.record) }
     for source in Set(commits.map(\.source) + others) {
-      guard let head = try await head(of: source),
-        let applied = try await commit(head.commit, of: source)
-      else { continue }
-      lineage.add(applied.record)
+      guard let head: CommitRecord = try await headRecord(of: source) else { continue }
+      lineage.add(head)
     }
     return lineage
   }
@@ -103,9 +101,10 @@ extension RecordReader {
   /// Returns the sources that may ever have published a key of the span, sorted.
   package func sources(publishing span: KeySpan) async throws -> [String] {
     try await collectFromSources { source -> [String] in
-      guard let head = try await head(of: source) else { return [] }
-      let record: CommitRecord? = try await commit(head.commit, of: source)?.record
-      return record?.mayHavePublished(span) ?? true ? [source] : []
+      guard let record: CommitRecord = try await headRecord(of: source) else {
+        return try await head(of: source) == nil ? [] : [source]
+      }
+      return record.mayHavePublished(span) ? [source] : []
     }
   }
 }
