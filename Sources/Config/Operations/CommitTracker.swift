@@ -9,6 +9,8 @@ package struct CommitTracker: Sendable {
   private let source: String?
   private let records: RecordReader
   private let clone: GitRepository?
+  /// The sources with a filter that don't count.
+  private var excluded: Set<String> = []
 
   /// - Parameter commit: the start of the commit's ID.
   package init(of commit: String, in source: String?, records: RecordReader, clone: GitRepository?)
@@ -19,12 +21,28 @@ package struct CommitTracker: Sendable {
     self.clone = clone
   }
 
+  /// Stops following the sources whose filters match no key under a prefix.
+  ///
+  /// - Returns: false if that leaves no source of the commit.
+  package mutating func narrow(to prefix: String) async throws -> Bool {
+    let (outside, isPublished): (Set<String>, Bool) = try await PeerSources(in: records).sources(
+      outside: prefix, among: source)
+    excluded = outside
+    guard !isPublished, !outside.isEmpty else { return true }
+    guard source == nil, try await records.sources().count > outside.count else { return false }
+    // The remaining sources are whole ones, which count if the commit is theirs.
+    let all: CommitFate = try await records.fate(ofCommit: commit)
+    let remaining: CommitFate = try await records.fate(ofCommit: commit, except: outside)
+    return all == .pending || remaining != .pending
+  }
+
   /// - Parameter isInSync: returns true if a source has just found nothing to apply. It stands in for the clone.
   package func fate(searching limit: Int?, isInSync: (String) async -> Bool) async throws
     -> CommitFate
   {
-    var unaffected: Set<String> = []
-    var fate: CommitFate = try await records.fate(ofCommit: commit, in: source, searching: limit)
+    var unaffected: Set<String> = excluded
+    var fate: CommitFate = try await records.fate(
+      ofCommit: commit, in: source, searching: limit, except: unaffected)
     while case .undecided(let other) = fate {
       guard let status: SourceStatus = try await records.status(of: other) else { return fate }
       if let last: CommitID = lastCommit(for: status) {
@@ -43,6 +61,11 @@ package struct CommitTracker: Sendable {
       fate = try await records.fate(
         ofCommit: commit, in: source, searching: limit, except: unaffected)
     }
+    if fate.revision != nil, source == nil {
+      fate =
+        try await PeerSources(in: records, clone: clone).fate(
+          ofCommit: commit, searching: limit, except: unaffected) ?? fate
+    }
     if fate.revision != nil, source == nil, let other: String = try await laggingSources().first {
       return .undecided(source: other)
     }
@@ -57,7 +80,9 @@ package struct CommitTracker: Sendable {
     var applied: [SourceStatus] = []
     var lacking: [SourceStatus] = []
     for status in try await records.statuses()
-    where lastCommit(for: status) == id && status.registration?.retirement == nil {
+    where lastCommit(for: status) == id && status.registration?.retirement == nil
+      && !excluded.contains(status.name)
+    {
       if try await records.fate(ofCommit: commit, in: status.name).revision != nil {
         applied.append(status)
       } else if let head: CommitID = status.head?.commit,
@@ -76,7 +101,7 @@ package struct CommitTracker: Sendable {
   /// Returns the sources that may get the commit.
   package func statuses() async throws -> [SourceStatus] {
     if let source { return try await records.status(of: source).map { [$0] } ?? [] }
-    let all: [SourceStatus] = try await records.statuses()
+    let all: [SourceStatus] = try await records.statuses().filter { !excluded.contains($0.name) }
     let changed: [SourceStatus] = all.filter { lastCommit(for: $0).map(isOwn) ?? true }
     return changed.isEmpty ? all : changed
   }

@@ -71,6 +71,9 @@ extension ConfigClient {
 
   /// Does the same, but refuses a commit that only another source than that of the keys has applied.
   func revision(named name: String, reading keys: KeySpan) async throws -> Int64 {
+    if let own: Int64 = try await revisionInFilteredSource(named: name, reading: keys) {
+      return own
+    }
     let revision: Int64 = try await revision(named: name)
     guard name != String(revision), let commit: CommitID = HistoryPoint.commit(named: name) else {
       return revision
@@ -84,6 +87,31 @@ extension ConfigClient {
         .no, "source \(source) has not applied \(commit.short): see 'configsync status'")
     }
     return revision
+  }
+
+  /// Returns the revision of a commit in the source with a filter that publishes some keys. Its peers may have
+  /// applied the commit much earlier or later.
+  ///
+  /// - Returns: nil if there is no such source, or if the commit is older than that source.
+  private func revisionInFilteredSource(named name: String, reading keys: KeySpan) async throws
+    -> Int64?
+  {
+    switch HistoryPoint(name) {
+    case .revision, .time: return nil
+    case .commit, .name: break
+    }
+    guard let source: String = try await records().filteredSource(publishing: keys) else {
+      return nil
+    }
+    do {
+      return try await revision(named: name, of: source)
+    } catch HistoryResolver.Failure.notApplied(let commit, .pending) {
+      let timeline = try await TimelineReader(
+        of: source, in: records(), through: revision(named: name))
+      guard try await timeline.state(age: 0) != nil else { return nil }
+      throw CommandFailure(
+        .no, "source \(source) has not applied \(commit.prefix(9)): see 'configsync status'")
+    }
   }
 
   /// Returns the first revision of a range that starts at a point in history.
@@ -131,7 +159,14 @@ extension GitRepository {
           <= client.range(.key(Array(ReservedKeys.head(of: source ?? "").utf8))).revision
       else { throw HistoryResolver.Failure.unknownName(name) }
       var found: Set<CommitID> = []
-      let sources: [String] = if let source { [source] } else { try await records.sources() }
+      var sources: [String] = if let source { [source] } else { try await records.sources() }
+      // Sources with filters may be at different commits, so the one that wrote the revision decides.
+      if sources.count > 1,
+        let entry: AuditEntry = try await records.entries(at: [revision])[revision],
+        entry.applied?.scope.only.isAll == false
+      {
+        sources = [entry.source]
+      }
       for source in sources {
         guard
           let state: SourceTimeline.State = try await TimelineReader(
@@ -141,7 +176,8 @@ extension GitRepository {
           try await records.commit(commit, of: source)?.record.directory == directory.path,
           try sources.count == 1 || holds(commit)
         else { continue }
-        found.insert(try await self.commit(with: state.files))
+        let only: KeyFilter = try await records.headRecord(of: source)?.scope.only ?? .all
+        found.insert(try await self.commit(with: state.files, only: only))
       }
       guard found.count == 1, let commit: CommitID = found.first else {
         throw CommandFailure(
@@ -156,11 +192,13 @@ extension GitRepository {
 
 extension GitRepository {
   /// Returns a commit with some live files. For a rollback that went first, it is written without a branch.
-  fileprivate func commit(with files: LiveFiles) async throws -> CommitID {
+  fileprivate func commit(with files: LiveFiles, only: KeyFilter) async throws -> CommitID {
     guard files.isAhead else { return files.commit }
     guard
-      let tree: SourceTree = try await FileHistory(of: GitConfigSource(self), cache: CompileCache())
-        .tree(of: files)
+      let tree: SourceTree = try await FileHistory(
+        of: GitConfigSource(self), cache: CompileCache().publishing(only: only)
+      )
+      .tree(of: files)
     else {
       throw CommandFailure(
         .unknown,

@@ -39,13 +39,18 @@ extension HistoryReader {
   init(of records: RecordReader, repository options: RepositoryOptions) {
     let cache = CompileCache()
     var repository: GitRepository?
-    self.init(of: records) { files, _ in
+    self.init(of: records) { files, source in
       // The current directory need not be a repository.
       repository =
         try repository ?? (options.repo == "." ? try? options.openNearest() : options.openNearest())
       guard let repository else { return nil }
+      // The filter of that time counts, so that the history of keys survives a split.
+      var record: CommitRecord? = try await records.commit(files.commit, of: source)?.record
+      if record == nil { record = try await records.headRecord(of: source) }
+      let history = FileHistory(
+        of: GitConfigSource(repository), cache: cache.publishing(only: record?.scope.only ?? .all))
       // The repository may lack the commit.
-      return try? await FileHistory(of: GitConfigSource(repository), cache: cache).keys(of: files)
+      return try? await history.keys(of: files)
     }
   }
 }

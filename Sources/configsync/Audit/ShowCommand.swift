@@ -49,6 +49,8 @@ struct ShowCommand: AsyncParsableCommand {
       """)
 
   @OptionGroup var point: PointOptions
+  @Option(help: "The source to show a commit in. Default: the one whose keys it changed.")
+  var source: String?
   @OptionGroup var repository: RepositoryOptions
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
@@ -112,6 +114,7 @@ struct ShowCommand: AsyncParsableCommand {
 
   private func read(from client: ConfigClient) async throws -> (Shown, RevisionChanges) {
     let records: RecordReader = client.records()
+    if let source { try await client.checkSource(source, or: "see 'configsync source list'") }
     let revision: Int64 = try await revision(in: client)
     let now = try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision
     guard revision <= now, revision > 1 else {
@@ -171,26 +174,56 @@ struct ShowCommand: AsyncParsableCommand {
   private func revision(in client: ConfigClient) async throws -> Int64 {
     let records: RecordReader = client.records()
     guard let name: String = point.name else {
-      let log = try await FilteredLog(.init(includesCorrections: false), limit: 1, from: client)
-      guard let latest: AuditEntry = log.entries.first else {
-        throw CommandFailure(.no, "no commit has been applied yet")
-      }
-      return latest.revision
+      return try await latestRevision(in: client)
     }
     var id: String = name.lowercased()
     if case .name = HistoryPoint(name) {
       id = HistoryPoint.commit(named: name, in: repository)?.text ?? id
     }
-    if id.count >= HistoryPoint.shortestCommitID, id.allSatisfy(\.isHexDigit),
-      try await records.commits(startingWith: id).isEmpty
-    {
-      if let refusal = try await records.refusals(startingWith: id).first {
-        let carrier: AuditEntry? = try await records.entry(carrying: id)
+    let mayBeCommit: Bool = id.count >= HistoryPoint.shortestCommitID && id.allSatisfy(\.isHexDigit)
+    var source: String? = source
+    if mayBeCommit, source == nil { source = try await filteredSource(affectedBy: id, in: records) }
+    if mayBeCommit, try await records.commits(startingWith: id, of: source).isEmpty {
+      if let refusal = try await records.refusals(startingWith: id, of: source).first {
+        let carrier: AuditEntry? = try await records.entry(carrying: id, of: source)
         return carrier.flatMap { $0.applied?.included(id)?.fate == .kept ? $0.revision : nil }
           ?? refusal.revision
       }
     }
-    return try await client.revision(named: name, in: repository)
+    return try await client.revision(named: name, of: source, in: repository)
+  }
+
+  private func latestRevision(in client: ConfigClient) async throws -> Int64 {
+    var filter = FilteredLog.Filter(includesCorrections: false)
+    filter.source = source
+    guard
+      let latest: AuditEntry = try await FilteredLog(filter, limit: 1, from: client).entries.first
+    else { throw CommandFailure(.no, "no commit has been applied yet") }
+    // A source with a filter also records the commits that change only the keys of its peers.
+    guard source == nil, let record: CommitRecord = latest.applied, !record.scope.only.isAll,
+      record.changesScope != true
+    else { return latest.revision }
+    return try await client.records().filteredEntries(affectedBy: record.facts.commit.text)
+      .map(\.revision).max() ?? latest.revision
+  }
+
+  /// Returns the only source with a filter that a commit has affected; nil if any source will do.
+  ///
+  /// - Throws: `CommandFailure` if there are several.
+  private func filteredSource(affectedBy commit: String, in records: RecordReader) async throws
+    -> String?
+  {
+    let entries: [AuditEntry] = try await records.filteredEntries(affectedBy: commit)
+    // An error in a file is the same in every source.
+    guard entries.count > 1, entries.contains(where: { $0.refusal == nil }) else {
+      return entries.first?.source
+    }
+    let names: [String] = entries.map {
+      "\($0.source) (\($0.refusal == nil ? "revision \($0.revision)" : "refused"))"
+    }
+    throw CommandFailure(
+      .unknown,
+      printableLine("the sources \(shortList(of: names)) all match; choose one with --source"))
   }
 
   private static func change(_ change: RevisionChanges.Change, by origin: PrintedCommit) -> Change {

@@ -20,7 +20,7 @@ struct WaitCommand: AsyncParsableCommand {
       A staged commit counts only once it is promoted, so allow for its bake time in --timeout.
 
       Exits with 1 if the commit was refused, its rollout failed, or a consumer rejected or keeps failing on its keys. \
-      Exits with 2 on timeout.
+      Exits with 2 on timeout, or if no source of the commit publishes keys under --consumers.
 
       Example:
         configsync wait HEAD --consumers /production/ --at-least 3
@@ -31,7 +31,10 @@ struct WaitCommand: AsyncParsableCommand {
   @Option(help: "Only wait for this source. Default: every source in the commit's repository.")
   var source: String?
 
-  @Option(help: "Also wait for all running consumers of this prefix and of prefixes under it.")
+  @Option(
+    help:
+      "Also wait for all running consumers of this prefix and of prefixes under it, and skip sources whose --only excludes it."
+  )
   var consumers: String?
 
   @Option(
@@ -76,7 +79,7 @@ struct WaitCommand: AsyncParsableCommand {
   }
 
   private var revision: String { point.name ?? "HEAD" }
-  private var mayBeCommit: Bool { revision.count >= 7 && revision.allSatisfy(\.isHexDigit) }
+  var mayBeCommit: Bool { revision.count >= 7 && revision.allSatisfy(\.isHexDigit) }
 
   private var isTime: Bool { if case .time = HistoryPoint(revision) { true } else { false } }
 
@@ -141,10 +144,7 @@ struct WaitCommand: AsyncParsableCommand {
       var known = progress.rollout.withLock { $0 }
       if known == nil { known = try await reached(client, progress).map(Adoption.init) }
       guard var rollout = known else { return false }
-      var consumers: String? = consumers
-      if let typed: String = consumers, !typed.hasPrefix("/") {
-        consumers = try await KeyArgument(typed).selection(in: client)?.prefix ?? typed
-      }
+      let consumers: String? = try await consumerPrefix(in: client) ?? consumers
       if let consumers { try await rollout.look(at: consumers, client) }
       progress.rollout.withLock { [rollout] in $0 = rollout }
       let wanted = consumers == nil ? 0 : atLeast ?? 1
@@ -246,8 +246,7 @@ struct WaitCommand: AsyncParsableCommand {
   private func reached(_ client: ConfigClient, _ progress: Progress) async throws -> Int64? {
     if isTime { return try await client.revision(named: revision, of: source) }
     let commit: Substring = revision.prefix(9)
-    let tracker = CommitTracker(
-      of: revision, in: source, records: client.records(), clone: progress.clone)
+    let tracker: CommitTracker = try await tracker(of: revision, in: client, clone: progress.clone)
     let fate: CommitFate =
       mayBeCommit
       ? try await tracker.fate(searching: progress.nextSearchLimit()) {

@@ -30,6 +30,8 @@ extension Delivery {
     var needsCluster: Bool = false
     /// True if the command's argument has a meaning only in the current clone.
     var isRelativeToHead: Bool = false
+    /// See `SourceSearch.isRestore`.
+    var isRestore: Bool = false
   }
 
   /// The source that a command acts on.
@@ -150,6 +152,7 @@ extension Delivery {
     search.revision = clues.revision
     search.commit = clues.commit
     search.key = clues.key
+    search.isRestore = clues.isRestore
     let ask: @Sendable () async throws -> Result<Match, OperationError> = { [search] in
       try await cluster.withReadingClient { client in
         do {

@@ -2,6 +2,7 @@ import ConfigSyncClient
 import Daemon
 import Foundation
 import GitSource
+import Operations
 import RecordModel
 import Records
 
@@ -31,6 +32,40 @@ struct Delivery: Sendable {
     guard let error = error as? GitError else { return error }
     let isConflict: Bool = if case .conflicts = error { true } else { false }
     return CommandFailure(isConflict ? .no : .unknown, error.description)
+  }
+
+  /// Returns the sources whose keys a commit changes; nil if no source was found for it.
+  func coverage(of keys: [ConfigPath], at site: Site) async -> ChangeCoverage? {
+    guard let status: SourceStatus = site.status else { return nil }
+    let clone: GitRepository = site.repository
+    // A team may be allowed to read only the records of its own source.
+    let peers: [SourceStatus]? =
+      keys.allSatisfy(status.publishes) || status.scope.only.isAll
+      ? []
+      : try? await cluster.withReadingClient {
+        try await PeerSources(in: $0.records(), clone: clone).peers(of: status)
+      }
+    return ChangeCoverage(of: keys, for: status, peers: peers)
+  }
+
+  /// Waits for a commit in each of some sources.
+  ///
+  /// - Returns: the first source in which it is not live; otherwise the one that applied it last.
+  func fate(
+    of commit: CommitID, in sources: [SourceStatus], until deadline: ContinuousClock.Instant
+  ) async throws -> (source: String, fate: CommitFate)? {
+    var latest: (source: String, fate: CommitFate)?
+    for status in sources {
+      let found: CommitFate = try await fate(
+        in: status, until: deadline, endingAt: [.stopped, .suspended, .frozen]
+      ) {
+        try await $0.fate(
+          ofCommit: commit.text, in: status.name, searching: CommitFate.recentEntries)
+      }
+      guard let revision: Int64 = found.revision else { return (status.name, found) }
+      if revision > latest?.fate.revision ?? 0 { latest = (status.name, found) }
+    }
+    return latest
   }
 
   /// Triggers a sync, and returns the commit's fate once it is decided or the time is up.

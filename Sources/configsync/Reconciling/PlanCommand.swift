@@ -68,24 +68,54 @@ struct PlanCommand: AsyncParsableCommand {
       command.repository.givenPath =
         repository.givenPath ?? local.nearestSource(to: repository.repo)
       if base == nil, !arguments.acceptRewrite {
-        command.base = try await command.branchToMergeInto()
+        try await command.resolveSource()
       }
     }
     try await command.printPlan()
   }
 
-  /// Returns the source's branch if the commits are on another one.
-  private func branchToMergeInto() async throws -> String? {
+  /// Returns the source of the flags or of configsync.yaml, or else the clone's only source with a filter.
+  private func recordedSource(of opened: GitConfigSource) async throws -> SourceStatus? {
+    try await cluster.withClient { [arguments] client in
+      let reconciler = SourceReconciler(
+        source: opened, target: EtcdConfigTarget(client), clock: .system)
+      let named: SourceStatus? = try await client.records().status(
+        of: reconciler.name(arguments.options()))
+      guard named == nil, arguments.name == nil else { return named }
+      var search = SourceSearch()
+      search.clone = opened.repository
+      search.directory = opened.repository.directory
+      let found: [SourceStatus] = try await search.candidates(in: client.records())
+      return found.count == 1 && !found[0].scope.only.isAll ? found[0] : nil
+    }
+  }
+
+  /// Plans for a recorded source. A predicted merge doesn't read the store, so it gets the scope as flags.
+  private mutating func adopt(_ status: SourceStatus) {
+    arguments.source = status.name
+    guard base != nil, arguments.scope.isEmpty else { return }
+    arguments.scope.only = status.scope.only.entries
+    arguments.scope.access = status.scope.ignoresAccess ? .ignore : nil
+  }
+
+  /// Finds the source in the store, and the branch to merge into if the commits are on another one.
+  private mutating func resolveSource() async throws {
     let local = try GitRepository(repository.repo, directory: repository.path)
     let rev: String = try await local.gitName(of: rev, in: cluster) ?? rev
     var opened = GitConfigSource(local, branch: rev)
     opened.presumesDefaultBranch = true
-    guard let tip: CommitID = try? local.resolve(rev) else { return nil }
-    let live: CommitRecord? = try await cluster.withClient { [opened, arguments] client in
-      let reconciler = SourceReconciler(
-        source: opened, target: EtcdConfigTarget(client), clock: .system)
-      return try await client.records().status(of: reconciler.name(arguments.options()))?.headRecord
-    }
+    guard let tip: CommitID = try? local.resolve(rev),
+      let status: SourceStatus = try await recordedSource(of: opened)
+    else { return }
+    base = try branchToMergeInto(tip, of: opened, after: status.headRecord)
+    if status.scope != .whole { adopt(status) }
+  }
+
+  /// Returns the source's branch if the commits are on another one.
+  private func branchToMergeInto(
+    _ tip: CommitID, of opened: GitConfigSource, after live: CommitRecord?
+  ) throws -> String? {
+    let local: GitRepository = opened.repository
     guard let live, let follows: String = opened.otherBranch(than: live.branch) else { return nil }
     // Scripts name the source, and get the store's plan as long as it is that of the merge.
     if arguments.name != nil,
@@ -114,8 +144,9 @@ struct PlanCommand: AsyncParsableCommand {
   }
 
   private func printPlan() async throws {
-    let cache: CompileCache = try cache.makeCache(for: .review)
-    let (plan, source, merge) = try await make(cache: cache)
+    let shared: CompileCache = try self.cache.makeCache(for: .review)
+    let (plan, source, merge, only) = try await make(cache: shared)
+    let cache: CompileCache = shared.publishing(only: only)
     let warnings = try await PlanWarnings(of: plan, in: source, merge: merge, cache: cache)
     if let problem = plan.secretProblem {
       printError("configsync: note: \(printableLine(problem))")
@@ -155,7 +186,7 @@ struct PlanCommand: AsyncParsableCommand {
   }
 
   private func make(cache: CompileCache) async throws -> (
-    ReconcilePlan, GitConfigSource, PredictedMerge?
+    ReconcilePlan, GitConfigSource, PredictedMerge?, KeyFilter
   ) {
     // A URL has no local repository.
     let local: GitRepository? = try? GitRepository(repository.repo, directory: repository.path)
@@ -170,24 +201,26 @@ struct PlanCommand: AsyncParsableCommand {
     let rollout: Reconciler.RolloutOptions = try arguments.rollout.config(of: arguments.name)
       .options
     guard let base: String = try await local?.gitName(of: base, in: cluster) ?? base else {
-      let plan: ReconcilePlan = try await cluster.withClient { client in
-        try await source.withLatestCommits {
+      let (plan, scope): (ReconcilePlan, SourceScope?) = try await cluster.withClient { client in
+        let plan: ReconcilePlan = try await source.withLatestCommits {
           try await ProgressLine.counting(cache) {
             try await SourceReconciler(
               source, into: client, cache: cache, secrets: secrets, rollout: rollout
             ).plan(options)
           }
         }
+        return (plan, try await client.records().headRecord(of: plan.source)?.scope)
       }
-      return (plan, source, nil)
+      return (plan, source, nil, (options.scope ?? scope)?.only ?? .all)
     }
+    let only: KeyFilter = options.scope?.only ?? .all
     do {
       var merge: PredictedMerge?
       if let local, !options.acceptsRewrite {
         merge = try await PredictedMerge(
           of: rev, into: base, in: local, trusting: trust.signers,
           pullRequest: PullRequestFacts(environment: ProcessInfo.processInfo.environment),
-          cache: cache)
+          cache: cache.publishing(only: only))
       }
       if let note: String = merge?.note { printError("configsync: note: \(note)") }
       let plan: ReconcilePlan = try await source.withLatestCommits { [merge] in
@@ -202,7 +235,7 @@ struct PlanCommand: AsyncParsableCommand {
           return try await reconciler.plan(options, after: merge.live, mergingInto: merge.base)
         }
       }
-      return (plan, source, merge)
+      return (plan, source, merge, only)
     } catch let error as ReconcileError {
       throw CommandFailure(error.isRefusal ? .no : .unknown, "\(error)")
     } catch let error as GitError {

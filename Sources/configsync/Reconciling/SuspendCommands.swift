@@ -212,14 +212,25 @@ extension ConfigClient {
   func defaultSource() async throws -> String {
     let known: [String] = try await records().sources()
     if known.count == 1 { return known[0] }
-    if known.contains("default") { return "default" }
+    // After a split, `default` is only one of the environments.
+    if known.contains("default"),
+      try await records().headRecord(of: "default")?.scope.only.isAll != false
+    {
+      return "default"
+    }
     throw CommandFailure(
       .unknown,
       known.isEmpty
         ? "the store has no sources yet; use --new for a source that does not exist yet"
-        : "the store has \(known.count) sources: select one with --source (see 'configsync "
-          + "source list')"
+        : "the store has \(known.count) sources: select one with --source ("
+          + printableLine(shortList(of: known)) + ")"
     )
+  }
+
+  /// Returns the only source that has a rollout, if it has a filter; otherwise nil.
+  func filteredSourceWithRollout() async throws -> String? {
+    let staged: [SourceStatus] = try await records().statuses().filter { $0.rollout != nil }
+    return staged.count == 1 && !staged[0].scope.only.isAll ? staged[0].name : nil
   }
 
   /// Checks that the store knows a source.

@@ -21,6 +21,8 @@ extension RollbackCommand {
     if site.clone == nil, !force { try checkHead(of: repository, isNotBehind: tip) }
     var decision: RollbackPlanner.Decision = try await decide(
       request, at: site, onto: tip, branch: remote?.branch)
+    let coverage: ChangeCoverage? = await delivery.coverage(of: decision.sharedKeys, at: site)
+    decision.preview.warnings += [coverage?.warning].compactMap(\.self)
     let facts: CommitFacts = try repository.facts(of: decision.commit)
     var report = RollbackReport(source: site.status?.name, preview: decision.preview, form: form)
     report.commit = dryRun && decision.isNew ? nil : decision.commit
@@ -56,7 +58,8 @@ extension RollbackCommand {
         try repository.advance(to: decision.commit)
       }
     }
-    try await follow(decision, at: location, of: site.status, in: &report)
+    let peers: [SourceStatus] = (coverage?.sources ?? []).filter { $0.name != site.status?.name }
+    try await follow(decision, at: location, of: site.status, peers: peers, in: &report)
   }
 
   /// Pushes a rollback. If another push comes first, it is planned again, and must change the same values.

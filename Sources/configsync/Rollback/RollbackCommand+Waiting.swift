@@ -7,10 +7,11 @@ import Records
 extension RollbackCommand {
   /// Ends the report with whether the rollback is live, after waiting for that if the user wants to.
   ///
+  /// - Parameter peers: the other sources whose keys the rollback changes.
   /// - Throws: `CommandFailure` if the command has waited in vain.
   func follow(
     _ decision: RollbackPlanner.Decision, at location: DeliveryProgress.Location,
-    of status: SourceStatus?, in report: inout RollbackReport
+    of status: SourceStatus?, peers: [SourceStatus], in report: inout RollbackReport
   ) async throws {
     if !decision.isNew, let status, decision.preview.changesNothing {
       try await verify(decision, in: status, report: &report)
@@ -50,6 +51,7 @@ extension RollbackCommand {
       && report.pushed
     let isLive: Bool = fate.revision != nil || isRestored
     if let status, isLive { try await verify(decision, in: status, report: &report) }
+    if wait, fate.revision != nil { try await follow(decision, in: peers, report: &report) }
     report.isLive = isLive
     if fate.revision == nil, isRestored {
       return try report.finish(Self.summary(ofRestoredValuesWith: fate))
@@ -66,6 +68,37 @@ extension RollbackCommand {
     // A released script may run in a terminal, and keeps its exit code.
     guard waits, !report.isLive, wait || !namesDelivery else { return }
     throw CommandFailure(isOverdue || status == nil ? .unknown : .no, "")
+  }
+
+  /// Ends the command unless a rollback that is live in its own source also goes live in others.
+  private func follow(
+    _ decision: RollbackPlanner.Decision, in peers: [SourceStatus], report: inout RollbackReport
+  ) async throws {
+    guard !peers.isEmpty, let revision: Int64 = report.revision else { return }
+    var commit: CommitID = decision.commit
+    if report.pullRequest != nil {
+      // A squash or rebase gives the commit another ID.
+      commit =
+        try await cluster.withClient {
+          try await $0.records().entries(at: [revision])[revision]?.applied?.facts.commit
+        } ?? commit
+    }
+    let deadline: ContinuousClock.Instant = .now + Delivery.waitTimeout
+    let manual: SourceStatus? = peers.first { $0.reconciler == nil }
+    let obstacle: String
+    var isUnknown: Bool = false
+    if let manual {
+      obstacle =
+        "source \(manual.name) has no reconciler, so run 'configsync apply --source \(manual.name)' with its settings"
+    } else {
+      guard let last = try await delivery.fate(of: commit, in: peers, until: deadline),
+        last.fate.revision == nil
+      else { return }
+      obstacle = "source \(last.source): " + last.fate.summary(ofChange: commit)
+      isUnknown = .now >= deadline
+    }
+    try report.finish("not live everywhere: applied as revision \(revision), but " + obstacle)
+    throw CommandFailure(isUnknown ? .unknown : .no, "")
   }
 
   private static func summary(ofRestoredValuesWith fate: CommitFate) -> String {

@@ -122,7 +122,7 @@ struct RollbackCommand: AsyncParsableCommand {
 
   private func clues(in clone: GitRepository?) throws -> Delivery.Clues {
     var clues = Delivery.Clues(
-      needsCluster: true, isRelativeToHead: name?.hasPrefix("HEAD") == true)
+      needsCluster: true, isRelativeToHead: name?.hasPrefix("HEAD") == true, isRestore: to != nil)
     switch try request(in: clone).point {
     case .revision(let number): clues.revision = number
     case .time, nil: break

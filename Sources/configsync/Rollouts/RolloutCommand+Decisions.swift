@@ -29,7 +29,9 @@ struct RolloutChangeOptions: ParsableArguments {
     async throws
   {
     let result: RolloutChange = try await cluster.withClient { client in
-      let name: String = try await OperatorOptions.existingSource(named: source, in: client)
+      var named: String? = source ?? OperatorOptions.environmentSource
+      if named == nil { named = try await client.filteredSourceWithRollout() }
+      let name: String = try await OperatorOptions.existingSource(named: named, in: client)
       return try await change(RolloutControl(client: client, source: name, options: self))
     }
     try form.show(result) { print(printableLine(result.message)) }

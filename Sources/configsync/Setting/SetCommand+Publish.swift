@@ -26,17 +26,21 @@ extension SetCommand {
       let edit: KeyEdit = try await edit(
         site.repository.sourceTree(at: remote.tip.text), of: site.repository, cache: cache)
       var report = SetReport(edit, in: site.repository.directory, form: form, style: color.style())
-      report.source = site.status?.name
+      report.coverage = await delivery.coverage(
+        of: edit.files.isEmpty ? edit.keys : edit.diff.changes.map(\.key), at: site)
+      report.source = (report.coverage?.sources.first ?? site.status)?.name
       guard !edit.files.isEmpty else {
         guard flags.wait, !dryRun else {
           return try report.finish("nothing to change: '\(remote.branch)' has these values")
         }
+        if report.coverage?.warning != nil { report.printChanges() }
         return try await follow(
           remote.tip, at: delivery.location(of: remote, at: site), of: site, cache: cache,
           in: &report)
       }
       let commit: CommitID = try await commit(
-        edit, onto: remote.tip, in: site.repository, cache: cache)
+        edit, onto: remote.tip, in: site.repository,
+        caches: (report.coverage?.filters ?? [.all]).map(cache.publishing(only:)))
       var location: DeliveryProgress.Location = delivery.location(of: remote, at: site)
       if dryRun {
         report.printChanges()
@@ -82,23 +86,27 @@ extension SetCommand {
   }
 
   /// Writes a commit that no branch has, and validates it as the reconciler or the pull request's check would.
+  ///
+  /// - Parameter caches: the cache of each source that has to accept the commit.
   private func commit(
-    _ edit: KeyEdit, onto tip: CommitID, in repository: GitRepository, cache: CompileCache
+    _ edit: KeyEdit, onto tip: CommitID, in repository: GitRepository, caches: [CompileCache]
   ) async throws -> CommitID {
     let commit: CommitID = try await repository.writeCommit(
       tree: repository.writeTree(edit.tree, onto: tip), parent: tip,
       message: edit.message(reason: message))
-    var compilation: Compilation = try await JudgedTree(of: commit.text, in: repository, cache)
-      .compilation
-    // Whoever merges a pull request may own the keys, and signs the merge.
-    if flags.pullRequest != nil,
-      compilation.diagnostics.allSatisfy({
-        $0.severity != .error || Self.committerCodes.contains($0.code)
-      })
-    {
-      compilation.keySpace = edit.after.keySpace
+    for cache in caches {
+      var compilation: Compilation = try await JudgedTree(of: commit.text, in: repository, cache)
+        .compilation
+      // Whoever merges a pull request may own the keys, and signs the merge.
+      if flags.pullRequest != nil,
+        compilation.diagnostics.allSatisfy({
+          $0.severity != .error || Self.committerCodes.contains($0.code)
+        })
+      {
+        compilation.keySpace = edit.after.keySpace
+      }
+      try check(compilation, of: edit, in: repository)
     }
-    try check(compilation, of: edit, in: repository)
     return commit
   }
 
@@ -107,11 +115,17 @@ extension SetCommand {
     _ commit: CommitID, at location: DeliveryProgress.Location, of site: Delivery.Site,
     cache: CompileCache, in report: inout SetReport
   ) async throws {
-    let progress = DeliveryProgress(of: delivery.noun, commit, at: location, source: site.status)
-    guard let status: SourceStatus = site.status, progress.canGoLive,
-      flags.wait || form.isInteractive && report.pushed
-    else {
-      let isOnItsWay: Bool = progress.canGoLive && report.pushed && site.status?.state == nil
+    let sources: [SourceStatus] = report.coverage?.sources ?? []
+    guard site.status == nil || !sources.isEmpty else {
+      try report.finish("not confirmed: no source in this cluster is known to publish these keys")
+      if flags.wait { throw CommandFailure(.unknown, "") }
+      return
+    }
+    let slowest: SourceStatus? =
+      sources.first { $0.reconciler == nil } ?? sources.first { $0.state != nil } ?? sources.first
+    let progress = DeliveryProgress(of: delivery.noun, commit, at: location, source: slowest)
+    guard progress.canGoLive, flags.wait || form.isInteractive && report.pushed else {
+      let isOnItsWay: Bool = progress.canGoLive && report.pushed && slowest?.state == nil
       try report.finish(
         isOnItsWay
           ? "not live yet: follow it with 'configsync wait \(commit.short)'" : progress.summary)
@@ -129,18 +143,16 @@ extension SetCommand {
       carrier = merge
     }
     let own: CommitID = try DirectoryHistory(of: site.repository).nearest(to: carrier)
-    var fate: CommitFate = .pending
+    var last: (source: String, fate: CommitFate)?
     do {
-      fate = try await delivery.fate(
-        in: status, until: deadline, endingAt: [.stopped, .suspended, .frozen]
-      ) {
-        try await $0.fate(ofCommit: own.text, in: status.name, searching: CommitFate.recentEntries)
-      }
+      last = try await delivery.fate(of: own, in: sources, until: deadline)
     } catch {
       printError("configsync: can't follow the change: \(error)")
     }
+    let fate: CommitFate = last?.fate ?? .pending
+    let place: String? = sources.count > 1 ? last.map { " (source \($0.source))" } : nil
     report.revision = fate.revision
-    try report.finish(fate.summary(ofChange: own))
+    try report.finish(fate.summary(ofChange: own) + (place ?? ""))
     if flags.wait, fate.revision == nil {
       throw CommandFailure(fate == .pending || .now >= deadline ? .unknown : .no, "")
     }
@@ -164,7 +176,7 @@ extension SetCommand {
 
 extension CommitFate {
   /// Unlike that of a rollback, it offers no way around a rollout.
-  fileprivate func summary(ofChange commit: CommitID) -> String {
+  func summary(ofChange commit: CommitID) -> String {
     let advice: String = "follow it with 'configsync wait \(commit.short)'"
     return switch self {
     case .live(let revision), .superseded(let revision): "live: applied as revision \(revision)"

@@ -1,6 +1,7 @@
 import Compiler
 import GitSource
 import RecordModel
+import Records
 
 /// The output of `set`: text as the command proceeds, or one JSON object at its end.
 struct SetReport {
@@ -37,6 +38,8 @@ struct SetReport {
   var pullRequest: String?
   /// The revision at which the change went live; nil if it has not.
   var revision: Int64?
+  /// Nil if no source was found for the change.
+  var coverage: ChangeCoverage?
 
   init(
     _ edit: KeyEdit, in directory: SourceDirectory, form: OutputOptions, style: HumanRenderer.Style
@@ -63,6 +66,7 @@ struct SetReport {
       $0.severity == .warning && !known.contains($0.span.file + $0.message)
     }
     .map { "\(text(of: $0.span)): \($0.message) [\($0.code.rawValue)]" } + edit.warnings
+      + [coverage?.warning].compactMap(\.self)
   }
 
   func printChanges() {

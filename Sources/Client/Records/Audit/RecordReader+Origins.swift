@@ -103,10 +103,16 @@ extension RecordReader {
   /// - Parameters:
   ///   - source: nil for all sources.
   ///   - limit: the number of entries that are searched; by default, `RecordLimits.page`.
-  package func entry(carrying prefix: String, of source: String? = nil, limit: Int? = nil)
-    async throws -> AuditEntry?
-  {
-    var cursor: AuditCursor = entries(.older, than: .max, of: source.map { [$0] }, pageSize: 8)
+  ///   - excluded: the sources that are not searched.
+  package func entry(
+    carrying prefix: String, of source: String? = nil, limit: Int? = nil,
+    except excluded: Set<String> = []
+  ) async throws -> AuditEntry? {
+    var names: [String]? = source.map { [$0] }
+    if source == nil, !excluded.isEmpty {
+      names = try await sources().filter { !excluded.contains($0) }
+    }
+    var cursor: AuditCursor = entries(.older, than: .max, of: names, pageSize: 8)
     for _ in 0..<(limit ?? RecordLimits.page) {
       guard let entry: AuditEntry = try await cursor.next() else { break }
       guard let record: CommitRecord = entry.applied, record.files?.isAhead != false else {

@@ -11,6 +11,46 @@ extension RecordReader {
     return applied.record.withScope(of: try await amendment(at: head.revision, of: source))
   }
 
+  /// Returns the scope of each source that is not whole, by name.
+  package func scopes() async throws -> [String: SourceScope] {
+    let all: [(String, SourceScope)] = try await collectFromSources { source in
+      try await headRecord(of: source).map { [(source, $0.scope)] } ?? []
+    }
+    return Dictionary(uniqueKeysWithValues: all.filter { $0.1 != .whole })
+  }
+
+  /// Returns the filter of each source that has one, by name.
+  package func filters() async throws -> [String: KeyFilter] {
+    try await scopes().mapValues(\.only).filter { !$0.value.isAll }
+  }
+
+  /// Returns the source with a filter that publishes all keys of a span that any source publishes; nil if there is none.
+  package func filteredSource(publishing span: KeySpan) async throws -> String? {
+    let found: [(name: String, isFiltered: Bool)] = try await collectFromSources { source in
+      guard let head: CommitRecord = try await headRecord(of: source),
+        KeySpan(prefix: head.path.inside.utf8).within(span) != nil
+      else { return [] }
+      return [(source, !head.scope.only.isAll)]
+    }
+    return found.count == 1 && found[0].isFiltered ? found[0].name : nil
+  }
+
+  /// Returns the sources with a filter that have refused a commit, or in which it changed keys.
+  ///
+  /// - Parameter commit: the start of the commit's ID.
+  /// - Returns: the entry of each, sorted by source.
+  package func filteredEntries(affectedBy commit: String) async throws -> [AuditEntry] {
+    try await collect(from: filters().keys.sorted()) { source in
+      let resolver = HistoryResolver(records: self, source: source)
+      let refusal: RefusedCommit? = try await refusals(startingWith: commit, of: source).first
+      guard
+        let revision: Int64 = try await resolver.revision(ofCommit: commit) ?? refusal?.revision,
+        let entry: AuditEntry = try await entries(at: [revision])[revision]
+      else { return [] }
+      return entry.applied.map { $0.counts.puts + $0.counts.deletes } == 0 ? [] : [entry]
+    }
+  }
+
   /// Returns the change of scope that a source has yet to apply; nil if there is none.
   package func pendingScope(of source: SourceStatus) async throws -> ScopeChangeRecord? {
     let query = RecordQuery(key: ScopeChangeRecord.key(of: source.name))

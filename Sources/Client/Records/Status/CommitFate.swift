@@ -37,7 +37,7 @@ package enum CommitFate: Hashable, Sendable {
     }
   }
 
-  fileprivate var isFailure: Bool {
+  var isFailure: Bool {
     switch self {
     case .refused, .rolloutFailed: true
     default: false
@@ -112,7 +112,7 @@ extension RecordReader {
     let own: CommitFate = try await fate(ofCommit: prefix, in: source, except: unaffected)
     guard own == .pending || own == .refused,
       let entry: AuditEntry = try await entry(
-        carrying: prefix.lowercased(), of: source, limit: limit),
+        carrying: prefix.lowercased(), of: source, limit: limit, except: unaffected),
       own == .pending || entry.applied?.included(prefix.lowercased())?.fate == .kept,
       let carrier: CommitID = entry.writtenCommit
     else { return own }

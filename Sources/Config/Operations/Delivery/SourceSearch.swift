@@ -15,6 +15,8 @@ package struct SourceSearch: Sendable {
   package var commit: CommitID?
   package var directory: SourceDirectory?
   package var key: ConfigPath?
+  /// True if `commit` names a state to return to, so that its own changes say nothing about the source.
+  package var isRestore: Bool = false
   // Where the user is.
   package var clone: GitRepository?
   package var branch: String?
@@ -59,6 +61,7 @@ package struct SourceSearch: Sendable {
     {
       found.removeAll { $0.headRecord?.path != owner.headRecord?.path }
     }
+    found = try await narrowedByFilters(found, in: records)
     guard let clone else { return found }
     if found.isEmpty, ignoresOtherClone, (try? clone.tree(of: clone.resolve()))?.hasSettings != true
     {
@@ -89,6 +92,30 @@ package struct SourceSearch: Sendable {
       next = try? history.facts(of: commit).parents.first
     }
     return false
+  }
+
+  /// Chooses among sources with filters, which all record every commit of their repository.
+  private func narrowedByFilters(_ found: [SourceStatus], in records: RecordReader) async throws
+    -> [SourceStatus]
+  {
+    guard found.count > 1, found.contains(where: { !$0.scope.only.isAll }) else { return found }
+    if key != nil {
+      // No source publishes the key, and an edit only needs the branch and directory that they share.
+      let peers: [SourceStatus] = try await PeerSources(in: records, clone: clone).peers(
+        of: found[0])
+      return Set(peers.map(\.name)).isSuperset(of: found.dropFirst().map(\.name))
+        ? [found[0]] : found
+    }
+    guard let commit, !isRestore else { return found }
+    var affected = Set(try await records.filteredEntries(affectedBy: commit.text).map(\.source))
+    for status in found {
+      // A commit that waits in a source may still change its keys.
+      let fate: CommitFate = try await records.fate(
+        ofCommit: commit.text, in: status.name, searching: CommitFate.recentEntries)
+      if fate.revision == nil { affected.insert(status.name) }
+    }
+    return affected.isEmpty
+      ? found : found.filter { $0.scope.only.isAll || affected.contains($0.name) }
   }
 
   private func statuses(in records: RecordReader) async throws -> [SourceStatus] {

@@ -15,6 +15,8 @@ extension RollbackPlanner {
     package var preview = RollbackPreview()
     /// The live keys with the rollback; nil if they are unknown.
     package var keys: KeySpace?
+    /// The changed keys outside the source's filter, which share its files.
+    package var sharedKeys: [ConfigPath] = []
     /// The reconciler's objections; nil if it has none.
     package var refusal: RollbackRefusal?
     /// True if the source stages commits.

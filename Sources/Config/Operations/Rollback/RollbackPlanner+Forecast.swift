@@ -87,7 +87,7 @@ extension RollbackPlanner {
     let refusal = try await RollbackRefusal(
       of: decision.isIsolated || settings.rollbacks == .always && own?.keySpace == nil
         ? own?.diagnostics ?? errors : errors, alone: own,
-      files: git.tree(of: commit), live: git.tree(of: live.commit))
+      files: git.tree(of: commit), live: git.tree(of: live.commit), cache: cache)
     // Git has to catch up with an emergency rollback, even while another commit has broken the branch.
     let isBroken: Bool = try await history.keys(of: LiveFiles(parent)) == nil
     decision.refusal = live.isAhead && decision.preview.changesNothing && isBroken ? nil : refusal

@@ -63,7 +63,8 @@ package struct RollbackPlanner {
         "files that were not rolled back: " + shortList(of: rollback.untouched))
     }
     decision.preview.note(delegated: rollback.delegated.map(\.text))
-    decision.preview.note(shared: try rollback.keysOfOtherSources())
+    decision.sharedKeys = try rollback.keysOfOtherSources()
+    decision.preview.note(shared: decision.sharedKeys)
     var approvals: [Approval] = []
     if rollback.changesNothing {
       if case .revert = goal {
@@ -253,6 +254,17 @@ package struct RollbackPlanner {
     guard let source,
       try await Rollback(goal, onto: choice.commit, in: repository, cache: cache).changesNothing
     else { return }
+    if !cache.only.isAll {
+      let whole = try await Rollback(
+        goal, onto: choice.commit, in: repository, cache: cache.unfiltered)
+      let others: [ConfigPath] = try whole.changedKeys()
+      guard others.isEmpty else {
+        throw OperationError(
+          .unknown,
+          "nothing was rolled back, because commit \(choice.commit.short) changed only keys that source \(source.status.name) doesn't publish: "
+            + shortList(of: others.map(\.text)))
+      }
+    }
     let latest: Int64? = try await source.timeline().first(where: \.changesKeys)?.revision
     throw OperationError(
       .refused,

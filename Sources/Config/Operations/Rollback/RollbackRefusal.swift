@@ -18,7 +18,10 @@ package struct RollbackRefusal: Sendable {
 
   /// - Parameter alone: the result without the waiting commits; nil if the commit can't go first.
   /// - Returns: nil if the commit is valid, apart from the trust in its signature.
-  init?(of diagnostics: [Diagnostic], alone: Compilation?, files: SourceTree, live: SourceTree) {
+  init?(
+    of diagnostics: [Diagnostic], alone: Compilation?, files: SourceTree, live: SourceTree,
+    cache: CompileCache
+  ) {
     errors = diagnostics.errorsBesideTrust
     guard !errors.isEmpty else { return nil }
     let codes = Set(errors.map(\.code))
@@ -42,7 +45,7 @@ package struct RollbackRefusal: Sendable {
     } else if codes.isSubset(of: [.pruneLimit, .pruneEmpty]) {
       remedy = "To delete these keys, add --allow-prune"
     } else if !errors.allSatisfy(\.mayBeWaivedForRollback)
-      || compile(files, after: history).keySpace == nil
+      || compile(files, after: history, cache: cache).keySpace == nil
     {
       remedy =
         "Rollbacks are never exempt from this check. If a waiting commit causes the error, add --with-waiting. "
