@@ -1,4 +1,5 @@
 import ArgumentParser
+import ConfigModel
 import Daemon
 import GitSource
 
@@ -67,7 +68,9 @@ struct FeedbackOptions: ParsableArguments {
           statusForge, api: statusApi, repository: statusRepository, ofRepositoryAt: source.url)
         // Unnamed sources of one repository must not overwrite each other's statuses.
         let name: String =
-          source.name == "default" ? source.directory.path ?? source.name : source.name
+          source.name == "default"
+          ? (source.directory.path ?? source.name) + source.scope.only.entries.joined()
+          : source.name
         destinations.append(
           FeedbackDestination(
             source: source.name,

@@ -82,6 +82,16 @@ extension DaemonFileReader {
     file.statuses.append(status)
   }
 
+  /// Returns a source that reports under the same name, if either has a filter. Both then report on every commit.
+  private func otherSource(overwrittenBy status: FeedbackDestination, of source: DaemonFile.Source)
+    -> String?
+  {
+    file.sources.first { other in
+      other.name != source.name && !(other.scope.only.isAll && source.scope.only.isAll)
+        && file.statuses.contains { $0.source == other.name && $0.address == status.address }
+    }?.name
+  }
+
   private mutating func readForgeStatus(
     _ value: ConfigValue, _ kind: ForgeKind, _ texts: [String: String]
   ) throws(OutgoingError) {
@@ -99,6 +109,12 @@ extension DaemonFileReader {
     guard let scope = PullRequestScope(rawValue: texts["pullRequests"] ?? "branches") else {
       return invalid(
         (value["pullRequests"] ?? value).span, "'pullRequests' must be none, branches or all")
+    }
+    if let other: String = otherSource(overwrittenBy: status, of: source) {
+      return invalid(
+        (value["context"] ?? value).span,
+        "source '\(other)' has the same context, so their commit statuses would overwrite each other"
+      )
     }
     status.pullRequests = scope
     status.authoritiesFile = texts["caFile"]
