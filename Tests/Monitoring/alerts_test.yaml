@@ -183,6 +183,22 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 9m, exp_samples: []}
       - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="KeysUnclaimed"}', value: 1}]}
+  - name: a prefix matches no key
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",source="s",cause="prefix_unmatched"}', values: '1x80'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m, exp_samples: []}
+      - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="PrefixUnmatched"}', value: 1}]}
+  - name: a change of a source stays pending
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",source="s",cause="source_change_pending"}', values: '1x80'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m, exp_samples: []}
+      - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="SourceChangePending"}', value: 1}]}
   - name: a restored source waits
     interval: 15s
     input_series:

@@ -54,6 +54,8 @@ struct PrintedCommit: Encodable {
   var rollback: String?
   /// For the first revision after a restore: a description of the lost period.
   var gap: String?
+  /// For a revision that applied the live files after `source set`: a description for people.
+  var scopeChange: String?
 
   /// Describes the value of one key.
   init(revision: Int64, origin: ChangeOrigin) {
@@ -84,6 +86,7 @@ struct PrintedCommit: Encodable {
     }
     verified = origin.entry?.correction?.emergency?.isVerified
     rollback = origin.entry?.applied?.rollbackNote
+    scopeChange = origin.entry?.applied?.scopeNote
     gap = origin.entry?.applied.flatMap {
       $0.mainContribution.facts == origin.contribution?.facts ? $0.gapNote : nil
     }
@@ -145,7 +148,7 @@ struct PrintedCommit: Encodable {
       separator: " and ")
     let remarks: [String] = [
       request, mergedBy.map { "merged by \($0)" }, editors.map { "also edited by \($0)" }, rollback,
-      gap, note,
+      scopeChange, gap, note,
       verified == false ? "unverified name" : nil,
     ]
     .compactMap(\.self)

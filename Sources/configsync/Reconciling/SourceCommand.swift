@@ -2,6 +2,7 @@ import ArgumentParser
 import ConfigSyncClient
 import Daemon
 import Reconciler
+import RecordModel
 import Records
 
 struct SourceCommand: AsyncParsableCommand {
@@ -10,6 +11,17 @@ struct SourceCommand: AsyncParsableCommand {
     subcommands: [List.self, SetScope.self, Retire.self, Remove.self])
 
   struct List: AsyncParsableCommand {
+    private struct Scope: Encodable {
+      let only: [String]?
+      let access: String?
+    }
+
+    private struct Answer: Encodable {
+      let sources: [String]
+      /// The settings of the sources that are not whole, by name; nil if there are none.
+      let scopes: [String: Scope]?
+    }
+
     static let configuration = CommandConfiguration(
       commandName: "list", abstract: "List all sources.",
       discussion: """
@@ -20,9 +32,16 @@ struct SourceCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let sources = try await cluster.withClient { try await $0.records().sources() }
-      try form.show(["sources": sources]) {
-        for source in sources { print(printableLine(source)) }
+      let (sources, scopes): ([String], [String: SourceScope]) = try await cluster.withClient {
+        (try await $0.records().sources(), try await $0.records().scopes())
+      }
+      let printed: [String: Scope] = scopes.mapValues {
+        Scope(only: $0.only.stored, access: $0.accessSetting)
+      }
+      try form.show(Answer(sources: sources, scopes: printed.isEmpty ? nil : printed)) {
+        for source in sources {
+          print(printableLine(source + (scopes[source]?.summary.map { "  " + $0 } ?? "")))
+        }
       }
     }
   }

@@ -4,6 +4,7 @@ import Daemon
 import Reconciler
 import RecordModel
 import Records
+import Sidecar
 
 extension SourceCommand {
   struct SetScope: AsyncParsableCommand {
@@ -12,6 +13,8 @@ extension SourceCommand {
       let only: [String]
       let access: String
       let prefix: String
+      /// See `WiderConsumers`; nil if there are none.
+      let widerConsumers: [String]?
     }
 
     static let configuration = CommandConfiguration(
@@ -44,21 +47,28 @@ extension SourceCommand {
       let by: String = cluster.operatorName
       let only: KeyFilter? = try scope.filter()
       let ignoresAccess: Bool? = scope.access.map { $0 == .ignore }
-      let (changed, answer): (SourceScope, Answer) = try await cluster.withClient { client in
-        try await client.checkSource(name, or: "run 'configsync source list' to see all sources")
-        let (scope, prefix): (SourceScope, ConfigPath) = try await SourceOperator(
-          EtcdConfigTarget(client), clock: .system
-        ).setScope(of: name, only: only, ignoresAccess: ignoresAccess, by: by, reason: reason)
-        let answer = Answer(
-          source: name, only: scope.only.stored ?? ["/"],
-          access: scope.ignoresAccess ? "ignore" : "apply", prefix: prefix.inside)
-        return (scope, answer)
-      }
+      let (changed, answer, wider): (SourceScope, Answer, WiderConsumers?) =
+        try await cluster.withClient { client in
+          try await client.checkSource(name, or: "run 'configsync source list' to see all sources")
+          let (scope, prefix): (SourceScope, ConfigPath) = try await SourceOperator(
+            EtcdConfigTarget(client), clock: .system
+          ).setScope(of: name, only: only, ignoresAccess: ignoresAccess, by: by, reason: reason)
+          // The change is recorded, even if the user may not read the consumers' records.
+          let consumers: [ConsumerRecord]? = try? await client.consumers(of: prefix.top.inside)
+          let wider = WiderConsumers(
+            among: consumers ?? [], of: name, only: scope.only, prefix: prefix)
+          let answer = Answer(
+            source: name, only: scope.only.stored ?? ["/"],
+            access: scope.ignoresAccess ? "ignore" : "apply", prefix: prefix.inside,
+            widerConsumers: wider?.instances)
+          return (scope, answer, wider)
+        }
       try form.show(answer) {
         print(
           "source \(printableLine(name)) changes with its next run, which needs \(printableLine(changed.flags))"
         )
         print("in the reconciler's config file, the same settings are 'only' and 'access'")
+        if let wider { print("warning: " + printableLine(wider.note)) }
       }
     }
   }

@@ -26,6 +26,8 @@ struct StatusPrinter {
     if !status.sources.isEmpty {
       print()
       printSources(status.sources)
+      if !status.scopeNotes.isEmpty { print() }
+      for note in status.scopeNotes { print(printableLine(note)) }
     } else if status.hasRecords {
       print()
       print("no source has been applied yet: run 'configsync apply' or 'configsync run'")

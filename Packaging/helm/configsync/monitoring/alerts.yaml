@@ -156,8 +156,22 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Source {{ $labels.source }} has delegated keys that no source manages.
+          summary: Source {{ $labels.source }} has given up keys that no source manages.
           description: Apply the new source, or take the prefix back. 'configsync status' names it.
+      - alert: PrefixUnmatched
+        expr: max by (cluster, namespace, source) (configsync_health_problems{cause="prefix_unmatched"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A prefix that source {{ $labels.source }} should publish matches no key.
+          description: Commit keys under it, or correct it with 'configsync source set'. 'configsync status' names it.
+      - alert: SourceChangePending
+        expr: max by (cluster, namespace, source) (configsync_health_problems{cause="source_change_pending"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Source {{ $labels.source }} has not applied the settings from 'configsync source set'.
+          description: Give its reconciler the same settings. 'configsync status' shows them.
       - alert: SourcePaused
         expr: |
           max by (cluster, namespace, source, cause) (

@@ -99,10 +99,15 @@ extension CommitRecord {
     gapEnd.map { "follows a restore: records from the previous revision until \($0) may be lost" }
   }
 
+  /// The label of a revision that applied the live files with a new scope; nil for any other.
+  package var scopeNote: String? {
+    changesScope == true ? "applied again after 'source set \(scope.flags)'" : nil
+  }
+
   /// The revisions that this one rolled back and the safeguards that it passed, for people.
   package var rollbackNote: String? {
     guard let undoes, !undoes.isEmpty else {
-      guard let files else { return nil }
+      guard let files, changesScope != true else { return nil }
       if !files.isAhead { return "applied again by 'resume --force'" }
       if baseRevision != nil {
         return "takes a rollback back ahead of waiting commits"

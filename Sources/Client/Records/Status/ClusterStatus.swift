@@ -57,6 +57,12 @@ package struct ClusterStatus: Sendable, Encodable {
     package var rollout: RolloutStatus?
     /// The reverts that are live ahead of earlier commits; nil if there are none.
     package var rollbacks: [CommitID]?
+    /// The prefixes that the source publishes; nil if it has no filter.
+    package var only: [String]?
+    /// `ignore` if the source leaves access.yaml to another one; otherwise nil.
+    package var access: String?
+    /// See `WiderConsumers`; nil if there are none.
+    package var widerConsumers: [String]?
   }
 
   package struct Refusal: Sendable, Encodable {
@@ -70,6 +76,8 @@ package struct ClusterStatus: Sendable, Encodable {
   package let health: HealthSummary
   package let members: [Member]
   package let sources: [Source]
+  /// The lines for people about the scopes of sources, and about consumers that are wider than those.
+  package let scopeNotes: [String]
   /// The running consumers; nil if the user may not read their records.
   package var consumers: [ConsumerRecord]?
   /// The running relays; nil if there are none, or if the user may not read their records.
@@ -91,6 +99,12 @@ package struct ClusterStatus: Sendable, Encodable {
     self.events = events
     cluster = report.cluster
     sources = report.sources.map { Source($0, in: report, lastPoll: lastPolls[$0.name]) }
+    scopeNotes = report.sources.flatMap { source in
+      [
+        source.scope.summary.map { "source \(source.name) has \($0)" },
+        report.widerConsumers(of: source)?.note,
+      ].compactMap(\.self)
+    }
     consumers = report.consumers
     health = HealthSummary(report)
     members = cluster.members.map(Member.init) + cluster.strayEndpoints.map(Member.init)
@@ -132,8 +146,19 @@ extension ClusterStatus.Source {
       refused: status.openRefusals.map(ClusterStatus.Refusal.init),
       summary: report.summary(of: status), repository: status.repository, branch: status.branch,
       lastPoll: lastPoll, missingGrant: status.markDenial?.prefix, rollout: status.rollout)
+    only = status.scope.only.stored
+    access = status.scope.accessSetting
+    widerConsumers = report.widerConsumers(of: status)?.instances
     brokenBy = status.breakingRefusal?.record.facts.commit.text
     if let reverts: [CommitID] = status.liveFiles?.reverts, !reverts.isEmpty { rollbacks = reverts }
+  }
+}
+
+extension HealthReport {
+  fileprivate func widerConsumers(of source: SourceStatus) -> WiderConsumers? {
+    guard let head: CommitRecord = source.headRecord, !head.scope.only.isAll else { return nil }
+    return WiderConsumers(
+      among: consumers ?? [], of: source.name, only: head.scope.only, prefix: head.path)
   }
 }
 

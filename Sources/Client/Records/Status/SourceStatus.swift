@@ -20,7 +20,7 @@ package struct SourceStatus: Sendable {
   package private(set) var registration: RegistrationRecord?
   /// The reconciler's missing permission for type marks; nil if none is missing.
   package internal(set) var markDenial: MarkDenialRecord?
-  /// The change of scope that the source has yet to apply. Only `RecordReader.statuses` reads it.
+  /// The change of scope that the source has yet to apply. `RecordReader.status(of:)` doesn't read it.
   package var pendingScope: ScopeChangeRecord?
   /// The first keys that the source has delegated or released, and that no other source has taken over.
   package var unclaimed: [String] = []
